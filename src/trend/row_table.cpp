@@ -9,8 +9,8 @@
 namespace belfry::trend {
 namespace {
 
-constexpr size_t KNOWN_ROWS_MAX = 4'096;  // a power of two
-constexpr size_t PLACES_PER_ROW = 64;     // so that few rows share a place
+constexpr size_t KNOWN_ROWS_MAX = 16'384;  // a power of two
+constexpr size_t PLACES_PER_ROW = 64;      // so that few rows share a place
 
 size_t place_of(std::span<const std::string_view> labels, size_t places) {
     uint64_t hash = 0;

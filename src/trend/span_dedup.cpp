@@ -1,6 +1,7 @@
 #include "trend/span_dedup.h"
 
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "model/span_parts.h"
 #include "model/span_text.h"
 
@@ -78,7 +79,7 @@ uint64_t SpanDedup::mark(std::string_view tenant,
     for (size_t i = 0; i < batch.spans.size(); ++i) {
         for (const Generation* set : {&current_, &previous_})
             if (i + AHEAD < batch.spans.size() && !set->slots.empty())
-                __builtin_prefetch(&set->slots[set->home(fingerprints_[i + AHEAD])]);
+                prefetch_line(&set->slots[set->home(fingerprints_[i + AHEAD])]);
         const model::Span& span = batch.spans[i];
         if ((span.flags & (model::SPAN_UNTIMED | model::SPAN_UNFINISHED)) != 0 && span.end_ns <= span.start_ns) {
             skipped[i] = 1;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/prefetch.h"
 #include "model/span.h"
 
 #include <cstdint>
@@ -70,14 +71,14 @@ class SpanWindow {
     /// Asks for the memory that `push` and a search for those that belong to the span begin with: it is larger than the cache.
     void prefetch(const WaitingSpan& span) const {
         if (lists_.empty()) return;
-        __builtin_prefetch(&lists_[slot(span.id)]);
-        __builtin_prefetch(&lists_[slot(span.caller)]);
+        prefetch_line(&lists_[slot(span.id)]);
+        prefetch_line(&lists_[slot(span.caller)]);
     }
     /// The same for what a search looks at next, once that memory is there.
     void prefetch_places(const WaitingSpan& span) {
         if (lists_.empty()) return;
         for (const uint32_t at : {lists_[slot(span.id)].of_caller, lists_[slot(span.caller)].of_id})
-            if (at != NONE) __builtin_prefetch(&place(at));
+            if (at != NONE) prefetch_line(&place(at));
     }
     /// Valid until the next `push`.
     WaitingSpan& push(const WaitingSpan& span);

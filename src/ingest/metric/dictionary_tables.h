@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "ingest/metric/cardinality.h"
 #include "ingest/metric/dictionary.h"
 
@@ -34,7 +35,7 @@ class FlatTable {
         ++count_;
     }
     void prefetch(uint64_t hash) const {
-        if (!slots_.empty()) __builtin_prefetch(&slots_[hash & mask_]);
+        if (!slots_.empty()) prefetch_line(&slots_[hash & mask_]);
     }
     [[nodiscard]] uint64_t memory_bytes() const { return slots_.capacity() * sizeof(Slot); }
 

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "store/trace/duration_bounds.h"
 
 #include <unordered_map>
@@ -194,14 +195,14 @@ void SpanBlockWriter::prefetch_rows(const Input& input, size_t from) {
     const size_t end = std::min(from + 2 * SPANS_AHEAD, input.spans.size());
     for (; spans_asked_ < end; ++spans_asked_) {
         const SpanTable::Span* const span = &input.table.spans[input.spans[spans_asked_]];
-        __builtin_prefetch(span);
-        __builtin_prefetch(&span->attributes);
+        prefetch_line(span);
+        prefetch_line(&span->attributes);
     }
     for (; values_asked_ + SPANS_AHEAD < end; ++values_asked_) {
         const AttributeRow row = input.table.spans[input.spans[values_asked_]].attributes;
         const uint64_t* const values = input.table.values.data() + row.values;
         for (uint32_t i = 0; i < input.table.shapes[row.shape].count; i += LINE_WORDS)
-            __builtin_prefetch(values + i);
+            prefetch_line(values + i);
     }
 }
 

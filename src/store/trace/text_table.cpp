@@ -1,5 +1,7 @@
 #include "store/trace/text_table.h"
 
+#include "base/prefetch.h"
+
 namespace belfry::store {
 namespace {
 
@@ -42,7 +44,7 @@ void TextTable::add_all(std::span<Lookup> lookups) {
     const size_t mask = slots_.size() - 1;
     for (Lookup& l : lookups) {
         l.hash = hash64(l.text);
-        __builtin_prefetch(&slots_[tag_of(l.hash) & mask]);
+        prefetch_line(&slots_[tag_of(l.hash) & mask]);
     }
     const auto for_equal_tags = [&](const auto& use) {
         for (const Lookup& l : lookups) {
@@ -50,8 +52,8 @@ void TextTable::add_all(std::span<Lookup> lookups) {
             if (slot.tag == tag_of(l.hash)) use(texts_[slot.id]);
         }
     };
-    for_equal_tags([](const std::string_view& text) { __builtin_prefetch(&text); });
-    for_equal_tags([](const std::string_view& text) { __builtin_prefetch(text.data()); });
+    for_equal_tags([](const std::string_view& text) { prefetch_line(&text); });
+    for_equal_tags([](const std::string_view& text) { prefetch_line(text.data()); });
     for (Lookup& l : lookups)
         l.number = add(l.text, l.hash);
 }

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "codec/protobuf.h"
 
 namespace belfry::store {
@@ -240,7 +241,7 @@ Status TraceFileWriter::add(const SpanTable& table,
                                        [](std::string_view text) { return text.size() >= LARGE_TEXT_BYTES; });
     constexpr size_t AHEAD = 4;  // while the first span of a trace comes from memory
     for (size_t i = 0; i < traces.size(); ++i) {
-        if (i + AHEAD < traces.size()) __builtin_prefetch(&table.spans[table.traces[traces[i + AHEAD]].first]);
+        if (i + AHEAD < traces.size()) prefetch_line(&table.spans[table.traces[traces[i + AHEAD]].first]);
         const uint32_t place = traces[i];
         const SpanTable::Trace& trace = table.traces[place];
         const bool has_parts = order_.settle(table, trace);

@@ -2,6 +2,7 @@
 
 #include "base/growing_array.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "store/trace/span_table.h"
 
 #include <cstdint>
@@ -24,7 +25,7 @@ class TracePlaces {
     void add_last(const Traces& traces);
     /// Asks for the memory that `find` begins with.
     void prefetch(const model::TraceId& id) const {
-        if (!slots_.empty()) __builtin_prefetch(&slots_[hash_of(id) & (slots_.size() - 1)]);
+        if (!slots_.empty()) prefetch_line(&slots_[hash_of(id) & (slots_.size() - 1)]);
     }
     [[nodiscard]] uint64_t memory_bytes() const { return slots_.capacity() * sizeof(Slot); }
     void clear() {
