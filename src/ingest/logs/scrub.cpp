@@ -117,10 +117,24 @@ std::string_view without_last_word(std::string_view text) {
     return begin != std::string_view::npos && text.size() - begin <= WORD_BYTES_MAX ? text.substr(0, begin + 1) : text;
 }
 
+/// The rules for a URL's password and for an XML element need the `@` or the end tag, which the cut may have removed.
+std::string_view without_unterminated_value(std::string_view text) {
+    constexpr size_t VALUE_BYTES_MAX = 4'096;
+    constexpr auto NONE = std::string_view::npos;
+    const size_t from = text.size() - std::min(text.size(), VALUE_BYTES_MAX);
+    if (const size_t url = text.rfind("://"); url != NONE && url >= from && text.find_first_of("@ \t\n\"", url) == NONE)
+        return text.substr(0, url + 3);
+    const size_t end = text.rfind('>');
+    const size_t tag = end == NONE ? NONE : text.rfind('<', end);
+    const bool is_start_tag = tag != NONE && tag >= from && std::isalpha(static_cast<uint8_t>(text[tag + 1])) != 0;
+    return is_start_tag ? text.substr(0, end + 1) : text;
+}
+
 void trim_truncated(model::LogLines& lines, size_t line_bytes_max) {
     constexpr size_t UTF8_BYTES_MAX = 4;  // a cut falls between two characters
     const auto trim = [&](std::string_view& text) {
-        if (text.size() + UTF8_BYTES_MAX > line_bytes_max) text = without_last_word(text);
+        if (text.size() + UTF8_BYTES_MAX <= line_bytes_max) return;
+        text = text.substr(0, std::min(without_last_word(text).size(), without_unterminated_value(text).size()));
     };
     const auto marks_cut = [](const model::Label& label) { return label.name.ends_with("original_bytes"); };
     for (model::LogLines::Line& line : lines.lines) {

@@ -69,6 +69,18 @@ TEST_CASE("truncation leaves no part of a secret") {
     CHECK(scrubbed({.secrets = {"mail"}}, {{"a b", {{"original_bytes", "9"}}}}) == Texts{"a b original_bytes=9"});
 }
 
+TEST_CASE("truncation leaves no part of a password whose terminator is cut off") {
+    const std::string filler(LogConfig().line_bytes_max - 600, 'x');
+    const std::string rest(800, 'y');
+    for (const std::string& secret :
+         {"<password>ZQZ horse " + rest + "</password>", "postgres://ann:ZQZ" + rest + "@db"}) {
+        const std::string text = fmt::format("{} {}", filler, secret);
+        const std::string stored = scrubbed({.secrets = {"token"}}, {Line{text}}).front();
+        CHECK(stored.starts_with(filler));
+        CHECK(stored.find("ZQZ") == std::string::npos);
+    }
+}
+
 TEST_CASE("an exemption applies to a log field whose name was normalized") {
     CHECK(scrubbed({.secrets = {"mail"}, .secrets_kept = {{.service = "shop", .attribute = "mail.to"}}},
                    {{"sent", {{"mail.to", "ann@shop.example"}}}}) == Texts{"sent mail_to=ann@shop.example"});
