@@ -34,6 +34,13 @@ bool holds_start_of(const FollowedFile& original, const FollowedFile& copy) {
     return a.ok() && b.ok() && !b->empty() && a->starts_with(*b);
 }
 
+bool have_same_first_line(const FollowedFile& one, const FollowedFile& other) {
+    const Result<std::string> a = one.bytes_at(0, COMPARED_BYTES);
+    const Result<std::string> b = other.bytes_at(0, COMPARED_BYTES);
+    const size_t end = a.ok() && b.ok() ? a->find('\n', a->find_first_not_of("\r\n")) : std::string::npos;
+    return end != std::string::npos && b->starts_with(std::string_view(*a).substr(0, end + 1));
+}
+
 }  // namespace
 
 FileTracker::Reconciler::Reconciler(FileTracker& tracker, int64_t retained_from_ms)
@@ -189,21 +196,26 @@ void FileTracker::Reconciler::confirm_scheme_by_header(const File& seen) {
         if (!origin.is_archived() || !id || !tracker_.tracked_.contains(*id) ||
             logs_[origin.log].schemes.find(origin.ambiguous_scheme) != std::string::npos)
             continue;
-        const FilePosition& position = tracker_.tracked_.at(*id).position;
-        if (!position.can_be_adopted() || position.offset == 0) continue;
         const std::unique_ptr<FollowedFile> file = open(seen, origin.log);
-        if (file == nullptr || !file->resume(position)) continue;
         const std::unique_ptr<FollowedFile> current = open(disk_.files.at(*id), origin.log);
-        if (current != nullptr && !(file->is_compressed() ? holds_start_of(*current, *file) : current->holds(*file)))
+        if (file == nullptr || current == nullptr || !have_same_first_line(*file, *current)) continue;
+        if (!(file->is_compressed() ? holds_start_of(*current, *file) : current->holds(*file)))
             confirm_scheme(seen, origin.log);
     }
 }
 
 /// An archive directory may also receive backup copies of rotated files that were read.
 void FileTracker::Reconciler::skip_copied_lines(FollowedFile& file, const std::string& log) const {
-    for (const auto& [id, other] : tracker_.tracked_)
-        if (other.position.path == log && !other.is_listed && other.position.offset > 0 && file.resume(other.position))
-            return;
+    for (const auto& [id, other] : tracker_.tracked_) {
+        if (other.position.path != log || other.is_listed || other.position.offset == 0 || !file.resume(other.position))
+            continue;
+        // The original's unread lines are read from the original.
+        const auto original = FollowedFile::open(other.location, disk_.logs.at(log).pattern->form);
+        if (original.ok() && (*original)->id() == id && !(*original)->is_compressed() && !file.is_compressed() &&
+            (*original)->size() == file.size() && (*original)->holds(file))
+            file.skip_all();
+        return;
+    }
 }
 
 void FileTracker::Reconciler::locate(const File& seen, Tracked& tracked, FilePosition& position) {

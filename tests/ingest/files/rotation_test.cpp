@@ -322,13 +322,30 @@ TEST_CASE("a log that had only its header when it was last read is found in an a
             f.read_all();
         f.kill();
         f.append("copy", header + "\nrow\n");
+        f.append("app.log", "new\n");
         std::filesystem::create_directory(f.directory.file("old"));
         f.rotate("copy", "old/app.log.1", 0);
         f.set_age("old", 0);
         for (int i = 0; i < 6; ++i)
             f.read_all();
-        CHECK(f.sorted() == tests::TailedFiles::Texts{header, header, "row"});
+        CHECK(f.sorted() == tests::TailedFiles::Texts{header, header, "new", "row"});
     }
+}
+
+TEST_CASE("the unread lines of an archived file are not also read from its backup copy") {
+    tests::TailedFiles f;
+    f.append("app.log", "one\n");
+    for (int i = 0; i < 4; ++i)
+        f.read_all();
+    f.kill();
+    f.append("app.log", "two\n");
+    archive(f, "old/app.log.1");
+    f.append("app.log", "one\ntwo\n");
+    archive(f, "backup/app.log.1");
+    f.append("app.log", "three\n");
+    for (int i = 0; i < 6; ++i)
+        f.read_all();
+    CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "three", "two"});
 }
 
 TEST_CASE("a confirmed naming scheme still applies when the file that confirmed it is idle") {
