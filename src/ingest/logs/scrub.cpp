@@ -135,6 +135,7 @@ void trim_truncated(model::LogLines& lines, size_t line_bytes_max) {
     const auto trim = [&](std::string_view& text) {
         if (text.size() + UTF8_BYTES_MAX <= line_bytes_max) return;
         text = text.substr(0, std::min(without_last_word(text).size(), without_unterminated_value(text).size()));
+        text = without_unterminated_value(text);  // the last word may have held a terminator
     };
     const auto marks_cut = [](const model::Label& label) { return label.name.ends_with("original_bytes"); };
     for (model::LogLines::Line& line : lines.lines) {

@@ -73,7 +73,8 @@ TEST_CASE("truncation leaves no part of a password whose terminator is cut off")
     const std::string filler(LogConfig().line_bytes_max - 600, 'x');
     const std::string rest(800, 'y');
     for (const std::string& secret :
-         {"<password>ZQZ horse " + rest + "</password>", "postgres://ann:ZQZ" + rest + "@db"}) {
+         {"<password>ZQZ horse " + rest + "</password>", "postgres://ann:ZQZ" + rest + "@db",
+          rest.substr(250) + " <password>ZQZ==</password><user>" + rest}) {
         const std::string text = fmt::format("{} {}", filler, secret);
         const std::string stored = scrubbed({.secrets = {"token"}}, {Line{text}}).front();
         CHECK(stored.starts_with(filler));
