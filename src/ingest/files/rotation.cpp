@@ -199,6 +199,13 @@ void FileTracker::Reconciler::confirm_scheme_by_header(const File& seen) {
         const std::unique_ptr<FollowedFile> file = open(seen, origin.log);
         const std::unique_ptr<FollowedFile> current = open(disk_.files.at(*id), origin.log);
         if (file == nullptr || current == nullptr || !have_same_first_line(*file, *current)) continue;
+        // If the log rotates within its own directory, the archive directory holds backups.
+        const auto is_rotated_in_place = [&](const auto& entry) {
+            return std::ranges::any_of(entry.second.origins, [&](const RotationOrigin& one) {
+                return one.log == origin.log && one.ambiguous_scheme == 0;
+            });
+        };
+        if (std::ranges::any_of(disk_.files, is_rotated_in_place)) continue;
         if (!(file->is_compressed() ? holds_start_of(*current, *file) : current->holds(*file)))
             confirm_scheme(seen, origin.log);
     }

@@ -348,6 +348,21 @@ TEST_CASE("the unread lines of an archived file are not also read from its backu
     CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "three", "two"});
 }
 
+TEST_CASE("a header does not identify archived files of a log that rotates within its directory") {
+    tests::TailedFiles f;
+    f.append("app.log", "id\none\n");
+    for (int i = 0; i < 4; ++i)
+        f.read_all();
+    f.kill();
+    f.rotate("app.log", "app.log.1", 0);
+    f.append("app.log", "id\nbackup\n");
+    archive(f, "backup/app.log.9");
+    f.append("app.log", "id\ntwo\n");
+    for (int i = 0; i < 6; ++i)
+        f.read_all();
+    CHECK(f.sorted() == tests::TailedFiles::Texts{"id", "id", "one", "two"});
+}
+
 TEST_CASE("a confirmed naming scheme still applies when the file that confirmed it is idle") {
     tests::TailedFiles f;
     f.config.paths = {f.directory.file("app.log")};
