@@ -199,6 +199,16 @@ TEST_CASE("an HTTP/1.0 connection closes after its answer unless it asks otherwi
     CHECK(kept.ask("GET /hello/b HTTP/1.0\r\nHost: localhost\r\n\r\n").body == "hello b");
 }
 
+TEST_CASE("an open route takes a stray percent sign in the query as text") {
+    HttpFixture f;
+    add_echo(f);
+    f.router.add("POST", "/push", Access::open,
+                 [](const Request& r) { return Response{.body = r.param("msg").value_or("")}; });
+    f.start();
+    CHECK(f.post("/push?msg=disk%20100%&ping=", "", "").body == "disk 100%");
+    CHECK(f.post("/form?query=100%", "", "").status == 400);
+}
+
 TEST_CASE("a handler that throws is a 500 and the connection goes on") {
     HttpFixture f;
     add_echo(f);
@@ -213,13 +223,3 @@ TEST_CASE("a handler that throws is a 500 and the connection goes on") {
 
 }  // namespace
 }  // namespace belfry::http
-
-TEST_CASE("an open route takes a stray percent sign in the query as text") {
-    HttpFixture f;
-    add_echo(f);
-    f.router.add("POST", "/push", Access::open,
-                 [](const Request& r) { return Response{.body = r.param("msg").value_or("")}; });
-    f.start();
-    CHECK(f.post("/push?msg=disk%20100%&ping=", "", "").body == "disk 100%");
-    CHECK(f.post("/form?query=100%", "", "").status == 400);
-}
