@@ -36,11 +36,12 @@ class Server {
         Clock& clock;
         TlsServer* tls = nullptr;                      // null: no TLS
         std::vector<std::string> proxy_programs = {};  // see ProxyWatch
-        uint64_t extra_workers = 0;  // for writes that wait for another system; they add no query slots
         /// See Front. Both are called on the loop.
         std::function<void(int socket, std::string received)> take_link = {};
         std::function<bool()> links_only = {};
         ReserveMemory reserve_memory = {};  // for compressing large responses
+        /// For writes that wait for another system. They add no query slots.
+        uint64_t extra_workers = 0;
     };
     [[nodiscard]] static Result<std::unique_ptr<Server>> start(const Parts& parts);
     /// Stops if nobody did.
