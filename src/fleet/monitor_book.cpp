@@ -101,6 +101,7 @@ Status MonitorBook::ping(std::string_view token, PingKind kind) {
     const auto monitor = std::find_if(all->begin(), all->end(),
                                       [&](const Monitor& one) { return catalog::secrets_equal(one.token, token); });
     if (monitor == all->end()) return make_error(Code::not_found, "no heartbeat monitor has this URL");
+    if (kind == PingKind::log) return {};
     const std::lock_guard lock(write_mutex_);
     TRY(monitors_.find(monitor->tenant, monitor->id));
     const Result<PingRecord> stored = pings_.find(monitor->tenant, monitor->id);

@@ -23,7 +23,7 @@ struct PingRecord {
     [[nodiscard]] static Result<PingRecord> from_document(const catalog::Document& document);
 };
 
-enum class PingKind : uint8_t { success, failure, start };
+enum class PingKind : uint8_t { success, failure, start, log };
 
 struct LocationStatus {
     std::string location;

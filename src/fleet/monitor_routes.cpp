@@ -77,15 +77,15 @@ Result<http::Response> delete_monitor(const MonitorApi& api, const http::Request
     return http::empty_response();
 }
 
-/// The URLs of Healthchecks.io: no suffix, `start`, `fail`, or an exit code.
+/// The URLs of Healthchecks.io: no suffix, `start`, `fail`, `log`, or an exit code.
 Result<http::Response> ping(const MonitorApi& api, const http::Request& request) {
     const auto suffix = request.path_params.find("signal");
     const std::string_view signal = suffix == request.path_params.end() ? std::string_view("0") : suffix->second;
     const std::optional<uint64_t> exit_code = parse_uint(signal);
-    if (signal != "start" && signal != "fail" && exit_code.value_or(UINT64_MAX) > UINT8_MAX)
-        return make_error(Code::invalid, "a ping URL may end with /start, /fail or an exit code from 0 to 255");
+    if (signal != "start" && signal != "fail" && signal != "log" && exit_code.value_or(UINT64_MAX) > UINT8_MAX)
+        return make_error(Code::invalid, "a ping URL may end with /start, /fail, /log or an exit code from 0 to 255");
     const PingKind kind = signal == "start" ? PingKind::start : exit_code == 0U ? PingKind::success : PingKind::failure;
-    TRY(api.monitors.ping(request.path_params.at("token"), kind));
+    TRY(api.monitors.ping(request.path_params.at("token"), signal == "log" ? PingKind::log : kind));
     return http::Response{
         .content_type = "text/plain; charset=utf-8", .body = "OK", .headers = {{"Cache-Control", "no-store"}}};
 }
@@ -108,9 +108,10 @@ void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock
         {"GET", "/api/v1/belfry/monitors/:id", Access::read, get_monitor, {.skips_query_queue = true}},
         {"PUT", "/api/v1/belfry/monitors/:id", Access::change, save_monitor},
         {"DELETE", "/api/v1/belfry/monitors/:id", Access::change, delete_monitor},
-        {"GET POST", "/ping/:token", Access::open, ping},
-        {"GET POST", "/ping/:token/:signal", Access::open, ping},
-        {"GET POST", "/api/push/:token", Access::open, push},
+        {"GET POST PUT", "/ping/:token", Access::open, ping},
+        {"GET POST PUT", "/ping/:token/", Access::open, ping},
+        {"GET POST PUT", "/ping/:token/:signal", Access::open, ping},
+        {"GET POST PUT", "/api/push/:token", Access::open, push},
     };
     http::add_routes(router, MonitorApi{monitors, clock}, rows, {.plain_body = true});
 }

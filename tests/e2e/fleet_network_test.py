@@ -107,6 +107,35 @@ def test_monitors_handle_session_cookies_precompressed_pages_and_non_ascii_urls(
         )
 
 
+def test_monitors_handle_event_streams_and_latin_1_pages():
+    class Pages(Site):
+        def do_GET(self):
+            self.send_response(200)
+            types = {"/declared": "text/html; Charset=ISO-8859-1", "/undeclared": "text/html", "/stuck": "text/html"}
+            self.send_header("Content-Type", types.get(self.path, "text/event-stream"))
+            self.end_headers()
+            with contextlib.suppress(OSError):
+                if self.path != "/idle":
+                    self.wfile.write("data: Menü ready\n\n".encode("latin-1"))
+                if not self.path.endswith("declared"):
+                    self.rfile.read()
+
+    with Server() as server, serving(Pages) as port:
+        site = f"http://127.0.0.1:{port}"
+        expect_states(
+            server,
+            [
+                ("up", {"target": site + "/declared", "keyword": "Menü"}),
+                ("up", {"target": site + "/undeclared", "keyword": "Menü"}),
+                ("down", {"target": site + "/declared", "keyword": "Menö"}),
+                ("up", {"target": site + "/idle"}),
+                ("up", {"target": site + "/events", "keyword": "ready"}),
+                ("down", {"target": site + "/events", "keyword": "absent", "timeout_ms": 300}),
+                ("down", {"target": site + "/stuck", "timeout_ms": 300}),
+            ],
+        )
+
+
 @in_namespace
 def test_a_pinned_agent_reaches_a_self_signed_server_at_any_address_and_trusts_no_other():
     with contextlib.ExitStack() as stack:

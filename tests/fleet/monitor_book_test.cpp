@@ -71,8 +71,14 @@ TEST_CASE("a heartbeat monitor follows its job's pings, also across a failover")
     CHECK(state(f) == "up");
     f.clock.advance_ms(1);
     CHECK(state(f) == "down");
-    for (const auto& [suffix, expected] :
-         {std::pair{"/0", "up"}, {"/fail", "down"}, {"", "up"}, {"/3", "down"}, {"", "up"}, {"/start", "up"}}) {
+    for (const auto& [suffix, expected] : {std::pair{"/0", "up"},
+                                           {"/fail", "down"},
+                                           {"/log", "down"},
+                                           {"/", "up"},
+                                           {"/log", "up"},
+                                           {"/3", "down"},
+                                           {"", "up"},
+                                           {"/start", "up"}}) {
         CHECK(f.call("POST", url + suffix).status == 200);
         CHECK(state(f) == expected);
     }
@@ -80,6 +86,7 @@ TEST_CASE("a heartbeat monitor follows its job's pings, also across a failover")
     CHECK(state(f) == "down");
     CHECK(f.call("GET", "/api/push/" + url.substr(6)).body == R"({"ok":true})");
     CHECK(state(f) == "up");
+    CHECK(f.call("PUT", url).status == 200);
     CHECK(f.call("GET", url + "/256").status == 400);
     CHECK(f.call("GET", url + "x").status == 404);
     f.identity.role = http::Role::read;

@@ -133,6 +133,7 @@ void DistributedRun::summarize(query::Context& context, RunSummary& summary) {
     summary.incomplete.clear();
     summary.misses_live_node = false;
     for (const FragmentResults::Node& node : results_->nodes()) {
+        if (!node.id.empty()) summary.bytes_transferred += node.received_bytes;
         if (!node.trailer) {
             summary.incomplete.push_back(node.name);
             summary.misses_live_node = summary.misses_live_node || !node.is_known_silent;
@@ -146,7 +147,6 @@ void DistributedRun::summarize(query::Context& context, RunSummary& summary) {
         scanned_.rows_scanned += trailer.rows_scanned;
         scanned_.bytes_scanned += trailer.bytes_scanned;
         scanned_.complete_since_ns = std::max(scanned_.complete_since_ns, trailer.complete_since_ns);
-        if (!node.id.empty()) summary.bytes_transferred += node.received_bytes;
         if (!node.id.empty() && trailer.complete_since_ns && trailer.clock_ns < summary.earliest_clock_ns) {
             summary.earliest_node = node.name;
             summary.earliest_clock_ns = trailer.clock_ns;

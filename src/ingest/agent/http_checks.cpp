@@ -2,6 +2,7 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "base/hide_passwords.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "codec/compress.h"
 #include "codec/exposition.h"
@@ -69,13 +70,28 @@ class RedirectCookies {
     std::map<std::string, std::string> pairs_;  // "name=value" by name
 };
 
+/// Patterns are UTF-8. Pages often declare a wrong charset, so the undecoded text counts too.
+bool text_matches(const model::Pattern& pattern, const std::string& text, std::string_view content_type) {
+    if (pattern.found_in(text)) return true;
+    const std::string type = plain_content_type(content_type);
+    const Result<std::string> decoded = decode_text(text, content_type_parameter(type, "charset"), OddBytes::keep);
+    return decoded.ok() && *decoded != text && pattern.found_in(*decoded);
+}
+
+/// Server-sent events, or the video of a network camera.
+bool is_endless(const http::FetchResponse& response) {
+    const std::string type = plain_content_type(response.header("content-type"));
+    return type.starts_with("text/event-stream") || type.starts_with("multipart/x-mixed-replace");
+}
+
 /// Object stores and CDNs serve precompressed pages even to clients that do not ask for them.
 bool body_matches(const model::Pattern& pattern, const http::FetchResponse& response) {
     const auto coding = codec::coding_from_name(response.header("content-encoding")).value_or(codec::Coding::identity);
-    if (coding == codec::Coding::identity) return pattern.found_in(response.body);
+    const std::string_view type = response.header("content-type");
+    if (coding == codec::Coding::identity) return text_matches(pattern, response.body, type);
     const auto plain =
         codec::decompress(coding, response.body, {.bytes_max = BODY_BYTES_MAX, .ratio_free_bytes = BODY_BYTES_MAX});
-    return pattern.found_in(plain.ok() ? *plain : response.body);
+    return text_matches(pattern, plain.ok() ? *plain : response.body, type);
 }
 
 class HttpCheck final : public Check {
@@ -113,21 +129,26 @@ class HttpCheck final : public Check {
                                          int64_t deadline_ms) const {
         http::FetchResponse seen;
         uint64_t received_bytes = 0;
+        bool is_stream = false;
+        bool has_verdict = false;
         request.timeout_ms = request.connect_timeout_ms = deadline_ms - clock_.monotonic_ms();
         request.check_head = [&](const http::FetchResponse& head) {
             seen = head;
-            return Status();
+            is_stream = is_endless(head);
+            has_verdict = is_stream && !pattern;
+            return has_verdict ? Status(make_error(Code::unavailable, "the stream is not read")) : Status();
         };
         request.receive = [&](std::string_view part) {
             if (pattern) seen.body += part;
             received_bytes += part.size();
-            return received_bytes < (pattern ? BODY_BYTES_MAX : CHECKED_BYTES_MAX) &&
-                   clock_.monotonic_ms() < deadline_ms;
+            has_verdict = received_bytes >= (pattern && !is_stream ? BODY_BYTES_MAX : CHECKED_BYTES_MAX) ||
+                          (is_stream && pattern && pattern->found_in(seen.body));
+            return !has_verdict && clock_.monotonic_ms() < deadline_ms;
         };
         Result<http::FetchResponse> response = http::FetchConnection(clock_, server, target_.tls).send(request);
         if (seen.status == 0) return response;
         if (clock_.monotonic_ms() >= deadline_ms) return make_error(Code::timeout, "timed out reading the response");
-        if (response.ok() || received_bytes >= (pattern ? BODY_BYTES_MAX : CHECKED_BYTES_MAX)) return seen;
+        if (response.ok() || has_verdict) return seen;
         return response;
     }
 

@@ -370,6 +370,9 @@ TEST_CASE("responses that exceed the query's memory stream through the merge") {
     const JsonView partial = fleet.result(limited, lookup);
     CHECK(partial.get("incomplete").dump() == R"(["node1"])");
     CHECK(partial.get("warnings").dump().starts_with(R"(["node1: some of its rows are missing)"));
+    fleet.nodes[1].fault = [](fleet::NodeResponse& response) { response.body = Error(Code::timeout, "frozen"); };
+    CHECK(partial.get("stats").int_or("bytes_transferred", 0) >
+          fleet.result(limited, lookup).get("stats").int_or("bytes_transferred", 0));
 }
 
 TEST_CASE("a pprof export has the samples of the agents, and names a missing one") {
