@@ -134,6 +134,7 @@ class FileTracker::Reconciler {
         std::vector<FileId> unlinked;  // open files that are no longer on disk
         std::string schemes;           // ambiguous naming schemes that this log was seen to rotate to
         uint64_t history_bytes = 0;    // used, in the first run
+        bool has_archived_file = false;
         bool has_new_orphan = false;
     };
     void report_archives();
@@ -150,7 +151,7 @@ class FileTracker::Reconciler {
     bool confirm_scheme(const File& seen, const std::string& log);
     void confirm_scheme_by_unlinked(const File& seen);
     void confirm_scheme_by_header(const File& seen);
-    void skip_copied_lines(FollowedFile& file, const std::string& log) const;
+    void skip_copied_lines(const File& seen, FollowedFile& file, const RotationOrigin& origin) const;
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);
     void track(const File& seen, FollowedFile& file, const std::string& log);

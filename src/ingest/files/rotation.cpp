@@ -27,11 +27,22 @@ bool has_other_content(const FollowedFile& file, const FollowedFile& original) {
     return a.ok() && b.ok() && !a->starts_with(*b) && !b->starts_with(*a);
 }
 
-/// Like `FollowedFile::holds`, for a copy whose end is unknown or expensive to reach.
-bool holds_start_of(const FollowedFile& original, const FollowedFile& copy) {
+/// Of a compressed copy, whose end is expensive to reach, only the start is compared.
+bool holds_copy(const FollowedFile& original, const FollowedFile& copy) {
+    if (!copy.is_compressed()) return original.holds(copy);
     const Result<std::string> a = original.bytes_at(0, COMPARED_BYTES);
     const Result<std::string> b = copy.bytes_at(0, COMPARED_BYTES);
     return a.ok() && b.ok() && !b->empty() && a->starts_with(*b);
+}
+
+bool have_same_text(const FollowedFile& one, const FollowedFile& other) {
+    if (!one.is_compressed() && !other.is_compressed()) return one.size() == other.size() && one.holds(other);
+    for (uint64_t offset = 0;; offset += COMPARED_BYTES) {
+        const Result<std::string> a = one.bytes_at(offset, COMPARED_BYTES);
+        const Result<std::string> b = other.bytes_at(offset, COMPARED_BYTES);
+        if (!a.ok() || !b.ok() || *a != *b) return false;
+        if (a->size() < COMPARED_BYTES) return true;
+    }
 }
 
 bool have_same_first_line(const FollowedFile& one, const FollowedFile& other) {
@@ -165,6 +176,7 @@ void FileTracker::Reconciler::find_moved() {
 bool FileTracker::Reconciler::confirm_scheme(const File& seen, const std::string& log) {
     const auto origin = std::ranges::find(seen.origins, log, &RotationOrigin::log);
     if (origin == seen.origins.end()) return false;
+    if (origin->is_archived()) logs_[log].has_archived_file = true;
     if (origin->ambiguous_scheme != 0 && origin->ambiguous_scheme != BY_CONTENT)
         logs_[log].schemes += origin->ambiguous_scheme;
     return true;
@@ -206,23 +218,27 @@ void FileTracker::Reconciler::confirm_scheme_by_header(const File& seen) {
             });
         };
         if (std::ranges::any_of(disk_.files, is_rotated_in_place)) continue;
-        if (!(file->is_compressed() ? holds_start_of(*current, *file) : current->holds(*file)))
-            confirm_scheme(seen, origin.log);
+        if (!holds_copy(*current, *file)) confirm_scheme(seen, origin.log);
     }
 }
 
-/// An archive directory may also receive backup copies of rotated files that were read.
-void FileTracker::Reconciler::skip_copied_lines(FollowedFile& file, const std::string& log) const {
+/// An archive directory may also receive backup copies of rotated files. A scan can find either of the two first.
+void FileTracker::Reconciler::skip_copied_lines(const File& seen,
+                                                FollowedFile& file,
+                                                const RotationOrigin& origin) const {
+    std::vector<const FilePosition*> positions;
     for (const auto& [id, other] : tracker_.tracked_) {
-        if (other.position.path != log || other.is_listed || other.position.offset == 0 || !file.resume(other.position))
-            continue;
+        if (other.position.path != origin.log || other.is_listed || !file.begins_with(other.position)) continue;
+        if (origin.is_archived() && other.position.offset > 0) positions.push_back(&other.position);
+        // Two rotations in one directory can be equal by chance.
+        if (parent_dir(other.location) == parent_dir(seen.location)) continue;
         // The original's unread lines are read from the original.
-        const auto original = FollowedFile::open(other.location, disk_.logs.at(log).pattern->form);
-        if (original.ok() && (*original)->id() == id && !(*original)->is_compressed() && !file.is_compressed() &&
-            (*original)->size() == file.size() && (*original)->holds(file))
-            file.skip_all();
-        return;
+        const auto original = FollowedFile::open(other.location, disk_.logs.at(origin.log).pattern->form);
+        if (original.ok() && (*original)->id() == id && have_same_text(**original, file)) return file.skip_all();
     }
+    std::ranges::sort(positions, std::greater(), [](const FilePosition* one) { return one->offset; });
+    for (const FilePosition* const position : positions)
+        if (file.resume(*position)) return;
 }
 
 void FileTracker::Reconciler::locate(const File& seen, Tracked& tracked, FilePosition& position) {
@@ -544,7 +560,7 @@ bool FileTracker::Reconciler::is_pending_copy(const File& seen, FollowedFile& fi
         if (opened == nullptr) {
             const Result<FileLook> look = look_at(original.location);
             if (look.ok() && look->id == *current) continue;  // otherwise it was removed during this scan
-        } else if (!(file.is_compressed() ? holds_start_of(*opened, file) : opened->holds(file))) {
+        } else if (!holds_copy(*opened, file)) {
             continue;
         }
         if (is_uncertain || opened == nullptr) hold_watermark(seen);
@@ -584,8 +600,8 @@ void FileTracker::Reconciler::add_new(const File& seen) {
         file->skip_all();
     else if (seen.is_listed() && predates_tailing(seen, log))
         file->begin_near_end(history_bytes);
-    else if (is_rotated && origin->is_archived())
-        skip_copied_lines(*file, log);
+    else if (is_rotated && (origin->is_archived() || logs_[log].has_archived_file))
+        skip_copied_lines(seen, *file, *origin);
     track(seen, *file, log);
 }
 

@@ -332,20 +332,32 @@ TEST_CASE("a log that had only its header when it was last read is found in an a
     }
 }
 
-TEST_CASE("the unread lines of an archived file are not also read from its backup copy") {
-    tests::TailedFiles f;
-    f.append("app.log", "one\n");
-    for (int i = 0; i < 4; ++i)
-        f.read_all();
-    f.kill();
-    f.append("app.log", "two\n");
-    archive(f, "old/app.log.1");
-    f.append("app.log", "one\ntwo\n");
-    archive(f, "backup/app.log.1");
-    f.append("app.log", "three\n");
-    for (int i = 0; i < 6; ++i)
-        f.read_all();
-    CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "three", "two"});
+TEST_CASE("a rotated file and its backup copy are read once, whichever is compressed") {
+    for (const std::string directory : {"old/", "./"})
+        for (const std::string extension : {"", ".gz"})
+            for (const std::string backup_extension : {"", ".gz"}) {
+                INFO(directory, " ", extension, " ", backup_extension);
+                tests::TailedFiles f;
+                f.append("app.log", "id\none\n");
+                for (int i = 0; i < 4; ++i)
+                    f.read_all();
+                f.kill();
+                f.append("app.log", "two\n");
+                archive(f, fmt::format("{}app.log.2{}", directory, extension));
+                f.append("app.log", "id\none\ntwo\n");
+                archive(f, "backup/app.log.2" + backup_extension);
+                for (const std::string& to :
+                     {fmt::format("{}app.log.1{}", directory, extension), "backup/app.log.1" + backup_extension}) {
+                    f.append("app.log", "id\nthree\n");
+                    archive(f, to);
+                }
+                f.append("app.log", "id\nfour\n");
+                for (int i = 0; i < 6; ++i)
+                    f.read_all();
+                tests::TailedFiles::Texts found = f.sorted();
+                std::erase(found, "id");
+                CHECK(found == tests::TailedFiles::Texts{"four", "one", "three", "two"});
+            }
 }
 
 TEST_CASE("a header does not identify archived files of a log that rotates within its directory") {
