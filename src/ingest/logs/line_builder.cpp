@@ -185,20 +185,18 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
                       text);
     has_unique_times_ = has_unique_times_ || time_ns % MS_NS != 0 ||
                         (!lines_->lines.empty() && lines_->lines.back().time_ns != time_ns);
-    const size_t original_bytes = text.size();
-    if (text.size() > config_.line_bytes_max) {
-        text = truncated(text);
-        ++outcome_.cut;
-    }
     model::LogLines::Line& line = lines_->lines.emplace_back();
     line.time_ns = time_ns;
-    line.text = text;
+    line.text = truncated(text);
     line.metadata_begin = static_cast<uint32_t>(lines_->metadata.size());
     stream_of_.push_back(stream_);
     is_open_ = true;
     name_bits_ = 0;
     may_repeat_name_ = false;
-    if (text.size() < original_bytes) add_label("original_bytes", keep(std::to_string(original_bytes)));
+    if (text.size() > config_.line_bytes_max) {
+        ++outcome_.cut;
+        add_label("original_bytes", keep(std::to_string(text.size())));
+    }
     if (!is_replaced) return;
     const DateTime at = date_time_at(sent_ns / MS_NS);
     add_label("timestamp", keep(fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", at.year, at.month, at.day,
@@ -206,9 +204,22 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
 }
 
 std::string_view LineBuilder::truncated(std::string_view text) const {
-    if (text.size() <= config_.line_bytes_max) return text;
+    if (text.size() <= config_.line_bytes_max || defers_truncation_) return text;
     text = text.substr(0, config_.line_bytes_max);
     return text.substr(0, std::max(utf8_prefix(text), text.size() - std::min<size_t>(text.size(), 3)));
+}
+
+void LineBuilder::truncate(model::LogLines& lines) {
+    if (!std::exchange(defers_truncation_, false) || outcome_.cut == 0) return;
+    const auto marks_cut = [](const model::Label& label) {
+        return label.name.find("original_bytes") != std::string_view::npos;
+    };
+    for (model::LogLines::Line& line : lines.lines) {
+        if (std::ranges::none_of(lines.metadata_of(line), marks_cut)) continue;
+        line.text = truncated(line.text);
+        for (model::Label& field : std::span(lines.metadata).subspan(line.metadata_begin, line.metadata_count))
+            field.value = truncated(field.value);
+    }
 }
 
 void LineBuilder::add_label(std::string_view name, std::string_view value) {

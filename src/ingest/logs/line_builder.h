@@ -121,6 +121,9 @@ class LineBuilder {
 
     /// The lines that were accepted; afterwards nothing may be added. Others may read them once nobody changes them any more.
     [[nodiscard]] std::shared_ptr<model::LogLines> finish();
+    /// Redaction does not recognize half of a secret, so long texts can stay whole until `truncate` gets the finished lines.
+    void defer_truncation() { defers_truncation_ = true; }
+    void truncate(model::LogLines& lines);
     [[nodiscard]] LineOutcome& outcome() { return outcome_; }
     /// In the order of renaming, for redaction. Valid as long as the lines.
     [[nodiscard]] std::span<const RenamedField> renamed_fields() const { return renamed_; }
@@ -153,6 +156,7 @@ class LineBuilder {
     std::vector<RenamedField> renamed_;
     std::unordered_map<std::string_view, std::string_view> stored_names_;  // by original name
     bool tolerates_wrong_clocks_ = false;
+    bool defers_truncation_ = false;
     bool is_open_ = false;  // the last line may get labels
     LineOutcome outcome_;
     std::string mark_;

@@ -44,13 +44,15 @@ Hash128 key_of(const model::LogLines& lines, uint64_t part) {
 
 LineBuilder LogWriter::begin(std::string_view tenant) const {
     const int64_t now_ns = clock_.now_ns();
-    return {tenant,
-            config_,
-            {.now_ns = now_ns,
-             .oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
-             .newest_ns = now_ns + config_.future_ms_max * MS_NS,
-             .is_clock_behind = clock_.behind()},
-            &recent_};
+    LineBuilder out{tenant,
+                    config_,
+                    {.now_ns = now_ns,
+                     .oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
+                     .newest_ns = now_ns + config_.future_ms_max * MS_NS,
+                     .is_clock_behind = clock_.behind()},
+                    &recent_};
+    if (secrets_.is_enabled()) out.defer_truncation();
+    return out;
 }
 
 Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
@@ -58,7 +60,8 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     std::optional<Hash128> key;  // before redaction, which can make different requests equal
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
         key = key_of(*all, *part);
-    lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields(), config_.line_bytes_max));
+    lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields()));
+    lines.truncate(*all);
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns()));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};
     constexpr size_t SAMPLE_BYTES = 200;

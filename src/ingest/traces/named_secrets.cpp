@@ -70,7 +70,10 @@ constexpr FormText FORMS[] = {
     {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
     {R"re((\bpwd ?= ?)(?:\{[^}]*\}|"[^"]*"|'[^']*'|[^\s"'&;/\\][^\s"'&;\\]*))re",
      "$1[token]"},  // not the shell's PWD=/home
-    {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)</)re", "$1[token]</"},
+    {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)(<\\?/))re",
+     "$1[token]$2"},
+    // XML in Go's JSON, or in other XML
+    {R"re(((?:\\u003c|&lt;)(?:[\w.-]+:)?(?:NAME|pwd)(?:\\u003e|&gt;))[^"<]+?((?:\\u003c|&lt;)\\?/))re", "$1[token]$2"},
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
     {R"re((; ?name="(?:[^"]*WORDS\]?|token|pass)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
@@ -81,7 +84,8 @@ constexpr FormText FORMS[] = {
     {R"re((\bcurl[ "](?:[^\n|;&]*?[ "])??(?-i:-u|--user)[ =",']+[^\s:"']*:)[^\s"'\\]+)re", "$1[token]"},
     {R"re((\bmysql(?:dump|admin)?(?: [^\n|;&"]*?)?? (?-i:-p))(?:'[^']*'|[^\s"'\\]+))re", "$1[token]"},
     {R"re((\bsshpass +(?-i:-p) *)(?:'[^']*'|"[^"]*"|[^\s"'\\]+))re", "$1[token]"},
-    {R"re((://[^/\s:@"']*:)[^/\s"']+@)re", "$1[token]@"},
+    // PHP's JSON escapes slashes. SMTP and Azure user names contain an `@`.
+    {R"re((:\\*/\\*/[^/\s:"']*:)[^/\s"']+@)re", "$1[token]@"},
     {R"re((\w:)[^\s:"']+(@(?:tcp|unix)\())re", "$1[token]$2"},  // Go's MySQL driver
 };
 constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|\bpass|(?-i:[Pp]wd)))";
@@ -116,8 +120,8 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 /// In a statement or a pipeline of them. A password can contain spaces and quotes, so the rest of the line is redacted.
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
-    R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|\bpwd|[?&;-]sig(?:nature)?=|://[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass )"
+    R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|\bpwd|[?&;-]sig(?:nature)?=|:\\*/\\*/[^/\s@]*@|@(?:tcp|unix)\(|identified )"
+    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass |&lt;token|u003ctoken)"
     R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
@@ -126,7 +130,7 @@ constexpr std::string_view TRUNCATED =
     R"re(|(NAME\]? *(?:=>|[:=]) *')(?:[^'\\]|\\.)+\\?)re"
     R"re(|(--NAME +["'])[^"']+)re"
     R"re(|(<(?:[\w.-]+:)?NAME(?:\s[^<>]*)?>)(?:<!\[CDATA\[[^>]*|[^<]+<?\.*))re"  // an open XML element
-    R"re(|(://[^/\s:@"']*:)[^/\s"'@]+)re"                                        // a URL before its @
+    R"re(|(:\\*/\\*/[^/\s:@"']*:)[^/\s"'@]+)re"                                  // a URL before its @
     R"re(|\b(?-i:eyJ|gh[pousr]_|github_pat_|glpat-|xox[abposr]-|AKIA|ASIA|AIza|[sr]k_live_|sk-|[Bb]earer |Basic )re"
     R"re(|bf_[ailr]_))re"
     R"re([\w.~+/-]+)re"

@@ -18,6 +18,7 @@ std::vector<std::string> scrubbed(const SpanRulesConfig& config,
                                   uint64_t* had = nullptr) {
     const LogConfig limits;
     LineBuilder builder("default", limits, {.now_ns = 10, .oldest_ns = 0, .newest_ns = 20});
+    builder.defer_truncation();
     builder.begin_stream({{"app", "shop"}});
     for (const Line& line : lines) {
         builder.add(5, line.text);
@@ -25,8 +26,8 @@ std::vector<std::string> scrubbed(const SpanRulesConfig& config,
             builder.add_label(label.name, label.value);
     }
     const auto all = builder.finish();
-    const uint64_t count =
-        LineSecrets::make(config).value().apply(*all, builder.renamed_fields(), limits.line_bytes_max);
+    const uint64_t count = LineSecrets::make(config).value().apply(*all, builder.renamed_fields());
+    builder.truncate(*all);
     if (had != nullptr) *had = count;
     std::vector<std::string> out;
     for (const model::LogLines::Line& line : all->lines) {
@@ -74,10 +75,12 @@ TEST_CASE("truncation leaves no part of a password whose terminator is cut off")
     const std::string rest(800, 'y');
     for (const std::string& secret :
          {"<password>ZQZ horse " + rest + "</password>", "postgres://ann:ZQZ" + rest + "@db",
+          "<password><![CDATA[ZQZ > " + rest + "]]></password>", R"(s:8:"password";s:804:"ZQZ )" + rest + R"(";})",
           rest.substr(250) + " <password>ZQZ==</password><user>" + rest}) {
         const std::string text = fmt::format("{} {}", filler, secret);
         const std::string stored = scrubbed({.secrets = {"token"}}, {Line{text}}).front();
         CHECK(stored.starts_with(filler));
+        CHECK(stored.find(" original_bytes=") <= LogConfig().line_bytes_max);
         CHECK(stored.find("ZQZ") == std::string::npos);
     }
 }
@@ -96,6 +99,11 @@ TEST_CASE("values behind the name of a secret are replaced however a program wri
          R"({"password": "[token]", "passwd": "[token]", "secret": null})"},
         {R"({"msg":"{\"password\": \"hun\\\"ter2\",\"n\":1}"})", R"({"msg":"{\"password\": \"[token]\",\"n\":1}"})"},
         {R"({"msg":"run \"password=hunter2\" now"})", R"({"msg":"run \"password=[token]\" now"})"},
+        {R"({"dsn":"mysql:\/\/ann:hunter2@db\/shop"})", R"({"dsn":"mysql:\/\/ann:[token]@db\/shop"})"},
+        {"postgres://ann@server:hunter2@db/shop", "postgres://ann@server:[token]@db/shop"},
+        {R"(\u003cpassword\u003ea b\u003c/password\u003e)", R"(\u003cpassword\u003e[token]\u003c/password\u003e)"},
+        {R"(<password>a b<\/password>)", R"(<password>[token]<\/password>)"},
+        {"&lt;password&gt;a b&lt;/password&gt;", "&lt;password&gt;[token]&lt;/password&gt;"},
         {"{'password': 'hunter2', 'n': 1}", "{'password': '[token]', 'n': 1}"},
         {R"(Parameters: {"password"=>"hunter2"})", R"(Parameters: {"password"=>"[token]"})"},
         {"{Name:ann Password:hunter2 N:1}", "{Name:ann Password:[token] N:1}"},
