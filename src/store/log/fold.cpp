@@ -285,12 +285,9 @@ Status LogStoreImpl::rewrite(bool all) {
         TRY(rewrite_erased(*v));
         if (!all) return {};
     }
-    if (options_.config.retention_rules.empty()) return {};
-    for (const FileEntry& f : v->manifest.files) {
-        if (!is_in_span(f.kind)) continue;
-        const uint64_t due = rules_due(f.last_day);
-        if (due != 0 && due != f.rules) return merge_files({f.name}, "rewrite");  // one at a time
-    }
+    const auto due = [this](int32_t day) { return rules_due(day); };
+    for (const std::string& name : parts_to_rewrite(v->manifest.files, all, due))
+        TRY(merge_files({name}, "rewrite"));
     return {};
 }
 

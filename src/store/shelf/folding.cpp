@@ -73,4 +73,15 @@ std::set<std::string> files_to_fold(const std::vector<FileEntry>& files, bool ev
     return out;
 }
 
+std::vector<std::string> parts_to_rewrite(const std::vector<FileEntry>& files,
+                                          bool all,
+                                          const std::function<uint64_t(int32_t last_day)>& rules_due) {
+    std::vector<std::string> out;
+    for (const FileEntry& file : files) {
+        const uint64_t due = is_in_span(file.kind) && (all || out.empty()) ? rules_due(file.last_day) : 0;
+        if (due != 0 && due != file.rules) out.push_back(file.name);
+    }
+    return out;
+}
+
 }  // namespace belfry::store

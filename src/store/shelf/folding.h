@@ -3,6 +3,7 @@
 #include "store/shelf/manifest.h"
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,5 +31,10 @@ struct DaySpan {
 [[nodiscard]] std::set<std::string> files_to_fold(const std::vector<FileEntry>& files,
                                                   bool everything,
                                                   uint64_t bytes_max = UINT64_MAX);
+
+/// The parts that were not written under the retention rules that are now due for their last day: `all`, or the first one.
+[[nodiscard]] std::vector<std::string> parts_to_rewrite(const std::vector<FileEntry>& files,
+                                                        bool all,
+                                                        const std::function<uint64_t(int32_t last_day)>& rules_due);
 
 }  // namespace belfry::store

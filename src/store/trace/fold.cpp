@@ -279,15 +279,9 @@ int64_t TraceStoreImpl::applied_retention_ms(const Manifest& manifest, const std
 }
 
 Status TraceStoreImpl::rewrite(bool all) {
-    if (options_.config.retention_rules.empty()) return {};
-    const std::shared_ptr<const TraceView> v = shelf_.view();
-    for (const FileEntry& f : v->manifest.files) {
-        if (!is_in_span(f.kind)) continue;
-        const uint64_t due = rules_due(f.last_day);
-        if (due == 0 || due == f.rules) continue;
-        TRY(merge_files({f.name}, "rewrite", nullptr));
-        if (!all) break;
-    }
+    const auto due = [this](int32_t day) { return rules_due(day); };
+    for (const std::string& name : parts_to_rewrite(shelf_.view()->manifest.files, all, due))
+        TRY(merge_files({name}, "rewrite", nullptr));
     return {};
 }
 

@@ -291,6 +291,22 @@ TEST_CASE("a rule keeps some streams shorter than the others") {
     CHECK(store->status().stored_lines == bytes - 1 + 2);
 }
 
+TEST_CASE("a full compaction applies log retention rules to every part") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    store::LogStoreConfig config;
+    config.retention_rules = {{{*model::Matcher::make(model::Matcher::Op::equal, "app", "a")}, "", 3 * store::DAY_MS}};
+    auto store = open(dir, clock, config);
+    REQUIRE(store->apply(two_streams(NOW_MS - store::DAY_MS, "1"), 0).ok());
+    REQUIRE(store->apply(two_streams(NOW_MS, "2"), 1).ok());
+    REQUIRE(store->compact().ok());
+    REQUIRE(store->status().files.size() == 2);
+    clock.advance_ms(5 * store::DAY_MS);
+    REQUIRE(store->apply(two_streams(clock.now_ms(), "3"), 2).ok());
+    REQUIRE(store->compact().ok());
+    CHECK(store->status().stored_lines == 4);
+}
+
 TEST_CASE("volumes do not count lines that a retention rule has expired") {
     const TempDir dir;
     ManualClock clock(NOW_MS);
