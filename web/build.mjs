@@ -31,6 +31,11 @@ const deepPaths = () =>
     ),
   ].map((m) => m[1] + '/*');
 const hash = (bytes) => createHash('sha256').update(bytes).digest('hex').slice(0, 12);
+// memLevel sets the block size, and the best one differs between files.
+const compress = (bytes) =>
+  [3, 4, 5, 6, 7, 8, 9]
+    .map((memLevel) => gzipSync(bytes, { level: 9, memLevel }))
+    .reduce((best, packed) => (packed.length < best.length ? packed : best));
 
 async function once() {
   const common = {
@@ -85,6 +90,25 @@ async function once() {
     ...viewer.outputFiles,
   ])
     files.set('assets/' + basename(out.path), Buffer.from(out.contents));
+  // Which files the first page load needs, and each page after it: what their chunks import statically.
+  // test/budget.mjs weighs them.
+  const { outputs } = app.metafile;
+  const loadedWith = (f, seen = new Set()) => {
+    if (seen.has(f)) return seen;
+    seen.add(f);
+    for (const i of outputs[f].imports) if (i.kind === 'import-statement') loadedWith(i.path, seen);
+    return seen;
+  };
+  const asset = (f) => 'assets/' + basename(f);
+  const entries = Object.entries(outputs).filter(([, o]) => o.entryPoint);
+  const main = entries.find(([, o]) => o.entryPoint === 'src/main.tsx')[0];
+  const initial = loadedWith(main);
+  // A lazily loaded chunk need not import the initial ones for their side effects, and their hashed names compress badly.
+  const dropIfInitial = (statement, name) => (initial.has('dist/assets/' + name) ? '' : statement);
+  for (const f of Object.keys(outputs)
+    .filter((f) => !initial.has(f))
+    .map(asset))
+    files.set(f, Buffer.from(String(files.get(f)).replace(/import"\.\/([^"]+)";/g, dropIfInitial)));
   const mark = readFileSync(join(root, 'mark.svg'));
   files.set(`assets/mark.${hash(mark)}.svg`, mark);
 
@@ -120,25 +144,12 @@ async function once() {
   for (const path of [...pagePaths(), ...deepPaths()])
     add(path, 'index.html', html, 'no-cache', 'identity');
   for (const [file, bytes] of [...files].sort()) {
-    const packed = gzipSync(bytes, { level: 9, memLevel: 7 }); // smaller blocks suit these files
+    const packed = compress(bytes);
     const gz = packed.length < bytes.length;
     writeFileSync(join(dist, gz ? file + '.gz' : file), gz ? packed : bytes);
     add('/' + file, gz ? file + '.gz' : file, bytes, 'immutable', gz ? 'gzip' : 'identity');
   }
   writeFileSync(join(dist, 'manifest.txt'), rows.map((r) => r.join('\t')).join('\n') + '\n');
-  // Which files the first page load needs, and each page after it: what their chunks import statically.
-  // test/budget.mjs weighs them.
-  const { outputs } = app.metafile;
-  const loadedWith = (f, seen = new Set()) => {
-    if (seen.has(f)) return seen;
-    seen.add(f);
-    for (const i of outputs[f].imports) if (i.kind === 'import-statement') loadedWith(i.path, seen);
-    return seen;
-  };
-  const asset = (f) => 'assets/' + basename(f);
-  const entries = Object.entries(outputs).filter(([, o]) => o.entryPoint);
-  const main = entries.find(([, o]) => o.entryPoint === 'src/main.tsx')[0];
-  const initial = loadedWith(main);
   const beyond = (f) => [...loadedWith(f)].filter((g) => !initial.has(g)).map(asset);
   const pages = {};
   for (const [f, o] of entries) {

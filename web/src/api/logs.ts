@@ -41,7 +41,7 @@ export interface LinesAsked {
   limit: number;
   oldestFirst?: boolean;
   /** Omits unavailable shards, with a warning. */
-  partial?: boolean;
+  partial?: 'true';
 }
 
 export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Lines> {
@@ -50,7 +50,7 @@ export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Li
     { body } = await ask<Streams>(
       LOKI +
         'query_range' +
-        qs({ query, start, end, limit, direction, partial_response: p.partial ? 'true' : '' }),
+        qs({ query, start, end, limit, direction, partial_response: p.partial }),
       { signal, headers: { 'X-Loki-Response-Encoding-Flags': 'categorize-labels' } },
     );
   if (body.data.resultType !== 'streams')
@@ -79,7 +79,7 @@ export async function findLines(p: LinesAsked, signal?: AbortSignal): Promise<Li
   };
 }
 export const linesIn = (
-  p: { query: string; range: Range; limit: number; partial?: boolean },
+  p: { query: string; range: Range; limit: number; partial?: 'true' },
   signal?: AbortSignal,
 ): Promise<Lines> => findLines({ ...p, ...within(p.range) }, signal);
 

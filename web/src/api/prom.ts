@@ -66,9 +66,6 @@ export const queryRange = (
     { query, start: seconds(startMs), end: seconds(endMs), step: seconds(stepMs), ...more },
     signal,
   );
-/** Omits unavailable shards. Only for pages that always show the notes. */
-export const partialRange: typeof queryRange = (q, startMs, endMs, stepMs, signal) =>
-  queryRange(q, startMs, endMs, stepMs, signal, { partial_response: 'true' });
 export const query = (q: string, atMs: number, signal?: AbortSignal): Promise<Reply<InstantData>> =>
   post('/api/v1/query', { query: q, time: seconds(atMs) }, signal);
 

@@ -41,7 +41,7 @@ export function useLines(query: string | null, r: Range, key: string): Reading {
       query === null
         ? null
         : async (s): Promise<Found> => ({
-            ...(await linesIn({ query, range: r, limit: AT_FIRST, partial: true }, s)),
+            ...(await linesIn({ query, range: r, limit: AT_FIRST, partial: 'true' }, s)),
             query,
           }),
       [query, r.fromMs, r.toMs],

@@ -1,6 +1,6 @@
 // The explorer: names on the left, query and chart in the middle, what moves along on the right.
 import { useEffect, useState } from 'preact/hooks';
-import { partialRange } from '../../api/prom.ts';
+import { queryRange } from '../../api/prom.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { metricOf, metricQuery, metrics, metricsError, wantMetrics } from '../../state/catalog.ts';
@@ -17,6 +17,10 @@ import { Related, type Reference } from './related.tsx';
 import { Result } from './result.tsx';
 import { MetricTree } from './tree.tsx';
 import { useRange } from '../../state/query.ts';
+
+/** Omits unavailable shards, which this page names in its notes. */
+const partialRange: typeof queryRange = (q, startMs, endMs, stepMs, signal) =>
+  queryRange(q, startMs, endMs, stepMs, signal, { partial_response: 'true' });
 
 // The page opens on content: the first of these that the store has.
 const FIRST = ['node_cpu_seconds_total', 'node_load1', 'belfry_queue_append_bytes_total', 'up'];
