@@ -24,6 +24,7 @@ void FragmentResults::fail(Node& node, const Error& error) {
             .is_known_silent = node.is_known_silent,
             .has_ended = true,
             .has_contributed = node.has_contributed,
+            .received_bytes = node.received_bytes,
             .failure = error.message};
 }
 
