@@ -54,6 +54,12 @@ class ShardNode {
     void stop();
 
     [[nodiscard]] const ShardedMetrics& metrics() const { return metrics_; }
+    [[nodiscard]] const s3::Options& bucket() const { return bucket_; }
+    /// The node has verified that the topic and the bucket are its cluster's.
+    [[nodiscard]] bool has_joined() const {
+        const std::lock_guard lock(mutex_);
+        return group_ != nullptr;
+    }
 
     /// Starts the adoption, or completes it if its upload has ended. On the leader only.
     [[nodiscard]] Status adopt(bool deletes_local_copies);

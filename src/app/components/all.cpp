@@ -24,6 +24,7 @@
 #include "app/components/own_pages.h"
 #include "app/components/pxl.h"
 #include "app/components/receivers.h"
+#include "app/components/shard_backups.h"
 #include "app/components/shards.h"
 #include "app/components/socket_receivers.h"
 #include "app/components/topic_journal.h"
@@ -49,7 +50,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& blobs = data_path.blobs();
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
-    TRY(all.open<ShardComponent>(shared, data_path, catalog));
+    auto& shards = *TRY(all.open<ShardComponent>(shared, data_path, catalog));
     TRY(all.open<BlobApiComponent>(shared, blobs, traces));
     auto& alarms = *TRY(all.open<AlarmComponent>(shared, wal, catalog));
 
@@ -95,6 +96,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
         shared,
         AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications, traces}));
     auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
+    TRY(all.open<ShardBackupComponent>(shared, shards, backups.snapshots()));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));
     auto& nodes = *TRY(
         all.open<NodesComponent>(shared, all, NodesComponent::Uses{data_path, catalog, backups, threshold, sources}));

@@ -23,6 +23,9 @@ class ShardComponent final : public Component {
     ShardComponent(const ShardComponent&) = delete;
     ShardComponent& operator=(const ShardComponent&) = delete;
 
+    /// Null without shards.
+    [[nodiscard]] const shard::ShardNode* node() const { return node_.get(); }
+
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
     void start() override;

@@ -37,6 +37,10 @@ schema::Keys<ShardConfig> shard_keys() {
         schema::duration_key("shards.session_timeout", {6 * schema::SECOND, 5 * schema::MINUTE},
                              &ShardConfig::session_timeout_ms,
                              "The shards of a node that is down for this long move to other nodes."),
+        schema::duration_key("shards.backup_interval", {0, 365 * schema::DAY}, &ShardConfig::backup_interval_ms,
+                             "Time between backups of definitions, keys and topics to the bucket; 0 disables them."),
+        schema::count_key("shards.backups_kept", "backups", {1, 10'000}, &ShardConfig::backups_kept,
+                          "Number of scheduled backups to keep."),
         schema::switch_key("shards.accept_data_loss", &ShardConfig::accept_data_loss,
                            "Lets a shard skip records that Kafka has deleted too early, or that it cannot decode."),
     };

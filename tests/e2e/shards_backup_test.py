@@ -1,0 +1,43 @@
+"""The scheduled backups of a sharded server."""
+import os
+import shutil
+import subprocess
+
+from cluster_test import wait
+from fleet_rig import new_key
+from harness import BINARY, Server, check
+from shards_adoption_test import stored_lines, write_line
+from shards_rig import own_backends, wait_for_shards
+
+
+def test_a_lost_server_is_restored_from_its_scheduled_backup():
+    with own_backends() as backends:
+        env = backends.env(count=1, backup_interval="2s", backups_kept=2)
+        url = env["BELFRY_SHARDS__BUCKET"] + "/cluster-backups"
+
+        def run(*words):
+            return subprocess.run([BINARY, *words], env={**os.environ, **env}, capture_output=True, text=True)
+
+        def written():
+            return sum("wrote a scheduled backup" in line for line in server.output)
+
+        with Server(env=env) as server:
+            wait_for_shards(server)
+            wait("three backups", lambda: written() >= 3)
+            wait("the oldest is pruned", lambda: run("backups", "list", url).stdout.count("Z-") == 2)
+            backends.bucket.fault = lambda method, key: "throttle" if "cluster-backups" in key else None
+            wait("the failure is reported", lambda: "scheduled backup" in run("status", "--data", server.data).stdout)
+            key = new_key(server, "admin")["key"]
+            write_line(server, "sharded")
+            before = written()
+            backends.bucket.fault = lambda method, key: None
+            wait("two more backups", lambda: written() >= before + 2)
+            check("scheduled backup" not in run("status", "--data", server.data).stdout, "the failure has ended")
+            server.kill()
+            shutil.rmtree(server.data)
+            restored = run("restore", url, "--data", server.data)
+            check(restored.returncode == 0, restored.stderr)
+            wait_for_shards(server.start())
+            status = server.request("GET", "/api/v1/belfry/keys", headers={"Authorization": "Bearer " + key})[0]
+            check(status == 200, "the key was restored")
+            check(stored_lines(server) == ["sharded"], stored_lines(server))
