@@ -82,6 +82,39 @@ class SamplePieces {
     size_t bytes_ = 0;
 };
 
+/// The common request has only valid float samples, and fits in one record per shard. Empty for any other.
+std::optional<Pieces> split_plain_samples(const ingest::WireBatch& batch,
+                                          const ingest::ValidRows& valid,
+                                          std::string_view receiver,
+                                          uint32_t count) {
+    if (valid.outcome.accepted_samples != batch.samples.size() || !batch.histograms.empty() ||
+        !batch.start_rows.empty() || !batch.exemplars.empty() || !batch.metadata.empty())
+        return std::nullopt;
+    struct Share {
+        std::vector<const ingest::ValidRows::Series*> series;
+        size_t bytes = 0;
+    };
+    std::vector<Share> shares(count);
+    for (Share& share : shares)
+        share.series.reserve(valid.series.size() / count * 3 / 2);
+    for (const ingest::ValidRows::Series& series : valid.series) {
+        Share& share = shares[series.hash % count];
+        const size_t first = series.row == 0 ? 0 : batch.series[series.row - 1].samples_end;
+        share.series.push_back(&series);
+        share.bytes +=
+            series.labels.bytes().size() + 8 + (batch.series[series.row].samples_end - first) * sizeof(model::Sample);
+        if (share.bytes > PIECE_BYTES_MAX) return std::nullopt;
+    }
+    Pieces out;
+    for (uint32_t shard = 0; shard < count; ++shard) {
+        if (shares[shard].series.empty()) continue;
+        std::string& bytes = out.emplace_back(shard, RecordKind::samples, "").bytes;
+        bytes.reserve(shares[shard].bytes);
+        cluster::append_sample_values(batch, shares[shard].series, receiver, bytes);
+    }
+    return out;
+}
+
 /// Gives `out`, a copy of `all`, only these spans, and the scopes and resources that they use.
 void select_spans(const model::SpanBatch& all, std::span<const model::Span> spans, model::SpanBatch& out) {
     std::map<uint32_t, uint32_t> scopes;
@@ -125,6 +158,15 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
                                    uint32_t count,
                                    const HasThreshold& has_threshold) {
     SplitSamples out{.replicated = {.decoder = batch.decoder, .tenant = batch.tenant, .metadata = batch.metadata}};
+    const auto needs_replica = [&](const ingest::ValidRows::Series& series) {
+        return has_threshold && has_threshold(series.labels.metric_name());
+    };
+    if (std::ranges::none_of(valid.series, needs_replica)) {
+        if (std::optional<Pieces> pieces = split_plain_samples(batch, valid, receiver, count)) {
+            out.pieces = *std::move(pieces);
+            return out;
+        }
+    }
     std::vector<SamplePieces> shards;
     shards.reserve(count);
     for (uint32_t shard = 0; shard < count; ++shard)
@@ -132,7 +174,7 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
     auto exemplar = valid.exemplars.begin();
     for (const ingest::ValidRows::Series& series : valid.series) {
         SamplePieces& pieces = shards[series.hash % count];
-        const bool is_replicated = has_threshold && has_threshold(series.labels.metric_name());
+        const bool is_replicated = needs_replica(series);
         if (is_replicated) out.replicated.add_series(batch.series[series.row].wire);
         const size_t first = series.row == 0 ? 0 : batch.series[series.row - 1].samples_end;
         for (size_t row = first; row < batch.series[series.row].samples_end; ++row) {

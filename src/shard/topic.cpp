@@ -89,7 +89,7 @@ Status ShardTopic::open_producer() {
                                                            {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
                                                           {{"client.id", "belfry"},
                                                            {"compression.type", "lz4"},
-                                                           {"linger.ms", "5"},
+                                                           {"linger.ms", "10"},
                                                            {"socket.nagle.disable", "true"},
                                                            {"reconnect.backoff.max.ms", "2000"},
                                                            {"message.max.bytes", MESSAGE_BYTES_MAX},
@@ -300,7 +300,8 @@ Result<std::vector<int64_t>> ShardTopic::fetch_end_offsets() {
     }
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return out;
     return make_error(Code::unavailable, "Kafka (shards.brokers) does not report its offsets: {}",
-                      rd_kafka_err2str(error));
+                      error == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION ? "a partition has no reachable leader"
+                                                                    : rd_kafka_err2str(error));
 }
 
 Result<int64_t> ShardTopic::start_offset(uint32_t shard) const {

@@ -22,7 +22,7 @@ ITEMS = 2_000  # per request
 FIRST_MS = (int(time.time()) - 120) * 1000
 
 
-def sample_requests(count=4_800):
+def sample_requests(count=4_800, connections=CONNECTIONS):
     """As from Prometheus, each series stays on one connection."""
 
     def template(sender):
@@ -31,9 +31,9 @@ def sample_requests(count=4_800):
         )
         return write_request([(one, [(FIRST_MS, n)]) for n, one in enumerate(labels)])
 
-    templates = [template(sender) for sender in range(CONNECTIONS)]
+    templates = [template(sender) for sender in range(connections)]
     bodies = (
-        templates[n % CONNECTIONS].replace(varint(FIRST_MS), varint(FIRST_MS + n // CONNECTIONS)) for n in range(count)
+        templates[n % connections].replace(varint(FIRST_MS), varint(FIRST_MS + n // connections)) for n in range(count)
     )
     return [("/api/v1/write", body, WRITE_HEADERS) for body in bodies]
 
@@ -60,7 +60,7 @@ def span_requests(count=360):
     return [("/v1/traces", body, AS_JSON) for body in bodies]
 
 
-def measure(nodes, requests):
+def measure(nodes, requests, connections=CONNECTIONS):
     """Microseconds of CPU per item, bytes per item from Kafka, and the busiest node's shares."""
 
     def consumed():
@@ -69,13 +69,13 @@ def measure(nodes, requests):
     def send(sender):
         node = nodes[sender % len(nodes)]
         with contextlib.closing(node.connection()) as connection:
-            for path, body, headers in requests[sender::CONNECTIONS]:
+            for path, body, headers in requests[sender::connections]:
                 status, answer, _ = node.request("POST", path, body, headers, connection)
                 check(status in (200, 204), f"{path}: HTTP {status} {answer[:200]!r}")
 
     before, bytes_before = [node.cpu_s() for node in nodes], consumed()
-    with concurrent.futures.ThreadPoolExecutor(CONNECTIONS) as pool:
-        list(pool.map(send, range(CONNECTIONS)))
+    with concurrent.futures.ThreadPoolExecutor(connections) as pool:
+        list(pool.map(send, range(connections)))
     wait("no lag", lambda: all(shard.get("lag_records") == 0 for shard in shard_status(nodes[0])["shards"]))
     time.sleep(1)
     used = [node.cpu_s() - start for node, start in zip(nodes, before)]
@@ -91,12 +91,12 @@ def idle_cost(nodes, seconds=10):
     return f"idle {cores:.1%} of a core, {sum(node.memory_mb() for node in nodes):.0f} MB"
 
 
-def query_cost(nodes, count=300):
+def query_cost(nodes, connections, count=300):
     """Of a small aggregation, so that the fan-out dominates."""
     before, start = [node.cpu_s() for node in nodes], time.monotonic()
     for _ in range(count):
         check(
-            nodes[0].query("count(metric_1)", FIRST_MS // 1000)[0]["value"][1] == str(CONNECTIONS * ITEMS // 50),
+            nodes[0].query("count(metric_1)", FIRST_MS // 1000)[0]["value"][1] == str(connections * ITEMS // 50),
             "the count",
         )
     latency_ms = (time.monotonic() - start) / count * 1000
@@ -105,19 +105,26 @@ def query_cost(nodes, count=300):
 
 
 def main():
-    loads = {"sample": sample_requests(), "line": line_requests(), "span": span_requests()}
+    loads = {
+        scale: {
+            "sample": sample_requests(4_800 * scale, CONNECTIONS * scale),
+            "line": line_requests(300 * scale),
+            "span": span_requests(360 * scale),
+        }
+        for scale in (1, 2)
+    }
 
-    def report(title, nodes):
+    def report(title, nodes, scale=1):
         print(f"{title}: {idle_cost(nodes)}")
-        for item, requests in loads.items():
-            print(f"  {item} {measure(nodes, requests)}")
-        print(f"  {query_cost(nodes)}", flush=True)
+        for item, requests in loads[scale].items():
+            print(f"  {item} {measure(nodes, requests, CONNECTIONS * scale)}")
+        print(f"  {query_cost(nodes, CONNECTIONS * scale)}", flush=True)
 
     with Server(env=QUIET) as server:
         report("single node", [server])
-    for size in (3, 6):
+    for size, scale in ((3, 1), (6, 1), (6, 2)):
         with own_backends() as backends, backends.cluster(size, count=SHARDS, checkpoint_interval="5m") as cluster:
-            report(f"{size} nodes", cluster.nodes)
+            report(f"{size} nodes, {scale}x load", cluster.nodes, scale)
 
 
 if __name__ == "__main__":

@@ -87,6 +87,37 @@ TEST_CASE("a long log stream is cut into records that keep its lines, their orde
     CHECK(next == 30);
 }
 
+TEST_CASE("plain samples reach their shards in order, in one record or in several") {
+    const std::array<model::Labels, 3> labels{model::Labels{{"__name__", "a"}}, model::Labels{{"__name__", "b"}},
+                                              model::Labels{{"__name__", "c"}}};
+    for (const int64_t count : {1, 200, 40'000}) {
+        ingest::WireBatch batch{.decoder = &ingest::canonical_label_decoder(), .tenant = "t"};
+        ingest::ValidRows valid;
+        for (uint32_t row = 0; row < labels.size(); ++row) {
+            batch.add_series(labels[row].bytes());
+            valid.series.push_back({row, labels[row], row});
+            for (int64_t time_ms = 0; time_ms < count; ++time_ms)
+                batch.add_sample(time_ms, row);
+        }
+        valid.samples.assign(batch.samples.size(), true);
+        valid.outcome.accepted_samples = batch.samples.size();
+        std::vector<int64_t> next(labels.size());
+        const shard::SplitSamples split = shard::split_samples(batch, valid, "test", 2, nullptr).value();
+        for (const shard::Piece& piece : split.pieces) {
+            const cluster::ForwardedSamples read = cluster::decode_samples(payload_of(piece)).value();
+            CHECK(read.tenant == "t");
+            size_t at = 0;
+            for (const ingest::WireBatch::Series& series : read.batch.series)
+                for (; at < series.samples_end; ++at) {
+                    const auto row = static_cast<size_t>(read.batch.samples[at].value);
+                    next.at(row) += series.wire == labels.at(row).bytes() && piece.shard == row % 2 &&
+                                    read.batch.samples[at].time_ms == next[row];
+                }
+        }
+        CHECK(next == std::vector(labels.size(), count));
+    }
+}
+
 TEST_CASE("only valid samples go to the shards, and only those of threshold alarms are replicated") {
     const model::Labels watched{{"__name__", "watched"}};
     const model::Labels bulk{{"__name__", "bulk"}};

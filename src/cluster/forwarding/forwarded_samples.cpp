@@ -47,6 +47,14 @@ bool get_column(ByteReader& in, std::vector<uint32_t>& rows, size_t end, const G
     return true;
 }
 
+void put_samples(const ingest::WireBatch& batch, size_t series, std::string& out) {
+    static_assert(sizeof(model::Sample) == 16 && offsetof(model::Sample, time_ms) == 0);
+    const size_t first = series == 0 ? 0 : batch.series[series - 1].samples_end;
+    const size_t count = batch.series[series].samples_end - first;
+    put_varint(out, count);
+    out.append(reinterpret_cast<const char*>(batch.samples.data() + first), count * sizeof(model::Sample));
+}
+
 void put_columns(const ingest::WireBatch& batch, std::string& out) {
     put_column(out, batch.histogram_rows, [&](size_t i) {
         put_le(out, static_cast<uint8_t>(batch.histogram_counts[i]));
@@ -129,14 +137,23 @@ Result<std::string> encode_samples(const ingest::WireBatch& batch,
             put_sized(out, series.wire);
         else
             put_sized(out, TRY(canonical(batch, series.wire)));
-        put_varint(out, series.samples_end - row);
-        for (; row < series.samples_end; ++row) {
-            put_le(out, batch.samples[row].time_ms);
-            put_le(out, batch.samples[row].value);
-        }
+        put_samples(batch, row++, out);
     }
     if (parts == SampleParts::all) put_columns(batch, out);
     return out;
+}
+
+[[gnu::flatten]] void append_sample_values(const ingest::WireBatch& batch,
+                                           std::span<const ingest::ValidRows::Series* const> series,
+                                           std::string_view receiver,
+                                           std::string& out) {
+    put_sized(out, receiver);
+    put_sized(out, batch.tenant);
+    put_varint(out, series.size());
+    for (const ingest::ValidRows::Series* one : series) {
+        put_sized(out, one->labels.bytes());
+        put_samples(batch, one->row, out);
+    }
 }
 
 Result<ForwardedSamples> decode_samples(std::string_view bytes, SampleLabels trust) {

@@ -28,6 +28,12 @@ enum class SampleLabels { unchecked, validated };
                                                  SampleParts parts = SampleParts::all,
                                                  SampleLabels labels = SampleLabels::unchecked);
 
+/// Like `encode_samples` with `values`, for the given series of a batch, which need not be copied into a batch of their own.
+void append_sample_values(const ingest::WireBatch& batch,
+                          std::span<const ingest::ValidRows::Series* const> series,
+                          std::string_view receiver,
+                          std::string& out);
+
 /// The views of `batch` are into the bytes it was read from.
 struct ForwardedSamples {
     std::string receiver;

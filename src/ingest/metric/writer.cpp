@@ -674,7 +674,8 @@ Status MetricWriter::validate_series(const WireBatch& batch, Scratch& s, ValidRo
         for (uint32_t row = 0; row < s.rows.size(); ++row) {
             entry = s.rows[row].wanted ? out.cache->find(s.rows[row].key, entry) : nullptr;
             if (entry == nullptr) continue;
-            out.series.push_back({row, entry->labels, entry->hash});
+            out.series.emplace_back() = {row, entry->labels, entry->hash};
+            __builtin_prefetch(entry->labels.bytes().data());
             s.rows[row].wanted = false;
         }
     }
