@@ -143,6 +143,22 @@ def test_an_export_keeps_the_intact_samples_and_reports_the_corrupt_block():
         check(sum(len(one["values"]) for one in series) == intact + 600 and "corrupt block" in last["warning"], last)
 
 
+def test_a_lost_metric_file_costs_only_its_samples_and_a_backup_reports_it():
+    for lost in range(3):
+        with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
+            now_ms = int(time.time()) * 1000
+            for n in range(4):
+                server.write([({"__name__": "m", "i": str(i)}, [(now_ms - 9000 + n, 1)]) for i in range(10)])
+                check(belfry("backup", f"{scratch}/{n}", "--data", server.data).returncode == 0, "it also flushes")
+            server.stop()
+            os.remove(sorted(glob.glob(f"{server.data}/metrics/seal-*.mdb"))[lost])
+            found = server.start().query("sum(count_over_time(m[1h]))")
+            check(found and found[0]["value"][1] == "30", (lost, found))
+            made = belfry("backup", scratch + "/copy", "--data", server.data)
+            check(made.returncode == 1 and "metrics/quarantine/" in made.stderr, made)
+            check(belfry("verify", scratch + "/copy").returncode == 1, "the backup is incomplete")
+
+
 def test_a_backup_and_the_scrubber_report_corrupt_topics():
     with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as scratch:
         server.request("POST", "/api/v1/belfry/queue/topics/t/records", json.dumps({"value": "needle"}))

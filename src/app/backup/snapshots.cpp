@@ -1,5 +1,6 @@
 #include "app/backup/snapshots.h"
 
+#include "app/backup/verification.h"
 #include "base/log.h"
 #include "datapath/file_checks.h"
 
@@ -50,9 +51,14 @@ Status Snapshots::copy_to(const std::string& directory, bool with_head, bool for
     return parts_.copy_to(directory, with_head);
 }
 
-Result<std::unique_ptr<ArchiveSource>> Snapshots::open_source(const std::string& directory, int64_t time_s) const {
+Result<std::unique_ptr<ArchiveSource>> Snapshots::open_source(const std::string& directory,
+                                                              int64_t time_s,
+                                                              bool for_restore) const {
     const datapath::Layout copy(directory);
     std::string corrupt_files;
+    if (for_restore)
+        for (const std::string& loss : TRY(earlier_losses(parts_.files, parts_.data)))
+            corrupt_files += loss + "\n";
     for (const std::string& name : TRY(datapath::checked_files(parts_.files, copy))) {
         const std::string problem = TRY(datapath::find_corruption(parts_.files, copy, name, parts_.pace));
         if (problem.empty()) continue;
@@ -73,7 +79,7 @@ Result<std::string> Snapshots::create(bool with_head, bool for_restore) {
     auto work = [&]() -> Status {
         TRY(copy_to(making, with_head, for_restore));
         // read once to verify the files and compute the checksums
-        const std::unique_ptr<ArchiveSource> source = TRY(open_source(making, 0));
+        const std::unique_ptr<ArchiveSource> source = TRY(open_source(making, 0, for_restore));
         std::string part;
         while (TRY(source->next(part)))
             part.clear();
@@ -131,7 +137,7 @@ Result<std::function<Result<bool>(std::string& out)>> Snapshots::stream() {
         stream.reset(new Stream{parts_.files, parts_.directory + "/" + std::string(FOR_BACKUP) + new_name(), nullptr});
     }
     TRY(copy_to(stream->directory, true, true).context("create a backup"));
-    stream->source = TRY(open_source(stream->directory, parts_.clock.now_ms() / 1000));
+    stream->source = TRY(open_source(stream->directory, parts_.clock.now_ms() / 1000, true));
     return std::function<Result<bool>(std::string&)>([stream](std::string& out) { return stream->source->next(out); });
 }
 

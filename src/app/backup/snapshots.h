@@ -57,7 +57,8 @@ class Snapshots {
     [[nodiscard]] Status copy_to(const std::string& directory, bool with_head, bool for_restore) const;
     /// Verifies the files outside the stores; the source verifies the others.
     [[nodiscard]] Result<std::unique_ptr<ArchiveSource>> open_source(const std::string& directory,
-                                                                     int64_t time_s) const;
+                                                                     int64_t time_s,
+                                                                     bool for_restore) const;
     const Parts parts_;
     std::mutex mutex_;  // one at a time; guards serial_
     uint64_t serial_ = 0;

@@ -52,10 +52,6 @@ Status verify_store(FileSystem& files, const std::string& directory, const Store
         ++out.files;
         out.bytes += file.bytes;
     }
-    const std::string quarantine = fmt::format("{}/{}", directory, store::Folder::QUARANTINE);
-    if (!files.exists(quarantine)) return {};
-    for (const std::string& name : TRY(files.list(quarantine)))
-        report(fmt::format("{}/{}", store::Folder::QUARANTINE, name), "data was lost to earlier corruption");
     return {};
 }
 
@@ -67,12 +63,6 @@ Status verify_other_files(FileSystem& files, const datapath::Layout& data, Verif
         const Result<uint64_t> bytes = files.disk_usage(data.file(name));  // it may be gone by now
         ++out.files;
         out.bytes += bytes.ok() ? *bytes : 0;
-    }
-    for (const datapath::Entry& row : {datapath::entry::WAL, datapath::entry::TOPICS}) {
-        if (!files.exists(data.path_of(row))) continue;
-        for (const std::string& name : TRY(files.list(data.path_of(row))))
-            if (name.ends_with(".bad"))
-                out.problems.push_back(fmt::format("{}/{}: data was lost to earlier corruption", row.name, name));
     }
     return {};
 }
@@ -118,6 +108,23 @@ kv::CheckValues value_check_of(std::string_view name) {
     return nullptr;
 }
 
+Result<std::vector<std::string>> earlier_losses(FileSystem& files, const std::string& directory) {
+    std::vector<std::string> out;
+    const auto add = [&](std::string_view folder, std::string_view suffix) -> Status {
+        const std::string path = fmt::format("{}/{}", directory, folder);
+        if (!files.exists(path)) return {};
+        for (const std::string& name : TRY(files.list(path)))
+            if (name.ends_with(suffix))
+                out.push_back(fmt::format("{}/{}: data was lost to earlier corruption", folder, name));
+        return {};
+    };
+    for (const StoreFormat& format : STORE_FORMATS)
+        TRY(add(fmt::format("{}/{}", format.entry.name, store::Folder::QUARANTINE), ""));
+    for (const datapath::Entry& row : {datapath::entry::WAL, datapath::entry::TOPICS})
+        TRY(add(row.name, ".bad"));
+    return out;
+}
+
 Result<Verification> verify_directory(FileSystem& files, const std::string& directory) {
     const datapath::Layout data(directory);
     Verification out;
@@ -135,6 +142,8 @@ Result<Verification> verify_directory(FileSystem& files, const std::string& dire
         out.problems.push_back(name + ": missing");
     if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
     TRY(verify_other_files(files, data, out));
+    for (std::string& loss : TRY(earlier_losses(files, directory)))
+        out.problems.push_back(std::move(loss));
     return out;
 }
 

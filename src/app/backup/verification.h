@@ -14,6 +14,9 @@ namespace belfry::app {
 /// The check for the values of a store file, by its path below a data directory: "logs/part-1-2.mdb". Null for other files.
 [[nodiscard]] kv::CheckValues value_check_of(std::string_view name);
 
+/// The quarantined files of a data directory, as "file: what is wrong".
+[[nodiscard]] Result<std::vector<std::string>> earlier_losses(FileSystem& files, const std::string& directory);
+
 struct Verification {
     uint64_t files = 0;
     uint64_t bytes = 0;

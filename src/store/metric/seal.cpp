@@ -64,7 +64,13 @@ Result<FileEntry> MetricStoreImpl::write_head(const MetricHead& head, uint64_t s
         }
     }
     TRY(chunks.finish());
-    TRY(write_series_table(builder, index_, head.changed_slots));
+    std::vector<Slot> defined = head.changed_slots;
+    label_copies_.begin_file(next.manifest, name);
+    for (const SlotRange& r : ranges)
+        if (!std::ranges::binary_search(head.changed_slots, r.slot) && label_copies_.add(r.slot))
+            defined.push_back(r.slot);
+    std::ranges::inplace_merge(defined, defined.begin() + std::ssize(head.changed_slots));
+    TRY(write_series_table(builder, index_, defined));
     TRY(write_metadata_table(builder, head.changed_metadata));
     ExemplarWriter exemplars(builder, SEAL_EXM);
     for (const auto& [slot, of_slot] : head.exemplars().all())

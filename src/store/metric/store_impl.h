@@ -2,6 +2,7 @@
 
 #include "store/metric/head_epoch.h"
 #include "store/metric/head_index.h"
+#include "store/metric/label_copies.h"
 #include "store/metric/manifest.h"
 #include "store/metric/metric_store.h"
 #include "store/metric/part_reader.h"
@@ -184,6 +185,8 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
     bool keep_goes_on_ = false;        // more spans are due
     size_t keep_planned_ = 0;          // when this run of rewriting began
     bool series_file_is_old_ = false;  // it names metadata that is gone
+
+    LabelCopies label_copies_;  // under flush_mutex_
 
     // under write_mutex_, which also orders writes against the removal of series
     std::vector<Slot> changed_slots_;
