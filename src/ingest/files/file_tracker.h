@@ -151,7 +151,9 @@ class FileTracker::Reconciler {
     bool confirm_scheme(const File& seen, const std::string& log);
     void confirm_scheme_by_unlinked(const File& seen);
     void confirm_scheme_by_header(const File& seen);
-    void skip_copied_lines(const File& seen, FollowedFile& file, const RotationOrigin& origin) const;
+    [[nodiscard]] bool is_backup_copy(const File& seen, const FollowedFile& file, const std::string& log);
+    void skip_copied_lines(FollowedFile& file, const std::string& log) const;
+    [[nodiscard]] bool belongs_to_other_log(const File& seen, const FilePosition& position) const;
     /// Updates where a tracked file is, and which log it belongs to.
     void locate(const File& seen, Tracked& tracked, FilePosition& position);
     void track(const File& seen, FollowedFile& file, const std::string& log);

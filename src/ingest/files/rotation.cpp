@@ -223,19 +223,25 @@ void FileTracker::Reconciler::confirm_scheme_by_header(const File& seen) {
 }
 
 /// An archive directory may also receive backup copies of rotated files. A scan can find either of the two first.
-void FileTracker::Reconciler::skip_copied_lines(const File& seen,
-                                                FollowedFile& file,
-                                                const RotationOrigin& origin) const {
-    std::vector<const FilePosition*> positions;
-    for (const auto& [id, other] : tracker_.tracked_) {
-        if (other.position.path != origin.log || other.is_listed || !file.begins_with(other.position)) continue;
-        if (origin.is_archived() && other.position.offset > 0) positions.push_back(&other.position);
+bool FileTracker::Reconciler::is_backup_copy(const File& seen, const FollowedFile& file, const std::string& log) {
+    if (!logs_[log].has_archived_file && std::ranges::none_of(seen.origins, &RotationOrigin::is_archived)) return false;
+    return std::ranges::any_of(tracker_.tracked_, [&](const auto& entry) {
+        const Tracked& other = entry.second;
         // Two rotations in one directory can be equal by chance.
-        if (parent_dir(other.location) == parent_dir(seen.location)) continue;
-        // The original's unread lines are read from the original.
-        const auto original = FollowedFile::open(other.location, disk_.logs.at(origin.log).pattern->form);
-        if (original.ok() && (*original)->id() == id && have_same_text(**original, file)) return file.skip_all();
-    }
+        if (other.position.path != log || other.is_listed || parent_dir(other.location) == parent_dir(seen.location) ||
+            !file.begins_with(other.position))
+            return false;
+        const auto original = FollowedFile::open(other.location, disk_.logs.at(log).pattern->form);
+        return original.ok() && (*original)->id() == entry.first && have_same_text(**original, file);
+    });
+}
+
+/// For a copy whose original is gone, or has grown since.
+void FileTracker::Reconciler::skip_copied_lines(FollowedFile& file, const std::string& log) const {
+    std::vector<const FilePosition*> positions;
+    for (const auto& [id, other] : tracker_.tracked_)
+        if (other.position.path == log && !other.is_listed && other.position.offset > 0)
+            positions.push_back(&other.position);
     std::ranges::sort(positions, std::greater(), [](const FilePosition* one) { return one->offset; });
     for (const FilePosition* const position : positions)
         if (file.resume(*position)) return;
@@ -253,6 +259,18 @@ void FileTracker::Reconciler::locate(const File& seen, Tracked& tracked, FilePos
     tracked.is_listed = seen.is_listed();
     tracked.missing_since_ms.reset();
     tracked.was_offered = false;
+}
+
+/// A rotated file of another log can have both the inode and the banner of a file of which only that banner is known.
+bool FileTracker::Reconciler::belongs_to_other_log(const File& seen, const FilePosition& position) const {
+    if (seen.is_listed() || seen.origins.empty() || is_old(seen) || position.is_complete() ||
+        std::ranges::count(seen.origins, position.path, &RotationOrigin::log) > 0)
+        return false;
+    // A rename neither compresses a file nor moves it among the rotations of another directory's log.
+    return position.offset == 0 || std::ranges::any_of(seen.origins, [&](const RotationOrigin& one) {
+               return former_logs_.contains(one.log) && disk_.logs.at(one.log).current &&
+                      (CompressedText::has_name(seen.location) || parent_dir(one.log) != parent_dir(position.path));
+           });
 }
 
 /// Checks that a tracked inode still has the content that was read.
@@ -279,9 +297,7 @@ void FileTracker::Reconciler::verify(const File& seen) {
     // The inode of an empty file may have been reused, and nothing was read that could be lost.
     const bool has_other_name = !seen.origins.empty() || (seen.is_listed() && seen.path != tracked.position.path);
     if (tracked.position.begin_bytes == 0 && has_other_name) return tracker_.forget(id);
-    // A rotated file of another log can have both the inode and the banner of an unread file.
-    if (tracked.position.offset == 0 && !seen.is_listed() && !seen.origins.empty() && !is_old(seen) &&
-        std::ranges::count(seen.origins, tracked.position.path, &RotationOrigin::log) == 0) {
+    if (belongs_to_other_log(seen, tracked.position)) {
         tracker_.add_orphan(tracked.position, tracked.changed_ms);
         return tracker_.forget(id);
     }
@@ -531,6 +547,11 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
         if (match != candidates.end()) file.skip_all();
     }
     if (match == candidates.end() || (!is_replacement && is_pending_copy(seen, file))) return false;
+    // The position of a file that had only a header matches the backups of all later files.
+    const FilePosition& known = tracker_.tracked_.at(*match).position;
+    const bool has_grown =
+        known.begin_bytes < fingerprint.begin_bytes || known.line_hashes.size() < file.position().line_hashes.size();
+    if (!is_replacement && has_grown && is_backup_copy(seen, file, log)) return false;
     std::erase(state.orphans, *match);
     std::erase(state.unlinked, *match);
     tracker_.forget(*match);
@@ -596,12 +617,13 @@ void FileTracker::Reconciler::add_new(const File& seen) {
     const bool exceeds_history = is_first_run && (logs_[log].history_bytes += file->size()) > history_bytes;
     // Every day of a log with the date in its name would otherwise get its own files.history_bytes.
     const bool is_archived = is_first_run && file->is_compressed() && !disk_.logs.at(log).current;
-    if (!seen.is_listed() && (is_old(seen) || exceeds_history || is_archived))
+    if ((!seen.is_listed() && (is_old(seen) || exceeds_history || is_archived)) ||
+        (is_rotated && is_backup_copy(seen, *file, log)))
         file->skip_all();
     else if (seen.is_listed() && predates_tailing(seen, log))
         file->begin_near_end(history_bytes);
-    else if (is_rotated && (origin->is_archived() || logs_[log].has_archived_file))
-        skip_copied_lines(seen, *file, *origin);
+    else if (is_rotated && origin->is_archived())
+        skip_copied_lines(*file, log);
     track(seen, *file, log);
 }
 

@@ -29,6 +29,9 @@ constexpr FormText FORMS[] = {
     {R"re(('NAME'\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
     // Python's tuples, and long strings that pprint has wrapped
     {R"re(('NAME'\s*:\s*)(?:\((?:\s*STRING,?)+\s*\)|STRING(?:\n +STRING)+))re", "$1'[token]'"},
+    {R"re((""NAME""\s*:\s*"")(?:\\""|\\[^"]|[^"\\])+)re", "$1[token]"},  // JSON in CSV
+    // A quoted name, and a string in a constructor: SQL, Rust and Erlang
+    {R"re(((?:["`\[]NAME["`\]] *= *|"NAME": *(?:\w+\()+|<<"NAME">> *(?:=>|,) *<<))STRING)re", "$1[token]"},
     // Objects as Node.js, Python, Ruby, Go and PHP print them
     {R"re(((?:\bNAME|'NAME'|"NAME")(?: *=> *| ?: *|=))(?:\[\s*STRING(?:\s*,\s*STRING)*,?\s*\]|OBJECT))re", "$1[token]"},
     {R"re(('NAME'\s*:\s*)\[[^\]]+\])re", "$1'[token]'"},
@@ -68,7 +71,7 @@ constexpr FormText FORMS[] = {
     {R"re((\b(?:password|identified(?: with \w+)? by) +')(?:[^']|'')+)re", "$1[token]"},  // SQL
     {R"re(("--?NAME"\s*,\s*")(?:[^"\\-]|\\.)(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
-    {R"re((\bpwd ?= ?)(?:\{[^}]*\}|"[^"]*"|'[^']*'|[^\s"'&;/\\][^\s"'&;\\]*))re",
+    {R"re(((?:\b|_)pwd ?= ?)(?:\{[^}]*\}|"[^"]*"|'[^']*'|[^\s"'&;/\\][^\s"'&;\\]*))re",
      "$1[token]"},  // not the shell's PWD=/home
     {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)(<\\?/))re",
      "$1[token]$2"},
@@ -98,7 +101,7 @@ constexpr std::string_view UNQUOTED =
     R"re((?:\[[^\]"\n]*\]|[^\s"'&,;\\$?]|\\[^\s"'])re"
     R"re(|[$?](?:[0-9]{4}|[0-9]*(?:[)\]]*[^\s"'&,;\\)\]0-9:]|[)\]]+[0-9:]|:[^\s"'&,;\\:]))))re";
 constexpr std::string_view QUOTED = R"re("(?:[^"\\]|\\.)*")re";
-constexpr std::string_view STRING = R"re((?:QUOTED|b?'(?:[^'\\]|\\.)*'|`[^`]*`))re";
+constexpr std::string_view STRING = R"re((?:QUOTED|[bnue]?'(?:[^'\\]|\\.)*'|`[^`]*`))re";
 /// Up to two levels deep, with at least one string. Node.js prints the class first.
 constexpr std::string_view OBJECT =
     R"re((?:\[Object: null prototype\] )?\{(?:[^{}"'`]*(?:STRING|\{(?:STRING|[^{}"'`])*\}))+[^{}"'`]*\})re";
@@ -120,7 +123,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 /// In a statement or a pipeline of them. A password can contain spaces and quotes, so the rest of the line is redacted.
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
-    R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|\bpwd|[?&;-]sig(?:nature)?=|:\\*/\\*/[^/\s@]*@|@(?:tcp|unix)\(|identified )"
+    R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|(?:\b|_)pwd|[?&;-]sig(?:nature)?=|:\\*/\\*/[^/\s@]*@|@(?:tcp|unix)\(|identified )"
     R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass |&lt;token|u003ctoken)"
     R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 

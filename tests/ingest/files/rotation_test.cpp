@@ -655,3 +655,43 @@ TEST_CASE("a compressed copy that a scan finds before its original is removed is
         f.read_all();
     CHECK(f.joined() == "one ");
 }
+
+TEST_CASE("an archive that reuses the inode of another log with the same header takes none of its lines") {
+    tests::TailedFiles f;
+    for (const char* log : {"app.log", "web.log"})
+        f.append(log, "generation 0\n");
+    for (int i = 0; i < 4; ++i)
+        f.read_all();
+    f.kill();
+    std::filesystem::create_directory(f.directory.file("old"));
+    f.append("old/app.log.1.gz", tests::pack_file(codec::Coding::gzip, "generation 0\napp\n"));
+    f.write("app.log", tests::pack_file(codec::Coding::gzip, "generation 0\nweb\n"), std::ios::trunc);
+    std::filesystem::rename(f.directory.file("app.log"), f.directory.file("old/web.log.1.gz"));
+    f.write("web.log", "", std::ios::trunc);
+    for (const char* name : {"old/web.log.1.gz", "old"})
+        f.set_age(name, 0);
+    for (const char* log : {"app.log", "web.log"})
+        f.append(log, "generation 1\n");
+    for (int i = 0; i < 6; ++i)
+        f.read_all();
+    for (const char* line : {"app", "web"})
+        CHECK(std::ranges::count(f.texts(), line) == 1);
+}
+
+TEST_CASE("a backup does not adopt the position of an earlier file that had only the header") {
+    tests::TailedFiles f;
+    f.append("app.log", "id\n");
+    f.read_all();
+    f.write("app.log", "", std::ios::trunc);
+    f.follower->work();
+    f.append("app.log", "id\none\n");
+    f.read_all();
+    std::filesystem::create_directory(f.directory.file("backup"));
+    for (const char* copy : {"app.log.1", "backup/app.log.1"})
+        f.append(copy, "id\none\n");
+    f.set_age("backup", 0);
+    f.write("app.log", "", std::ios::trunc);
+    for (int i = 0; i < 6; ++i)
+        f.read_all();
+    CHECK(std::ranges::count(f.texts(), "one") == 1);
+}
