@@ -92,3 +92,9 @@ export function matching(choices: readonly string[], typed: string): string[] {
     .filter((c) => at(c) >= 0)
     .sort((a, b) => Number(at(a) > 0) - Number(at(b) > 0));
 }
+
+/** A value and its closing quote. `head` is the query up to and including the opening quote. */
+export function quotedValue(head: string, value: string): string {
+  const text = /~\s*.$/.test(head) ? value.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') : value;
+  return head.endsWith('`') ? text + '`' : JSON.stringify(text).slice(1);
+}

@@ -10,7 +10,7 @@ export interface Threshold {
 }
 
 const HEALTH_METRIC = /(^|_)(up|success|healthy|ready|has_leader)$/,
-  HIGH_IS_GOOD = /avail|free|idle|success|remaining|expiry/i,
+  HIGH_IS_GOOD = /avail|free|idle|success|remaining|expiry|hit_?rat/i,
   HIGH_IS_BAD = /error|fail|"5(\.\.|xx)/i,
   STRING = /"(?:\\.|[^"\\])*"/g;
 
@@ -70,7 +70,8 @@ export function suggestThreshold(query: string, unit: Unit, values: readonly num
     return lowIsBad ? { op: '<', threshold: full * 0.99 } : { op: '>', threshold: full * 0.05 };
   if (lowIsBad) {
     const least = seen.reduce((m, v) => (v > 0 ? Math.min(m, v) : m), Infinity),
-      half = Number.isFinite(least) ? twoDigits(least / 2) : null;
+      step = unit === 'seconds' && least > 2 * 86_400 ? 86_400 : 1,
+      half = Number.isFinite(least) ? twoDigits(least / 2 / step) * step : null;
     return { op: '<', threshold: full === null ? (half ?? 1) : Math.min(half ?? full, full * 0.1) };
   }
   const above = seen.length ? guessLimit([seen.reduce((m, v) => Math.max(m, v))])! : null;

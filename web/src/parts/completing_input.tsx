@@ -1,7 +1,7 @@
 // A LogQL or TraceQL field with completion and highlighting. Tab accepts a suggestion; Enter does so only after the arrow
 // keys chose one. The field's own text is transparent, and a highlighted copy is drawn behind it.
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { matching, type Completer } from '../lib/complete.ts';
+import { matching, quotedValue, type Completer } from '../lib/complete.ts';
 import { highlight } from '../lib/highlight.ts';
 import { useAsk } from '../state/live.ts';
 
@@ -70,9 +70,9 @@ export function CompletingInput({
   const accept = (choice: string): void => {
     const input = box.current!,
       end = before!.length,
-      closed = c!.valuesOf && input.value[end] === '"';
+      closed = c!.valuesOf && input.value[end] === before![c!.from - 1];
     input.setRangeText(
-      c!.valuesOf ? JSON.stringify(choice).slice(1) : choice,
+      c!.valuesOf ? quotedValue(before!.slice(0, c!.from), choice) : choice,
       c!.from,
       end + (closed ? 1 : 0),
       'end',

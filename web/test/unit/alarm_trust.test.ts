@@ -43,6 +43,8 @@ test('each kind of value has its own direction and threshold', () => {
     [p95Query(service, '5m'), [0.1, 0.25], '> 0.3'],
     ['up{job="node"}', [1], '< 1'],
     ['probe_success', [], '< 1'],
+    ['cache_hit_ratio', [0.93], '< 0.1'],
+    ['cert_remaining_seconds', [60 * 86_400], '< 2592000'],
     ['node_filesystem_avail_bytes', [233e9, 240e9], '< 120000000000'],
     ['node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes', [0.6], '< 0.1'],
     [storedQuery('cpu'), [0.5, 1], '> 0.95'],

@@ -1,7 +1,7 @@
 // Parsing of searches, marks, export and completion. tests/browser/log_search.mjs runs searches against a server.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completeLogql, completeTraceql, matching } from '../../src/lib/complete.ts';
+import { completeLogql, completeTraceql, matching, quotedValue } from '../../src/lib/complete.ts';
 import {
   finder,
   inert,
@@ -168,4 +168,10 @@ test('completion knows where the cursor is', () => {
 test('a word copied from a line with visible control characters searches for the original', () => {
   for (const word of ['a\u200bb', 'bell\x07', 'x\x85y'])
     assert.deepEqual(readWords(withControls(inert(word)))[0]?.any, [word]);
+});
+
+test('a completed value is literal text, also in a regular expression', () => {
+  assert.equal(quotedValue('{a="', 'a.b'), 'a.b"');
+  assert.equal(quotedValue('{a=~"', 'a.b'), 'a\\\\.b"');
+  assert.equal(quotedValue('{a !~ `', 'a.b'), 'a\\.b`');
 });

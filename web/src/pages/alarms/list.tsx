@@ -260,7 +260,9 @@ function Filter({
             onClick={() => flip(s)}
           >
             <Glyph s={shortOf(s)} />
-            {WORD[s]} <span class="faint">{counts?.[s] ?? ''}</span>
+            {WORD[s]}
+            {s === 'OK' && l.data?.alarms.some((a) => a.pending) && ' or pending'}{' '}
+            <span class="faint">{counts?.[s] ?? ''}</span>
           </button>
         ))}
       </span>

@@ -154,13 +154,14 @@ export function Result({
     bell = useBellOf(query, belled, range.value.fromMs, range.value.toMs).data;
   const by = prepared?.differ.filter((d) => d !== '__name__') ?? [];
   const free = param('free') === '1',
+    names = new Set(answer?.m.series.map((s) => s.labels['__name__'])),
     help = metricOf(title)?.help ?? '';
 
   return (
     <section class="panel rel" aria-labelledby="res">
       <header class="wrap-h">
         <h2 id="res" class="cut">
-          {title}
+          {names.size > 1 ? `${names.size} metrics` : title}
         </h2>
         <span class="sub" title={help}>
           {answer && answer.m.series.length > 0
