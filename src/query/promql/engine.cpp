@@ -43,6 +43,10 @@ Status answer_range_vector(Exec& exec, const Expr& expr, const Plan& plan, Query
         std::string bytes(head.labels.bytes());
         if (head.drop_name) LabelFilter::all_but({}, true).apply(head.labels, bytes);
         result.series.push_back({model::Labels(model::LabelsView(bytes)), std::move(samples)});
+        uint64_t held_bytes = query::answer_bytes(result.series.back());
+        for (const auto& histogram : result.series.back().samples.histograms)
+            held_bytes += histogram ? histogram->memory_bytes() : 0;
+        TRY(exec.budget().charge_memory(held_bytes));
     }
     return {};
 }

@@ -37,6 +37,11 @@ QueryStats stats_of(const Budget& budget) {
             .elapsed_ms = budget.elapsed_ms()};
 }
 
+uint64_t answer_bytes(const ResultSeries& series) {
+    const size_t label_bytes = 2 * series.labels.bytes().size();  // the copy, and its text
+    return label_bytes + series.samples.size() * ANSWER_BYTES_A_SAMPLE;
+}
+
 Result<std::vector<ResultSeries>> answer_of(Workspace& space, RowsPtr rows) {
     const std::unique_ptr<Table> table = TRY(materialise(space, std::move(rows)));
     TRY(merge_equal_labels(space, *table, true));
@@ -44,8 +49,7 @@ Result<std::vector<ResultSeries>> answer_of(Workspace& space, RowsPtr rows) {
     series.reserve(table->count());
     for (size_t row = 0; row < table->count(); row++) {
         series.push_back({model::Labels(table->head(row).labels), present_samples(*table, row)});
-        const size_t label_bytes = 2 * series.back().labels.bytes().size();  // the copy, and its text
-        TRY(space.budget().charge_memory(label_bytes + series.back().samples.size() * ANSWER_BYTES_A_SAMPLE));
+        TRY(space.budget().charge_memory(answer_bytes(series.back())));
     }
     return series;
 }

@@ -32,6 +32,8 @@ struct QueryStats {
 /// The series of a query's answer in the order of the rows; an error when two have the same labels and a value at one time.
 /// Charges the budget for them and for the text that is made of them.
 [[nodiscard]] Result<std::vector<ResultSeries>> answer_of(Workspace& space, std::unique_ptr<Rows> rows);
+/// The memory of a series in a result and in its response.
+[[nodiscard]] uint64_t answer_bytes(const ResultSeries& series);
 /// The order of a range query's answer.
 void sort_by_labels(std::vector<ResultSeries>& series);
 

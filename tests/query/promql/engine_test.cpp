@@ -47,6 +47,17 @@ TEST_CASE("a query past its budget is refused, whatever the number of threads") 
     CHECK(f.engine.run_instant("sum(x)", 1000, {}, context).error().code == Code::unavailable);
 }
 
+TEST_CASE("the result of a range vector counts toward the memory limit") {
+    Fixture f;
+    const auto run = [&](std::string_view text) {
+        query::Context context("default", {.memory_bytes_max = 2 << 20}, system_clock());
+        return f.engine.run_instant(text, 3'600'000, {}, context);
+    };
+    CHECK(run("x[1m]").ok());
+    for (const char* text : {"x[1h]", "x[1h:10s]"})
+        CHECK(run(text).error().code == Code::exhausted);
+}
+
 TEST_CASE("a range query of too many steps, a bad step and a subquery without end are refused") {
     Fixture f;
     query::Context context("default", {}, system_clock());
