@@ -205,7 +205,13 @@ Status IdReader::records(uint32_t id, std::vector<std::string_view>& out) {
     // The remembered block serves when the id lies strictly inside it: at its borders neighbours may have more.
     const bool inside = loaded_ && id > first_ && id < last_;
     if (!inside) {
-        if (!cursor_) cursor_.emplace(TRY(file_.cursor(table_)));
+        if (!cursor_) {
+            auto opened = file_.cursor(table_);
+            if (!opened)
+                return context_.skip(std::string_view(file_.path()).substr(file_.path().rfind('/') + 1), "index",
+                                     opened.error());
+            cursor_.emplace(*std::move(opened));
+        }
         // The last block that begins below the id may end with it; else the first that begins with it.
         std::string key;
         put_be32(key, id);

@@ -350,7 +350,8 @@ bool Lifecycle<Api, View, Head>::wants_compaction() {
         small_files += file.kind == FileKind::seal && file.bytes < SMALL_FLUSH_BYTES ? 1 : 0;
     }
     return bytes > 0 && (clock_.monotonic_ms() - last_compaction_ms_ >= cycle_.compaction_interval_ms ||
-                         bytes > part_bytes_max() || small_files >= SMALL_FLUSHES_MAX || is_compaction_due(items));
+                         bytes > part_bytes_max() || small_files >= SMALL_FLUSHES_MAX || is_compaction_due(items) ||
+                         retention_needs_compaction(shelf_.view()->manifest.files, cycle_.retention, kept_now_ms()));
 }
 
 template <typename Api, typename View, typename Head>

@@ -37,4 +37,17 @@ ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits 
     return out;
 }
 
+bool retention_needs_compaction(const std::vector<FileEntry>& files, RetentionLimits limits, int64_t now_ms) {
+    int64_t oldest_ms = INT64_MAX;
+    for (const FileEntry& file : files) {
+        if (file.kind != FileKind::seal || file.items == 0) continue;
+        if (file.max_ms < now_ms - limits.keep_ms) return true;
+        oldest_ms = std::min(oldest_ms, file.min_ms);
+    }
+    const ExpiredFiles expired = expired_files(files, limits, now_ms);
+    return expired.bytes_by_size > 0 && std::ranges::any_of(files, [&](const FileEntry& file) {
+               return file.min_ms > oldest_ms && expired.names.contains(file.name);
+           });
+}
+
 }  // namespace belfry::store

@@ -36,5 +36,10 @@ struct ExpiredFiles {
 
 /// Files go whole, and only those that hold a span of days.
 [[nodiscard]] ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits limits, int64_t now_ms);
+/// Whether flushed files have data that must be deleted first: it is older than a file that exceeds the size limit, or a whole
+/// file has expired.
+[[nodiscard]] bool retention_needs_compaction(const std::vector<FileEntry>& files,
+                                              RetentionLimits limits,
+                                              int64_t now_ms);
 
 }  // namespace belfry::store

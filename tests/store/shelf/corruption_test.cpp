@@ -200,8 +200,10 @@ TEST_CASE("a new series does not inherit the samples of one whose definition was
     auto store = open();
     write(*store, 1, "lost");
     write(*store, 1, nullptr);
+    write(*store, 1, nullptr);
     store.reset();
-    std::filesystem::resize_file(dir.file(store::file_name(store::FileKind::seal, 0, 1)), 100);
+    for (const uint64_t seq : {1U, 2U})  // both copies of the labels
+        std::filesystem::resize_file(dir.file(store::file_name(store::FileKind::seal, 0, seq)), 100);
     store = open();
     write(*store, 2, "new");
     Subject::Items found;

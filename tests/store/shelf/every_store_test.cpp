@@ -447,6 +447,28 @@ TEST_CASE("the oldest days go when the files take too much, never the newest") {
     });
 }
 
+TEST_CASE("retention by size deletes flushed backfill before newer parts") {
+    for_every_store([](const SubjectRow& row) {
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        const auto subject = row.make(8);
+        uint64_t bytes = 0;
+        {
+            const auto store = open_store(*subject, clock, {.directory = dir.path()});
+            for (const int64_t days_ago : {0, 5, 10, 20}) {
+                for (int64_t i = 0; i < 3; ++i)
+                    subject->write(NOW_MS - days_ago * DAY_MS + i * MINUTE_MS);
+                subject->replay(*store);
+                REQUIRE((days_ago == 20 ? store->seal() : store->compact()).ok());
+                if (days_ago == 10) bytes = store->store_status().disk_bytes;
+            }
+        }
+        const auto store = open_store(*subject, clock, {.directory = dir.path(), .bytes_max = bytes});
+        REQUIRE(store->maintain().ok());
+        CHECK(store->store_status().oldest_ms > NOW_MS - 15 * DAY_MS);
+    });
+}
+
 TEST_CASE("a snapshot is a store of its own, and lives on when the store folds and forgets") {
     for_every_store([](const SubjectRow& row) {
         const TempDir dir;
