@@ -9,13 +9,10 @@ const FollowedFile* find_predecessor(const FollowedFile& file, const FileTracker
         const auto found = files.find(*file.after);
         return found == files.end() ? nullptr : found->second.get();
     }
-    if (file.is_compressed()) return nullptr;
+    if (!file.is_listed || file.is_compressed()) return nullptr;
     const FollowedFile* newest = nullptr;
     for (const auto& [id, other] : files) {
-        if (((other->is_listed || !file.is_listed) && other->position().offset == 0) ||
-            other->changed_ms() > file.changed_ms())
-            continue;
-        if (other->is_listed && !file.is_listed) continue;
+        if ((other->is_listed && other->position().offset == 0) || other->changed_ms() > file.changed_ms()) continue;
         if (other->path() == file.path() && (newest == nullptr || other->changed_ms() > newest->changed_ms()))
             newest = other.get();
     }
