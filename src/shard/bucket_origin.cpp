@@ -44,7 +44,7 @@ Status BucketOrigin::fetch(const std::string& path, const Download& download) {
                      {{"shard", parts_.shard}, {"error", downloaded.error().message}, {"more", more}});
         // The error itself names the bucket, which not every tenant may know.
         return make_error(Code::try_again,
-                          "the data is not cached, and shards.bucket cannot be read; see the server log");
+                          "the data is not cached, and cannot be downloaded from shards.bucket; see the server log");
     }
     lock.lock();
     if (idle_clients_.size() < IDLE_CLIENTS_MAX) idle_clients_.push_back(std::move(client));

@@ -82,6 +82,12 @@ Status Checkpoints::write_state(ShardState next) {
     return {};
 }
 
+Result<bool> Checkpoints::has_other_topic(const std::string& topic_id) {
+    Result<ShardState> found = read_state();
+    if (!found.ok() && may_pass(found.error().code)) return found.take_error();
+    return found.ok() && found->topic_id != topic_id;  // `claim` reports the other errors
+}
+
 Status Checkpoints::claim(const Claim& claim) {
     TRY(check_conditional_writes());
     accepts_data_loss_ = claim.accepts_data_loss;

@@ -32,6 +32,8 @@ class Checkpoints {
 
     explicit Checkpoints(Parts parts);
 
+    /// Whether the bucket has a state that was written for another topic. Changes nothing.
+    [[nodiscard]] Result<bool> has_other_topic(const std::string& topic_id);
     /// Takes the shard from its previous owner. It first verifies that the bucket enforces conditions.
     [[nodiscard]] Status claim(const Claim& claim);
     /// Puts the files of the claimed checkpoint into a new directory. A file that has a stub but no local copy becomes a placeholder.

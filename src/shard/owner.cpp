@@ -48,14 +48,16 @@ bool ShardOwner::pause(int64_t ms) {
 
 void ShardOwner::run() {
     ::pthread_setname_np(::pthread_self(), "shard-owner");
-    for (int64_t backoff_ms = 0; pause(backoff_ms);) {
-        backoff_ms = OWNER_TICK_MS;
-        if (!is_assigned_) continue;
+    const Clock& clock = parts_.store.clock;
+    int64_t retry_ms = 0;
+    for (int64_t tick_ms = 0; pause(tick_ms); tick_ms = OWNER_TICK_MS) {
+        if (!is_assigned_ || (!was_reassigned_.exchange(false) && clock.monotonic_ms() < retry_ms)) continue;
         const Status owned = own();
         if (owned.ok()) break;
         set_error(owned.error());
         // After a claim by another node, this one needs time to learn that the group has moved the shard.
-        backoff_ms = owned.error().code == Code::conflict ? config_.session_timeout_ms : OWNER_BACKOFF_MS;
+        retry_ms = clock.monotonic_ms() +
+                   (owned.error().code == Code::conflict ? config_.session_timeout_ms : OWNER_BACKOFF_MS);
     }
     const std::lock_guard lock(mutex_);
     has_ended_ = true;
@@ -152,11 +154,13 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
             storage_error_ = std::move(error);
         }
         if (consumer.progress().has_failed) continue;  // the bucket stays as it is until an operator decides
-        const bool is_due = now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
+        const bool is_due =
+            was_reassigned_ || now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
         if (!goes_on) consumer.store().stop_forwarding();
         Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
         if (saved.ok()) {
+            was_reassigned_ = false;
             saved_bytes = *saved;
             due_ms = now_ms + config_.checkpoint_interval_ms;
             continue;

@@ -40,7 +40,9 @@ class ShardOwner {
     ShardOwner& operator=(const ShardOwner&) = delete;
 
     /// While the assignment is in doubt, an open shard keeps running, but is not claimed again.
-    void set_assigned(bool is_assigned) { is_assigned_ = is_assigned; }
+    void set_assigned(bool is_assigned) {
+        if (!is_assigned_.exchange(is_assigned) && is_assigned) was_reassigned_ = true;
+    }
     [[nodiscard]] bool is_assigned() const { return is_assigned_; }
 
     /// Starts a last checkpoint, which saves the next owner a replay.
@@ -77,6 +79,7 @@ class ShardOwner {
     // Shared with reads from the bucket, which may outlast this.
     const std::shared_ptr<const EventFlag> aborted_ = std::make_shared<EventFlag>();
     std::atomic<bool> is_assigned_{true};
+    std::atomic<bool> was_reassigned_{false};  // another node may have claimed the shard in between
     std::atomic<uint64_t> cached_bytes_{0};
     bool has_discarded_corrupt_files_ = false;
     std::optional<Adoption> adoption_;  // of the adopted shard

@@ -116,10 +116,14 @@ void ShardTopic::poll() {
             rd_kafka_poll(old.get(), 0);
         std::erase_if(replaced, [](const auto& old) { return old.use_count() == 1; });
         std::array<char, 512> reason{};
-        if (rd_kafka_fatal_error(client.get(), reason.data(), reason.size()) == RD_KAFKA_RESP_ERR_NO_ERROR ||
-            !open_producer().ok())
-            continue;
-        log_error("shard", "replaced the Kafka producer after a fatal error", {{"error", std::string(reason.data())}});
+        const bool has_failed =
+            rd_kafka_fatal_error(client.get(), reason.data(), reason.size()) != RD_KAFKA_RESP_ERR_NO_ERROR;
+        // After a broker has been unresponsive, a producer can keep timing out although it has reconnected.
+        const bool may_be_stuck = timed_out_producer_.exchange(nullptr) == client.get();
+        if (!(has_failed || may_be_stuck) || !open_producer().ok()) continue;
+        if (has_failed)
+            log_error("shard", "replaced the Kafka producer after a fatal error",
+                      {{"error", std::string(reason.data())}});
         replaced.push_back(client);
     }
 }
@@ -278,6 +282,7 @@ Status ShardTopic::produce(Pieces pieces) {
     std::unique_lock lock(delivery.mutex);
     delivery.ended.wait(lock, [&] { return delivery.pending == 0; });
     has_timed_out_ = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
+    if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) timed_out_producer_ = client.get();
     if (delivery.error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
         return make_error(Code::too_large, "an item exceeds max.message.bytes of the Kafka topic {}", config_.topic);
     if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) return not_accepted(delivery.error);

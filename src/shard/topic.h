@@ -79,8 +79,9 @@ class ShardTopic {
     mutable std::mutex producer_mutex_;
     std::shared_ptr<rd_kafka_t> producer_;
     kafka::ExternalClient consumer_;
-    std::atomic<bool> has_timed_out_{false};  // the last `produce`
-    std::mutex probe_mutex_;                  // held by the `produce` that tries again
+    std::atomic<const rd_kafka_t*> timed_out_producer_{nullptr};  // only compared
+    std::atomic<bool> has_timed_out_{false};                      // the last `produce`
+    std::mutex probe_mutex_;                                      // held by the `produce` that tries again
     std::atomic<bool> is_stopping_{false};
     std::thread poller_;
 };

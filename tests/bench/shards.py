@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from cluster_test import QUIET, wait  # noqa: E402
 from harness import WRITE_HEADERS, Server, check, varint, write_request  # noqa: E402
-from shards_rig import AS_JSON, make_span, own_backends, shard_status  # noqa: E402
+from shards_rig import AS_JSON, get, make_span, own_backends, shard_status  # noqa: E402
 from trace_queries_test import attribute, resource  # noqa: E402
 
 SHARDS = 12
@@ -104,6 +104,17 @@ def query_cost(nodes, connections, count=300):
     return f"query {latency_ms:.1f} ms, {sum(used):.1f} CPU-ms ({used[0]:.1f} on the queried node)"
 
 
+def takeover_time(cluster):
+    """From kill -9 until a query of all shards succeeds, with a session timeout of 6 s."""
+    start = time.monotonic()
+    cluster.nodes[-1].kill()
+    wait(
+        "the takeover",
+        lambda: get(cluster.nodes[0], "/api/v1/query", query="count(last_over_time(metric_1[1h]))")[0] == 200,
+    )
+    return f"takeover {time.monotonic() - start:.1f} s"
+
+
 def main():
     loads = {
         scale: {
@@ -125,6 +136,7 @@ def main():
     for size, scale in ((3, 1), (6, 1), (6, 2)):
         with own_backends() as backends, backends.cluster(size, count=SHARDS, checkpoint_interval="5m") as cluster:
             report(f"{size} nodes, {scale}x load", cluster.nodes, scale)
+            print(f"  {takeover_time(cluster)}")
 
 
 if __name__ == "__main__":

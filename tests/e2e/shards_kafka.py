@@ -15,6 +15,7 @@ import traceback
 import parallel
 import shards_adoption_test
 import shards_cache_test
+import shards_outages
 import shards_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
@@ -49,7 +50,7 @@ def real_backends(weed, jars):
 
         def backends():
             out = Backends(f"127.0.0.1:{KAFKA_PORT}", bucket)
-            out.directory = directory
+            out.directory, out.kafka = directory, kafka
             return out
 
         try:
@@ -107,6 +108,9 @@ def main(weed, jars, rounds=20):
         "same responses": shards_test.check_responses_equal_a_single_nodes,
         "exactly once": lambda backends: shards_test.check_failures_lose_and_double_nothing(backends, faults),
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
+        "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
+        "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
+        "Kafka outage": shards_outages.check_a_minute_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
         "restore": shards_test.check_a_restored_backup_takes_no_shards_from_its_original,

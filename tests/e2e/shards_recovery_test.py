@@ -6,7 +6,16 @@ import time
 from cluster_test import wait
 from harness import Server, check
 from logs_test import push
-from shards_rig import get, make_span, own_backends, send_spans, shard_status, wait_for_checkpoints, wait_for_shards
+from shards_rig import (
+    Backends,
+    get,
+    make_span,
+    own_backends,
+    send_spans,
+    shard_status,
+    wait_for_checkpoints,
+    wait_for_shards,
+)
 from shards_test import status_text, write_now
 from trace_queries_test import resource
 
@@ -126,3 +135,32 @@ def test_writes_do_not_pile_up_while_kafka_is_down():
         check(server.memory_mb() < before_mb + 100, "200 MB of rejected lines are not kept")
         backends.broker.start()
         wait("accepted writes", lambda: write_now(server) == 204)
+
+
+def test_a_server_with_the_bucket_of_another_topic_does_not_write_to_a_topic_in_use():
+    with own_backends() as backends, Server(env=backends.env(count=1)) as owner:
+        with Server(env=Backends(backends.brokers, backends.bucket).env(count=1)) as stray:
+            for server in (owner, stray):
+                wait_for_shards(server)
+                write_lines(server, 1)
+                wait_for_checkpoints(server)
+                server.stop()
+            stray.env["BELFRY_SHARDS__TOPIC"] = backends.topic
+            stray.start()
+            wait("the conflict is reported", lambda: "in use with another bucket" in status_text(stray))
+            check(write_now(stray) == 503, "it writes nothing")
+
+
+def test_a_missing_blob_file_does_not_stop_checkpoints():
+    with own_backends() as backends, Server(env=backends.env(count=1)) as server:
+        wait_for_shards(server)
+        check(server.request("POST", "/api/v1/belfry/blobs/old", "a")[0] == 204, "a blob")
+        wait_for_checkpoints(server)
+        server.kill()
+        shutil.rmtree(server.data + "/shards")
+        backends.bucket.fault = lambda method, key: "throttle" if method == "GET" and "/blobs/part" in key else None
+        wait_for_shards(server.start())
+        check(server.request("POST", "/api/v1/belfry/blobs/new", "b")[0] == 204, "another blob")
+        wait_for_checkpoints(server)
+        backends.bucket.fault = lambda method, key: None
+        check([get(server, "/api/v1/belfry/blobs/" + key)[1] for key in ("old", "new")] == ["a", "b"], "both blobs")

@@ -3,6 +3,7 @@
 #include "app/backup/bucket_backups.h"
 #include "base/log.h"
 #include "shard/shard_node.h"
+#include "shard/stats.h"
 
 namespace belfry::app {
 
@@ -19,6 +20,7 @@ void ShardBackupComponent::start() {
 void ShardBackupComponent::tick() {
     const Status done = shared_.leadership.leads_now() && node_->has_joined() ? back_up_if_due() : Status();
     is_failing_ = !done.ok();
+    shard::shard_backup_failing.set(done.ok() ? 0 : 1);
     if (!done.ok() && !aborted_->wait(0))
         log_warn("shard", "the scheduled backup has failed; retrying", {{"error", done.error().message}});
 }

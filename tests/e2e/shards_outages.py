@@ -1,0 +1,77 @@
+"""Long outages of a sharded cluster, which shards_kafka.py runs."""
+import signal
+import time
+
+import alarms_test
+from cluster_test import wait
+from harness import check
+from notify_test import Hook
+from shards_rig import NumberedLoad, shard_status, wait_for_balance
+from shards_test import write_now
+
+
+def check_a_minute_without_kafka(backends):
+    with backends.cluster() as cluster:
+        load = NumberedLoad(cluster)
+        load.advance()
+        before_mb = [node.memory_mb() for node in cluster.nodes]
+        backends.kafka.send_signal(signal.SIGSTOP)
+        try:
+            end = time.monotonic() + 60
+            while time.monotonic() < end:
+                check([write_now(node) for node in cluster.nodes] == [503] * 3, "writes are rejected")
+            check(all(node.memory_mb() < mb + 30 for node, mb in zip(cluster.nodes, before_mb)), "memory is flat")
+        finally:
+            backends.kafka.send_signal(signal.SIGCONT)
+        for node in cluster.nodes:
+            wait("every node accepts writes again", lambda: write_now(node) == 204)
+        load.advance()
+        load.stop()
+        time.sleep(20)  # the members rejoin one after the other
+        wait_for_balance(cluster)
+        load.check_stored_once(cluster.nodes[0])
+
+
+def check_alarms_notify_once_and_outlast_a_missing_shard(backends):
+    hook = Hook()
+    with backends.cluster() as cluster:
+        leader = cluster.leader()
+        method = {"name": "hook", "type": "WEBHOOK", "address": hook.url}
+        ids = [alarms_test.call(leader, "POST", alarms_test.METHODS, method, 201)["id"]]
+        for host in range(12):
+            alarms_test.put(leader, "gauge", 1, host=f"h{host}")
+        promql = {"language": "promql", "interval_ms": 1000}
+        for definition in (
+            {"name": "threshold", "expression": "count(temp, 600) >= 12"},
+            {"name": "sum", "expression": "sum(gauge) == 12", **promql},
+            {"name": "absent", "expression": "absent(sum(gauge) == 12)", **promql},
+        ):
+            definition.update(alarm_actions=ids, ok_actions=[] if definition["name"] == "threshold" else ids)
+            alarms_test.call(leader, "POST", alarms_test.DEFINITIONS, definition, 201)
+        for host in range(12):
+            alarms_test.put(leader, "temp", 1, host=f"h{host}")
+        wait("two notifications", lambda: len(hook.seen) >= 2, 120)
+        next(node for node in cluster.nodes if node is not leader).kill()
+        wait_for_balance(cluster)
+        time.sleep(3)  # three more evaluations
+        check([alarm["state"] for alarm in alarms_test.alarms(leader)] == ["ALARM"] * 2, alarms_test.alarms(leader))
+        check(len(hook.seen) == 2, hook.bodies())
+    hook.stop()
+
+
+def check_a_fenced_owner_claims_a_shard_that_returns_to_it(backends):
+    with backends.cluster(count=3, checkpoint_interval="1h") as cluster:
+        *others, node = cluster.nodes
+
+        def epochs(at):
+            return [shard.get("epoch", 0) for shard in shard_status(at)["shards"]]
+
+        before = sum(epochs(node))
+        node.process.send_signal(signal.SIGSTOP)
+        wait("the takeover", lambda: sum(epochs(others[0])) > before)
+        claimed = epochs(others[0])
+        for other in others:
+            other.kill()
+        time.sleep(7)  # their sessions expire
+        node.process.send_signal(signal.SIGCONT)
+        wait("a new epoch of every shard", lambda: all(new > old for new, old in zip(epochs(node), claimed)))
