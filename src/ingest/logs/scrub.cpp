@@ -109,6 +109,44 @@ OriginalNames original_names(const SpanRules& rules, std::span<const RenamedFiel
     return out;
 }
 
+/// A truncated line may end in the first part of a secret, which no rule matches. The groups of a number count as one word.
+std::string_view without_last_word(std::string_view text) {
+    constexpr size_t WORD_BYTES_MAX = 256;
+    const size_t end = text.find_last_not_of("0123456789 -") + 1;  // 0 if there is none
+    const size_t begin = end < text.size() && text[end] == ' ' ? end : text.find_last_of(" \t\n\",=", end);
+    return begin != std::string_view::npos && text.size() - begin <= WORD_BYTES_MAX ? text.substr(0, begin + 1) : text;
+}
+
+/// The rules for a URL's password and for an XML element need the `@` or the end tag, which the cut may have removed.
+std::string_view without_unterminated_value(std::string_view text) {
+    constexpr size_t VALUE_BYTES_MAX = 4'096;
+    constexpr auto NONE = std::string_view::npos;
+    const size_t from = text.size() - std::min(text.size(), VALUE_BYTES_MAX);
+    if (const size_t url = text.rfind("://"); url != NONE && url >= from && text.find_first_of("@ \t\n\"", url) == NONE)
+        return text.substr(0, url + 3);
+    const size_t end = text.rfind('>');
+    const size_t tag = end == NONE ? NONE : text.rfind('<', end);
+    const bool is_start_tag = tag != NONE && tag >= from && std::isalpha(static_cast<uint8_t>(text[tag + 1])) != 0;
+    return is_start_tag ? text.substr(0, end + 1) : text;
+}
+
+/// For lines that an agent without redaction has truncated. Longer texts are still whole.
+void trim_truncated(model::LogLines& lines, size_t line_bytes_max) {
+    constexpr size_t UTF8_BYTES_MAX = 4;  // a cut falls between two characters
+    const auto trim = [&](std::string_view& text) {
+        if (text.size() + UTF8_BYTES_MAX <= line_bytes_max || text.size() > line_bytes_max) return;
+        text = text.substr(0, std::min(without_last_word(text).size(), without_unterminated_value(text).size()));
+        text = without_unterminated_value(text);  // the last word may have held a terminator
+    };
+    const auto marks_cut = [](const model::Label& label) { return label.name.ends_with("original_bytes"); };
+    for (model::LogLines::Line& line : lines.lines) {
+        if (std::ranges::none_of(lines.metadata_of(line), marks_cut)) continue;
+        trim(line.text);
+        for (uint32_t i = 0; i < line.metadata_count; ++i)
+            trim(lines.metadata[line.metadata_begin + i].value);
+    }
+}
+
 }  // namespace
 
 Result<LineSecrets> LineSecrets::make(SpanRulesConfig config) {
@@ -124,8 +162,11 @@ Result<LineSecrets> LineSecrets::make(SpanRulesConfig config) {
     return out;
 }
 
-uint64_t LineSecrets::apply(model::LogLines& lines, std::span<const RenamedField> renamed) const {
+uint64_t LineSecrets::apply(model::LogLines& lines,
+                            std::span<const RenamedField> renamed,
+                            size_t line_bytes_max) const {
     if (!on_) return 0;
+    trim_truncated(lines, line_bytes_max);
     const OriginalNames originals = original_names(rules_, renamed);
     LineBatch spans(lines, originals);
     return rules_.apply(spans.batch(), lines.texts) ? spans.take_over() : 0;

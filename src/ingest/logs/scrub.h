@@ -16,7 +16,9 @@ class LineSecrets {
 
     /// How many lines had some, in their own texts or in their source's labels. The rules see the original names of the
     /// `renamed` fields.
-    uint64_t apply(model::LogLines& lines, std::span<const RenamedField> renamed = {}) const;
+    uint64_t apply(model::LogLines& lines,
+                   std::span<const RenamedField> renamed = {},
+                   size_t line_bytes_max = SIZE_MAX) const;
     [[nodiscard]] bool is_enabled() const { return on_; }
     /// A text that belongs to no service, so no exception applies.
     [[nodiscard]] std::string redact(std::string_view text) const;

@@ -60,7 +60,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     std::optional<Hash128> key;  // before redaction, which can make different requests equal
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
         key = key_of(*all, *part);
-    lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields()));
+    lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields(), config_.line_bytes_max));
     lines.truncate(*all);
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns()));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};

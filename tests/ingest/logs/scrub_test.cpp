@@ -26,7 +26,8 @@ std::vector<std::string> scrubbed(const SpanRulesConfig& config,
             builder.add_label(label.name, label.value);
     }
     const auto all = builder.finish();
-    const uint64_t count = LineSecrets::make(config).value().apply(*all, builder.renamed_fields());
+    const uint64_t count =
+        LineSecrets::make(config).value().apply(*all, builder.renamed_fields(), limits.line_bytes_max);
     builder.truncate(*all);
     if (had != nullptr) *had = count;
     std::vector<std::string> out;
@@ -82,6 +83,14 @@ TEST_CASE("truncation leaves no part of a password whose terminator is cut off")
         CHECK(stored.starts_with(filler));
         CHECK(stored.find(" original_bytes=") <= LogConfig().line_bytes_max);
         CHECK(stored.find("ZQZ") == std::string::npos);
+    }
+}
+
+TEST_CASE("a line that an agent has truncated keeps no part of a secret") {
+    for (const std::string end : {" ZQZ@shop", " <password>ZQZ horse", " postgres://ann:ZQZ=a"}) {
+        const std::string text = std::string(LogConfig().line_bytes_max - end.size(), 'x') + end;
+        const Texts stored = scrubbed({.secrets = {"mail", "token"}}, {{text, {{"original_bytes", "300000"}}}});
+        CHECK(stored.front().find("ZQZ") == std::string::npos);
     }
 }
 
