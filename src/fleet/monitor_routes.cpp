@@ -111,6 +111,7 @@ void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock
         {"GET POST PUT", "/ping/:token", Access::open, ping},
         {"GET POST PUT", "/ping/:token/", Access::open, ping},
         {"GET POST PUT", "/ping/:token/:signal", Access::open, ping},
+        {"GET POST PUT", "/ping/:token/:signal/", Access::open, ping},
         {"GET POST PUT", "/api/push/:token", Access::open, push},
     };
     http::add_routes(router, MonitorApi{monitors, clock}, rows, {.plain_body = true});

@@ -76,7 +76,7 @@ TEST_CASE("a heartbeat monitor follows its job's pings, also across a failover")
                                            {"/log", "down"},
                                            {"/", "up"},
                                            {"/log", "up"},
-                                           {"/3", "down"},
+                                           {"/3/", "down"},
                                            {"", "up"},
                                            {"/start", "up"}}) {
         CHECK(f.call("POST", url + suffix).status == 200);
