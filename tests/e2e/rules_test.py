@@ -91,6 +91,7 @@ def test_rules_record_ring_and_follow_their_files():
         )
         until("firing", lambda: value(s, 'ALERTS{alertname="Down",alertstate="firing",host="b"}') == ["1"])
         until("no longer pending", lambda: value(s, 'ALERTS{alertstate="pending"}') == [])
+        until("the API follows the series", lambda: s.api("alerts")["alerts"][0]["state"] == "firing")
         alert = s.api("alerts")["alerts"][0]
         check(
             alert["state"] == "firing"
