@@ -25,7 +25,8 @@ def test_a_lost_server_is_restored_from_its_scheduled_backup():
             wait_for_shards(server)
             wait("three backups", lambda: written() >= 3)
             wait("the oldest is pruned", lambda: run("backups", "list", url).stdout.count("Z-") == 2)
-            backends.bucket.fault = lambda method, key: "throttle" if "cluster-backups" in key else None
+            # A lock that cannot be released would block later backups until it expires.
+            backends.bucket.fault = lambda method, key: "throttle" if "cluster-backups/backups/" in key else None
             wait("the failure is reported", lambda: "scheduled backup" in run("status", "--data", server.data).stdout)
             key = new_key(server, "admin")["key"]
             write_line(server, "sharded")
