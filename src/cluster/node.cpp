@@ -79,7 +79,7 @@ StoreRepair::Parts Node::repair_parts() {
             .log_bytes_max = context_.config.queue.log_bytes_max / 2,
             .ends = [this] { return progress_.ends(); },
             .restart = [this] { context_.node.parts->restart(); },
-            .resync = [this] { resync(); }};
+            .resync = [this] { status_.leave_for_resync([this] { resync(); }); }};
 }
 
 void Node::resync() {
@@ -90,7 +90,8 @@ void Node::resync() {
                       {{"error", restored.error().message}, {"suppressed", suppressed}});
         return;
     }
-    start_resync(context_, includes_topics(snapshots_->find_damage()), "this node has corrupt data");
+    start_resync(context_, includes_topics(snapshots_->find_damage()), "this node has corrupt data",
+                 Resync::deferrable);
 }
 
 /// The data directory may have been deleted. The node file tells the restarted process which cluster to rejoin.

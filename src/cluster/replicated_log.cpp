@@ -48,20 +48,21 @@ Result<std::unique_ptr<RaftLog>> open_log(const NodeContext& context, const Raft
 
 }  // namespace
 
-void start_resync(const NodeContext& context, bool with_topics, std::string_view reason) {
+void start_resync(const NodeContext& context, bool with_topics, std::string_view reason, Resync kind) {
     if (context.files.exists(with_topics ? context.data.topics_wanted() : context.data.copy_wanted())) return;
     log_warn("cluster", "resyncing from a copy of the stores",
              {{"reason", std::string(reason)}, {"log", with_topics ? "topics" : "own"}});
-    const Status noted = request_resync(context, with_topics);
+    const Status noted = request_resync(context, with_topics, kind);
     if (!noted.ok()) return log_error("cluster", "cannot start the resync", {{"error", noted.error().message}});
     context.node.parts->restart();
 }
 
-Status request_resync(const NodeContext& context, bool with_topics) {
+Status request_resync(const NodeContext& context, bool with_topics, Resync kind) {
     const std::optional<NodeFile> file = TRY(read_node_file(context.files, context.data.node_file()));
     if (file && file->members.size() == 1) return {};
     if (with_topics) TRY(write_file_atomically(context.files, context.data.topics_wanted(), ""));
-    return write_file_atomically(context.files, context.data.copy_wanted(), "");
+    return write_file_atomically(context.files, context.data.copy_wanted(),
+                                 kind == Resync::deferrable ? DEFERRABLE_RESYNC : "");
 }
 
 Result<std::unique_ptr<journal::Log>> open_replicated_wal(const NodeContext& context) {

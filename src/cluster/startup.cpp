@@ -12,6 +12,7 @@
 #include "cluster/membership/existing_cluster.h"
 #include "cluster/membership/own_address.h"
 #include "cluster/shared_settings.h"
+#include "datapath/snapshot_files.h"
 #include "http/secret_tls.h"
 #include "kafka/service.h"
 #include "net/wildcard.h"
@@ -30,8 +31,9 @@ namespace {
 constexpr uint64_t SECRET_BYTES_MAX = 4096;
 constexpr size_t ID_LETTERS = 16;
 constexpr int64_t POLL_MS = 100;
-constexpr int64_t PROGRESS_MS = 10'000;  // between two lines of the log about a copy
-constexpr int PAUSES_MAX = 30;           // after copies that failed: each takes the leader a snapshot
+constexpr int64_t PROGRESS_MS = 10'000;     // between two lines of the log about a copy
+constexpr int PAUSES_MAX = 30;              // after copies that failed: each takes the leader a snapshot
+constexpr int64_t DEFER_RESYNC_MS = 5'000;  // without a leader; longer than an election
 constexpr Formats FORMATS;
 // Nodes reconnect to a lost member every 2 s. If its host was down, up to 4 s pass between two SYN packets.
 constexpr int64_t DETECT_CLUSTER_MS = 5'000;
@@ -214,14 +216,12 @@ Status ClusterStart::save_settings(ClusterNode& node) const {
 
 Status ClusterStart::recover(ClusterNode& node, bool has_just_joined) const {
     node.log.self = node.topics.self = node.file.node;
-    const bool has_logs = RaftLog::is_in_cluster(parts_.files, parts_.data.wal()) &&
-                          RaftLog::is_in_cluster(parts_.files, parts_.data.topics());
     if (node.file.members.size() == 1) {
         TRY(RaftLog::found(parts_.files, parts_.clock, node.log)
                 .context("convert the write-ahead log for replication"));
         return RaftLog::found(parts_.files, parts_.clock, node.topics).context("convert the topics for replication");
     }
-    if (has_logs && !parts_.files.exists(parts_.data.copy_wanted())) {
+    if (has_logs() && !parts_.files.exists(parts_.data.copy_wanted())) {
         const Status checked = check_essential_files(parts_.files, parts_.data);
         if (checked.ok()) return {};
         log_warn("cluster", "found missing or corrupt data; resyncing from the leader",
@@ -239,7 +239,8 @@ Status ClusterStart::rejoin_if_vote_is_lost(ClusterNode& node) const {
     if (vote.ok()) return {};
     if (vote.error().code != Code::corrupt) return vote.error();
     log_warn("cluster", "rejoining the cluster", {{"reason", vote.error().message}});
-    TRY(write_file_atomically(parts_.files, parts_.data.topics_wanted(), ""));
+    for (const std::string& wanted : {parts_.data.topics_wanted(), parts_.data.copy_wanted()})
+        TRY(write_file_atomically(parts_.files, wanted, ""));
     std::vector<net::Address> seeds = TRY(seeds_of(parts_.config));
     for (const Links::Peer& peer : peers_of(node.file.members, node.file.node))
         seeds.push_back(peer.address);
@@ -353,6 +354,23 @@ Status ClusterStart::ask_to_join(Links& links, NodeId member, Greeting self, Clu
     return {};
 }
 
+bool ClusterStart::has_logs() const {
+    return RaftLog::is_in_cluster(parts_.files, parts_.data.wal()) &&
+           RaftLog::is_in_cluster(parts_.files, parts_.data.topics());
+}
+
+Result<bool> ClusterStart::defer_resync() const {
+    const auto request = read_file(parts_.files, parts_.data.copy_wanted(), DEFERRABLE_RESYNC.size());
+    if (!request.ok() || *request != DEFERRABLE_RESYNC || !has_logs() ||
+        !check_essential_files(parts_.files, parts_.data).ok())
+        return false;
+    log_warn("cluster", "deferring the resync, because the cluster has no leader without this node");
+    for (const std::string& path :
+         {parts_.data.incoming_copy().path(), parts_.data.topics_wanted(), parts_.data.copy_wanted()})
+        TRY(datapath::remove_tree(parts_.files, path));
+    return true;
+}
+
 /// From whoever leads, for as long as it takes. The local data stays until the copy is complete, if the disk has space.
 Status ClusterStart::copy(ClusterNode& node) const {
     TRY(parts_.files.make_dirs(parts_.data.incoming_copy().path()));
@@ -366,6 +384,7 @@ Status ClusterStart::copy(ClusterNode& node) const {
                                          .on_removed = [&] { removed = true; }}));
     links->set_peers(peers_of(node.file.members, node.file.node));
     WaitLog log("cannot copy the stores yet");
+    int64_t leader_seen_ms = parts_.clock.monotonic_ms();
     for (int pauses = 1;;) {
         TRY(pause(pauses * PAUSE_MS));
         if (removed) TRY(write_file_atomically(parts_.files, parts_.data.removed_marker(), ""));
@@ -391,6 +410,7 @@ Status ClusterStart::copy(ClusterNode& node) const {
             const Status copied = copy_from(*links, number, node);
             if (copied.ok()) return swap_stores(parts_.files, parts_.data);
             why = copied.error().message;
+            leader_seen_ms = parts_.clock.monotonic_ms();
             pauses = std::min(2 * pauses, PAUSES_MAX);
             // The leader may have a new address. If this call fails too, the next attempt repeats it.
             if (number != member.node) (void)refresh_members(*links, member.node, node);
@@ -399,6 +419,7 @@ Status ClusterStart::copy(ClusterNode& node) const {
         if (parts_.stopped())
             return make_error(Code::unavailable, "stopped before the copy of the stores was complete");
         log.tell(why);
+        if (parts_.clock.monotonic_ms() - leader_seen_ms >= DEFER_RESYNC_MS && TRY(defer_resync())) return {};
     }
 }
 

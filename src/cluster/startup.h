@@ -44,6 +44,8 @@ struct ClusterNode {
 
 /// The process sends it to itself when a copy has to take the place of the stores: `serve` starts the server again.
 inline constexpr int START_AGAIN = SIGUSR2;
+/// The content of `Layout::copy_wanted` while the node could also start with the data that it has.
+inline constexpr std::string_view DEFERRABLE_RESYNC = "deferrable\n";
 
 /// Of the log of users' topics, in a cluster and without one.
 [[nodiscard]] journal::JournalConfig journal_of_topics(const config::Config& config, const datapath::Layout& data);
@@ -95,6 +97,9 @@ class ClusterStart {
         Links& links, NodeId to, Call what, std::string_view body, int64_t timeout_ms) const;
     [[nodiscard]] Status check_not_removed() const;
     [[nodiscard]] Status copy(ClusterNode& node) const;
+    [[nodiscard]] bool has_logs() const;
+    /// Cancels a deferrable resync, so that this node can restore the quorum. False: the node cannot start without the copy.
+    [[nodiscard]] Result<bool> defer_resync() const;
     /// Asks a member for the current members, because the leader may have joined while this node was down.
     [[nodiscard]] Status refresh_members(Links& links, NodeId member, ClusterNode& node) const;
     [[nodiscard]] Status copy_from(Links& links, NodeId leader, const ClusterNode& node) const;

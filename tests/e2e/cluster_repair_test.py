@@ -9,6 +9,7 @@ from cluster_test import Cluster, status_of, wait
 from corruption_test import corrupt, fill, get
 from harness import check
 
+SCRUB = {"BELFRY_SERVER__SCRUB_INTERVAL": "1s"}
 COMPLETE = {"metrics": 9000, "logs": 800}  # what `fill` writes
 
 
@@ -197,6 +198,35 @@ def test_a_node_is_healthy_after_a_resync_at_startup_replaced_corrupt_topics():
         third.start(START_S)
         wait_logged(third, "replaced the stores")
         wait("it is healthy", lambda: status_of(third)[0] == 0)
+
+
+def test_two_damaged_nodes_do_not_resync_at_the_same_time():
+    with Cluster(3, env=SCRUB) as cluster:
+        first, second, third = cluster.nodes
+        write(first, "before")
+        for _ in range(3):
+            for node in (third, second):  # the lower ID has priority, but the other has already decided
+                node.output.clear()
+                flip(f"{node.data}/identity.key", 5)
+                wait_logged(node, "found a corrupt file")
+            for node in (third, second):
+                wait_logged(node, "replaced the stores")
+                wait("it has the sample", lambda: has(node, "before"))
+            wait("the cluster is healthy", lambda: all(status_of(node)[0] == 0 for node in cluster.nodes))
+
+
+def test_a_resync_is_deferred_while_the_quorum_needs_the_node():
+    with Cluster(3, env=SCRUB) as cluster:
+        first, second, third = cluster.nodes
+        write(first, "before")
+        third.stop()
+        flip(f"{third.data}/trends/counts", 5)
+        third.start(START_S)
+        wait_logged(third, "resyncing from a copy")
+        second.kill()
+        wait_logged(third, "deferring the resync")
+        write(first, "after")
+        wait("the remaining nodes have a quorum", lambda: has(third, "before") and has(third, "after"))
 
 
 def test_clean_tombstones_reaches_every_node():

@@ -18,6 +18,7 @@ import time
 import urllib.parse
 
 from cluster_operations_test import START_S, wait_logged, wait_writable
+from cluster_repair_test import SCRUB
 from cluster_test import Cluster
 from corruption_test import belfry
 from harness import Failure, Server, check
@@ -28,7 +29,6 @@ sys.path.append(RELEASES)
 import fill  # noqa: E402
 
 BEGIN_S = int(time.time()) // 3600 * 3600 - 7200
-SCRUB = {"BELFRY_SERVER__SCRUB_INTERVAL": "1s"}
 # These hold no data, or are written anew by every start.
 NOT_STORED = re.compile(r"lock|server\.json|.*\.created|.*\.tmp|(snapshots|config_files)/.*|.*/spare-N")
 # These have padding, or a last write that may be incomplete. In all other files, `verify` must find every wrong byte.

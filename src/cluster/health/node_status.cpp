@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/version.h"
+#include "cluster/health/node_health.h"
 #include "cluster/membership/member_documents.h"
 #include "cluster/membership/topic_members.h"
 #include "cluster/shared_settings.h"
@@ -33,8 +34,17 @@ NodeStatus::NodeStatus(const NodeContext& context,
     rpc.set_handler(Call::leader, [this](NodeId, const std::string&) -> Result<std::string> {
         return std::to_string(context_.wal().leadership().leader);
     });
-    rpc.set_handler(Call::status,
-                    [this](NodeId, const std::string&) -> Result<std::string> { return encode_facts(own_facts()); });
+    rpc.set_handler(Call::status, [this](NodeId, const std::string&) -> Result<std::string> {
+        if (is_leaving_ || context_.node.parts->restarting)
+            return make_error(Code::unavailable, "node {} is restarting", context_.self());
+        return encode_facts(own_facts());
+    });
+}
+
+void NodeStatus::leave_for_resync(const std::function<void()>& leave) {
+    is_leaving_ = true;
+    if (may_resync(poll())) leave();
+    is_leaving_ = false;
 }
 
 bool NodeStatus::is_disk_full() const {

@@ -22,6 +22,9 @@ class NodeStatus {
     [[nodiscard]] ClusterMonitor& monitor() { return monitor_; }
     /// Asks all connected nodes, and waits up to a second for each.
     [[nodiscard]] ClusterFacts poll() const;
+    /// Runs `leave` if a fresh poll allows a resync. This node stops answering polls before it sends its own, so of two nodes
+    /// that decide at the same time, at least one finds the other missing from the quorum.
+    void leave_for_resync(const std::function<void()>& leave);
     /// Empty if this node is caught up and the leader accepts writes. It waits for nothing, because anyone may call the probe.
     [[nodiscard]] std::string why_not_writable() const;
     void add_status(api::StatusFacts& out) const;
@@ -39,6 +42,7 @@ class NodeStatus {
     const NodeContext& context_;
     const LocalServer& server_;
     SnapshotServer& snapshots_;
+    std::atomic<bool> is_leaving_{false};
     std::atomic<int64_t> topics_led_ms_{context_.clock.monotonic_ms()};  // when the topic log last had a leader
     Gauge topics_have_leader_{"belfry_cluster_topics_have_leader",
                               "0 if the topic log has had no leader for 10 seconds."};
