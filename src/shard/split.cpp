@@ -99,7 +99,7 @@ std::optional<Pieces> split_plain_samples(const ingest::WireBatch& batch,
         share.series.reserve(valid.series.size() / count * 3 / 2);
     for (const ingest::ValidRows::Series& series : valid.series) {
         Share& share = shares[series.hash % count];
-        const size_t first = series.row == 0 ? 0 : batch.series[series.row - 1].samples_end;
+        const size_t first = batch.samples_begin(series.row);
         share.series.push_back(&series);
         share.bytes +=
             series.labels.bytes().size() + 8 + (batch.series[series.row].samples_end - first) * sizeof(model::Sample);
@@ -176,7 +176,7 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
         SamplePieces& pieces = shards[series.hash % count];
         const bool is_replicated = needs_replica(series);
         if (is_replicated) out.replicated.add_series(batch.series[series.row].wire);
-        const size_t first = series.row == 0 ? 0 : batch.series[series.row - 1].samples_end;
+        const size_t first = batch.samples_begin(series.row);
         for (size_t row = first; row < batch.series[series.row].samples_end; ++row) {
             if (!valid.samples[row]) continue;
             ingest::WireBatch* const to = TRY(pieces.series(series.labels.bytes()));

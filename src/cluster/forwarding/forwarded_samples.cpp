@@ -49,7 +49,7 @@ bool get_column(ByteReader& in, std::vector<uint32_t>& rows, size_t end, const G
 
 void put_samples(const ingest::WireBatch& batch, size_t series, std::string& out) {
     static_assert(sizeof(model::Sample) == 16 && offsetof(model::Sample, time_ms) == 0);
-    const size_t first = series == 0 ? 0 : batch.series[series - 1].samples_end;
+    const size_t first = batch.samples_begin(series);
     const size_t count = batch.series[series].samples_end - first;
     put_varint(out, count);
     out.append(reinterpret_cast<const char*>(batch.samples.data() + first), count * sizeof(model::Sample));

@@ -55,7 +55,7 @@ void merge_respelled_buckets(const WireBatch& batch, std::span<const ResolvedRow
         const std::string bound = sent_bound(batch, one.row);
         if (bound.empty()) continue;
         const ptrdiff_t request = std::ranges::upper_bound(batch.request_rows, one.row) - batch.request_rows.begin();
-        const size_t begin = one.row == 0 ? 0 : batch.series[one.row - 1].samples_end;
+        const size_t begin = batch.samples_begin(one.row);
         for (size_t k = begin; k < batch.series[one.row].samples_end; ++k) {
             const model::Sample& sample = batch.samples[k];
             if (std::exchange(last_request[{one.id, sample.time_ms}], request) != request)

@@ -86,6 +86,7 @@ struct WireBatch {
     }
     /// A later request with the same decoder and tenant. Writing the result equals writing one after the other.
     void append_request(const WireBatch& later);
+    [[nodiscard]] size_t samples_begin(size_t row) const { return row == 0 ? 0 : series[row - 1].samples_end; }
     void clear() {
         series.clear();
         samples.clear();

@@ -162,10 +162,6 @@ std::string show_series(const WireBatch& batch, std::string_view wire) {
     return text;
 }
 
-size_t samples_begin(const WireBatch& batch, size_t row) {
-    return row == 0 ? 0 : batch.series[row - 1].samples_end;
-}
-
 /// Marks the samples of the record whose histogram is refused. Before hash_rows.
 void check_histograms(const WireBatch& batch, const MetricConfig& config, Scratch& s, WriteOutcome& outcome) {
     s.bad.clear();
@@ -224,7 +220,7 @@ void hash_rows(const WireBatch& batch, const uint64_t seeds[2], Scratch& s, Writ
     for (size_t i = s.first_row; i < s.last_row; ++i) {
         const WireBatch::Series& series = batch.series[i];
         Scratch::Row& row = s.rows[i - s.first_row];
-        for (size_t k = samples_begin(batch, i); k < series.samples_end; ++k) {
+        for (size_t k = batch.samples_begin(i); k < series.samples_end; ++k) {
             if (s.takes(batch, k)) {
                 row.wanted = true;
                 continue;
@@ -312,7 +308,7 @@ void decode_rows(const WireBatch& batch, const MetricConfig& config, Scratch& s,
         if (refusal) {
             row.refused = true;
             uint64_t samples = 0;
-            for (size_t k = samples_begin(batch, s.first_row + i); k < series.samples_end; ++k)
+            for (size_t k = batch.samples_begin(s.first_row + i); k < series.samples_end; ++k)
                 samples += s.takes(batch, k);
             refuse(
                 outcome, refusal->reason, samples, [&] { return refusal->message; },
@@ -382,7 +378,7 @@ void add_rows(Tables& t,
                 }
                 const size_t i = s.first_row + fresh.row;
                 uint64_t samples = 0;
-                for (size_t k = samples_begin(batch, i); k < batch.series[i].samples_end; ++k)
+                for (size_t k = batch.samples_begin(i); k < batch.series[i].samples_end; ++k)
                     samples += s.takes(batch, k);
                 refuse(
                     outcome, Refusal::series_limit, samples, [&] { return over->message; },
@@ -620,7 +616,7 @@ Result<WriteOutcome> MetricWriter::write(const WireBatch& batch, std::string_vie
     size_t row = 0;
     do {
         scratch.first_row = row;
-        scratch.first_sample = samples_begin(batch, row);
+        scratch.first_sample = batch.samples_begin(row);
         while (row < batch.series.size() &&
                (row == scratch.first_row || batch.series[row].samples_end - scratch.first_sample <= RECORD_SAMPLES))
             ++row;
@@ -705,7 +701,7 @@ Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
     hash_rows(batch, dictionary_.tables_->seeds, s, outcome);
     TRY(validate_series(batch, s, out));
     for (const ValidRows::Series& series : out.series) {
-        for (size_t k = samples_begin(batch, series.row); k < batch.series[series.row].samples_end; ++k) {
+        for (size_t k = batch.samples_begin(series.row); k < batch.series[series.row].samples_end; ++k) {
             out.samples[k] = s.takes(batch, k);
             outcome.accepted_samples += out.samples[k];
         }
