@@ -11,6 +11,7 @@ namespace belfry::capture {
 namespace {
 
 constexpr int POLL_MS = 100;
+constexpr int64_t SWEEP_INTERVAL_MS = 2000;
 constexpr int64_t DROP_CHECK_INTERVAL_MS = 1000;
 // Scripts read the last five minutes by default, so an unchanged status is repeated.
 constexpr int64_t STATUS_INTERVAL_MS = 60'000;
@@ -107,7 +108,10 @@ void Collector::publish_counters() {
 
 void Collector::maintain() {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    probes_->maintain();
+    const bool is_sweep_due =
+        take_turn(next_sweep_ms_, now_ms, std::min(SWEEP_INTERVAL_MS, parts_.config.stats_interval_ms));
+    // A sweep visits every bucket of the socket table, and mostly finds sockets after an exit or exec.
+    probes_->maintain(has_process_events_.exchange(false) || is_sweep_due);
     const uint64_t drops = probes_->dropped_events();
     const uint64_t truncations = probes_->truncated_calls();
     capture_dropped_events.add(drops - std::exchange(published_drops_, drops));

@@ -50,7 +50,10 @@ class Collector final : private EventSink {
   private:
     void run();
     void on_socket(const SocketEvent& event) override { tracker_.on_event(event); }
-    void on_process(const ProcessEvent& event) override { processes_.on_event(event); }
+    void on_process(const ProcessEvent& event) override {
+        processes_.on_event(event);
+        has_process_events_ = true;
+    }
     [[nodiscard]] TrackerCallbacks tracker_callbacks();
     [[nodiscard]] ProcessRegistryOptions registry_options();
     void publish_counters();
@@ -72,12 +75,14 @@ class Collector final : private EventSink {
     int64_t next_drop_check_ms_ = 0;
     TrackerStats published_;
     std::atomic<bool> stopping_ = false;
+    std::atomic<bool> has_process_events_ = false;  // since the last `maintain`
     std::thread thread_;
 
     // `maintain`; times are monotonic
     uint64_t published_drops_ = 0;
     uint64_t published_truncations_ = 0;
     int64_t next_sample_ms_ = 0;
+    int64_t next_sweep_ms_ = 0;
     int64_t next_metrics_ms_ = 0;
     int64_t next_status_ms_ = 0;
 

@@ -107,11 +107,14 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
         queued.swap(queue_);
     }
     std::map<table::Uint128, std::pair<std::string, Service*>> by_process;
+    std::optional<Address> last_local;
     // Servers come first, so that their clients find them.
     for (const Role role : {Role::server, Role::client}) {
         for (const ObservedRequest& request : queued->requests) {
-            if (local_addresses_.size() < ENDPOINTS_MAX && role == Role::server)
-                local_addresses_[address_key(request.local)] = now_ms;
+            const Address local = address_key(request.local);
+            if (role == Role::server && std::exchange(last_local, local) != local &&
+                local_addresses_.size() < ENDPOINTS_MAX)
+                local_addresses_[local] = now_ms;
             if (request.role != role) continue;
             auto& [name, service] = by_process[request.upid];
             if (name.empty()) {

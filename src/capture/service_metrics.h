@@ -66,8 +66,8 @@ class ServiceMetrics {
         int64_t since_ms = 0;
     };
     struct Queue {
-        std::pmr::monotonic_buffer_resource memory;  // of the requests' text
-        std::deque<ObservedRequest> requests;
+        std::pmr::monotonic_buffer_resource memory;  // of the requests and their text
+        std::pmr::deque<ObservedRequest> requests{&memory};
 
         [[nodiscard]] std::string_view keep(std::string_view text);
     };

@@ -192,8 +192,9 @@ TEST_CASE("redactor: the prefilter finds a keyword at every position, also at th
 }
 
 TEST_CASE("redactor: the prefilter finds a secret at every position of a long text") {
-    for (const std::string_view hint : {"key", "PWD", "eyJ", "sk-", "bf_", "Secret", "sig=", "ghp_", "k_live", "cvv\"",
-                                        "AIza", "mysql", "options.auth", "4222222222222"})
+    for (const std::string_view hint :
+         {"key", "PWD", "eyJ", "sk-", "bf_", "Secret", "sig=", "ghp_", "k_live", "cvv\"", "AIza", "mysql",
+          "options.auth", "4222222222222", "4111 1111-1111 1111", "@", "k%65y", "k\\u0065y"})
         for (const char filler : {'~', '\xc3'})
             for (size_t before = 0; before < 72; ++before)
                 for (const size_t after : {0U, 1U, 2U, 31U, 32U, 40U}) {

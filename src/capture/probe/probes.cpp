@@ -147,11 +147,11 @@ size_t Probes::poll(int timeout_ms, EventSink& sink) {
     return 0;
 }
 
-void Probes::maintain() {
+void Probes::maintain(bool sweeps_sockets) {
     if (!state_->object) return;
     const std::lock_guard maintenance(state_->maintenance_mutex);
     state_->object->refresh_scope();
-    if (const Status swept = state_->object->run("sweep_sockets"); !swept)
+    if (const Status swept = sweeps_sockets ? state_->object->run("sweep_sockets") : Status(); !swept)
         log_warn("capture", "cannot check for closed sockets", {{"error", swept.error().message}});
     if (!state_->tls) return;
     state_->tls->update();

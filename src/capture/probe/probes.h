@@ -55,10 +55,10 @@ class Probes {
     /// Call about once per second. Reports sockets that were closed by a process exit and the sizes of ignored data,
     /// follows recreated cgroups, and attaches to TLS processes. With `capture.tls_processes`, a call can block for
     /// hundreds of milliseconds, so it should not share a thread with `poll`.
-    void maintain();
+    void maintain(bool sweeps_sockets = true);
 
     /// Stops copying the socket's bytes. Their sizes are still reported as `missing_bytes`; for a stream, in one event
-    /// per direction at each `maintain` and before `close`. Decrypted data is not affected.
+    /// per direction at each sweep and before `close`. Decrypted data is not affected.
     void ignore_data(uint64_t socket_id);
 
     [[nodiscard]] std::vector<FacilityStatus> status() const;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 
 #if defined(__x86_64__)
 #include <immintrin.h>
@@ -168,6 +169,28 @@ constexpr auto PREFIX_BUCKETS = [] {
         if (begin == last) return starts_with_keyword(text.substr(text.size() - TRIGRAM_BYTES));
     }
 }
+
+/// Whether the text, of at least one window, has neither an `@`, nor an escape, nor a run of `NUMBER_BYTES` as long as a card number.
+[[gnu::target("avx2")]] bool has_only_plain_words_avx2(std::string_view text) {
+    using Bytes = signed char __attribute__((vector_size(32)));
+    constexpr size_t STEP_BYTES = sizeof(Bytes) - CARD_DIGITS_MIN + 1;  // one vector covers each run
+    const size_t last = text.size() - sizeof(Bytes);
+    uint32_t found = 0;
+    for (size_t begin = 0; found == 0; begin = std::min(begin + STEP_BYTES, last)) {
+        Bytes bytes;
+        std::memcpy(&bytes, &text[begin], sizeof bytes);
+        const Bytes special = (bytes == '@') | (bytes == '%') | (bytes == '\\');
+        const Bytes number = ((bytes >= '0') & (bytes <= '9')) | (bytes == ' ') | (bytes == '-') | (bytes == '+');
+        auto runs = static_cast<uint32_t>(_mm256_movemask_epi8(reinterpret_cast<__m256i>(number)));
+        runs &= runs >> 1;
+        runs &= runs >> 2;
+        runs &= runs >> 4;
+        runs &= runs >> (CARD_DIGITS_MIN - 8);
+        found = runs | static_cast<uint32_t>(_mm256_movemask_epi8(reinterpret_cast<__m256i>(special)));
+        if (begin == last) break;
+    }
+    return found == 0;
+}
 #endif
 
 bool has_hint(std::string_view text) {
@@ -181,6 +204,10 @@ bool has_hint(std::string_view text) {
 }  // namespace
 
 bool may_contain_secret(std::string_view text) {
+#if defined(__x86_64__)
+    if (text.size() >= WINDOW_BYTES && __builtin_cpu_supports("avx2") && has_only_plain_words_avx2(text))
+        return has_keyword_avx2(text);
+#endif
     std::string decoded;
     for (int layer = 0; !has_hint(text); ++layer) {
         const bool is_encoded = text.find('%') != text.npos || text.find("\\u00") != text.npos;

@@ -27,10 +27,13 @@ std::string_view HotBatch::HotColumn::entry(size_t code) const {
     return {entries.bytes.data() + begin, entries.ends[code] - begin};
 }
 
-int64_t HotBatch::HotColumn::code_of(std::string_view text) {
-    if (!values.empty() && table::same_text(entry(static_cast<size_t>(values.back())), text)) return values.back();
+void HotBatch::HotColumn::prefetch(std::string_view text) {
     if (entries.ends.size() * 2 >= slots.size()) grow_slots();
-    const uint32_t hash = static_cast<uint32_t>(hash64(text)) & SLOT_CODE_MASK;
+    hash = static_cast<uint32_t>(hash64(text)) & SLOT_CODE_MASK;
+    __builtin_prefetch(&slots[hash & (slots.size() - 1)], 1);
+}
+
+int64_t HotBatch::HotColumn::code_of(std::string_view text) {
     const size_t mask = slots.size() - 1;
     size_t index = hash & mask;
     for (; slots[index] != 0; index = (index + 1) & mask) {
@@ -80,23 +83,41 @@ HotBatch::HotBatch(const table::Relation& relation) {
 
 [[gnu::flatten]] void HotBatch::append(std::span<const table::Cell> row) {
     INVARIANT(row.size() == columns_.size(), "a row has one cell per column");
-    size_t used = (extent_.rows + 1) * row.size() * sizeof(int64_t);
-    size_t allocated = 0;
+    // All value buffers have the same capacity.
+    const bool grows = extent_.rows == columns_[0].values.capacity();
+    pending_.clear();
     for (size_t index = 0; index < row.size(); ++index) {
         HotColumn& target = columns_[index];
-        if (uses_dictionary(target.type))
-            target.values.push_back(target.code_of(entry_bytes_of(row[index], target.type)));
-        else if (target.type == table::Type::float64)
-            target.values.push_back(std::bit_cast<int64_t>(std::get<double>(row[index])));
-        else
-            target.values.push_back(std::get<int64_t>(row[index]));
-        used += target.entries.bytes.size();
-        allocated += target.memory_bytes();
+        if (!uses_dictionary(target.type)) {
+            target.values.push_back(target.type == table::Type::float64
+                                        ? std::bit_cast<int64_t>(std::get<double>(row[index]))
+                                        : std::get<int64_t>(row[index]));
+        } else if (const std::string_view text = entry_bytes_of(row[index], target.type);
+                   extent_.rows > 0 && table::same_text(target.last, text)) {
+            target.values.push_back(target.values.back());
+        } else {
+            memory_bytes_ -= target.memory_bytes();
+            used_bytes_ -= target.entries.bytes.size();
+            target.prefetch(text);
+            pending_.push_back(index);
+        }
+    }
+    for (const size_t index : pending_) {
+        HotColumn& target = columns_[index];
+        const int64_t code = target.code_of(entry_bytes_of(row[index], target.type));
+        target.values.push_back(code);
+        target.last = target.entry(static_cast<size_t>(code));
+        memory_bytes_ += target.memory_bytes();
+        used_bytes_ += target.entries.bytes.size();
+    }
+    used_bytes_ += row.size() * sizeof(int64_t);
+    if (grows) {
+        memory_bytes_ = 0;
+        for (const HotColumn& target : columns_)
+            memory_bytes_ += target.memory_bytes();
     }
     const int64_t time_ns = columns_[0].values.back();
     extent_ = {extent_.rows + 1, std::min(extent_.min_ns, time_ns), std::max(extent_.max_ns, time_ns)};
-    used_bytes_ = used;
-    memory_bytes_ = allocated;
 }
 
 table::Column HotBatch::column(size_t index) const {

@@ -15,6 +15,8 @@ namespace belfry::store {
 class HotBatch {
   public:
     explicit HotBatch(const table::Relation& relation);
+    HotBatch(const HotBatch&) = delete;
+    HotBatch& operator=(const HotBatch&) = delete;
 
     /// One cell per column. The caller seals the batch at `SealedBatch::ROWS_MAX` rows.
     void append(std::span<const table::Cell> row);
@@ -35,9 +37,13 @@ class HotBatch {
         std::vector<int64_t> values;  // integers, the bits of floats, or dictionary codes
         DictionaryEntries entries;
         std::vector<uint32_t> slots;  // open addressing: 16 bits of the hash, then the code + 1; 0 is free
+        std::string_view last;        // the entry of the last row
+        uint32_t hash = 0;            // from `prefetch`
 
         [[nodiscard]] std::string_view entry(size_t code) const;
-        /// Adds the entry if it is missing.
+        /// Starts a lookup, so that the cache misses of a row's columns overlap.
+        void prefetch(std::string_view text);
+        /// After `prefetch`. Adds the entry if it is missing.
         [[nodiscard]] int64_t code_of(std::string_view text);
         void grow_slots();
         void clear();
@@ -45,6 +51,7 @@ class HotBatch {
     };
 
     std::vector<HotColumn> columns_;
+    std::vector<size_t> pending_;  // the columns of the current row that await `code_of`
     BatchExtent extent_;
     size_t used_bytes_ = 0;
     size_t memory_bytes_ = 0;

@@ -17,6 +17,8 @@ from capture_rig import CaptureServer, eventually, in_namespace  # noqa: E402
 
 LOAD = "build/bench/capture-load"
 PACED_RATE = 10_000
+SIDES = ("one-side", "both-sides")
+WARM_UP_S = 0.5
 EVENT_RATE = 100_000
 EVENTS_PER_REQUEST = 4  # a write and a read on each side
 FILL_RATE = 6_000  # large requests at a rate that is captured, so that the tables fill
@@ -58,28 +60,50 @@ def drained_status(server):
     return server.capture_status()
 
 
-def measure_cost(seconds, rounds):
-    """The probes run in the workload's system calls, so their time is the workload's extra CPU time."""
-    samples = collections.defaultdict(list)
+def measure_probes(seconds, rounds):
+    """The probes run in the workload's system calls, so their time is the workload's extra CPU time. That is a small
+    difference of large numbers, hence many short runs, each compared with the ones before and after the server."""
+
+    def cores():
+        runs = {mode: load(mode, PACED_RATE, seconds) for mode in SIDES}
+        return {mode: run.cpu_s / run.requests * PACED_RATE for mode, run in runs.items()}
+
+    samples, after = collections.defaultdict(list), cores()
     for _ in range(rounds):
-        without = load("both-sides", PACED_RATE, seconds)
-        with default_server() as server:
-            load("both-sides", PACED_RATE, seconds / 5)
-            for mode in ("one-side", "both-sides"):
-                before_s = cpu_seconds(server)
-                run = load(mode, PACED_RATE, seconds)
-                time.sleep(0.1)
-                belfry = (cpu_seconds(server) - before_s) / run.requests * PACED_RATE
-                probes = (run.cpu_s / run.requests - without.cpu_s / without.requests) * PACED_RATE
-                samples[mode].append((belfry + probes, belfry, probes, run.requests / seconds))
-            if dropped := drained_status(server)["dropped_events"]:
-                print(f"warning: {dropped:,} events were dropped, so the cost is understated")
-    for mode, runs in samples.items():
-        runs.sort()
-        total, belfry, probes, rate = runs[len(runs) // 2]
+        with default_server():
+            load("both-sides", PACED_RATE, WARM_UP_S)
+            captured = cores()
+        before, after = after, cores()
+        for mode in SIDES:
+            samples[mode].append(captured[mode] - (before[mode] + after[mode]) / 2)
+    return samples
+
+
+def measure_server(seconds, rounds):
+    """In steady state: the kernel's symbols are loaded, and a run is long enough to include the periodic tasks."""
+    samples = collections.defaultdict(list)
+    with default_server() as server:
+        load("both-sides", PACED_RATE, seconds)
+        for mode in SIDES * rounds:
+            before_s = cpu_seconds(server)
+            run = load(mode, PACED_RATE, seconds)
+            time.sleep(0.1)
+            samples[mode].append((cpu_seconds(server) - before_s) / run.requests * PACED_RATE)
+        if dropped := drained_status(server)["dropped_events"]:
+            print(f"warning: {dropped:,} events were dropped, so the cost is understated")
+    return samples
+
+
+def measure_cost(scale, rounds):
+    def summary(samples):
+        return f"{statistics.median(samples):.1%}, from {min(samples):.1%} to {max(samples):.1%}"
+
+    belfry, probes = measure_server(10 * scale, rounds), measure_probes(0.5 * scale, 5 * rounds)
+    for mode in SIDES:
+        total = statistics.median(belfry[mode]) + statistics.median(probes[mode])
         print(
-            f"CPU, {mode.replace('-', ' ')} in scope, {rate:,.0f} requests/s: {total:.1%} of a core (Belfry {belfry:.1%},"
-            f" probes {probes:.1%}; {runs[0][0]:.1%} to {runs[-1][0]:.1%} in {rounds} rounds; budget 8%)"
+            f"CPU, {mode.replace('-', ' ')} in scope, {PACED_RATE:,} requests/s: {total:.1%} of a core"
+            f" (Belfry {summary(belfry[mode])}; probes {summary(probes[mode])}; budget 8%)"
         )
 
 
@@ -147,7 +171,7 @@ def main():
     options = parser.parse_args()
     sys.stdout.reconfigure(line_buffering=True)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    measure_cost(2.5 * options.scale, options.rounds)
+    measure_cost(options.scale, options.rounds)
     with default_server() as server:
         measure_flood(server, 15 * options.scale)
         # Small rows replace the flood's large ones, so the scripts have more rows to read.
