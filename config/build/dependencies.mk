@@ -88,6 +88,8 @@ $(RDKAFKA_SOURCE): | build/deps.stamp
 	@sed -i 's|="$$PWD/|="./|' $(TP)/npm/package/deps/librdkafka/mklove/modules/configure.base
 	@sed -i -f $(RDKAFKA_PATCH) $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_coord}.c
 	@mv $(TP)/npm/package/deps/librdkafka $(@D) && rm -rf $(TP)/npm && touch $@
+# The code that runs for every batch. The rest is compiled with -Og, which is faster to build.
+RDKAFKA_HOT := crc32c.o rdbuf.o $(patsubst %,rdkafka_%.o,broker buf fetcher msg msgset_reader msgset_writer op queue transport)
 # Without Cyrus SASL (Kerberos) and libcurl (OIDC), which cannot be linked statically. POSIX threads, for ThreadSanitizer.
 $(RDKAFKA): $(RDKAFKA_SOURCE)
 	@$(call progress,librdkafka)
@@ -95,4 +97,4 @@ $(RDKAFKA): $(RDKAFKA_SOURCE)
 	@cd $(<D) && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure --no-download --disable-gssapi --disable-curl --disable-c11threads \
 	  --enable-ssl --enable-zlib --enable-zstd --enable-lz4-ext --disable-debug-symbols --disable-optimization \
 	  --CFLAGS='-Og -w -ffunction-sections -fdata-sections' >build.log 2>&1 && \
-	  MAKEFLAGS= make -C src librdkafka.a >>build.log 2>&1 || { tail -n 40 build.log; exit 1; }
+	  MAKEFLAGS= make -C src --eval='$(RDKAFKA_HOT): CFLAGS += -O2' librdkafka.a >>build.log 2>&1 || { tail -n 40 build.log; exit 1; }

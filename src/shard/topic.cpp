@@ -64,6 +64,9 @@ Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, 
          {"check.crcs", "true"},
          {"reconnect.backoff.max.ms", "2000"},
          {"queued.max.messages.kbytes", "8192"},
+         // Otherwise each batch of each producer costs a fetch, which grows with the number of nodes.
+         {"fetch.min.bytes", "524288"},
+         {"fetch.wait.max.ms", "25"},
          {"fetch.queue.backoff.ms", "20"}}));
     out->poller_ = std::thread([topic = out.get()] { topic->poll(); });
     return out;
