@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/utf8.h"
+#include "capture/binary_secrets.h"
 #include "capture/tracker_stats.h"
 #include "capture/url_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
@@ -131,6 +132,17 @@ struct Redactor::Rules {
         return ingest::may_contain_secret(text) ? secrets.scrub(text, name) : std::nullopt;
     }
 
+    /// Keeps the form of `query=[...] params=[...]`: a value at the end of the statement would absorb the bracket.
+    [[nodiscard]] std::optional<std::string> scrub_plain(std::string_view text) const {
+        const size_t end = text.starts_with("query=[") ? text.find("] params=[") : text.npos;
+        if (end == text.npos) return secrets.scrub(text);
+        const std::optional<std::string> statement = scrub(text.substr(0, end));
+        const std::optional<std::string> parameters = scrub(text.substr(end));
+        if (!statement && !parameters) return std::nullopt;
+        return statement.value_or(std::string(text.substr(0, end))) +
+               parameters.value_or(std::string(text.substr(end)));
+    }
+
     [[nodiscard]] std::optional<std::string> scrub_end(std::string_view text) const {
         const std::string_view label = text.ends_with(TRUNCATED_LABEL) ? TRUNCATED_LABEL : "";
         std::optional<std::string> out = truncated.scrub(text.substr(0, text.size() - label.size()));
@@ -172,7 +184,10 @@ class Redactor::JsonPass {
             --depth_;
             follows_secret_name_ = false;
         }
-        if (secret_depth_ && (depth_ < *secret_depth_ || (c == ',' && depth_ == *secret_depth_))) secret_depth_.reset();
+        if (secret_depth_ && (depth_ < *secret_depth_ || (c == ',' && depth_ == *secret_depth_))) {
+            secret_depth_.reset();
+            keeps_numbers_ = false;
+        }
     }
 
     void read_string() {
@@ -199,6 +214,11 @@ class Redactor::JsonPass {
         if (is_key && json_.substr(at_ + token.size() + 1).starts_with(REDACTED_JSON)) return;  // by the parser
         const std::string text = to_valid_utf8(unescape(content));
         if (is_key && !secret_depth_ && rules_.secrets.names_secret(text)) secret_depth_ = depth_;
+        if (is_key && !secret_depth_ && text.ends_with('s') &&
+            rules_.secrets.names_secret(text.substr(0, text.size() - 1))) {
+            secret_depth_ = depth_;
+            keeps_numbers_ = true;
+        }
         if (!is_key && (text.starts_with('-') || is_pair_name(token)))
             follows_secret_name_ = rules_.secrets.names_secret(text);
 
@@ -225,7 +245,7 @@ class Redactor::JsonPass {
     bool read_word() {
         const std::string_view word = json_.substr(at_, json_.find_first_of(JSON_SEPARATORS, at_) - at_);
         if (is_json_number(word)) {
-            if (secret_depth_) {
+            if (secret_depth_ && (!keeps_numbers_ || rules_.secrets.names_secret(key_))) {
                 replace_secret(word);
             } else if (rules_.scrub(word, key_)) {
                 replace(word, R"("[card]")");
@@ -255,6 +275,7 @@ class Redactor::JsonPass {
     std::string_view key_;
     int64_t depth_ = 0;
     std::optional<int64_t> secret_depth_;  // of the member whose values are all secret
+    bool keeps_numbers_ = false;           // that member's name is a plural, as in "max_tokens": 100
     bool follows_secret_name_ = false;     // as in ["--password", "x"] and [["cookie", "x"]]
 };
 
@@ -270,9 +291,16 @@ std::optional<std::string> Redactor::find_and_redact(std::string_view text, Exte
         const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
         out = json.take();  // also if only the beginning is JSON
         if (!is_json)
-            if (auto clean = rules_->secrets.scrub(out ? std::string_view(*out) : text)) out = std::move(clean);
+            if (auto clean = rules_->scrub_plain(out ? std::string_view(*out) : text)) out = std::move(clean);
     }
     if (auto clean = redact_url_secrets(out ? std::string_view(*out) : text)) {
+        capture_redactions.at({"token"}).add();
+        out = std::move(clean);
+    }
+    const auto has_secret = [this](std::string_view bytes) {
+        return find_and_redact(to_valid_utf8(bytes), Extent::whole).has_value();
+    };
+    if (auto clean = redact_binary_secrets(out ? std::string_view(*out) : text, has_secret)) {
         capture_redactions.at({"token"}).add();
         out = std::move(clean);
     }

@@ -38,7 +38,8 @@ std::optional<std::string> redact_parameters(std::string_view text) {
     std::string out;
     size_t copied = 0;
     for (size_t at = text.find('='); at != text.npos; at = text.find('=', std::max(at + 1, copied))) {
-        if (!ends_with_secret_parameter(text.substr(0, at))) continue;
+        const bool is_login_link = text.substr(0, at).ends_with("/#t");  // of `belfry open`
+        if (!is_login_link && !ends_with_secret_parameter(text.substr(0, at))) continue;
         std::string_view value = text.substr(at + 1);
         value = value.substr(0, value.find_first_of(PARAMETER_VALUE_ENDS));
         if (value.ends_with("...")) value.remove_suffix(3);  // the truncation marker

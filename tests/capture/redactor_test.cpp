@@ -1,5 +1,6 @@
 #include "capture/redactor.h"
 
+#include "capture/protocol/row_text.h"
 #include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_rules.h"
 #include "support/tracker_rig.h"
@@ -211,4 +212,29 @@ TEST_CASE("redactor: a secret path is found at every position of a long text") {
                 CHECK(
                     capture::Redactor().redact(std::string(before, 'x').append(path).append(after, ' ')).find("a1b2") ==
                     std::string::npos);
+}
+
+TEST_CASE("redactor: a binary value with a secret is replaced, also in hexadecimal") {
+    const auto redact = [](const std::string& text) { return shared_redactor().redact(text); };
+    for (const std::string bytes : {"\x01{\"password\":\"kiwi\"}",
+                                    "\x81\xa7"
+                                    "api_key\xa4kiwi",
+                                    "\xa1"
+                                    "etokendkiwi"}) {
+        CHECK(redact(bytes) == "[token]");
+        CHECK(redact("1," + capture::limit_value(bytes, 99) + ",2") == "1,\\x[token],2");
+        CHECK(redact(R"({"$binary":")" + capture::hex_digits(bytes) + "\"}") == R"({"$binary":"[token]"})");
+    }
+    CHECK(redact(capture::limit_value("\xff 4111111111111111", 99)) == "\\x[token]");
+    const std::string harmless = capture::limit_value("\x81\xa4name\xa4kiwi", 99);
+    CHECK(redact(harmless) == harmless);
+}
+
+TEST_CASE("redactor: plural names hide strings but not counts") {
+    CHECK(shared_redactor().redact(R"({"tokens":["a"],"secrets":{"db":"b","password":1},"max_tokens":9,"c":"d"})") ==
+          R"({"tokens":["[token]"],"secrets":{"db":"[token]","password":"[token]"},"max_tokens":9,"c":"d"})");
+}
+
+TEST_CASE("redactor: Belfry's login link") {
+    CHECK(shared_redactor().redact("xdg-open http://localhost/#t=kiwi") == "xdg-open http://localhost/#t=[token]");
 }

@@ -9,9 +9,18 @@
 namespace belfry::capture {
 namespace {
 
-enum class PgsqlType : uint32_t { text = 0, boolean = 16, int8 = 20, int2 = 21, int4 = 23, float4 = 700, float8 = 701 };
+enum class PgsqlType : uint32_t {
+    text = 0,
+    boolean = 16,
+    int8 = 20,
+    int2 = 21,
+    int4 = 23,
+    float4 = 700,
+    float8 = 701,
+    jsonb = 3802
+};
 
-/// Decodes the binary format of numbers and booleans. Other values stay as they are.
+/// Decodes the binary format of numbers, booleans and jsonb. Other values stay as they are.
 std::string pgsql_value_text(std::string_view bytes, PgsqlType type) {
     FieldReader in(bytes);
     const size_t size = bytes.size();
@@ -22,6 +31,9 @@ std::string pgsql_value_text(std::string_view bytes, PgsqlType type) {
     if (type == PgsqlType::float4 && size == 4)
         return format_double(std::bit_cast<float>(static_cast<uint32_t>(in.be(4))));
     if (type == PgsqlType::float8 && size == 8) return format_double(std::bit_cast<double>(in.be(8)));
+    // It has a version byte. Some drivers do not declare the types of parameters.
+    if (bytes.starts_with('\x01') && (type == PgsqlType::jsonb || (size > 8 && bytes.substr(1).starts_with("{\""))))
+        bytes.remove_prefix(1);
     return std::string(bytes);
 }
 

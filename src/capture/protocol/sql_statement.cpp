@@ -124,12 +124,14 @@ class SqlSecretFinder {
     /// Whether the last token was a secret name among the columns of a result.
     [[nodiscard]] bool selects_secret() const { return selects_secret_; }
 
-  private:
-    using Kind = SqlToken::Kind;
-
+    [[nodiscard]] bool follows_secret_name() const { return after_secret_name_; }
     static bool is_value(const SqlToken& token) {
         return token.kind == Kind::string || token.kind == Kind::number || token.kind == Kind::placeholder;
     }
+
+  private:
+    using Kind = SqlToken::Kind;
+
     /// A string counts as a name in a map literal and with MySQL's ANSI_QUOTES.
     static bool is_name(const SqlToken& token) {
         return token.kind == Kind::word || token.kind == Kind::quoted_name || token.kind == Kind::string;
@@ -204,6 +206,26 @@ class SqlSecretFinder {
     uint64_t column_ = 0;
 };
 
+/// Whether a value can reach a secret column through a table in the statement: `SET password = v.p FROM (VALUES ...) v`.
+bool derives_secret(std::string_view sql, SqlDialect dialect) {
+    constexpr std::string_view WRITES[] = {"INSERT", "UPDATE", "MERGE", "REPLACE"};
+    constexpr std::string_view BEFORE_TABLE[] = {"FROM", "USING", "JOIN", "AS", "MATERIALIZED", "LATERAL"};
+    bool writes = false;
+    bool has_values = false;
+    bool has_subquery = false;
+    SqlToken previous;
+    bool opens_table = false;
+    for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;) {
+        if (token.kind == SqlToken::Kind::comment) continue;
+        writes |= is_sql_keyword(token, WRITES) && !is_sql_keyword(previous, "FOR");
+        has_values |= (opens_table && is_sql_keyword(token, "VALUES")) || is_sql_keyword(token, "UNNEST");
+        has_subquery |= opens_table && is_sql_keyword(token, "SELECT");
+        opens_table = token.is('(') && (opens_table || previous.is(',') || is_sql_keyword(previous, BEFORE_TABLE));
+        previous = token;
+    }
+    return has_values || (writes && has_subquery);
+}
+
 std::string_view sql_operation(std::string_view sql, SqlDialect dialect) {
     SqlToken token = next_sql_token(sql, dialect);
     while (token.kind == SqlToken::Kind::comment || token.is('('))
@@ -212,21 +234,20 @@ std::string_view sql_operation(std::string_view sql, SqlDialect dialect) {
     return operation.empty() ? OTHER_OPERATION : operation;
 }
 
-}  // namespace
-
-SqlStatement read_sql_statement(std::string_view sql,
-                                bool truncated,
-                                SqlDialect dialect,
-                                const ParserOptions& options) {
+SqlStatement redact_statement(
+    std::string_view sql, bool truncated, SqlDialect dialect, const ParserOptions& options, bool all_values) {
     using Kind = SqlToken::Kind;
     SqlStatement statement{.operation = sql_operation(sql, dialect)};
     SqlSecretFinder finder;
+    bool names_secret = false;
     PositionSet seen_parameters;
     std::string redacted;
     size_t copied = 0;
     std::string_view rest = sql;
     for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end;) {
         bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
+        names_secret |= finder.follows_secret_name() && is_sql_identifier(token);
+        secret |= all_values && SqlSecretFinder::is_value(token);
         if (options.redact && !secret && (token.kind == Kind::string || token.kind == Kind::placeholder))
             secret = precedes_secret_name(rest, dialect);
         // Only PostgreSQL's result rows are stored.
@@ -249,12 +270,24 @@ SqlStatement read_sql_statement(std::string_view sql,
         redacted.append(comment ? "/*" : "'").append(REDACTED_VALUE).append(comment ? "*/" : "'");
         copied = end;
     }
+    // The part that was not captured may name one.
+    if ((names_secret || (truncated && options.redact)) && !all_values && derives_secret(sql, dialect))
+        return redact_statement(sql, truncated, dialect, options, true);
     // The part that was not captured can use any other parameter as a credential.
     if (truncated && options.redact) statement.secret_parameters.bits |= ~seen_parameters.bits;
     statement.has_secrets = statement.has_secrets || copied > 0 || !statement.secret_parameters.empty();
     if (copied > 0) sql = redacted.append(sql.substr(copied));
     statement.text = limit_text(sql, row_text_limit(options), truncated);
     return statement;
+}
+
+}  // namespace
+
+SqlStatement read_sql_statement(std::string_view sql,
+                                bool truncated,
+                                SqlDialect dialect,
+                                const ParserOptions& options) {
+    return redact_statement(sql, truncated, dialect, options, false);
 }
 
 SqlStatement statement_prepared_earlier(std::string_view name, const ParserOptions& options) {

@@ -27,6 +27,8 @@ constexpr FormText FORMS[] = {
     {R"re(("NAME"\s*:\s*)(?:-?[0-9][\w.+-]*|\[[^\]]+\]))re", R"($1"[token]")"},
     {R"re(((?:'NAME'\s*(?::|=>)|\(b?'NAME',)\s*[bu]?')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re(('NAME'\s*(?::|=>)\s*")(?:[^"\\]|\\.)+)re", "$1[token]"},
+    // A plural names secrets only if it has strings, unlike "max_tokens": 100.
+    {R"re(("NAMEs"\s*:\s*)[\[{]\s*QUOTED(?:\s*[,:]\s*QUOTED)*\s*[\]}])re", R"($1"[token]")"},
     // Python's tuples, and long strings that pprint has wrapped
     {R"re(('NAME'\s*:\s*)(?:\((?:\s*STRING,?)+\s*\)|STRING(?:\n +STRING)+))re", "$1'[token]'"},
     {R"re((""NAME""\s*:\s*"")(?:\\""|\\[^"]|[^"\\])+)re", "$1[token]"},  // JSON in CSV
@@ -124,7 +126,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
     R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|(?:\b|_)pwd|[?&;-]sig(?:nature)?=|:\\*/\\*/[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass |&lt;token|u003ctoken)"
+    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass |&lt;token|u003ctoken|"tokens")"
     R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.

@@ -36,6 +36,12 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "SELECT 1 FROM t WHERE password IS NOT DISTINCT FROM 'zzz'"},
     {SqlDialect::pgsql, "SELECT crypt('zzz', gen_salt('bf')), pgp_sym_encrypt(a, 'zzz')"},
     {SqlDialect::pgsql, "SELECT set_config('app.jwt_secret', 'zzz', false)"},
+    {SqlDialect::pgsql, "UPDATE t SET password = v.p FROM (VALUES (1, 'zzz')) v(i, p) WHERE id = i"},
+    {SqlDialect::pgsql,
+     "MERGE INTO t USING (VALUES (1, 'zzz')) v(i, p) ON id = i WHEN MATCHED THEN UPDATE SET pwd = p"},
+    {SqlDialect::pgsql, "WITH v AS (VALUES ('zzz')) INSERT INTO t (token) SELECT * FROM v"},
+    {SqlDialect::pgsql, "UPDATE t SET password = p FROM unnest(ARRAY['zzz']) p"},
+    {SqlDialect::mysql, "UPDATE t JOIN (SELECT 1 i, 'zzz' p) v ON id = i SET password = p"},
     {SqlDialect::mysql, "SELECT AES_DECRYPT(a, 'zzz') FROM t"},
     {SqlDialect::pgsql, "-- ALTER ROLE ann PASSWORD 'zzz'\nSELECT 1"},
     {SqlDialect::mysql, R"(CREATE USER 'ann'@'%' IDENTIFIED BY 'a\'zzz', bob IDENTIFIED BY "zzz")"},
@@ -112,7 +118,7 @@ TEST_CASE("SQL: parameters that hold a credential are found") {
 TEST_CASE("SQL: the general redaction keeps the form of an execution") {
     const Redactor redactor;
     for (const std::string_view sql : {"UPDATE t SET password = $1", "UPDATE t SET password=$1", "DO api_key = ?",
-                                       "DO $1, password = 'x'", "DO $1, password='x'"}) {
+                                       "DO $1, password = 'x'", "DO $1, password='x'", "DO password = ANY($1)"}) {
         const SqlDialect dialect = sql.ends_with('?') ? SqlDialect::mysql : SqlDialect::pgsql;
         const SqlStatement statement = read_sql_statement(sql, false, dialect, {});
         ExecutionText execution(statement, 100);

@@ -334,6 +334,8 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
         {"map[token:[a b] n:[1]]", "map[token:[token] n:[1]]"},
         {"{'password': ('a', 'b'), 'n': 1}", "{'password': '[token]', 'n': 1}"},
         {"{'secret': 'a '\n           'b',\n 'n': 1}", "{'secret': '[token]',\n 'n': 1}"},
+        {R"({"api_keys":["a", "b"],"secrets":{"db":"c"},"max_tokens":1})",
+         R"({"api_keys":"[token]","secrets":"[token]","max_tokens":1})"},
         {"/cart;jsessionid=A1?b=c", "/cart;jsessionid=[token]?b=c"},
         {"curl -s -u ann:kiwi localhost", "curl -s -u ann:[token] localhost"},
         {R"(["curl","--user","ann:kiwi"])", R"(["curl","--user","ann:[token]"])"},

@@ -1,0 +1,74 @@
+#include "capture/binary_secrets.h"
+
+#include "capture/protocol/byte_search.h"
+#include "capture/protocol/row_text.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace belfry::capture {
+namespace {
+
+constexpr std::string_view HEX_PREFIXES[] = {"\\x", R"($binary":")"};
+
+/// In CBOR, the length of a string is a letter, so a name need not end a word.
+bool contains_secret_name(std::string_view bytes) {
+    constexpr size_t NAME_BYTES_MAX = 32;
+    constexpr std::string_view LAST_LETTERS = "deghnsty";  // of the names that `is_secret_name` knows
+    size_t length = 0;
+    for (size_t end = 1; end <= bytes.size(); ++end) {
+        const char c = bytes[end - 1];
+        const auto letter = static_cast<char>(c | 0x20);
+        length = (letter >= 'a' && letter <= 'z') || c == '_' || c == '-' ? std::min(length + 1, NAME_BYTES_MAX) : 0;
+        if (length >= 3 && LAST_LETTERS.find(letter) != LAST_LETTERS.npos &&
+            is_secret_name(bytes.substr(end - length, length)))
+            return true;
+    }
+    return false;
+}
+
+bool begins_like_binary(std::string_view text) {
+    if (text.size() < 4) return false;
+    const auto first = static_cast<uint8_t>(text[0]);
+    return first < '\t' || text[3] == '\0' || (first >= 0x80 && text.starts_with("\uFFFD"));
+}
+
+size_t next_hex_prefix(std::string_view text, size_t at) {
+    if (text.size() < sizeof(ByteVector)) return text.size();  // too short for a name and a value
+    return find_byte(text, at, [](ByteVector bytes) { return (bytes == '\\') | (bytes == '$'); });
+}
+
+std::string bytes_of_hex(std::string_view digits) {
+    std::string out(digits.size() / 2, '\0');
+    for (size_t index = 0; index < out.size(); ++index) {
+        uint8_t byte = 0;
+        std::from_chars(&digits[2 * index], &digits[2 * index] + 2, byte, 16);
+        out[index] = static_cast<char>(byte);
+    }
+    return out;
+}
+
+}  // namespace
+
+std::optional<std::string> redact_binary_secrets(std::string_view text,
+                                                 const std::function<bool(std::string_view)>& has_secret) {
+    if (begins_like_binary(text) && contains_secret_name(text)) return std::string(REDACTED_VALUE);
+    std::string out;
+    size_t copied = 0;
+    for (size_t at = next_hex_prefix(text, 0); at < text.size(); at = next_hex_prefix(text, at + 1)) {
+        for (const std::string_view prefix : HEX_PREFIXES) {
+            if (!text.substr(at).starts_with(prefix)) continue;
+            const size_t begin = at + prefix.size();
+            const std::string_view digits =
+                text.substr(begin, text.find_first_not_of("0123456789abcdefABCDEF", begin) - begin);
+            const std::string bytes = bytes_of_hex(digits);
+            if (!contains_secret_name(bytes) && !has_secret(bytes)) continue;
+            out.append(text.substr(copied, begin - copied)).append(REDACTED_VALUE);
+            copied = begin + digits.size();
+        }
+    }
+    if (copied == 0) return std::nullopt;
+    return out.append(text.substr(copied));
+}
+
+}  // namespace belfry::capture
