@@ -9,6 +9,30 @@ namespace {
 
 using FactSource = std::function<CaptureFacts()>;
 
+std::string shell_argument(std::string_view text) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_';
+    };
+    if (std::ranges::all_of(text, is_plain)) return std::string(text);
+    std::string out = "'";
+    for (const char c : text)
+        out += c == '\'' ? R"('\'')" : std::string(1, c);
+    return out + "'";
+}
+
+/// It keeps the data directory, and never widens the scope.
+std::string enable_command(const CaptureFacts& facts) {
+    std::string out = "sudo belfry serve --capture";
+    if (facts.data_directory.empty()) return out;
+    out += " --data " + shell_argument(facts.data_directory);
+    if (facts.scope == std::vector<std::string>{"host"}) return out;
+    JsonWriter scope;
+    scope.begin_array();
+    for (const std::string& entry : facts.scope)
+        scope.string(entry);
+    return out + " --set capture.scope=" + shell_argument(scope.end_array().take());
+}
+
 http::Response capture_status(const FactSource& source, const http::Request& request) {
     if (auto rejected = http::require_credential(request)) return *std::move(rejected);
     const CaptureFacts facts = http::sees_capture(request.identity) ? source() : CaptureFacts();
@@ -25,7 +49,7 @@ http::Response capture_status(const FactSource& source, const http::Request& req
             .field("remedy", probe.remedy)
             .end_object();
     json.end_array()
-        .field("enable_command", "sudo belfry serve --capture")
+        .field("enable_command", enable_command(facts))
         .field("events", facts.events)
         .field("dropped_events", facts.dropped_events)
         .field("discarded_exchanges", facts.discarded_exchanges)

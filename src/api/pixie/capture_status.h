@@ -25,6 +25,7 @@ struct CaptureFacts {
     uint64_t discarded_exchanges = 0;
     uint64_t table_bytes = 0;
     uint64_t table_bytes_max = 0;
+    std::string data_directory;
 };
 
 /// GET /api/v1/capture/status
