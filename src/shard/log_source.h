@@ -11,6 +11,7 @@ class ShardedLogs final : public query::LogSource, public logql::PartitionedSour
   public:
     /// `reader` outlives this.
     explicit ShardedLogs(const ShardReader& reader) : reader_(reader) {}
+    [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
 
     [[nodiscard]] Status scan(query::Context& context,
                               const model::LogScan& lines,

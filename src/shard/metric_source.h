@@ -16,6 +16,7 @@ class ShardedMetrics final : public query::MetricSource,
   public:
     /// `reader` outlives this.
     explicit ShardedMetrics(const ShardReader& reader) : reader_(reader) {}
+    [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
 
     [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,

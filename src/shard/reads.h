@@ -114,6 +114,7 @@ struct ShardReader {
     ReadExchange& exchange;
     cluster::NodeId self = 0;
     uint32_t shard_count = 0;
+    bool pushdown = true;
     /// As `ShardTopic::end_offsets`.
     std::function<Result<std::vector<int64_t>>(int64_t since_ms)> end_offsets;
     /// `LOCAL_STORES` or, after an adoption, `ADOPTED_SHARD`.

@@ -128,6 +128,7 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
               exchange_,
               self_,
               shard_config_.shards.count,
+              shard_config_.shards.pushdown,
               [this](int64_t since_ms) -> Result<std::vector<int64_t>> { return topic_->end_offsets(since_ms); },
               [this] {
                   const std::optional<Adoption> adoption = Adoption::find(parts_.catalog);

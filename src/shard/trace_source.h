@@ -12,6 +12,7 @@ class ShardedTraces final : public query::TraceSource, public traceql::Partition
   public:
     /// `reader` outlives this.
     explicit ShardedTraces(const ShardReader& reader) : reader_(reader) {}
+    [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
 
     [[nodiscard]] Status find(query::Context& context, const model::TraceId& id, const Visit& visit) const override;
     [[nodiscard]] Status scan(query::Context& context,

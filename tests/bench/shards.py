@@ -1,11 +1,13 @@
 """`make bench-shards`: Belfry's CPU time per item on a single node, and on three and six sharded nodes.
 
 Another Belfry is the broker and a Python server is the bucket; their CPU time is not counted."""
+import collections
 import concurrent.futures
 import contextlib
 import json
 import os
 import random
+import statistics
 import sys
 import time
 
@@ -16,14 +18,17 @@ from harness import WRITE_HEADERS, Server, check, varint, write_request  # noqa:
 from shards_rig import AS_JSON, get, make_span, own_backends, shard_status  # noqa: E402
 from trace_queries_test import attribute, resource  # noqa: E402
 
+Cost = collections.namedtuple("Cost", "cpu_us above_idle_us bytes cpu_share byte_share")
 SHARDS = 12
 CONNECTIONS = int(os.environ.get("CONNECTIONS", 24))
 ITEMS = 2_000  # per request
 FIRST_MS = (int(time.time()) - 120) * 1000
 
 
-def sample_requests(count=4_800, connections=CONNECTIONS):
+def sample_requests(turn, scale):
     """As from Prometheus, each series stays on one connection."""
+
+    count, connections, first_ms = 4_800 * scale, CONNECTIONS * scale, FIRST_MS + 1000 * turn
 
     def template(sender):
         labels = (
@@ -33,16 +38,16 @@ def sample_requests(count=4_800, connections=CONNECTIONS):
 
     templates = [template(sender) for sender in range(connections)]
     bodies = (
-        templates[n % connections].replace(varint(FIRST_MS), varint(FIRST_MS + n // connections)) for n in range(count)
+        templates[n % connections].replace(varint(FIRST_MS), varint(first_ms + n // connections)) for n in range(count)
     )
     return [("/api/v1/write", body, WRITE_HEADERS) for body in bodies]
 
 
-def line_requests(count=300):
-    rng = random.Random(1)
+def line_requests(turn, scale):
+    rng, count = random.Random(turn), 300 * scale
 
     def stream(request, app):
-        times = (FIRST_MS * 10**6 + request * ITEMS + n for n in range(ITEMS // 50))
+        times = ((FIRST_MS + 1000 * turn) * 10**6 + request * ITEMS + n for n in range(ITEMS // 50))
         lines = [[str(t), f"level=info user={rng.getrandbits(64):x} took={t % 97}ms msg=checkout"] for t in times]
         return {"stream": {"app": f"app-{app}"}, "values": lines}
 
@@ -50,19 +55,22 @@ def line_requests(count=300):
     return [("/loki/api/v1/push", body, AS_JSON) for body in bodies]
 
 
-def span_requests(count=360):
+def span_requests(turn, scale):
+    count = 360 * scale
+
     def spans(request):
         for n in range(ITEMS):
             trace, attributes = 1 + (request * ITEMS + n) // 10, [attribute("http.route", f"/r{n % 20}")]
             yield make_span(trace, 1 + n % 10, n % 10, f"op{n % 10}", FIRST_MS * 10**6 + n, 5, attributes=attributes)
 
-    bodies = (json.dumps({"resourceSpans": [resource("shop", list(spans(request)))]}) for request in range(count))
+    bodies = (
+        json.dumps({"resourceSpans": [resource("shop", list(spans(turn * count + request)))]})
+        for request in range(count)
+    )
     return [("/v1/traces", body, AS_JSON) for body in bodies]
 
 
-def measure(nodes, requests, connections=CONNECTIONS):
-    """Microseconds of CPU per item, bytes per item from Kafka, and the busiest node's shares."""
-
+def measure(nodes, requests, connections, idle_cores):
     def consumed():
         return [node.counter("belfry_shard_consumed_bytes_total") for node in nodes]
 
@@ -73,22 +81,22 @@ def measure(nodes, requests, connections=CONNECTIONS):
                 status, answer, _ = node.request("POST", path, body, headers, connection)
                 check(status in (200, 204), f"{path}: HTTP {status} {answer[:200]!r}")
 
-    before, bytes_before = [node.cpu_s() for node in nodes], consumed()
+    before, bytes_before, began = [node.cpu_s() for node in nodes], consumed(), time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(connections) as pool:
         list(pool.map(send, range(connections)))
     wait("no lag", lambda: all(shard.get("lag_records") == 0 for shard in shard_status(nodes[0])["shards"]))
     time.sleep(1)
     used = [node.cpu_s() - start for node, start in zip(nodes, before)]
     sizes, items = [end - start for end, start in zip(consumed(), bytes_before)], len(requests) * ITEMS
-    cpu = f"{sum(used) / items * 1e6:.2f} µs ({max(used) / sum(used):.0%})"
-    return cpu + (f", {sum(sizes) / items:.0f} B ({max(sizes) / sum(sizes):.0%})" if any(sizes) else "")
+    above_idle = sum(used) - idle_cores * (time.monotonic() - began)
+    shares = (max(values) / (sum(values) or 1) for values in (used, sizes))
+    return Cost(sum(used) / items * 1e6, above_idle / items * 1e6, sum(sizes) / items, *shares)
 
 
 def idle_cost(nodes, seconds=10):
     before = sum(node.cpu_s() for node in nodes)
     time.sleep(seconds)
-    cores = (sum(node.cpu_s() for node in nodes) - before) / seconds
-    return f"idle {cores:.1%} of a core, {sum(node.memory_mb() for node in nodes):.0f} MB"
+    return (sum(node.cpu_s() for node in nodes) - before) / seconds
 
 
 def query_cost(nodes, connections, count=300):
@@ -116,27 +124,37 @@ def takeover_time(cluster):
 
 
 def main():
-    loads = {
-        scale: {
-            "sample": sample_requests(4_800 * scale, CONNECTIONS * scale),
-            "line": line_requests(300 * scale),
-            "span": span_requests(360 * scale),
-        }
-        for scale in (1, 2)
-    }
-
-    def report(title, nodes, scale=1):
-        print(f"{title}: {idle_cost(nodes)}")
-        for item, requests in loads[scale].items():
-            print(f"  {item} {measure(nodes, requests, CONNECTIONS * scale)}")
-        print(f"  {query_cost(nodes, CONNECTIONS * scale)}", flush=True)
-
-    with Server(env=QUIET) as server:
-        report("single node", [server])
-    for size, scale in ((3, 1), (6, 1), (6, 2)):
-        with own_backends() as backends, backends.cluster(size, count=SHARDS, checkpoint_interval="5m") as cluster:
-            report(f"{size} nodes, {scale}x load", cluster.nodes, scale)
-            print(f"  {takeover_time(cluster)}")
+    """All setups run side by side and take turns, so that a change in the machine's speed affects them alike."""
+    with contextlib.ExitStack() as stack:
+        setups, clusters = {"single node": ([stack.enter_context(Server(env=QUIET))], 1)}, {}
+        for size, scale in ((3, 1), (6, 1), (6, 2)):
+            title, backends = f"{size} nodes, {scale}x load", stack.enter_context(own_backends())
+            clusters[title] = stack.enter_context(backends.cluster(size, count=SHARDS, checkpoint_interval="5m"))
+            setups[title] = clusters[title].nodes, scale
+        idle = {title: idle_cost(nodes) for title, (nodes, _) in setups.items()}
+        for title, (nodes, _) in setups.items():
+            print(f"{title}: idle {idle[title]:.1%} of a core, {sum(node.memory_mb() for node in nodes):.0f} MB")
+        for item, requests, turns in (
+            ("sample", sample_requests, 5),
+            ("line", line_requests, 3),
+            ("span", span_requests, 3),
+        ):
+            costs = collections.defaultdict(list)
+            for turn in range(turns):
+                loads = {scale: requests(turn, scale) for scale in (1, 2)}
+                for title, (nodes, scale) in setups.items():
+                    costs[title].append(measure(nodes, loads[scale], CONNECTIONS * scale, idle[title]))
+            for title, runs in costs.items():
+                cost = Cost(*map(statistics.median, zip(*runs)))
+                print(
+                    f"{title}: {item} {cost.cpu_us:.3f} µs, {cost.above_idle_us:.3f} above idle, {cost.bytes:.0f} B;"
+                    f" the busiest node has {cost.cpu_share:.0%} of the CPU time and {cost.byte_share:.0%} of the bytes",
+                    flush=True,
+                )
+        for title, (nodes, scale) in setups.items():
+            print(f"{title}: {query_cost(nodes, CONNECTIONS * scale)}")
+        for title, cluster in clusters.items():
+            print(f"{title}: {takeover_time(cluster)}")
 
 
 if __name__ == "__main__":

@@ -76,6 +76,7 @@ def seaweedfs(weed):
         process = subprocess.Popen([weed, "server", *flags.split()], env={}, cwd=directory, stdout=log, stderr=log)
         try:
             bucket = SeaweedBucket()
+            bucket.process = process
             wait_until(bucket.create, "SeaweedFS did not start", 120)
             yield bucket
         finally:

@@ -192,16 +192,20 @@ def check_release(server, fixture, name):
         )
 
 
+def check_every_release_can_be_adopted(backends):
+    for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
+        with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
+            fixture = json.load(f)
+        env = Backends(backends.brokers, backends.bucket).env(count=2)
+        with tempfile.TemporaryDirectory() as directory:
+            with Server(*releases_test.FLAGS, env=env, data=shutil.copytree(data, directory + "/data")) as server:
+                check_release(server, fixture, data)
+                adopt(server, "--delete-local")
+                server.kill()
+                shutil.rmtree(os.path.join(server.data, "shards"))
+                check_release(server.start(), fixture, data)
+
+
 def test_the_data_of_every_release_can_be_adopted():
     with own_backends() as backends:
-        for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
-            with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
-                fixture = json.load(f)
-            env = Backends(backends.brokers, backends.bucket).env(count=2)
-            with tempfile.TemporaryDirectory() as directory:
-                with Server(*releases_test.FLAGS, env=env, data=shutil.copytree(data, directory + "/data")) as server:
-                    check_release(server, fixture, data)
-                    adopt(server, "--delete-local")
-                    server.kill()
-                    shutil.rmtree(os.path.join(server.data, "shards"))
-                    check_release(server.start(), fixture, data)
+        check_every_release_can_be_adopted(backends)

@@ -1,11 +1,12 @@
 """`make test-shards`: three nodes and six shards on Apache Kafka and SeaweedFS.
 
-As root: python3 shards_kafka.py WEED KAFKA_JARS [ROUNDS]"""
+As root: python3 shards_kafka.py WEED KAFKA_JARS [ROUNDS [PATTERN OF CHECKS]]"""
 import contextlib
 import itertools
 import json
 import pathlib
 import random
+import re
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,8 @@ import traceback
 import parallel
 import shards_adoption_test
 import shards_cache_test
+import shards_capacity
+import shards_golden
 import shards_outages
 import shards_test
 from apache_kafka import start_kafka, wait_for
@@ -100,12 +103,24 @@ def check_changes_of_the_topic_are_reported(backends, jars):
         run_tool("TopicCommand", "--alter", "--topic", backends.topic, "--partitions", "2")
         wait("the partitions are reported", lambda: "has 2 partitions" in shards_test.status_text(server))
         check(shards_test.write_now(server) == 503, "writes are rejected")
+        server.stop()
+        run_tool("TopicCommand", "--delete", "--topic", backends.topic)
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "false"
+        server.start()
+        wait("the new topic is reported", lambda: "another Kafka topic" in shards_test.status_text(server))
 
 
-def main(weed, jars, rounds=20):
+def main(weed, jars, rounds=20, only=""):
     faults = list(itertools.islice(itertools.cycle(["kill", "restart", "stop"]), int(rounds)))
     checks = {
         "same responses": shards_test.check_responses_equal_a_single_nodes,
+        "golden scripts, 1 shard": lambda backends: shards_golden.check_golden_scripts(backends, 1),
+        "golden scripts, 6 shards": lambda backends: shards_golden.check_golden_scripts(backends, 6),
+        "pushdown": shards_test.check_pushdown_transfers_under_one_percent,
+        "shares": shards_capacity.check_no_node_has_over_45_percent,
+        "three caches": shards_capacity.check_three_times_all_caches_is_queried_whole,
+        "takeover": shards_capacity.check_a_takeover_does_not_grow_with_retention,
+        "empty shards": shards_capacity.check_empty_shards_are_taken_over_without_a_record,
         "exactly once": lambda backends: shards_test.check_failures_lose_and_double_nothing(backends, faults),
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
         "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
@@ -113,10 +128,13 @@ def main(weed, jars, rounds=20):
         "Kafka outage": shards_outages.check_a_minute_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
+        "releases": shards_adoption_test.check_every_release_can_be_adopted,
+        "bucket outage": shards_outages.check_writes_continue_without_the_bucket,
         "restore": shards_test.check_a_restored_backup_takes_no_shards_from_its_original,
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
         "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
     }
+    checks = {name: run for name, run in checks.items() if re.search(only, name)}
     failed = []
     with real_backends(weed, jars) as backends:
         for name, run in checks.items():

@@ -6,8 +6,8 @@ import alarms_test
 from cluster_test import wait
 from harness import check
 from notify_test import Hook
-from shards_rig import NumberedLoad, shard_status, wait_for_balance
-from shards_test import write_now
+from shards_rig import NumberedLoad, shard_status, wait_for_balance, wait_for_checkpoints
+from shards_test import restart_without_shard_files, write_now
 
 
 def check_a_minute_without_kafka(backends):
@@ -32,6 +32,22 @@ def check_a_minute_without_kafka(backends):
         load.check_stored_once(cluster.nodes[0])
 
 
+def check_writes_continue_without_the_bucket(backends):
+    with backends.cluster() as cluster:
+        load = NumberedLoad(cluster)
+        load.advance()
+        backends.bucket.process.send_signal(signal.SIGSTOP)
+        try:
+            load.advance(100)  # longer than the checkpoint interval
+            load.stop()
+            load.check_stored_once(cluster.nodes[0])
+        finally:
+            backends.bucket.process.send_signal(signal.SIGCONT)
+        wait_for_checkpoints(cluster.nodes[0])
+        restart_without_shard_files(cluster)
+        load.check_stored_once(cluster.nodes[1])
+
+
 def check_alarms_notify_once_and_outlast_a_missing_shard(backends):
     hook = Hook()
     with backends.cluster() as cluster:
@@ -53,7 +69,8 @@ def check_alarms_notify_once_and_outlast_a_missing_shard(backends):
         wait("two notifications", lambda: len(hook.seen) >= 2, 120)
         next(node for node in cluster.nodes if node is not leader).kill()
         wait_for_balance(cluster)
-        time.sleep(3)  # three more evaluations
+        evaluations = leader.counter("belfry_rule_evaluations_total")
+        wait("more evaluations", lambda: leader.counter("belfry_rule_evaluations_total") >= evaluations + 6)
         check([alarm["state"] for alarm in alarms_test.alarms(leader)] == ["ALARM"] * 2, alarms_test.alarms(leader))
         check(len(hook.seen) == 2, hook.bodies())
     hook.stop()

@@ -77,11 +77,19 @@ def wait_for_balance(cluster):
         shards = shard_status(node)["shards"]
         shares = collections.Counter(shard.get("node") for shard in shards)
         is_current = all(shard["state"] == "serving" and shard.get("lag_records", 9) < 9 for shard in shards)
-        return is_current and len(shares) == len(cluster.alive()) and max(shares.values()) - min(shares.values()) <= 1
+        owners = min(len(cluster.alive()), len(shards))
+        return is_current and len(shares) == owners and max(shares.values()) - min(shares.values()) <= 1
 
     wait(
         "balanced shards", lambda: all(is_balanced(node) and serves_adopted_data(node) for node in cluster.alive()), 180
     )
+
+
+def disable_pushdown(cluster, node):
+    node.stop()
+    node.env = {**node.env, "BELFRY_SHARDS__PUSHDOWN": "false"}
+    node.start(wait_s=120)
+    wait_for_balance(cluster)
 
 
 def wait_for_shards(node):

@@ -12,10 +12,12 @@ import s3_test
 from cluster_test import QUIET, wait
 from harness import BINARY, Server, check
 from logs_test import lines_of, push
+from shards_golden import check_golden_scripts
 from shards_queries import FROM_S, NOW_S, check_same_responses, difference, send_telemetry
 from shards_rig import (
     SHARD_COUNT,
     NumberedLoad,
+    disable_pushdown,
     get,
     make_span,
     own_backends,
@@ -168,7 +170,19 @@ def test_data_from_before_sharding_stays_readable_and_a_restart_downloads_nothin
 
 
 def test_a_pushed_down_aggregation_transfers_under_one_percent_of_the_data():
-    with own_backends() as backends, Server(env=backends.env()) as server:
+    with own_backends() as backends:
+        check_pushdown_transfers_under_one_percent(backends)
+
+
+def test_the_golden_scripts_pass_with_and_without_pushdown():
+    with own_backends() as backends:
+        check_golden_scripts(backends, SHARD_COUNT)
+
+
+def check_pushdown_transfers_under_one_percent(backends):
+    with backends.cluster() as cluster:
+        server, merging, _ = cluster.nodes
+        disable_pushdown(cluster, merging)
         samples = [(t * 1000, t) for t in range(NOW_S - 300, NOW_S, 30)]
         series = [({"__name__": "c_total", "n": str(n)}, samples) for n in range(20_000)]
         check(server.write(series)[0] == 204, "a write")
@@ -179,27 +193,23 @@ def test_a_pushed_down_aggregation_transfers_under_one_percent_of_the_data():
         wait_for_shards(server)
         wait("the shards catch up", lambda: get(server, "/api/v1/labels")[0] == 200)
 
-        def read(path, **params):
-            before = server.counter("belfry_shard_read_bytes_total")
-            status, body = get(server, path, time=NOW_S - 1, start=NOW_S - 300, end=NOW_S, step="5m", **params)
+        def read(node, path, query):
+            before = node.counter("belfry_shard_read_bytes_total")
+            period = {"time": NOW_S - 1, "start": NOW_S - 300, "end": NOW_S, "step": "5m"}
+            status, body = get(node, path, **{"q" if "tempo" in path else "query": query}, **period)
             check(status == 200, body)
-            return body, server.counter("belfry_shard_read_bytes_total") - before
+            return body, node.counter("belfry_shard_read_bytes_total") - before
 
-        pushed, pushed_bytes = read("/api/v1/query", query="sum(rate(c_total[5m]))")
-        merged, merged_bytes = read("/api/v1/query", query="sum(sort(rate(c_total[5m])))")  # not pushed down
-        check(not difference(pushed, merged) and 0 < pushed_bytes < merged_bytes / 100, (pushed, merged, pushed_bytes))
-        line_bytes = read("/loki/api/v1/query_range", query='{app="a"}', limit=5_000)[1]
-        for query in (
-            'sum by (took) (count_over_time({app="a"} | logfmt [5m]))',
-            '{app="a"} | regexp `=(?P<n>.)` | n > 7',
+        for request in (
+            ("/api/v1/query", "sum(rate(c_total[5m]))"),
+            ("/loki/api/v1/query_range", 'sum by (took) (count_over_time({app="a"} | logfmt [5m]))'),
+            ("/loki/api/v1/query_range", '{app="a"} | regexp `=(?P<n>.)` | n > 7'),
+            ("/tempo/api/metrics/query_range", "{} | quantile_over_time(duration, 0.9)"),
+            ("/tempo/api/search", "{} > {}"),
         ):
-            check(read("/loki/api/v1/query_range", query=query)[1] < line_bytes / 100, query)
-        span_bytes = read("/tempo/api/search", q="{}", limit=5_000)[1]
-        for path, query in {
-            "metrics/query_range": "{} | quantile_over_time(duration, 0.9)",
-            "search": "{} > {}",
-        }.items():
-            check(read("/tempo/api/" + path, q=query)[1] < span_bytes / 100, query)
+            (pushed, pushed_bytes), (merged, merged_bytes) = (read(node, *request) for node in (server, merging))
+            check(not difference(pushed, merged), (request, pushed, merged))
+            check(pushed_bytes < merged_bytes / 100, (request, pushed_bytes, merged_bytes))
 
 
 def test_cardinality_reports_equal_a_single_nodes():

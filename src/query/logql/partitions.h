@@ -2,6 +2,7 @@
 
 #include "query/logql/range.h"
 #include "query/logql/search.h"
+#include "query/pushdown_source.h"
 
 #include <optional>
 #include <string>
@@ -22,9 +23,8 @@ struct PartialSink {
 };
 
 /// A log source whose partitions evaluate LogQL on their own lines. A stream may be in several partitions. Any thread.
-class PartitionedSource {
+class PartitionedSource : public query::PushdownSource {
   public:
-    virtual ~PartitionedSource() = default;
     /// Runs `evaluate_partition` in every partition. `sink` is called by one thread.
     [[nodiscard]] virtual Status evaluate(query::Context& context,
                                           const PartialRange& partial,

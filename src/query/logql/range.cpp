@@ -293,7 +293,7 @@ Result<RowsPtr> range_rows(const query::LogSource& source,
                            const OuterAggregation* outer,
                            query::Workspace& space) {
     RangeRun run(range, grid, outer, space);
-    if (const auto* partitions = dynamic_cast<const PartitionedSource*>(&source))
+    if (const auto* partitions = query::pushdown_source<PartitionedSource>(source))
         if (std::string text = print(range); parse(text).ok())  // the canonical text can exceed a limit
             return run.merge_partitions(*partitions, std::move(text));
     return run.run(source);

@@ -14,7 +14,7 @@ Status scan_candidates(const query::LogSource& source,
                        const LineRequest& request,
                        query::Context& context,
                        const query::LogSource::Visit& visit) {
-    if (const auto* partitions = dynamic_cast<const PartitionedSource*>(&source))
+    if (const auto* partitions = query::pushdown_source<PartitionedSource>(source))
         if (const std::string text = print(query); parse(text).ok())  // the canonical text can exceed a limit
             return partitions->filter(context, text, request, visit);
     query::LogScan scan{.from_ns = request.from_ns, .to_ns = request.to_ns, .streams = query.streams};

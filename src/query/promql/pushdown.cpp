@@ -142,7 +142,7 @@ std::string text_of_info(std::string_view info) {
 }  // namespace
 
 Result<RowsPtr> eval_pushed_down(Exec& exec, const Aggregate& node, const Grid& grid) {
-    const auto* source = dynamic_cast<const PartitionedSource*>(&exec.setup().source);
+    const auto* source = query::pushdown_source<PartitionedSource>(exec.setup().source);
     if (source == nullptr || exec.observe_resets() || grid.count > static_cast<size_t>(STEPS_MAX)) return RowsPtr();
     const Expr* selector = selector_of_series_expression(*node.expr);
     const std::optional<AggregateOp> op = combining_op(node);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "query/context.h"
+#include "query/pushdown_source.h"
 #include "query/vector/answer.h"
 #include "query/vector/grid.h"
 
@@ -26,9 +27,8 @@ struct PartialResults {
 };
 
 /// A metric source whose partitions each hold whole series, and can evaluate PromQL on them. Any thread.
-class PartitionedSource {
+class PartitionedSource : public query::PushdownSource {
   public:
-    virtual ~PartitionedSource() = default;
     /// Nothing if the caller has to select the samples instead: a series may be split, or a partition has a warning.
     [[nodiscard]] virtual Result<std::optional<PartialResults>> evaluate(query::Context& context,
                                                                          const PartialQuery& partial) const = 0;

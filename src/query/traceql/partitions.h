@@ -1,5 +1,6 @@
 #pragma once
 
+#include "query/pushdown_source.h"
 #include "query/traceql/series.h"
 #include "query/traceql/span_rows.h"
 
@@ -15,9 +16,8 @@ struct PartialSeries {
 };
 
 /// A trace source whose partitions each hold whole traces, and evaluate TraceQL on them. Any thread.
-class PartitionedSource {
+class PartitionedSource : public query::PushdownSource {
   public:
-    virtual ~PartitionedSource() = default;
     /// Runs `evaluate_partition` in every partition. `merge` is called by one thread.
     [[nodiscard]] virtual Status evaluate(query::Context& context,
                                           const std::string& text,

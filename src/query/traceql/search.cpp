@@ -33,7 +33,7 @@ Status scan_candidates(const query::TraceSource& source,
                        const query::TraceScan& scan,
                        query::Context& context,
                        const query::TraceSource::VisitNext& visit) {
-    if (const auto* partitions = dynamic_cast<const PartitionedSource*>(&source))
+    if (const auto* partitions = query::pushdown_source<PartitionedSource>(source))
         if (const std::string text = print(query); parse(text).ok())  // the canonical text can exceed a limit
             return partitions->filter(context, text, scan, visit);
     return source.scan(context, scan, visit);

@@ -76,7 +76,7 @@ class Run {
   private:
     /// Fills the leaves, and returns the number of traces that were read.
     Result<uint64_t> gather(const query::TraceSource& source) {
-        const auto* partitions = dynamic_cast<const PartitionedSource*>(&source);
+        const auto* partitions = query::pushdown_source<PartitionedSource>(source);
         if (partitions == nullptr || !std::ranges::all_of(leaves_, &Leaf::mergeable)) return read_spans(source);
         const std::string text = print(query_);
         if (!parse_series(text).ok()) return read_spans(source);  // the canonical text can exceed a limit

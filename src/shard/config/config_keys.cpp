@@ -43,6 +43,9 @@ schema::Keys<ShardConfig> shard_keys() {
                           "Number of scheduled backups to keep."),
         schema::switch_key("shards.accept_data_loss", &ShardConfig::accept_data_loss,
                            "Lets a shard skip records that Kafka has deleted too early, or that it cannot decode."),
+        schema::switch_key(
+            "shards.pushdown", &ShardConfig::pushdown,
+            "Lets the shards filter and aggregate for this node's queries. Otherwise they send all selected data."),
     };
 }
 

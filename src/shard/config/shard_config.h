@@ -24,6 +24,7 @@ struct ShardConfig {
     int64_t backup_interval_ms = 86'400'000;  // 0: no scheduled backups
     uint32_t backups_kept = 7;
     bool accept_data_loss = false;
+    bool pushdown = true;
 
     [[nodiscard]] bool is_enabled() const { return !brokers.empty() || !bucket.empty(); }
 };
