@@ -11,22 +11,6 @@ namespace {
 
 constexpr std::string_view HEX_PREFIXES[] = {"\\x", R"($binary":")"};
 
-/// In CBOR, the length of a string is a letter, so a name need not end a word.
-bool contains_secret_name(std::string_view bytes) {
-    constexpr size_t NAME_BYTES_MAX = 32;
-    constexpr std::string_view LAST_LETTERS = "deghnsty";  // of the names that `is_secret_name` knows
-    size_t length = 0;
-    for (size_t end = 1; end <= bytes.size(); ++end) {
-        const char c = bytes[end - 1];
-        const auto letter = static_cast<char>(c | 0x20);
-        length = (letter >= 'a' && letter <= 'z') || c == '_' || c == '-' ? std::min(length + 1, NAME_BYTES_MAX) : 0;
-        if (length >= 3 && LAST_LETTERS.find(letter) != LAST_LETTERS.npos &&
-            is_secret_name(bytes.substr(end - length, length)))
-            return true;
-    }
-    return false;
-}
-
 bool begins_like_binary(std::string_view text) {
     if (text.size() < 4) return false;
     const auto first = static_cast<uint8_t>(text[0]);

@@ -134,10 +134,11 @@ struct Redactor::Rules {
 
     /// Keeps the form of `query=[...] params=[...]`: a value at the end of the statement would absorb the bracket.
     [[nodiscard]] std::optional<std::string> scrub_plain(std::string_view text) const {
-        const size_t end = text.starts_with("query=[") ? text.find("] params=[") : text.npos;
+        const size_t end = text.starts_with("query=[") && text.ends_with(']') ? text.find("] params=[") : text.npos;
         if (end == text.npos) return secrets.scrub(text);
         const std::optional<std::string> statement = scrub(text.substr(0, end));
-        const std::optional<std::string> parameters = scrub(text.substr(end));
+        std::optional<std::string> parameters = scrub(text.substr(end, text.size() - end - 1));
+        if (parameters) *parameters += ']';
         if (!statement && !parameters) return std::nullopt;
         return statement.value_or(std::string(text.substr(0, end))) +
                parameters.value_or(std::string(text.substr(end)));
@@ -156,9 +157,21 @@ class Redactor::JsonPass {
   public:
     JsonPass(const Rules& rules, std::string_view json) : rules_(rules), json_(json) {}
 
+    /// Redacts each object within other text, such as a statement's parameters.
+    [[nodiscard]] std::optional<std::string> take_embedded() {
+        while ((at_ = json_.find('{', at_)) != json_.npos) {
+            depth_ = 0;
+            secret_depth_.reset();
+            keeps_numbers_ = follows_secret_name_ = false;
+            read_separator('{');
+            if (json_.substr(after_blanks(json_, at_)).starts_with('"')) (void)run(true);
+        }
+        return take();
+    }
+
     /// False if the text is not JSON.
-    [[nodiscard]] bool run() {
-        while (at_ < json_.size()) {
+    [[nodiscard]] bool run(bool is_embedded = false) {
+        while (at_ < json_.size() && (!is_embedded || depth_ > 0)) {
             const char c = json_[at_];
             if (c == '"') {
                 read_string();
@@ -223,6 +236,8 @@ class Redactor::JsonPass {
             follows_secret_name_ = rules_.secrets.names_secret(text);
 
         std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
+        if (auto inner = JsonPass(rules_, clean ? std::string_view(*clean) : text).take_embedded())
+            clean = std::move(inner);
         const bool is_closed = token.size() == content.size() + 2;
         if (!is_closed || has_truncation_marker(text))
             if (auto shorter = rules_.scrub_end(clean ? *clean : text)) clean = std::move(shorter);
@@ -290,8 +305,11 @@ std::optional<std::string> Redactor::find_and_redact(std::string_view text, Exte
         JsonPass json(*rules_, text);
         const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
         out = json.take();  // also if only the beginning is JSON
-        if (!is_json)
+        if (!is_json) {
             if (auto clean = rules_->scrub_plain(out ? std::string_view(*out) : text)) out = std::move(clean);
+            if (auto clean = JsonPass(*rules_, out ? std::string_view(*out) : text).take_embedded())
+                out = std::move(clean);
+        }
     }
     if (auto clean = redact_url_secrets(out ? std::string_view(*out) : text)) {
         capture_redactions.at({"token"}).add();
@@ -308,6 +326,16 @@ std::optional<std::string> Redactor::find_and_redact(std::string_view text, Exte
     std::optional<std::string> shorter = rules_->scrub_end(out ? std::string_view(*out) : text);
     const bool is_closed = text.ends_with('}') || text.ends_with(']');
     return !shorter || (is_closed && JsonView::parse(text).ok()) ? out : shorter;  // complete JSON was not truncated
+}
+
+bool Redactor::has_encoded_secret(std::string_view literal) const {
+    constexpr size_t HEX_DIGITS_MIN = 14;
+    const std::string_view digits =
+        literal.substr(std::min(literal.size(), literal.find_first_not_of("xX'", literal.starts_with("0x") ? 1 : 0)));
+    if (digits.size() >= HEX_DIGITS_MIN && digits.find_first_not_of("0123456789abcdefABCDEF'") == digits.npos)
+        return find_and_redact("\\x" + std::string(digits), Extent::whole).has_value();
+    if (literal.find('\\') == literal.npos && is_utf8(literal)) return false;
+    return find_and_redact(to_valid_utf8(unescape(literal.substr(1))), Extent::whole).has_value();
 }
 
 std::string Redactor::redact(std::string_view bytes, Extent extent) const {

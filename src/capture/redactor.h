@@ -20,6 +20,8 @@ class Redactor {
 
     /// The redacted text if it contains a secret. `text` must be valid UTF-8.
     [[nodiscard]] std::optional<std::string> find_and_redact(std::string_view text, Extent extent) const;
+    /// Whether an SQL literal hides a secret behind backslash escapes or hexadecimal digits, or in binary data.
+    [[nodiscard]] bool has_encoded_secret(std::string_view literal) const;
     /// Any bytes as valid UTF-8 without secrets.
     [[nodiscard]] std::string redact(std::string_view bytes, Extent extent = Extent::whole) const;
 

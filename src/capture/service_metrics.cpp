@@ -76,7 +76,7 @@ ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::Me
 
 void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
     if (exchange.operation.empty()) return;
-    if (exchange.status_unknown) return capture_unknown_status_requests.add();
+    if (exchange.status_unknown) capture_unknown_status_requests.add();
     const std::lock_guard lock(mutex_);
     if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
     queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
@@ -185,11 +185,14 @@ void ServiceMetrics::count_call(std::string_view name,
                                 const Names& names,
                                 int64_t now_ms) {
     const auto listener = listeners_.find(endpoint_key(request.remote, request.protocol));
-    if (listener != listeners_.end())
-        count_edge({name, listener->second.service, "", ""}, request, take_server_duration(request), now_ms);
-    else
-        count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
-                   request.duration_ns, now_ms);
+    if (listener == listeners_.end())
+        return count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
+                          request.duration_ns, now_ms);
+    const int64_t server_ns = take_server_duration(request);
+    // The server's own span already counts as a call from `user`.
+    const auto server = services_.find(listener->second.service);
+    if (server != services_.end() && server->second.instrumented_until_ms > now_ms) return;
+    count_edge({name, listener->second.service, "", ""}, request, server_ns, now_ms);
 }
 
 void ServiceMetrics::keep_server_duration(const ObservedRequest& request, int64_t now_ms) {

@@ -238,3 +238,9 @@ TEST_CASE("redactor: plural names hide strings but not counts") {
 TEST_CASE("redactor: Belfry's login link") {
     CHECK(shared_redactor().redact("xdg-open http://localhost/#t=kiwi") == "xdg-open http://localhost/#t=[token]");
 }
+
+TEST_CASE("redactor: JSON within other text and within JSON") {
+    CHECK(shared_redactor().redact(R"(query=[DO ?] params=[{"otp":"a","n":1}, {x}, { "cvv":12}, token=b])") ==
+          R"(query=[DO ?] params=[{"otp":"[token]","n":1}, {x}, { "cvv":"[token]"}, token=[token]])");
+    CHECK(shared_redactor().redact(R"({"value":"{\"jwt\":\"a\"}"})") == R"({"value":"{\"jwt\":\"[token]\"}"})");
+}

@@ -112,12 +112,22 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
     CHECK(rig.sink.rows.empty());
 }
 
-TEST_CASE("a request whose status is unknown is counted apart from the service metrics") {
+TEST_CASE("a request whose status is unknown counts as a call, so that it cannot raise the error rate") {
     Rig rig;
     const auto before = capture_unknown_status_requests.value();
     rig.metrics.observe({SHOP, Role::server, Protocol::http2, SHOP_PORT, EPHEMERAL},
                         {.operation = "GET", .status_unknown = true});
     rig.write();
-    CHECK(rig.sink.rows.empty());
+    CHECK(rig.total(CALLS, {"STATUS_CODE_UNSET"}) == 1);
     CHECK(capture_unknown_status_requests.value() == before + 1);
+}
+
+TEST_CASE("a call to a service that sends spans is left to its spans") {
+    Rig rig;
+    rig.serve("/a");
+    rig.write({"shop"}, NOW_MS - 1);
+    rig.serve("/a");
+    rig.call(PROXY, SHOP_PORT, Protocol::http);
+    rig.write({"shop"});
+    CHECK(rig.total(EDGES) == 0);
 }

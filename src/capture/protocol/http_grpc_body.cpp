@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/protocol/field_reader.h"
+#include "capture/protocol/row_text.h"
 
 #include <algorithm>
 
@@ -22,26 +23,28 @@ bool looks_like_text(std::string_view bytes) {
            utf8_prefix(bytes) + CUT_CHARACTER_BYTES_MAX >= bytes.size();
 }
 
-bool append_fields(std::string& out, std::string_view message, bool truncated, int depth);
+bool append_fields(std::string& out, std::string_view message, bool truncated, int depth, bool redact);
 
-void append_sized(std::string& out, std::string_view value, bool truncated, int depth) {
+void append_sized(std::string& out, std::string_view value, bool truncated, int depth, bool redact) {
     if (!looks_like_text(value) && depth < NESTING_MAX) {
         const size_t size_before = out.size();
         out += " { ";
-        if (append_fields(out, value, truncated, depth + 1)) {
+        if (append_fields(out, value, truncated, depth + 1, redact)) {
             if (!truncated) out += " }";
             return;
         }
         out.resize(size_before);
     }
+    if (redact && !looks_like_text(value) && contains_secret_name(value)) value = REDACTED_VALUE;
     out += ": ";
     append_json_string(out, value);
     if (truncated) out.pop_back();  // an open quote lets redaction see that the text is incomplete
 }
 
 /// False if the bytes are not a Protobuf message.
-bool append_fields(std::string& out, std::string_view message, bool truncated, int depth) {
+bool append_fields(std::string& out, std::string_view message, bool truncated, int depth, bool redact) {
     ByteReader reader(message);
+    bool has_secret_key = false;  // a map entry has its key in field 1 and its value in field 2
     for (const char* separator = ""; !reader.done(); separator = " ") {
         uint64_t tag = 0;
         uint64_t number = 0;
@@ -62,7 +65,9 @@ bool append_fields(std::string& out, std::string_view message, bool truncated, i
             std::string_view value;
             if (number > reader.left() && !truncated) return false;
             if (!reader.bytes(std::min<uint64_t>(number, reader.left()), &value)) return false;
-            append_sized(out, value, value.size() < number, depth);
+            append_sized(out, has_secret_key && tag >> 3 == 2 ? REDACTED_VALUE : value, value.size() < number, depth,
+                         redact);
+            has_secret_key = redact && tag >> 3 == 1 && looks_like_text(value) && is_secret_name(value);
         }
     }
     return true;
@@ -70,7 +75,7 @@ bool append_fields(std::string& out, std::string_view message, bool truncated, i
 
 }  // namespace
 
-std::string grpc_body_text(std::string_view body, size_t bytes_max) {
+std::string grpc_body_text(std::string_view body, size_t bytes_max, bool redact) {
     std::string out;
     FieldReader reader(body);
     while (!reader.rest().empty() && out.size() < bytes_max) {
@@ -82,7 +87,7 @@ std::string grpc_body_text(std::string_view body, size_t bytes_max) {
         const size_t size_before = out.size();
         if (flags == 1) {
             out += "[compressed message]";
-        } else if (!append_fields(out, message, !reader.ok(), 0)) {
+        } else if (!append_fields(out, message, !reader.ok(), 0, redact)) {
             out.resize(size_before);
             out += message;  // another codec, such as JSON
         }

@@ -6,7 +6,7 @@
 namespace belfry::capture {
 
 /// The messages at the beginning of a gRPC body, one per line, in Protobuf's text format with field numbers for names:
-/// `1: "world" 2 { 1: 7 }`. The body may be truncated.
-[[nodiscard]] std::string grpc_body_text(std::string_view body, size_t bytes_max);
+/// `1: "world" 2 { 1: 7 }`. The body may be truncated. `redact` hides map values and binary fields that have a secret name.
+[[nodiscard]] std::string grpc_body_text(std::string_view body, size_t bytes_max, bool redact = true);
 
 }  // namespace belfry::capture

@@ -49,6 +49,7 @@ constexpr std::array<uint32_t, 32> suffixes_by_byte(size_t from_end) {
 bool is_secret_header(std::string_view name) {
     static constexpr std::array<uint32_t, 32> BY_LAST = suffixes_by_byte(1);
     static constexpr std::array<uint32_t, 32> BY_THIRD_LAST = suffixes_by_byte(3);
+    if (name.ends_with("-bin") && !name.ends_with("credentials-bin")) name.remove_suffix(4);  // binary gRPC metadata
     if (name.size() < 3) return false;
     uint32_t candidates = BY_LAST[name.back() & 0x1f] & BY_THIRD_LAST[name[name.size() - 3] & 0x1f];
     for (; candidates != 0; candidates &= candidates - 1) {
@@ -224,7 +225,7 @@ void HttpMessage::reset() {
 void HttpMessage::decode_body(const ParserOptions& options) {
     if (body.empty()) return;
     if (!content_encoding.empty()) body = decompressed(content_encoding, body, options.body_bytes_max);
-    if (content_type == ContentType::grpc) body = grpc_body_text(body, options.body_bytes_max);
+    if (content_type == ContentType::grpc) body = grpc_body_text(body, options.body_bytes_max, options.redact);
 }
 
 size_t HttpMessage::heap_bytes() const {

@@ -50,7 +50,7 @@ struct Exchange {
     std::string_view path;       // HTTP only
     std::string_view host;       // HTTP only
     bool failed = false;
-    bool status_unknown = false;  // neither a success nor a failure
+    bool status_unknown = false;  // it may have failed
     bool is_span_export = false;
 };
 

@@ -35,6 +35,8 @@ void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 [[nodiscard]] bool is_printable(std::string_view text);
 /// Whether a column, field or key of this name holds a credential: `password`, `user_pwd`, `apiKey`, `auth_token`.
 [[nodiscard]] bool is_secret_name(std::string_view name);
+/// The same for any name within binary data.
+[[nodiscard]] bool contains_secret_name(std::string_view bytes);
 
 /// `sender` if `bytes` begin with `prefix`, and `need_more` if they are a part of it.
 [[nodiscard]] Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender);

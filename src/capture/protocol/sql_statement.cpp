@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/number.h"
 #include "capture/protocol/row_text.h"
+#include "capture/redactor.h"
 
 #include <span>
 #include <utility>
@@ -263,6 +264,8 @@ SqlStatement redact_statement(
         }
         if (options.redact && (token.kind == Kind::string || token.kind == Kind::comment))
             secret = secret || embeds_credential(token.text);
+        if (options.redact && (token.kind == Kind::string || token.text.starts_with("0x")))
+            secret = secret || Redactor().has_encoded_secret(token.text);
         if (!secret) continue;
         const size_t end = sql.size() - rest.size();
         redacted.append(sql.substr(copied, end - token.text.size() - copied));

@@ -40,6 +40,9 @@ class CapturedSource : public TableSource {
                                                           .time_floor_ns = request.time_floor_ns.get(),
                                                           .defer_large_columns = lazily});
         warn_if_evicted(request, context);
+        if (context.warnings() && request.from_ns < tables_.lost_before_ns())
+            (void)context.warnings()->add(
+                "rows from before the last restart may be missing: a file of captured rows was corrupt");
         const ColumnLoader load = [&](size_t position) { return rows.load(position); };
         while (true) {
             TRY(context.check());

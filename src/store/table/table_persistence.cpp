@@ -94,6 +94,7 @@ Status TablePersistence::load_directory(int64_t now_ns) {
         const Status loaded = load_file(name, now_ns);
         if (loaded) continue;
         table_stats::unreadable_files.add();
+        tables_.set_lost_before(now_ns);
         log_error("capture", "skipping an unreadable file of captured rows",
                   {{"file", name}, {"error", loaded.error().message}});
         // In quarantine, captured bodies would outlive the retention period.

@@ -115,6 +115,7 @@ void TableStore::enforce_budget() {
 
 void TableStore::maintain(int64_t now_ns) {
     const int64_t expired_before_ns = now_ns - ns_of_ms(options_.retention_ms);
+    if (lost_before_ns_ < expired_before_ns) lost_before_ns_ = INT64_MIN;
     const int64_t hot_age_ns = ns_of_ms(std::min(HOT_BATCH_AGE_MS_MAX, options_.retention_ms));
     const std::lock_guard lock(mutex_);
     for (const std::unique_ptr<Table>& target : tables_) {

@@ -4,6 +4,7 @@
 #include "store/table/table_scan.h"
 #include "table/schemas.h"
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -53,6 +54,10 @@ class TableStore : public table::RowSink {
     [[nodiscard]] std::vector<NumberedBatch> sealed_batches(table::TableId id, uint64_t from_row) const;
     /// Appends a batch of an earlier run, within the budget. Returns the number of the next row.
     uint64_t restore(table::TableId id, std::shared_ptr<const SealedBatch> batch);
+    /// A file of an unknown table was unreadable, so any rows before this time may be missing.
+    void set_lost_before(int64_t time_ns) { lost_before_ns_ = time_ns; }
+    /// INT64_MIN without a loss, or once the lost rows would have expired.
+    [[nodiscard]] int64_t lost_before_ns() const { return lost_before_ns_; }
     [[nodiscard]] const TableStoreOptions& options() const { return options_; }
 
   private:
@@ -69,6 +74,7 @@ class TableStore : public table::RowSink {
 
     const TableStoreOptions options_;
     const uint64_t hot_bytes_max_;
+    std::atomic<int64_t> lost_before_ns_{INT64_MIN};
 
     mutable std::mutex mutex_;                    // guards everything below
     std::vector<std::unique_ptr<Table>> tables_;  // by ID; null before the first row

@@ -182,6 +182,7 @@ TEST_CASE("a corrupt file of captured rows is repaired or costs only its own row
     CHECK(next.rows() == 1);
     CHECK(next.rows(TableId::stack_traces) == 1 - lost);
     CHECK(store::table_stats::unreadable_files.value() == unreadable + lost);
+    CHECK((next.tables.lost_before_ns() != INT64_MIN) == (lost == 1));
     CHECK(persisted_files(host).size() == 2 - lost);
 }
 

@@ -2,6 +2,7 @@
 #include "capture/protocol/hpack.h"
 #include "capture/protocol/http2_frames.h"
 #include "capture/protocol/http_grpc_body.h"
+#include "capture/protocol/http_message.h"
 #include "support/tracker_rig.h"
 
 #include <doctest/doctest.h>
@@ -158,7 +159,17 @@ TEST_CASE("captured HTTP/2: a stream without a response fails at the close, unle
     CHECK(rig.take_text({"resp_status", "resp_message", "latency"}) == expected);
 }
 
-TEST_CASE("captured HTTP/2: an unknown HTTP or gRPC status is neither a success nor a failure") {
+TEST_CASE("captured gRPC: map entries, binary fields and binary metadata with a secret name are redacted") {
+    const std::string entry = "\0\0\0\0\x0c\x0a\x0a\x0a\x05token\x12\x01z"s;
+    CHECK(capture::grpc_body_text(entry, 100) == R"(1 { 1: "token" 2: "[token]" })");
+    CHECK(capture::grpc_body_text(entry, 100, false) == R"(1 { 1: "token" 2: "z" })");
+    CHECK(capture::grpc_body_text("\0\0\0\0\x0b\x0a\x09\x81\xa5token\xa1z"s, 100) == R"(1: "[token]")");
+    capture::HttpMessage message;
+    message.add_header("auth-token-bin", "z", {});
+    CHECK(message.headers == R"({"auth-token-bin":"[token]"})");
+}
+
+TEST_CASE("captured HTTP/2: an unknown HTTP or gRPC status is marked as such") {
     TrackerRig rig;
     rig.play_all({h2_get(41, "\x84"), from_server(h2_frame(Http2Frame::headers, HTTP2_LAST, 41, "\xc0")),
                   h2_get(43, "\x84\x0f\x10\020application/grpc"), h2_ok(43, Http2Frame::end_headers),

@@ -89,6 +89,19 @@ TEST_CASE("SQL: a secret that is selected under another name hides the result") 
         CHECK_FALSE(hides(sql));
 }
 
+TEST_CASE("SQL: escapes and hexadecimal digits do not hide a secret") {
+    const auto text_of = [](const std::string& sql) {
+        return read_sql_statement(sql, false, SqlDialect::mysql, {}).text;
+    };
+    const std::string digits = hex_digits(R"({"password":"a"})");
+    for (const std::string& literal :
+         std::vector<std::string>{"X'" + digits + "'", "0x" + digits, R"('{\"otp\":\"a\"}')",
+                                  R"('a\n4111111111111111')", "_binary'\x81\xa5token\xa1z'"})
+        CHECK_MESSAGE(text_of("DO " + literal).ends_with("'[token]'"), literal);
+    const std::string harmless = R"(DO X'00112233445566778899', 'a\nb', '')";
+    CHECK(text_of(harmless) == harmless);
+}
+
 TEST_CASE("SQL: other values are kept") {
     const auto text_of = [](std::string_view sql) {
         return read_sql_statement(sql, false, SqlDialect::pgsql, {}).text;

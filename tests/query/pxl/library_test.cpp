@@ -239,7 +239,7 @@ TEST_CASE("library scripts count the same failures as the service metrics") {
     struct Case {
         int64_t status;
         std::string_view message;
-        std::string error_rate;  // empty: the request is left out
+        std::string error_rate;
     };
     const Case cases[] = {{200, "OK", "0"},
                           {200, "NOT_FOUND", "0"},
@@ -248,14 +248,14 @@ TEST_CASE("library scripts count the same failures as the service metrics") {
                           {200, "RST_STREAM INTERNAL_ERROR", "1"},
                           {0, "RST_STREAM CANCEL", "1"},
                           {0, "Connection closed before response", "1"},
-                          {-1, "[unknown]", ""},
-                          {200, "[unknown]", ""}};
+                          {-1, "[unknown]", "0"},
+                          {200, "[unknown]", "0"}};
     for (const Case& one : cases) {
         CAPTURE(one.message);
         const pxl::Environment environment = seeded_environment(
             25, {{"major_version", int64_t{2}}, {"resp_status", one.status}, {"resp_message", one.message}});
         CHECK(run_library_script("services", {}, environment)["services"]["error_rate"] ==
-              std::vector<std::string>(one.error_rate.empty() ? 0 : 2, one.error_rate));
+              std::vector<std::string>(2, one.error_rate));
         CHECK(run_library_script("http_errors", {}, environment).contains("recent_errors") == (one.error_rate == "1"));
     }
 }
