@@ -32,6 +32,13 @@ bool is_redis_message(std::string_view kind) {
     return kind == "message" || kind == "pmessage" || kind == "smessage";
 }
 
+/// Errors that a client library handles itself: it probes for features, loads a script, or follows a redirection.
+bool is_routine_error(std::string_view operation, std::string_view error) {
+    const std::string_view code = error.substr(0, error.find(' '));
+    if (code == "-NOSCRIPT" || code == "-MOVED" || code == "-ASK" || code == "-NOPROTO") return true;
+    return code == "-ERR" && (operation == "CLIENT" || operation == "HELLO") && !error.starts_with("-ERR max ");
+}
+
 /// Removes the next word of an inline command, which may be quoted, from `line`.
 std::string_view take_inline_word(std::string_view& line) {
     char quote = 0;
@@ -176,6 +183,7 @@ class RedisParser final : public FramedParser {
         if (request.operation == "MULTI") in_transaction_ = true;
         if (request.operation == "EXEC" || request.operation == "DISCARD")
             in_transaction_ = transaction_has_secrets_ = false;
+        outcome.failed = outcome.failed && !is_routine_error(request.operation, text);
         report(request, text, outcome, sink);
     }
 

@@ -113,9 +113,10 @@ void RedisCommand::add(std::string_view word, uint64_t missing_bytes) {
     ++argument_count_;
     if (full_) return;
     const size_t room = limit_ - std::min(limit_, json_.text().size());
-    const std::string value = limit_value(secret ? REDACTED_VALUE : word, room, truncated || room == 0);
+    std::string value = limit_value(secret ? REDACTED_VALUE : word, room, truncated || room == 0);
     // The arguments after one that was not captured completely are still known.
     full_ = room == 0 || value.size() > room;
+    if (redact_) redact_session_key(value);
     write(value);
 }
 

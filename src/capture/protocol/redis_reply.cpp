@@ -104,9 +104,10 @@ void RedisReply::write(const RespElement& element) {
     } else if (element.null) {
         json_.null();
     } else {
-        const std::string value = limit_value(secret ? REDACTED_VALUE : element.text, room, element.missing_bytes > 0);
-        json_.string(value);
+        std::string value = limit_value(secret ? REDACTED_VALUE : element.text, room, element.missing_bytes > 0);
         full_ = value.size() > room;
+        if (redact_) redact_session_key(value);
+        json_.string(value);
     }
 }
 

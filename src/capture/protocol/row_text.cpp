@@ -1,5 +1,6 @@
 #include "capture/protocol/row_text.h"
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 
 #include <algorithm>
@@ -11,8 +12,8 @@ namespace {
 // Names are compared in lower case and without separators.
 constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "secret"};
 constexpr std::string_view SECRET_NAME_ENDINGS[] = {
-    "pwd",        "token",       "apikey",        "privatekey",           "accesskey", "encryptionkey", "requirepass",
-    "masterauth", "credentials", "authorization", "authenticationstring", "saltedhash"};
+    "pwd",        "token",       "apikey",        "privatekey",           "accesskey",  "encryptionkey", "requirepass",
+    "masterauth", "credentials", "authorization", "authenticationstring", "saltedhash", "sessionkey",    "sessionid"};
 /// Only the end of a longer name is examined.
 constexpr size_t SECRET_NAME_BYTES_MAX = 64;
 
@@ -73,7 +74,7 @@ bool is_secret_name(std::string_view name) {
         const char letter = static_cast<char>(c | 0x20);
         if (letter < 'a' || letter > 'z') continue;
         letters[count++] = letter;
-        possible = possible || letter == 'p' || letter == 'k' || letter == 'r' || letter == 'h';
+        possible = possible || letter == 'p' || letter == 'k' || letter == 'r' || letter == 'h' || letter == 'd';
     }
     if (!possible) return false;
     const std::string_view plain(letters.data(), count);
@@ -97,6 +98,15 @@ bool contains_secret_name(std::string_view bytes) {
             return true;
     }
     return false;
+}
+
+void redact_session_key(std::string& key) {
+    constexpr size_t ID_BYTES_MIN = 20;
+    const auto in_id = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
+    const auto id_bytes = static_cast<size_t>(std::find_if_not(key.rbegin(), key.rend(), in_id) - key.rbegin());
+    const std::string_view prefix = std::string_view(key).substr(0, key.size() - id_bytes);
+    if (id_bytes >= ID_BYTES_MIN && lower(prefix).find("sess") != std::string::npos)
+        key.replace(prefix.size(), id_bytes, REDACTED_VALUE);
 }
 
 Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender) {

@@ -38,6 +38,9 @@ void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 /// The same for any name within binary data.
 [[nodiscard]] bool contains_secret_name(std::string_view bytes);
 
+/// Redacts the ID at the end of a session store's key, such as `sess:ID`.
+void redact_session_key(std::string& key);
+
 /// `sender` if `bytes` begin with `prefix`, and `need_more` if they are a part of it.
 [[nodiscard]] Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender);
 

@@ -15,7 +15,7 @@ inline constexpr std::string_view SECRET_WORDS =
     R"((?:authorization|cookies?|(?:password|passwd)(?:[_.-]?(?:confirm|confirmation|new|old|repeat|hash|digest|[0-9]))?)"
     R"(|passphrase|[_.-]pass|(?-i:[a-z]Pass)|secret[_.-]?key[_.-]?base)"
     R"(|secret|(?:api|secret|private|access|account|encryption|subscription)[_.-]?key|[_.-]token|(?-i:[a-z]Token))"
-    R"(|(?:access|refresh|auth|id|session|api|csrf|xsrf|bearer|private|security|deploy|vault)token))";
+    R"(|(?:access|refresh|auth|id|session|api|csrf|csrfmiddleware|xsrf|bearer|private|security|deploy|vault)token))";
 
 /// Finds the values that follow such a name in a text: in JSON (also nested in a JSON string), dictionaries, URL-encoded and
 /// multipart forms, logfmt, headers, command options and argument lists, XML, SQL, connection strings, and the credentials and

@@ -112,6 +112,29 @@ TEST_CASE("redis: a pipeline beyond the limit is counted, and later commands sta
     CHECK(replay.rows.back() == R"(ECHO | ["x"] | x (ECHO))");
 }
 
+TEST_CASE("redis: errors that client libraries handle are not failures") {
+    const auto fails = [](const std::string& command, const std::string& error) {
+        ParserReplay replay(make_redis_parser);
+        replay.client(command + "\r\n");
+        replay.server(error + "\r\n");
+        return replay.rows.at(0).ends_with("failed)");
+    };
+    CHECK_FALSE(fails("CLIENT SETINFO a b", "-ERR unknown subcommand"));
+    CHECK_FALSE(fails("EVALSHA a 0", "-NOSCRIPT No matching script"));
+    CHECK_FALSE(fails("GET a", "-MOVED 1 a:1"));
+    CHECK(fails("CLIENT SETINFO a b", "-ERR max number of clients reached"));
+    CHECK(fails("HELLO 3 AUTH a b", "-WRONGPASS invalid"));
+    CHECK(fails("INCR a", "-ERR value is not an integer"));
+}
+
+TEST_CASE("redis: the ID in a session's key is redacted") {
+    ParserReplay replay(make_redis_parser);
+    const std::string id(24, 'z');
+    replay.client("ECHO sess:" + id + " cart:" + id + "\r\n");
+    replay.server("*1\r\n+sess:" + id + "\r\n");
+    CHECK(replay.rows.at(0) == R"(ECHO | ["sess:[token]","cart:)" + id + R"("] | ["sess:[token]"] (ECHO))");
+}
+
 TEST_CASE("redis: a reply that nests too deeply ends the parser") {
     ParserReplay replay(make_redis_parser);
     std::string nested;

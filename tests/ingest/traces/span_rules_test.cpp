@@ -351,8 +351,8 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
     for (const std::string_view text : {R"(["db-secret","tls-secret"])", R"(["host","port","password","user"])",
                                         R"(["Cookie",""])", "mysql -p shop", "curl -u ann localhost:80"})
         CHECK(rules.scrub(text).value_or("unchanged") == "unchanged");
-    for (const char* name :
-         {"headers.cookie.0", "request.cookies.sid", "Ocp-Apim-Subscription-Key", "request._options.auth"})
+    for (const char* name : {"csrfmiddlewaretoken", "headers.cookie.0", "request.cookies.sid",
+                             "Ocp-Apim-Subscription-Key", "request._options.auth"})
         CHECK(rules.names_secret(name));
 }
 
