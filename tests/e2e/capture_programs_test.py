@@ -278,6 +278,19 @@ def test_openssl_plaintext_on_both_sides():
 
 
 @in_namespace
+def test_concurrent_handshakes_of_a_client_with_memory_bios():
+    with nginx() as directory, node_server("https", directory), CaptureServer("capture.tls_processes=node") as server:
+        with interactive("node", os.path.join(PROGRAMS, "tls_client.mjs")) as ask:
+            wait_for_uprobes(server, lambda: ask("https://127.0.0.1/warmup"))
+            expected = [(port, f"/local{port}-{n}") for n in range(8) for port in (443, 8080)]
+            ask(" ".join(f"https://127.0.0.1:{port}{path}" for port, path in expected))
+            rows = server.exactly(
+                len(expected), "http_events", "df.trace_role == 1 and px.contains(df.req_path, '/local')"
+            )
+        check_same([(row["remote_port"], row["resp_body"]) for row in rows], expected)
+
+
+@in_namespace
 def test_clean_shutdown_with_many_tls_processes():
     if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 10):
         raise Unavailable("this kernel detaches uprobes one at a time")

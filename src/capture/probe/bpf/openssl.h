@@ -7,6 +7,7 @@ struct TlsThread {
     __u64 ssl;  // of the call in progress; 0 between calls
     __u64 buffer;
     __u64 count_address;  // where an _ex function stores its byte count; 0 for the other functions
+    __u64 starting_ssl;   // of the last call, if it found neither data nor a socket
     struct SocketKey last_socket;
     __u8 sent;
     __u8 call_used_socket;
@@ -50,6 +51,17 @@ static __always_inline struct TlsSessionKey tls_session_key(__u64 ssl) {
     return (struct TlsSessionKey){.ssl = ssl, .pid = bpf_get_current_pid_tgid() >> 32, .start_ns = current_start_ns()};
 }
 
+static __always_inline void bind_tls_session(__u64 ssl, const struct SocketKey* key, struct Socket* socket) {
+    const struct TlsSessionKey session = tls_session_key(ssl);
+    const struct SocketKey value = *key;
+    socket->has_tls_session = true;
+    bpf_map_update_elem(&tls_sessions, &session, &value, BPF_ANY);
+}
+
+static __always_inline bool has_received(const struct Socket* socket) {
+    return socket->offsets[0][0] != 0;
+}
+
 /// Whether the first transfer in a direction starts with the header of a TLS record (RFC 8446, section 5.1).
 static __always_inline bool starts_tls_stream(const struct Socket* socket, const struct Transfer* transfer) {
     if (transfer->remaining_bytes < 2 || socket->offsets[0][transfer->record.sent & 1] != 0) return false;
@@ -65,9 +77,14 @@ GLOBAL_FUNCTION int note_tls_socket(const struct SocketKey* key,
                                     struct Socket* socket,
                                     const struct Transfer* transfer) {
     if (!key || !socket || !transfer) return 0;
-    if (starts_tls_stream(socket, transfer)) socket->carries_tls = true;
+    const bool starts = starts_tls_stream(socket, transfer);
+    if (starts) socket->carries_tls = true;
     struct TlsThread* thread = socket->carries_tls ? find_or_add_tls_thread() : find_tls_thread();
     if (!thread || (!thread->ssl && !socket->carries_tls)) return 0;
+    // Node.js starts a handshake with SSL_read, and then sends the ClientHello itself.
+    if (starts && thread->starting_ssl && transfer->record.sent && !has_received(socket))
+        bind_tls_session(thread->starting_ssl, key, socket);
+    thread->starting_ssl = 0;
     thread->last_socket = *key;
     thread->call_used_socket = thread->ssl != 0;
     return 0;
@@ -75,18 +92,17 @@ GLOBAL_FUNCTION int note_tls_socket(const struct SocketKey* key,
 
 /// The socket of an SSL call is the one that the call itself used, or else the one already known for the SSL object.
 /// A first SSL_read can use none, because of read-ahead or a memory BIO. It then follows the thread's last transfer
-/// on a TLS socket, provided that no other SSL object has claimed that socket.
+/// on a TLS socket, provided that it has received data and no other SSL object has claimed it.
 static __always_inline struct Socket* socket_of_tls_call(const struct TlsThread* thread, __u64 ssl) {
     const struct TlsSessionKey session = tls_session_key(ssl);
     const struct SocketKey* known = bpf_map_lookup_elem(&tls_sessions, &session);
     struct Socket* previous = known ? bpf_map_lookup_elem(&sockets, known) : 0;
     if (previous && !thread->call_used_socket) return previous;
     struct Socket* socket = bpf_map_lookup_elem(&sockets, &thread->last_socket);
-    if (!socket || (!thread->call_used_socket && (thread->sent || socket->has_tls_session))) return 0;
-    if (!previous || previous->record.socket_id != socket->record.socket_id) {
-        socket->has_tls_session = true;
-        bpf_map_update_elem(&tls_sessions, &session, &thread->last_socket, BPF_ANY);
-    }
+    if (!socket || (!thread->call_used_socket && (thread->sent || socket->has_tls_session || !has_received(socket))))
+        return 0;
+    if (!previous || previous->record.socket_id != socket->record.socket_id)
+        bind_tls_session(ssl, &thread->last_socket, socket);
     return socket;
 }
 
@@ -96,6 +112,7 @@ static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, 
     struct TlsThread* thread = find_or_add_tls_thread();
     if (!thread) return 0;
     thread->ssl = arguments[0];
+    thread->starting_ssl = 0;
     thread->buffer = arguments[1];
     thread->count_address = extended ? arguments[3] : 0;
     thread->sent = sent;
@@ -132,6 +149,7 @@ int ssl_return(struct pt_regs* registers) {
     thread->ssl = 0;
     struct Socket* socket = socket_of_tls_call(thread, ssl);
     const int result = (int)FUNCTION_RESULT(registers);
+    if (result <= 0 && !socket) thread->starting_ssl = ssl;
     if (result <= 0) return 0;
     if (!socket) {
         COUNT(unmapped_tls_calls);
