@@ -260,7 +260,8 @@ class Redactor::JsonPass {
     bool read_word() {
         const std::string_view word = json_.substr(at_, json_.find_first_of(JSON_SEPARATORS, at_) - at_);
         if (is_json_number(word)) {
-            if (secret_depth_ && (!keeps_numbers_ || rules_.secrets.names_secret(key_))) {
+            if (secret_depth_ &&
+                (!keeps_numbers_ || rules_.secrets.names_secret(key_) || is_short_secret_name(key_, word))) {
                 replace_secret(word);
             } else if (rules_.scrub(word, key_)) {
                 replace(word, R"("[card]")");

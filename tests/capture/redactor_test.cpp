@@ -231,8 +231,10 @@ TEST_CASE("redactor: a binary value with a secret is replaced, also in hexadecim
 }
 
 TEST_CASE("redactor: plural names hide strings but not counts") {
-    CHECK(shared_redactor().redact(R"({"tokens":["a"],"secrets":{"db":"b","password":1},"max_tokens":9,"c":"d"})") ==
-          R"({"tokens":["[token]"],"secrets":{"db":"[token]","password":"[token]"},"max_tokens":9,"c":"d"})");
+    CHECK(
+        shared_redactor().redact(
+            R"({"tokens":["a"],"secrets":{"db":"b","password":1,"pin":2},"max_tokens":9,"c":"d"})") ==
+        R"({"tokens":["[token]"],"secrets":{"db":"[token]","password":"[token]","pin":"[token]"},"max_tokens":9,"c":"d"})");
 }
 
 TEST_CASE("redactor: Belfry's login link") {

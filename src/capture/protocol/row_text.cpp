@@ -80,8 +80,8 @@ bool is_secret_name(std::string_view name) {
     const std::string_view plain(letters.data(), count);
     const auto is_part = [&](std::string_view part) { return plain.find(part) != std::string_view::npos; };
     const auto is_ending = [&](std::string_view ending) { return plain.ends_with(ending); };
-    return plain == "pass" || name.ends_with("_pass") || std::ranges::any_of(SECRET_NAME_PARTS, is_part) ||
-           std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
+    return plain == "pass" || (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") ||
+           std::ranges::any_of(SECRET_NAME_PARTS, is_part) || std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
 }
 
 // In CBOR, the length of a string is a letter, so a name need not end a word.

@@ -273,7 +273,7 @@ SqlStatement redact_statement(
         redacted.append(comment ? "/*" : "'").append(REDACTED_VALUE).append(comment ? "*/" : "'");
         copied = end;
     }
-    // The part that was not captured may name one.
+    // A truncated statement may name a secret later.
     if ((names_secret || (truncated && options.redact)) && !all_values && derives_secret(sql, dialect))
         return redact_statement(sql, truncated, dialect, options, true);
     // The part that was not captured can use any other parameter as a credential.

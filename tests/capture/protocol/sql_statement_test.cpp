@@ -42,7 +42,7 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "WITH v AS (VALUES ('zzz')) INSERT INTO t (token) SELECT * FROM v"},
     {SqlDialect::pgsql, "UPDATE t SET password = p FROM unnest(ARRAY['zzz']) p"},
     {SqlDialect::mysql, "UPDATE t JOIN (SELECT 1 i, 'zzz' p) v ON id = i SET password = p"},
-    {SqlDialect::pgsql, "SELECT 1 FROM t WHERE session_key = 'zzz' OR session_id = 'zzz'"},
+    {SqlDialect::pgsql, "SELECT 1 FROM t WHERE session_key = 'zzz' OR session_id = 'zzz' OR sid = 'zzz'"},
     {SqlDialect::mysql, "SELECT AES_DECRYPT(a, 'zzz') FROM t"},
     {SqlDialect::pgsql, "-- ALTER ROLE ann PASSWORD 'zzz'\nSELECT 1"},
     {SqlDialect::mysql, R"(CREATE USER 'ann'@'%' IDENTIFIED BY 'a\'zzz', bob IDENTIFIED BY "zzz")"},

@@ -359,7 +359,7 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
 TEST_CASE("pass, password_digest and secret_key_base name secrets, but prose and test results do not") {
     const SpanRules rules = SpanRules::make({.secrets = {"token"}}).value();
     for (const char* name :
-         {"pass", "DB_PASS", "smtp.pass", "dbPass", "password_digest", "passwordDigest", "secret_key_base"}) {
+         {"pass", "DB_PASS", "_csrf", "smtp.pass", "dbPass", "password_digest", "passwordDigest", "secret_key_base"}) {
         CAPTURE(name);
         CHECK(rules.names_secret(name));
         for (const char* form :
