@@ -291,6 +291,42 @@ def test_concurrent_handshakes_of_a_client_with_memory_bios():
 
 
 @in_namespace
+def test_a_client_that_completes_all_handshakes_before_its_first_request():
+    """As httpx does on asyncio: the order of transfers says nothing about the socket of an SSL call."""
+
+    def connect(port):
+        connection, incoming, outgoing = (
+            socket.create_connection(("127.0.0.1", port), 30),
+            ssl.MemoryBIO(),
+            ssl.MemoryBIO(),
+        )
+        session = ssl._create_unverified_context().wrap_bio(incoming, outgoing)
+
+        def run(step):
+            while True:
+                with contextlib.suppress(ssl.SSLWantReadError):
+                    return step()
+                connection.sendall(outgoing.read())
+                received = connection.recv(65536)
+                check(received, "the server closed the connection")
+                incoming.write(received)
+
+        run(session.do_handshake)
+        return lambda path: session.write(f"GET {path} HTTP/1.1\r\nHost: a\r\n\r\n".encode()) and run(session.read)
+
+    with open("/proc/self/comm") as own_name:
+        selected = f"capture.tls_processes={own_name.read().strip()}"
+    with nginx() as directory, node_server("https", directory), CaptureServer(selected) as server:
+        wait_for_uprobes(server, lambda: connect(8080)("/warmup"))
+        expected = [(port, f"/local{port}-{n}") for n in range(3) for port in (443, 8080)]
+        requests = [(connect(port), path) for port, path in expected]
+        for get, path in requests:
+            get(path)
+        rows = server.exactly(len(expected), "http_events", "px.contains(df.req_path, '/local')")
+        check_same([(row["remote_port"], row["req_path"]) for row in rows], expected)
+
+
+@in_namespace
 def test_clean_shutdown_with_many_tls_processes():
     if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 10):
         raise Unavailable("this kernel detaches uprobes one at a time")

@@ -71,7 +71,7 @@ struct Probes::State {
         BpfOptions bpf_options{.map_sizes = {{"events", options.ring_bytes}}, .btf_path = options.btf_path};
         if (!with_tls) {
             bpf_options.skipped_programs = TlsProbes::programs();
-            bpf_options.map_sizes.insert({{"tls_threads", 1}, {"tls_sessions", 1}});
+            bpf_options.map_sizes.insert({{"tls_threads", 1}, {"tls_sessions", 1}, {"tls_hellos", 1}});
         }
         auto loaded = TRY(BpfObject::load("probes.bpf.o", scope, bpf_options));
         ring = TRY(EventRing::open(loaded->map_fd("events"), asid, clock));

@@ -1,4 +1,4 @@
-// The plaintext of SSL_read, SSL_write and their _ex forms. No OpenSSL structure is read, so any version works.
+// The plaintext of SSL_read, SSL_write and their _ex forms. It assumes no layout of OpenSSL's structures, so any version works.
 #pragma once
 
 #include "capture/probe/bpf/payload.h"
@@ -19,6 +19,19 @@ struct TlsSessionKey {
     __u64 start_ns;
 };
 
+struct TlsHelloKey {
+    __u64 random;  // the first bytes of the client's
+    __u32 pid;
+    __u32 sent;
+};
+
+enum {
+    HELLO_RANDOM_AT = 11,
+    HELLO_OFFSET_MAX = 4096,  // in the stream, where it can follow STARTTLS or CONNECT
+    SSL_SEARCHED_WORDS = 96,
+};
+
+BPF_MAP(tls_hellos, BPF_MAP_TYPE_LRU_HASH, struct TlsHelloKey, struct SocketKey, 16384, 0);
 BPF_MAP(tls_threads, BPF_MAP_TYPE_LRU_HASH, __u64, struct TlsThread, 4096, 0);
 BPF_MAP(tls_sessions, BPF_MAP_TYPE_LRU_HASH, struct TlsSessionKey, struct SocketKey, 16384, 0);
 
@@ -62,13 +75,53 @@ static __always_inline bool has_received(const struct Socket* socket) {
     return socket->offsets[0][0] != 0;
 }
 
+static __always_inline const char* payload_address(const struct Transfer* transfer) {
+    __u64 address = transfer->part.base;
+    if (transfer->parts_left > 0) bpf_probe_read_user(&address, sizeof(address), (void*)transfer->next_part);
+    return (const char*)address;
+}
+
+/// Remembers the socket of a ClientHello by its random value (RFC 8446, section 4.1.2).
+static __always_inline void note_client_hello(const struct SocketKey* key,
+                                              const struct Socket* socket,
+                                              const struct Transfer* transfer) {
+    struct TlsHelloKey hello = {.pid = bpf_get_current_pid_tgid() >> 32, .sent = transfer->record.sent & 1};
+    if (socket->carries_tls || socket->offsets[0][transfer->record.sent & 1] > HELLO_OFFSET_MAX ||
+        transfer->remaining_bytes < HELLO_RANDOM_AT + sizeof(hello.random))
+        return;
+    const char* address = payload_address(transfer);
+    __u8 header[6] = {};
+    bpf_probe_read_user(header, sizeof(header), address);
+    if (header[0] != 22 || header[1] != 3 || header[5] != 1) return;
+    bpf_probe_read_user(&hello.random, sizeof(hello.random), address + HELLO_RANDOM_AT);
+    const struct SocketKey value = *key;
+    bpf_map_update_elem(&tls_hellos, &hello, &value, BPF_ANY);
+}
+
+/// Binds the SSL object if this word of it is the random value of a ClientHello, as one is from OpenSSL 3.0 on.
+GLOBAL_FUNCTION int bind_by_client_random(__u64 ssl, __u32 word) {
+    struct TlsHelloKey hello = {.pid = bpf_get_current_pid_tgid() >> 32};
+    bpf_probe_read_user(&hello.random, sizeof(hello.random), (__u64*)ssl + word);
+    if (hello.random == 0) return false;
+    const struct SocketKey* key = bpf_map_lookup_elem(&tls_hellos, &hello);
+    hello.sent = true;
+    const struct SocketKey* sender = bpf_map_lookup_elem(&tls_hellos, &hello);
+    if (sender) {
+        KEEP_IN_REGISTER(key);
+        if (key) return false;  // the process has connected to itself
+        key = sender;
+    }
+    struct Socket* socket = key ? bpf_map_lookup_elem(&sockets, key) : 0;
+    if (!socket || socket->has_tls_session) return false;
+    bind_tls_session(ssl, key, socket);
+    return true;
+}
+
 /// Whether the first transfer in a direction starts with the header of a TLS record (RFC 8446, section 5.1).
 static __always_inline bool starts_tls_stream(const struct Socket* socket, const struct Transfer* transfer) {
     if (transfer->remaining_bytes < 2 || socket->offsets[0][transfer->record.sent & 1] != 0) return false;
-    __u64 address = transfer->part.base;
-    if (transfer->parts_left > 0) bpf_probe_read_user(&address, sizeof(address), (void*)transfer->next_part);
     __u8 header[2] = {};
-    bpf_probe_read_user(header, sizeof(header), (void*)address);
+    bpf_probe_read_user(header, sizeof(header), payload_address(transfer));
     return header[0] >= 20 && header[0] <= 23 && header[1] == 3;
 }
 
@@ -77,6 +130,7 @@ GLOBAL_FUNCTION int note_tls_socket(const struct SocketKey* key,
                                     struct Socket* socket,
                                     const struct Transfer* transfer) {
     if (!key || !socket || !transfer) return 0;
+    note_client_hello(key, socket, transfer);
     const bool starts = starts_tls_stream(socket, transfer);
     if (starts) socket->carries_tls = true;
     struct TlsThread* thread = socket->carries_tls ? find_or_add_tls_thread() : find_tls_thread();
@@ -91,11 +145,17 @@ GLOBAL_FUNCTION int note_tls_socket(const struct SocketKey* key,
 }
 
 /// The socket of an SSL call is the one that the call itself used, or else the one already known for the SSL object.
-/// A first SSL_read can use none, because of read-ahead or a memory BIO. It then follows the thread's last transfer
-/// on a TLS socket, provided that it has received data and no other SSL object has claimed it.
+/// A first call can use none, because of read-ahead or a memory BIO. Unless the client's random value identifies the socket, an
+/// SSL_read then follows the thread's last transfer on a TLS socket that has received data and has no other SSL object.
 static __always_inline struct Socket* socket_of_tls_call(const struct TlsThread* thread, __u64 ssl) {
     const struct TlsSessionKey session = tls_session_key(ssl);
     const struct SocketKey* known = bpf_map_lookup_elem(&tls_sessions, &session);
+    if (!known && !thread->call_used_socket) {
+        for (__u32 word = 0; word < SSL_SEARCHED_WORDS; word++) {
+            if (bind_by_client_random(ssl, word)) break;
+        }
+        known = bpf_map_lookup_elem(&tls_sessions, &session);
+    }
     struct Socket* previous = known ? bpf_map_lookup_elem(&sockets, known) : 0;
     if (previous && !thread->call_used_socket) return previous;
     struct Socket* socket = bpf_map_lookup_elem(&sockets, &thread->last_socket);
