@@ -22,11 +22,16 @@ constexpr std::string_view ESCAPED_AMPERSAND = "\\u0026";  // in Go's JSON
 
 /// Whether `before`, the text before a `=`, ends with the name of a secret parameter.
 bool ends_with_secret_parameter(std::string_view before) {
+    // `user[pass]`, also percent-encoded
+    const size_t bracket_bytes = before.ends_with(']') ? 1 : before.ends_with("%5D") || before.ends_with("%5d") ? 3 : 0;
+    before.remove_suffix(bracket_bytes);
     if (before.empty()) return false;
     const auto is_name = [&](std::string_view name, bool may_be_first) {
         if ((before.back() | 0x20) != name.back() || before.size() < name.size()) return false;
         const std::string_view rest = before.substr(0, before.size() - name.size());
         if (!equals_ignoring_case(before.substr(rest.size()), name)) return false;
+        if (bracket_bytes > 0)
+            return may_be_first && (rest.ends_with('[') || rest.ends_with("%5B") || rest.ends_with("%5b"));
         if (rest.empty()) return may_be_first;
         return rest.back() == '?' || rest.back() == '&' || rest.back() == ';' || rest.ends_with(ESCAPED_AMPERSAND);
     };

@@ -246,3 +246,8 @@ TEST_CASE("redactor: JSON within other text and within JSON") {
           R"(query=[DO ?] params=[{"otp":"[token]","n":1}, {x}, { "cvv":"[token]"}, token=[token]])");
     CHECK(shared_redactor().redact(R"({"value":"{\"jwt\":\"a\"}"})") == R"({"value":"{\"jwt\":\"[token]\"}"})");
 }
+
+TEST_CASE("redactor: nested form fields") {
+    CHECK(shared_redactor().redact("user[pass]=a&card%5Bcvc%5D=1&zip[code]=2") ==
+          "user[pass]=[token]&card%5Bcvc%5D=[token]&zip[code]=2");
+}

@@ -164,6 +164,7 @@ class ExportBuilder {
             const size_t index = TRY(column(quantiles[i + 1], "a quantile's value", Type::float64));
             summary.quantiles.emplace_back(key->floats[0], index);
         }
+        std::ranges::sort(summary.quantiles);  // as OTLP requires
         spec.metrics.push_back(std::move(summary));
         return {};
     }
