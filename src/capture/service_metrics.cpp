@@ -17,6 +17,7 @@ constexpr size_t SERVICES_MAX = 500;
 constexpr size_t ENDPOINTS_MAX = 10'000;
 constexpr uint64_t ROWS_MAX = 2000;  // of each family; a row has 25 to 43 series
 constexpr int64_t IDLE_MS = 600'000;
+constexpr int64_t CLIENT_WAIT_MS = 5000;  // for the client's side of a served request
 
 /// Without its namespace.
 std::string_view service_name_of(const table::Process* process) {
@@ -47,6 +48,11 @@ table::Uint128 address_key(const Endpoint& endpoint) {
 std::pair<table::Uint128, uint16_t> endpoint_key(const Endpoint& endpoint, Protocol protocol) {
     if (endpoint.family == AF_UNIX) return {{.high = 0xff}, static_cast<uint16_t>(protocol)};
     return {address_key(endpoint), endpoint.port};
+}
+
+/// An unconnected UDP socket has no local address.
+std::pair<table::Uint128, uint16_t> client_key(const Endpoint& client, Protocol protocol) {
+    return protocol == Protocol::dns ? std::pair(table::Uint128{}, client.port) : endpoint_key(client, protocol);
 }
 
 /// The name of a server that is not captured.
@@ -100,6 +106,20 @@ ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int
     return &found->second;
 }
 
+bool ServiceMetrics::is_instrumented(std::string_view name, int64_t now_ms) const {
+    const auto service = services_.find(name);
+    return service != services_.end() && service->second.instrumented_until_ms > now_ms;
+}
+
+void ServiceMetrics::note_local_addresses(const Queue& queued, int64_t now_ms) {
+    std::optional<Address> last;
+    for (const ObservedRequest& request : queued.requests) {
+        const Address local = address_key(request.local);
+        if (std::exchange(last, local) != local && local_addresses_.size() < ENDPOINTS_MAX)
+            local_addresses_[local] = now_ms;
+    }
+}
+
 void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     auto queued = std::make_unique<Queue>();
     {
@@ -107,14 +127,10 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
         queued.swap(queue_);
     }
     std::map<table::Uint128, std::pair<std::string, Service*>> by_process;
-    std::optional<Address> last_local;
+    note_local_addresses(*queued, now_ms);
     // Servers come first, so that their clients find them.
     for (const Role role : {Role::server, Role::client}) {
         for (const ObservedRequest& request : queued->requests) {
-            const Address local = address_key(request.local);
-            if (role == Role::server && std::exchange(last_local, local) != local &&
-                local_addresses_.size() < ENDPOINTS_MAX)
-                local_addresses_[local] = now_ms;
             if (request.role != role) continue;
             auto& [name, service] = by_process[request.upid];
             if (name.empty()) {
@@ -128,10 +144,11 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
             if (request.exports_spans && !request.failed) service->instrumented_until_ms = now_ms + IDLE_MS;
             if (role == Role::server)
                 count_served(name, *service, request, now_ms);
-            else if (service->instrumented_until_ms <= now_ms)
-                count_call(name, request, names, now_ms);
+            else
+                count_call(name, *service, request, names, now_ms);
         }
     }
+    expire_served(now_ms);
 }
 
 std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) {
@@ -166,7 +183,7 @@ void ServiceMetrics::count_served(std::string_view name,
         listener.active_ms = now_ms;
     }
     const bool has_local_client = local_addresses_.contains(address_key(request.remote));
-    if (has_local_client) keep_server_duration(request, now_ms);
+    if (has_local_client) keep_served(name, request, now_ms);
     if (service.instrumented_until_ms > now_ms) return;
     if (!has_local_client) count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
@@ -180,40 +197,66 @@ void ServiceMetrics::count_served(std::string_view name,
     row->changed_ms = now_ms;
 }
 
-void ServiceMetrics::count_call(std::string_view name,
-                                const ObservedRequest& request,
-                                const Names& names,
-                                int64_t now_ms) {
+void ServiceMetrics::count_call(
+    std::string_view name, const Service& service, const ObservedRequest& request, const Names& names, int64_t now_ms) {
+    const int64_t server_ns = take_server_duration(request, now_ms);
+    if (service.instrumented_until_ms > now_ms) return;
     const auto listener = listeners_.find(endpoint_key(request.remote, request.protocol));
     if (listener == listeners_.end())
         return count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
                           request.duration_ns, now_ms);
-    const int64_t server_ns = take_server_duration(request);
+
     // The server's own span already counts as a call from `user`.
-    const auto server = services_.find(listener->second.service);
-    if (server != services_.end() && server->second.instrumented_until_ms > now_ms) return;
+    if (is_instrumented(listener->second.service, now_ms)) return;
     count_edge({name, listener->second.service, "", ""}, request, server_ns, now_ms);
 }
 
-void ServiceMetrics::keep_server_duration(const ObservedRequest& request, int64_t now_ms) {
-    if (served_count_ >= QUEUE_MAX) return;
-    const auto key = endpoint_key(request.remote, request.protocol);
-    if (served_.size() >= ENDPOINTS_MAX && !served_.contains(key)) return;
-    ServedRequests& served = served_[key];
-    if (served.durations_ns.empty()) served.since_ms = now_ms;
-    served.durations_ns.push_back(request.duration_ns);
+ServiceMetrics::ServedRequests* ServiceMetrics::served_to(const Endpoint& client, Protocol protocol, int64_t now_ms) {
+    const auto key = client_key(client, protocol);
+    if (served_.size() >= ENDPOINTS_MAX && !served_.contains(key)) return nullptr;
+    return &served_.try_emplace(key, ServedRequests{.since_ms = now_ms}).first->second;
+}
+
+void ServiceMetrics::keep_served(std::string_view name, const ObservedRequest& request, int64_t now_ms) {
+    ServedRequests* served = served_count_ < QUEUE_MAX ? served_to(request.remote, request.protocol, now_ms) : nullptr;
+    if (served == nullptr) return capture_uncounted_requests.add();
+    served->requests.push_back({std::string(name), request.duration_ns, request.failed});
     ++served_count_;
 }
 
-int64_t ServiceMetrics::take_server_duration(const ObservedRequest& call) {
-    const auto served = served_.find(endpoint_key(call.local, call.protocol));
-    if (served == served_.end()) return call.duration_ns;
-    const int64_t duration_ns = served->second.durations_ns[served->second.taken++];
-    if (served->second.taken == served->second.durations_ns.size()) {
-        served_count_ -= served->second.taken;
-        served_.erase(served);
+int64_t ServiceMetrics::take_server_duration(const ObservedRequest& call, int64_t now_ms) {
+    const auto found = served_.find(client_key(call.local, call.protocol));
+    if (found == served_.end()) {
+        // The server's side may be in the next batch.
+        if (listeners_.contains(endpoint_key(call.remote, call.protocol)))
+            if (ServedRequests* early = served_to(call.local, call.protocol, now_ms)) early->has_captured_client = true;
+        return call.duration_ns;
+    }
+    ServedRequests& served = found->second;
+    served.has_captured_client = true;
+    if (served.requests.empty()) return call.duration_ns;
+    const int64_t duration_ns = served.requests[served.taken++].duration_ns;
+    if (served.taken == served.requests.size()) {
+        served_count_ -= served.taken;
+        served_.erase(found);
     }
     return duration_ns;
+}
+
+void ServiceMetrics::expire_served(int64_t now_ms) {
+    const auto is_expired = [&](const auto& entry) { return entry.second.since_ms <= now_ms - CLIENT_WAIT_MS; };
+    for (const auto& entry : served_) {
+        if (!is_expired(entry)) continue;
+        served_count_ -= entry.second.requests.size();
+        if (entry.second.has_captured_client) continue;
+        for (const ServedRequests::Request& served : entry.second.requests) {
+            if (is_instrumented(served.service, now_ms)) continue;
+            ObservedRequest request{};
+            request.failed = served.failed;
+            count_edge({"user", served.service, "virtual_node", "client"}, request, served.duration_ns, now_ms);
+        }
+    }
+    std::erase_if(served_, is_expired);
 }
 
 void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,
@@ -230,10 +273,8 @@ void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,
 
 /// Requests that were counted before their service's first spans arrived are dropped, unless they are already written.
 void ServiceMetrics::drop_instrumented(trend::RowTable& table, int64_t now_ms) {
-    for (auto& [key, row] : table.rows()) {
-        const auto service = services_.find(table.owner_of(key));
-        if (service != services_.end() && service->second.instrumented_until_ms > now_ms) row.changed_ms = 0;
-    }
+    for (auto& [key, row] : table.rows())
+        if (is_instrumented(table.owner_of(key), now_ms)) row.changed_ms = 0;
     table.forget_before(now_ms - IDLE_MS);
 }
 
@@ -250,11 +291,6 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     for (auto& [name, service] : services_)
         std::erase_if(service.operations, [&](const auto& entry) { return entry.second < idle_ms; });
     std::erase_if(listeners_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
-    std::erase_if(served_, [&](const auto& entry) {
-        const bool expired = entry.second.since_ms < now_ms - INTERVAL_MS;
-        if (expired) served_count_ -= entry.second.durations_ns.size();
-        return expired;
-    });
     std::erase_if(local_addresses_, [&](const auto& entry) { return entry.second < idle_ms; });
 }
 

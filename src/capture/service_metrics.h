@@ -59,11 +59,17 @@ class ServiceMetrics {
         std::string service;
         int64_t active_ms = 0;
     };
-    /// The server's durations of the requests on one connection, until their client's side arrives.
+    /// The server's side of the requests on one connection, until their client's side arrives.
     struct ServedRequests {
-        std::vector<int64_t> durations_ns;
+        struct Request {
+            std::string service;
+            int64_t duration_ns = 0;
+            bool failed = false;
+        };
+        std::vector<Request> requests;
         size_t taken = 0;
         int64_t since_ms = 0;
+        bool has_captured_client = false;
     };
     struct Queue {
         std::pmr::monotonic_buffer_resource memory;  // of the requests and their text
@@ -80,14 +86,24 @@ class ServiceMetrics {
     /// Empty if the service has too many. Valid until the next call.
     [[nodiscard]] std::string_view operation_of(Service& service, const ObservedRequest& request);
     void count_served(std::string_view name, Service& service, const ObservedRequest& request, int64_t now_ms);
-    void count_call(std::string_view name, const ObservedRequest& request, const Names& names, int64_t now_ms);
+    void count_call(std::string_view name,
+                    const Service& service,
+                    const ObservedRequest& request,
+                    const Names& names,
+                    int64_t now_ms);
     void count_edge(std::array<std::string_view, 4> labels,
                     const ObservedRequest& request,
                     int64_t server_ns,
                     int64_t now_ms);
-    void keep_server_duration(const ObservedRequest& request, int64_t now_ms);
+    [[nodiscard]] bool is_instrumented(std::string_view name, int64_t now_ms) const;
+    void note_local_addresses(const Queue& queued, int64_t now_ms);
+    /// Null at the limit.
+    [[nodiscard]] ServedRequests* served_to(const Endpoint& client, Protocol protocol, int64_t now_ms);
+    void keep_served(std::string_view name, const ObservedRequest& request, int64_t now_ms);
+    /// Counts the requests of local clients that are not captured as calls from `user`.
+    void expire_served(int64_t now_ms);
     /// The client's own duration if the server's is unknown.
-    [[nodiscard]] int64_t take_server_duration(const ObservedRequest& call);
+    [[nodiscard]] int64_t take_server_duration(const ObservedRequest& call, int64_t now_ms);
     /// The last two labels are `metric_overflow` and `capture_node`.
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);

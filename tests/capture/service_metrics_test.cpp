@@ -131,3 +131,37 @@ TEST_CASE("a call to a service that sends spans is left to its spans") {
     rig.write({"shop"});
     CHECK(rig.total(EDGES) == 0);
 }
+
+TEST_CASE("a local client that is not captured is the user") {
+    Rig rig;
+    rig.serve("/a");
+    rig.serve("/a", true);
+    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
+    rig.write();
+    CHECK(rig.total(EDGES, {"user"}) == 2);
+    CHECK(rig.total("traces_service_graph_request_failed_total", {"user"}) == 1);
+}
+
+TEST_CASE("a captured client is never the user") {
+    Rig rig;
+    rig.serve("/a");
+    rig.call(PROXY, SHOP_PORT, Protocol::http);
+    SUBCASE("from a new address") {
+        rig.serve("/a", false, OUTSIDE);
+        rig.metrics.observe({PROXY, Role::client, Protocol::http, OUTSIDE, SHOP_PORT}, {.operation = "GET"});
+    }
+    SUBCASE("on an unconnected UDP socket") {
+        rig.metrics.observe({SHOP, Role::server, Protocol::dns, SHOP_PORT, EPHEMERAL}, {.operation = "A"});
+        rig.metrics.observe({PROXY, Role::client, Protocol::dns, {AF_INET, EPHEMERAL.port}, SHOP_PORT},
+                            {.operation = "A"});
+    }
+    SUBCASE("if its side arrives first") {
+        rig.call(PROXY, SHOP_PORT, Protocol::http);
+        rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS - 1);
+        rig.serve("/a");
+    }
+    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
+    rig.write();
+    CHECK(rig.total(EDGES, {"user"}) == 0);
+    CHECK(rig.total(EDGES) == 2);
+}
