@@ -14,9 +14,10 @@ enum class Role : uint8_t { unknown = 0, client = 1, server = 2 };
 enum class Transport : uint8_t { stream, datagram };
 
 struct Endpoint {
-    uint16_t family = 0;                // AF_INET, AF_INET6 or AF_UNIX
-    uint16_t port = 0;                  // in host byte order
-    std::array<uint8_t, 16> address{};  // IPv4 uses the first four bytes
+    uint16_t family = 0;  // AF_INET, AF_INET6 or AF_UNIX
+    uint16_t port = 0;    // in host byte order
+    /// IPv4 uses the first four bytes. A Unix stream socket has a kernel address as its identity, which must never be shown.
+    std::array<uint8_t, 16> address{};
     bool operator==(const Endpoint&) const = default;
 };
 

@@ -17,7 +17,6 @@ constexpr size_t SERVICES_MAX = 500;
 constexpr size_t ENDPOINTS_MAX = 10'000;
 constexpr uint64_t ROWS_MAX = 2000;  // of each family; a row has 25 to 43 series
 constexpr int64_t IDLE_MS = 600'000;
-constexpr int64_t CLIENT_WAIT_MS = 5000;  // for the client's side of a served request
 
 /// Without its namespace.
 std::string_view service_name_of(const table::Process* process) {
@@ -44,15 +43,13 @@ table::Uint128 address_key(const Endpoint& endpoint) {
     return std::bit_cast<table::Uint128>(endpoint.address);
 }
 
-/// A Unix socket has no port. Its server is taken to be the last one that answered in the same protocol.
-std::pair<table::Uint128, uint16_t> endpoint_key(const Endpoint& endpoint, Protocol protocol) {
-    if (endpoint.family == AF_UNIX) return {{.high = 0xff}, static_cast<uint16_t>(protocol)};
+std::pair<table::Uint128, uint16_t> endpoint_key(const Endpoint& endpoint) {
     return {address_key(endpoint), endpoint.port};
 }
 
 /// An unconnected UDP socket has no local address.
 std::pair<table::Uint128, uint16_t> client_key(const Endpoint& client, Protocol protocol) {
-    return protocol == Protocol::dns ? std::pair(table::Uint128{}, client.port) : endpoint_key(client, protocol);
+    return protocol == Protocol::dns ? std::pair(table::Uint128{}, client.port) : endpoint_key(client);
 }
 
 /// The name of a server that is not captured.
@@ -66,10 +63,6 @@ std::string external_name(const ObservedRequest& request, const ServiceMetrics::
 }
 
 }  // namespace
-
-size_t ServiceMetrics::EndpointHash::operator()(const std::pair<Address, uint16_t>& key) const {
-    return table::Uint128Hash()(key.first) + key.second;
-}
 
 ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink)
     : node_(std::move(node)),
@@ -114,6 +107,7 @@ bool ServiceMetrics::is_instrumented(std::string_view name, int64_t now_ms) cons
 void ServiceMetrics::note_local_addresses(const Queue& queued, int64_t now_ms) {
     std::optional<Address> last;
     for (const ObservedRequest& request : queued.requests) {
+        if (request.local.family == AF_UNIX) continue;
         const Address local = address_key(request.local);
         if (std::exchange(last, local) != local && local_addresses_.size() < ENDPOINTS_MAX)
             local_addresses_[local] = now_ms;
@@ -148,7 +142,12 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
                 count_call(name, *service, request, names, now_ms);
         }
     }
-    expire_served(now_ms);
+    pairs_.expire(now_ms, [&](const RequestPairs::Side& served) {
+        if (is_instrumented(served.server, now_ms)) return;
+        ObservedRequest request{};
+        request.failed = served.failed;
+        count_edge({"user", served.server, "virtual_node", "client"}, request, served.duration_ns, now_ms);
+    });
 }
 
 std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) {
@@ -176,14 +175,15 @@ void ServiceMetrics::count_served(std::string_view name,
                                   Service& service,
                                   const ObservedRequest& request,
                                   int64_t now_ms) {
-    if (const auto key = endpoint_key(request.local, request.protocol);
-        listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
+    if (const auto key = endpoint_key(request.local); listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
         Listener& listener = listeners_[key];
         if (listener.service != name) listener.service = name;
         listener.active_ms = now_ms;
     }
-    const bool has_local_client = local_addresses_.contains(address_key(request.remote));
-    if (has_local_client) keep_served(name, request, now_ms);
+    const bool has_local_client = is_local(request.remote);
+    if (has_local_client)
+        pairs_.add(client_key(request.remote, request.protocol),
+                   {std::string(name), false, request.failed, request.duration_ns, now_ms});
     if (service.instrumented_until_ms > now_ms) return;
     if (!has_local_client) count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
@@ -199,64 +199,31 @@ void ServiceMetrics::count_served(std::string_view name,
 
 void ServiceMetrics::count_call(
     std::string_view name, const Service& service, const ObservedRequest& request, const Names& names, int64_t now_ms) {
-    const int64_t server_ns = take_server_duration(request, now_ms);
+    const std::string_view server = server_at(request.remote);
+    const std::optional<int64_t> server_ns =
+        pairs_.add(client_key(request.local, request.protocol),
+                   {std::string(server), true, request.failed, request.duration_ns, now_ms});
     if (service.instrumented_until_ms > now_ms) return;
-    const auto listener = listeners_.find(endpoint_key(request.remote, request.protocol));
-    if (listener == listeners_.end())
+    if (server.empty())
         return count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
                           request.duration_ns, now_ms);
-
     // The server's own span already counts as a call from `user`.
-    if (is_instrumented(listener->second.service, now_ms)) return;
-    count_edge({name, listener->second.service, "", ""}, request, server_ns, now_ms);
+    if (is_instrumented(server, now_ms)) return;
+    count_edge({name, server, "", ""}, request, server_ns.value_or(request.duration_ns), now_ms);
 }
 
-ServiceMetrics::ServedRequests* ServiceMetrics::served_to(const Endpoint& client, Protocol protocol, int64_t now_ms) {
-    const auto key = client_key(client, protocol);
-    if (served_.size() >= ENDPOINTS_MAX && !served_.contains(key)) return nullptr;
-    return &served_.try_emplace(key, ServedRequests{.since_ms = now_ms}).first->second;
+bool ServiceMetrics::is_local(const Endpoint& endpoint) const {
+    constexpr std::array<uint8_t, 16> IPV6_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
+    return endpoint.family == AF_UNIX || (endpoint.family == AF_INET && endpoint.address[0] == 127) ||
+           endpoint.address == IPV6_LOOPBACK || local_addresses_.contains(address_key(endpoint));
 }
 
-void ServiceMetrics::keep_served(std::string_view name, const ObservedRequest& request, int64_t now_ms) {
-    ServedRequests* served = served_count_ < QUEUE_MAX ? served_to(request.remote, request.protocol, now_ms) : nullptr;
-    if (served == nullptr) return capture_uncounted_requests.add();
-    served->requests.push_back({std::string(name), request.duration_ns, request.failed});
-    ++served_count_;
-}
-
-int64_t ServiceMetrics::take_server_duration(const ObservedRequest& call, int64_t now_ms) {
-    const auto found = served_.find(client_key(call.local, call.protocol));
-    if (found == served_.end()) {
-        // The server's side may be in the next batch.
-        if (listeners_.contains(endpoint_key(call.remote, call.protocol)))
-            if (ServedRequests* early = served_to(call.local, call.protocol, now_ms)) early->has_captured_client = true;
-        return call.duration_ns;
-    }
-    ServedRequests& served = found->second;
-    served.has_captured_client = true;
-    if (served.requests.empty()) return call.duration_ns;
-    const int64_t duration_ns = served.requests[served.taken++].duration_ns;
-    if (served.taken == served.requests.size()) {
-        served_count_ -= served.taken;
-        served_.erase(found);
-    }
-    return duration_ns;
-}
-
-void ServiceMetrics::expire_served(int64_t now_ms) {
-    const auto is_expired = [&](const auto& entry) { return entry.second.since_ms <= now_ms - CLIENT_WAIT_MS; };
-    for (const auto& entry : served_) {
-        if (!is_expired(entry)) continue;
-        served_count_ -= entry.second.requests.size();
-        if (entry.second.has_captured_client) continue;
-        for (const ServedRequests::Request& served : entry.second.requests) {
-            if (is_instrumented(served.service, now_ms)) continue;
-            ObservedRequest request{};
-            request.failed = served.failed;
-            count_edge({"user", served.service, "virtual_node", "client"}, request, served.duration_ns, now_ms);
-        }
-    }
-    std::erase_if(served_, is_expired);
+std::string_view ServiceMetrics::server_at(const Endpoint& endpoint) const {
+    auto found = listeners_.find(endpoint_key(endpoint));
+    // A UDP server can be bound to all addresses.
+    if (found == listeners_.end() && endpoint.port != 0 && is_local(endpoint))
+        found = listeners_.find({Address{}, endpoint.port});
+    return found == listeners_.end() ? std::string_view() : found->second.service;
 }
 
 void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,

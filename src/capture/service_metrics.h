@@ -1,5 +1,6 @@
 #pragma once
 
+#include "capture/request_pairs.h"
 #include "capture/tracker.h"
 #include "model/route.h"
 #include "table/metadata.h"
@@ -59,18 +60,6 @@ class ServiceMetrics {
         std::string service;
         int64_t active_ms = 0;
     };
-    /// The server's side of the requests on one connection, until their client's side arrives.
-    struct ServedRequests {
-        struct Request {
-            std::string service;
-            int64_t duration_ns = 0;
-            bool failed = false;
-        };
-        std::vector<Request> requests;
-        size_t taken = 0;
-        int64_t since_ms = 0;
-        bool has_captured_client = false;
-    };
     struct Queue {
         std::pmr::monotonic_buffer_resource memory;  // of the requests and their text
         std::pmr::deque<ObservedRequest> requests{&memory};
@@ -78,9 +67,6 @@ class ServiceMetrics {
         [[nodiscard]] std::string_view keep(std::string_view text);
     };
     using Address = table::Uint128;
-    struct EndpointHash {
-        size_t operator()(const std::pair<Address, uint16_t>& key) const;
-    };
 
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
     /// Empty if the service has too many. Valid until the next call.
@@ -97,13 +83,9 @@ class ServiceMetrics {
                     int64_t now_ms);
     [[nodiscard]] bool is_instrumented(std::string_view name, int64_t now_ms) const;
     void note_local_addresses(const Queue& queued, int64_t now_ms);
-    /// Null at the limit.
-    [[nodiscard]] ServedRequests* served_to(const Endpoint& client, Protocol protocol, int64_t now_ms);
-    void keep_served(std::string_view name, const ObservedRequest& request, int64_t now_ms);
-    /// Counts the requests of local clients that are not captured as calls from `user`.
-    void expire_served(int64_t now_ms);
-    /// The client's own duration if the server's is unknown.
-    [[nodiscard]] int64_t take_server_duration(const ObservedRequest& call, int64_t now_ms);
+    [[nodiscard]] bool is_local(const Endpoint& endpoint) const;
+    /// The service at this endpoint; empty if it is not captured.
+    [[nodiscard]] std::string_view server_at(const Endpoint& endpoint) const;
     /// The last two labels are `metric_overflow` and `capture_node`.
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);
@@ -115,8 +97,7 @@ class ServiceMetrics {
 
     std::map<std::string, Service, std::less<>> services_;
     std::map<std::pair<Address, uint16_t>, Listener> listeners_;
-    std::unordered_map<std::pair<Address, uint16_t>, ServedRequests, EndpointHash> served_;  // by the client's endpoint
-    size_t served_count_ = 0;
+    RequestPairs pairs_;
     std::map<Address, int64_t> local_addresses_;  // of captured processes, with the time of their last request
     trend::RowBudget span_budget_;
     trend::RowBudget edge_budget_;

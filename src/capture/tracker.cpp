@@ -4,6 +4,8 @@
 #include "capture/tracker_rows.h"
 #include "capture/tracker_traffic.h"
 
+#include <sys/socket.h>
+
 #include <list>
 #include <map>
 #include <system_error>
@@ -22,7 +24,7 @@ constexpr size_t ENTRY_OVERHEAD_BYTES = 208;
 
 void update_endpoint(NamedEndpoint& named, const Endpoint& endpoint) {
     if (endpoint.family == 0 || endpoint == named.endpoint) return;
-    const Endpoint plain = normalized(endpoint);
+    const Endpoint plain = endpoint.family == AF_UNIX ? endpoint : normalized(endpoint);
     if (plain != named.endpoint) named = {.endpoint = plain, .address = address_text(plain)};
 }
 

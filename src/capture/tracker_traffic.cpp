@@ -15,7 +15,7 @@ constexpr int64_t PEER_RETENTION_NS = 600'000'000'000;
 
 PeerKey peer_key_of(const Connection& connection) {
     PeerKey key{.upid = connection.upid,
-                .remote = connection.remote.endpoint,
+                .remote = normalized(connection.remote.endpoint),
                 .role = connection.role(),
                 .protocol = connection.protocol(),
                 .encrypted = connection.encrypted()};

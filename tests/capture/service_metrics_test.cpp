@@ -165,3 +165,28 @@ TEST_CASE("a captured client is never the user") {
     CHECK(rig.total(EDGES, {"user"}) == 0);
     CHECK(rig.total(EDGES) == 2);
 }
+
+TEST_CASE("a captured client that reuses a port leaves the user's calls to the user") {
+    Rig rig;
+    rig.serve("/a", true);
+    rig.serve("/a");
+    rig.call(PROXY, SHOP_PORT, Protocol::http);
+    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
+    rig.write();
+    CHECK(rig.total(EDGES, {"user"}) == 1);
+    CHECK(rig.total("traces_service_graph_request_failed_total", {"user"}) == 1);
+}
+
+TEST_CASE("a server is found by its own Unix socket, or by its port if it is bound to all addresses") {
+    const auto calls_to_shop = [](const Endpoint& bound, const Endpoint& called) {
+        Rig rig;
+        rig.metrics.observe({SHOP, Role::server, Protocol::dns, bound, EPHEMERAL}, {.operation = "A"});
+        rig.call(PROXY, called, Protocol::dns);
+        rig.write();
+        return rig.total(EDGES, {"proxy", "shop"});
+    };
+    CHECK(calls_to_shop({AF_UNIX, 0, {1}}, {AF_UNIX, 0, {1}}) == 1);
+    CHECK(calls_to_shop({AF_UNIX, 0, {1}}, {AF_UNIX, 0, {2}}) == 0);
+    CHECK(calls_to_shop({AF_INET, SHOP_PORT.port}, SHOP_PORT) == 1);
+    CHECK(calls_to_shop({AF_INET, OUTSIDE.port}, OUTSIDE) == 0);
+}

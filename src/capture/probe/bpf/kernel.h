@@ -164,6 +164,12 @@ struct sock {
     struct socket* sk_socket;
 };
 
+struct unix_address;
+struct unix_sock {
+    struct unix_address* addr;
+    struct sock* peer;
+};
+
 struct socket {
     struct file* file;
     struct sock* sk;

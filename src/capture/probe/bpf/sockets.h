@@ -47,10 +47,22 @@ static __always_inline __u64 descriptor_key(__u32 fd) {
     return (__u64)bpf_get_current_task_btf()->tgid << 32 | fd;
 }
 
+/// Accepted sockets share their listener's address object. An unbound socket stands for itself.
+static __always_inline void read_unix_identity(struct RecordAddress* out, struct unix_sock* sock) {
+    const __u64 identity = (__u64)BPF_CORE_READ(sock, addr) ?: (__u64)sock;
+    __builtin_memcpy(out->bytes, &identity, sizeof(identity));
+}
+
 static __always_inline void read_addresses(struct SocketRecord* record, __u64 sock) {
     struct sock_common* common = (struct sock_common*)sock;
     const __u16 family = record->local.family;
-    if (family == AF_UNIX) return;
+    if (family == AF_UNIX) {
+        struct unix_sock* own = (struct unix_sock*)sock;
+        if (record->datagram || !bpf_core_field_exists(own->peer)) return;
+        read_unix_identity(&record->local, own);
+        read_unix_identity(&record->remote, (struct unix_sock*)BPF_CORE_READ(own, peer));
+        return;
+    }
     record->local.port = BPF_CORE_READ(common, skc_num);
     record->remote.port = bpf_ntohs(BPF_CORE_READ(common, skc_dport));
     if (family == AF_INET) {
