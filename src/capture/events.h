@@ -32,8 +32,9 @@ struct SocketEvent {
     Transport transport = Transport::stream;
     Role role = Role::unknown;  // known when `connect` or `accept` was seen
     Endpoint local;
-    Endpoint remote;  // for a datagram, its sender or destination
-    int error = 0;    // `connect_failed` only
+    Endpoint remote;           // for a datagram, its sender or destination
+    uint64_t netns_inode = 0;  // of the socket
+    int error = 0;             // `connect_failed` only
 
     // `data` only
     bool sent = false;

@@ -23,7 +23,7 @@ WaitingSides::iterator find_other_side(WaitingSides& waiting, const RequestPairs
 
 }  // namespace
 
-std::optional<int64_t> RequestPairs::add(const ClientKey& client, Side side) {
+std::optional<int64_t> RequestPairs::add(const EndpointKey& client, Side side) {
     auto entry = waiting_.find(client);
     if (entry != waiting_.end()) {
         if (const auto other = find_other_side(entry->second, side); other != entry->second.end()) {

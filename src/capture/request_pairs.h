@@ -8,7 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
+#include <tuple>
 
 namespace belfry::capture {
 
@@ -16,7 +16,7 @@ namespace belfry::capture {
 /// endpoint, so a pair may have a neighboring request's duration; the counts stay exact. One thread.
 class RequestPairs {
   public:
-    using ClientKey = std::pair<table::Uint128, uint16_t>;
+    using EndpointKey = std::tuple<table::Uint128, uint16_t, uint64_t>;  // address, port, network namespace
     struct Side {
         std::string server;  // its service; empty if the client's side does not show it
         bool is_client = false;
@@ -26,7 +26,7 @@ class RequestPairs {
     };
 
     /// Returns the duration of the other side if that is waiting. Otherwise this side waits, provided that its server is known.
-    std::optional<int64_t> add(const ClientKey& client, Side side);
+    std::optional<int64_t> add(const EndpointKey& client, Side side);
     /// Removes the sides that have waited for `WAIT_MS`, and reports those of servers.
     void expire(int64_t now_ms, const std::function<void(const Side&)>& on_unpaired);
 
@@ -34,7 +34,7 @@ class RequestPairs {
     static constexpr size_t WAITING_MAX = 65'536;
 
   private:
-    std::map<ClientKey, std::list<Side>> waiting_;  // oldest first
+    std::map<EndpointKey, std::list<Side>> waiting_;  // oldest first
     size_t count_ = 0;
 };
 

@@ -43,13 +43,22 @@ table::Uint128 address_key(const Endpoint& endpoint) {
     return std::bit_cast<table::Uint128>(endpoint.address);
 }
 
-std::pair<table::Uint128, uint16_t> endpoint_key(const Endpoint& endpoint) {
-    return {address_key(endpoint), endpoint.port};
+bool is_loopback_endpoint(const Endpoint& endpoint) {
+    constexpr std::array<uint8_t, 16> IPV6_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
+    return endpoint.family == AF_INET ? endpoint.address[0] == 127 : endpoint.address == IPV6_LOOPBACK;
 }
 
-/// An unconnected UDP socket has no local address.
-std::pair<table::Uint128, uint16_t> client_key(const Endpoint& client, Protocol protocol) {
-    return protocol == Protocol::dns ? std::pair(table::Uint128{}, client.port) : endpoint_key(client);
+/// Loopback and wildcard addresses exist once in each network namespace.
+RequestPairs::EndpointKey endpoint_key(const Endpoint& endpoint, uint64_t netns_inode) {
+    const bool is_per_namespace = is_loopback_endpoint(endpoint) || address_key(endpoint) == table::Uint128{};
+    return {address_key(endpoint), endpoint.port, is_per_namespace ? netns_inode : 0};
+}
+
+RequestPairs::EndpointKey client_key(const ObservedRequest& request) {
+    const Endpoint& client = request.role == Role::client ? request.local : request.remote;
+    // An unconnected UDP socket has no local address.
+    return request.protocol == Protocol::dns ? endpoint_key({.port = client.port}, 0)
+                                             : endpoint_key(client, request.netns_inode);
 }
 
 /// The name of a server that is not captured.
@@ -175,15 +184,15 @@ void ServiceMetrics::count_served(std::string_view name,
                                   Service& service,
                                   const ObservedRequest& request,
                                   int64_t now_ms) {
-    if (const auto key = endpoint_key(request.local); listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
+    if (const auto key = endpoint_key(request.local, request.netns_inode);
+        listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
         Listener& listener = listeners_[key];
         if (listener.service != name) listener.service = name;
         listener.active_ms = now_ms;
     }
     const bool has_local_client = is_local(request.remote);
     if (has_local_client)
-        pairs_.add(client_key(request.remote, request.protocol),
-                   {std::string(name), false, request.failed, request.duration_ns, now_ms});
+        pairs_.add(client_key(request), {std::string(name), false, request.failed, request.duration_ns, now_ms});
     if (service.instrumented_until_ms > now_ms) return;
     if (!has_local_client) count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
@@ -199,10 +208,14 @@ void ServiceMetrics::count_served(std::string_view name,
 
 void ServiceMetrics::count_call(
     std::string_view name, const Service& service, const ObservedRequest& request, const Names& names, int64_t now_ms) {
-    const std::string_view server = server_at(request.remote);
-    const std::optional<int64_t> server_ns =
-        pairs_.add(client_key(request.local, request.protocol),
-                   {std::string(server), true, request.failed, request.duration_ns, now_ms});
+    const std::string_view server = server_at(request.remote, request.netns_inode);
+    // Behind NAT, a captured server has another address than the one that was called.
+    const bool may_be_captured =
+        !server.empty() || !(request.remote.family == AF_UNIX || is_loopback_endpoint(request.remote));
+    std::optional<int64_t> server_ns;
+    if (may_be_captured)
+        server_ns =
+            pairs_.add(client_key(request), {std::string(server), true, request.failed, request.duration_ns, now_ms});
     if (service.instrumented_until_ms > now_ms) return;
     if (server.empty())
         return count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
@@ -213,16 +226,15 @@ void ServiceMetrics::count_call(
 }
 
 bool ServiceMetrics::is_local(const Endpoint& endpoint) const {
-    constexpr std::array<uint8_t, 16> IPV6_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
-    return endpoint.family == AF_UNIX || (endpoint.family == AF_INET && endpoint.address[0] == 127) ||
-           endpoint.address == IPV6_LOOPBACK || local_addresses_.contains(address_key(endpoint));
+    return endpoint.family == AF_UNIX || is_loopback_endpoint(endpoint) ||
+           local_addresses_.contains(address_key(endpoint));
 }
 
-std::string_view ServiceMetrics::server_at(const Endpoint& endpoint) const {
-    auto found = listeners_.find(endpoint_key(endpoint));
+std::string_view ServiceMetrics::server_at(const Endpoint& endpoint, uint64_t netns_inode) const {
+    auto found = listeners_.find(endpoint_key(endpoint, netns_inode));
     // A UDP server can be bound to all addresses.
     if (found == listeners_.end() && endpoint.port != 0 && is_local(endpoint))
-        found = listeners_.find({Address{}, endpoint.port});
+        found = listeners_.find(endpoint_key({.port = endpoint.port}, netns_inode));
     return found == listeners_.end() ? std::string_view() : found->second.service;
 }
 

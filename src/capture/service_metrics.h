@@ -85,7 +85,7 @@ class ServiceMetrics {
     void note_local_addresses(const Queue& queued, int64_t now_ms);
     [[nodiscard]] bool is_local(const Endpoint& endpoint) const;
     /// The service at this endpoint; empty if it is not captured.
-    [[nodiscard]] std::string_view server_at(const Endpoint& endpoint) const;
+    [[nodiscard]] std::string_view server_at(const Endpoint& endpoint, uint64_t netns_inode) const;
     /// The last two labels are `metric_overflow` and `capture_node`.
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);
@@ -96,7 +96,7 @@ class ServiceMetrics {
     std::unique_ptr<Queue> queue_ = std::make_unique<Queue>();
 
     std::map<std::string, Service, std::less<>> services_;
-    std::map<std::pair<Address, uint16_t>, Listener> listeners_;
+    std::map<RequestPairs::EndpointKey, Listener> listeners_;
     RequestPairs pairs_;
     std::map<Address, int64_t> local_addresses_;  // of captured processes, with the time of their last request
     trend::RowBudget span_budget_;

@@ -220,6 +220,7 @@ class Tracker::State {
         connection.upid = event.upid;
         update_endpoint(connection.local, event.local);
         update_endpoint(connection.remote, event.remote);
+        connection.netns_inode = event.netns_inode;
         // Datagram servers also call `connect`, so there only the content tells the role.
         if (event.role != Role::unknown && event.transport == Transport::stream &&
             connection.wire.conversation.role() == Role::unknown)

@@ -21,6 +21,7 @@ struct ExchangeSide {
     Endpoint local;
     Endpoint remote;
     bool exports_spans = false;  // it is the client of a span export
+    uint64_t netns_inode = 0;
 };
 
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.

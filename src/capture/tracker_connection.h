@@ -45,6 +45,7 @@ struct Connection {
     Transport transport = Transport::stream;
     NamedEndpoint local;
     NamedEndpoint remote;
+    uint64_t netns_inode = 0;
     Layer wire;
     std::unique_ptr<Layer> plaintext;
     Traffic traffic;

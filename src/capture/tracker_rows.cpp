@@ -47,10 +47,10 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     for (std::string_view* label : unchecked)
         if (label != nullptr) *label = clean_label(*label);
     const Conversation& conversation = layer_->conversation;
-    callbacks_.on_exchange(
-        {connection_->upid, conversation.role(), conversation.protocol(), connection_->local.endpoint,
-         connection_->remote.endpoint, exchange.is_span_export && conversation.role() == Role::client},
-        redacted);
+    callbacks_.on_exchange({connection_->upid, conversation.role(), conversation.protocol(),
+                            connection_->local.endpoint, connection_->remote.endpoint,
+                            exchange.is_span_export && conversation.role() == Role::client, connection_->netns_inode},
+                           redacted);
 }
 
 void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {

@@ -190,3 +190,19 @@ TEST_CASE("a server is found by its own Unix socket, or by its port if it is bou
     CHECK(calls_to_shop({AF_INET, SHOP_PORT.port}, SHOP_PORT) == 1);
     CHECK(calls_to_shop({AF_INET, OUTSIDE.port}, OUTSIDE) == 0);
 }
+
+TEST_CASE("a call to another loopback server is not paired with a captured one") {
+    Rig rig;
+    rig.serve("/a");
+    SUBCASE("in another network namespace") {
+        rig.metrics.observe({PROXY, Role::client, Protocol::http, EPHEMERAL, SHOP_PORT, false, 7},
+                            {.operation = "GET"});
+    }
+    SUBCASE("from a reused endpoint") {
+        rig.call(PROXY, {AF_INET, 9, {127, 0, 0, 1}}, Protocol::http);
+    }
+    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
+    rig.write();
+    CHECK(rig.total(EDGES, {"proxy", "shop"}) == 0);
+    CHECK(rig.total(EDGES, {"user", "shop"}) == 1);
+}

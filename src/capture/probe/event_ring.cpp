@@ -108,6 +108,7 @@ void EventRing::deliver_socket(std::string_view bytes) {
         .role = static_cast<Role>(record.role),
         .local = endpoint_of_record(record.local),
         .remote = endpoint_of_record(record.remote),
+        .netns_inode = record.netns_inode,
         .error = record.error,
         .sent = record.sent != 0,
         .decrypted = record.decrypted != 0,

@@ -146,7 +146,12 @@ struct in6_addr {
     __u8 bytes[16];
 };
 
+struct possible_net {
+    struct net* net;
+};
+
 struct sock_common {
+    struct possible_net skc_net;
     __u32 skc_daddr;
     __u32 skc_rcv_saddr;
     __u16 skc_dport;

@@ -51,6 +51,7 @@ struct SocketRecord {
     __u16 decrypted;
     struct RecordAddress local;
     struct RecordAddress remote;
+    __u64 netns_inode;
 };
 
 struct ProcessRecord {

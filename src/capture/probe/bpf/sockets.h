@@ -107,6 +107,8 @@ GLOBAL_FUNCTION int add_socket(__u64 address, __u64 inode_number) {
     entry.file = (__u64)file;
     entry.inode = (__u64)BPF_CORE_READ(file, f_inode);
     entry.record.socket_id = __sync_fetch_and_add(&state->last_socket_id, 1) + 1;
+    if (bpf_core_field_exists(sock->__sk_common.skc_net.net))
+        entry.record.netns_inode = BPF_CORE_READ(sock, __sk_common.skc_net.net, ns.inum);
     entry.record.datagram = type != SOCK_STREAM;
     entry.record.local.family = entry.record.remote.family = family;
     read_addresses(&entry.record, address);
