@@ -210,6 +210,7 @@ def check_pushdown_transfers_under_one_percent(backends):
             (pushed, pushed_bytes), (merged, merged_bytes) = (read(node, *request) for node in (server, merging))
             check(not difference(pushed, merged), (request, pushed, merged))
             check(pushed_bytes < merged_bytes / 100, (request, pushed_bytes, merged_bytes))
+            check(pushed_bytes > 0 or request[0] != "/api/v1/query", "the partial sums are counted")
 
 
 def test_cardinality_reports_equal_a_single_nodes():
