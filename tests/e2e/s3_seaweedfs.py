@@ -27,17 +27,22 @@ class SeaweedBucket:
     endpoint, token = f"http://127.0.0.1:{PORT}", None
 
     def request(self, method, path, **query):
-        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        headers = {"host": f"127.0.0.1:{PORT}", "x-amz-content-sha256": hashlib.sha256().hexdigest(), "x-amz-date": now}
+        status, _, content = self.exchange(method, path, query, {}, b"")
+        return status, content
+
+    def exchange(self, method, path, query, headers, body):
+        """Returns the status, the headers and the body."""
+        now, digest = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), hashlib.sha256(body).hexdigest()
+        headers = {**headers, "host": f"127.0.0.1:{PORT}", "x-amz-content-sha256": digest, "x-amz-date": now}
         headers["authorization"] = (
             f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{now[:8]}/{REGION}/s3/aws4_request, "
-            f"SignedHeaders={';'.join(headers)}, Signature={signature(method, path, query, headers, REGION)}"
+            f"SignedHeaders={';'.join(sorted(headers))}, Signature={signature(method, path, query, headers, REGION)}"
         )
         target = quote(path, "/") + "?" + "&".join(f"{name}={quote(value)}" for name, value in query.items())
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", PORT, timeout=30)) as connection:
-            connection.request(method, target, None, headers)
+            connection.request(method, target, body or None, headers)
             response = connection.getresponse()
-            return response.status, response.read()
+            return response.status, response.headers, response.read()
 
     def create(self):
         with contextlib.suppress(OSError):

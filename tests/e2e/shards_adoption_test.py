@@ -13,7 +13,7 @@ from harness import BINARY, Server, check
 from logs_test import lines_of, push
 from shards_cache_test import QUICK_COMPACTION
 from shards_queries import NOW_S, check_same_responses, difference, send_telemetry
-from shards_rig import Backends, get, own_backends, shard_status, wait_for_balance, wait_for_shards
+from shards_rig import Backends, get, own_backends, restart_all, shard_status, wait_for_balance, wait_for_shards
 from shards_test import delete_some, restart_without_shard_files, status_text, write_now
 
 
@@ -45,11 +45,7 @@ def stored_lines(server):
 def check_a_cluster_moves_its_data_to_the_bucket(backends):
     with Cluster(3, env={**QUIET, **QUICK_COMPACTION}) as cluster, Server(env=QUIET) as reference:
         send_telemetry(cluster.nodes, 0)
-        for node in cluster.nodes:
-            node.stop()
-        for node in cluster.nodes:
-            node.env.update(backends.env())
-            node.start(wait_s=120)
+        restart_all(cluster, **backends.env())
         wait_for_balance(cluster)
         send_telemetry(cluster.nodes, 1)
         for half in (0, 1):
@@ -192,20 +188,30 @@ def check_release(server, fixture, name):
         )
 
 
-def check_every_release_can_be_adopted(backends):
+def released_directories():
     for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
         with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
-            fixture = json.load(f)
-        env = Backends(backends.brokers, backends.bucket).env(count=2)
-        with tempfile.TemporaryDirectory() as directory:
-            with Server(*releases_test.FLAGS, env=env, data=shutil.copytree(data, directory + "/data")) as server:
+            yield data, json.load(f)
+
+
+def check_a_cluster_adopts_every_release(backends):
+    for data, fixture in released_directories():
+        env = Backends(backends.brokers, backends.bucket).env()
+        with Cluster(3, *releases_test.FLAGS, first_data=data, env=env) as cluster:
+            wait_for_balance(cluster)
+            adopt(cluster.nodes[1], "--delete-local")
+            restart_without_shard_files(cluster)
+            for node in cluster.nodes:
+                releases_test.eventually(check_release, node, fixture, data)
+
+
+def test_the_data_of_every_release_can_be_adopted():
+    for data, fixture in released_directories():
+        with own_backends() as backends, tempfile.TemporaryDirectory() as directory:
+            copy = shutil.copytree(data, directory + "/data")
+            with Server(*releases_test.FLAGS, env=backends.env(count=2), data=copy) as server:
                 check_release(server, fixture, data)
                 adopt(server, "--delete-local")
                 server.kill()
                 shutil.rmtree(os.path.join(server.data, "shards"))
                 check_release(server.start(), fixture, data)
-
-
-def test_the_data_of_every_release_can_be_adopted():
-    with own_backends() as backends:
-        check_every_release_can_be_adopted(backends)

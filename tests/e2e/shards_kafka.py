@@ -17,15 +17,16 @@ import parallel
 import shards_adoption_test
 import shards_cache_test
 import shards_capacity
+import shards_checkpoint_faults
 import shards_golden
 import shards_outages
 import shards_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
-from harness import Server, check
+from harness import check
 from logs_test import lines_of, push
 from s3_seaweedfs import seaweedfs
-from shards_rig import Backends, get, wait_for_checkpoints, wait_for_shards
+from shards_rig import SHARD_COUNT, Backends, get, restart_all, start_all, wait_for_balance, wait_for_checkpoints
 
 KAFKA_PORT, TLS_PORT = 9092, 9094  # in the network namespace that `seaweedfs` creates
 USER, PASSWORD = "belfry", "hush-scram"
@@ -68,17 +69,18 @@ def check_a_large_request_over_tls_and_scram(backends):
     properties = backends.directory / "client.properties"
     settings = f"security.protocol=SASL_SSL\nssl.ca.location={backends.directory}/ca.pem\n"
     settings += f"sasl.mechanism=SCRAM-SHA-512\nsasl.username={USER}\nsasl.password={PASSWORD}"
-    properties.write_text(settings + "-wrong\n")
-    with Server(env=backends.env(brokers=f"127.0.0.1:{TLS_PORT}", properties=properties)) as server:
-        wait("the status names the setting", lambda: "shards.properties" in shards_test.status_text(server))
-        server.stop()
-        properties.write_text(settings + "\n")
-        wait_for_shards(server.start())
+    properties.write_text(settings + "\n")
+    with backends.cluster(brokers=f"127.0.0.1:{TLS_PORT}", properties=properties) as cluster:
+        server, reader, _ = cluster.nodes
         rng, now_ns = random.Random(1), time.time_ns()
         texts = [rng.randbytes(8_170).hex() for _ in range(1_024)]
         check(push(server, {"app": "a"}, [[str(now_ns - n), text] for n, text in enumerate(texts)])[0] == 204, "16 MiB")
         wait_for_checkpoints(server)
-        check([line for _, line in lines_of(server, '{app="a"}')] == texts, "the lines")
+        check([line for _, line in lines_of(reader, '{app="a"}')] == texts, "the lines")
+        server.stop()
+        properties.write_text(settings + "-wrong\n")
+        server.start()
+        wait("the status names the setting", lambda: "shards.properties" in shards_test.status_text(server))
 
 
 def check_changes_of_the_topic_are_reported(backends, jars):
@@ -86,28 +88,34 @@ def check_changes_of_the_topic_are_reported(backends, jars):
         command = ["java", "-cp", jars + "/*", "org.apache.kafka.tools." + name, "--bootstrap-server", backends.brokers]
         subprocess.run([*command, *arguments], check=True, capture_output=True)
 
-    with Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
-        wait_for_shards(server)
+    with backends.cluster(checkpoint_interval="1h") as cluster:
+
+        def expect(text):
+            for node in cluster.nodes:
+                wait(f"the status mentions {text}", lambda: text in shards_test.status_text(node), 120)
+
+        server = cluster.nodes[0]
         check(shards_test.write_now(server) == 204, "a write")
-        server.kill()
+        for node in cluster.nodes:
+            node.kill()
         offsets = backends.directory / "offsets.json"
-        offsets.write_text(json.dumps({"partitions": [{"topic": backends.topic, "partition": 0, "offset": -1}]}))
+        partitions = [{"topic": backends.topic, "partition": n, "offset": -1} for n in range(SHARD_COUNT)]
+        offsets.write_text(json.dumps({"partitions": partitions}))
         run_tool("DeleteRecordsCommand", "--offset-json-file", offsets)
-        server.start()
-        wait("the gap is reported", lambda: "no longer has offset 0" in shards_test.status_text(server))
-        check(get(server, "/api/v1/query", query="up")[0] == 503, "the gap is not hidden")
-        server.stop()
-        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
-        wait_for_shards(server.start())
+        start_all(cluster)
+        expect("no longer has offset 0")
+        check(all(get(node, "/api/v1/query", query="up")[0] == 503 for node in cluster.nodes), "the gap is not hidden")
+        restart_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
+        wait_for_balance(cluster)
         check(shards_test.write_now(server) == 204 and server.query("up"), "the shard continues")
-        run_tool("TopicCommand", "--alter", "--topic", backends.topic, "--partitions", "2")
-        wait("the partitions are reported", lambda: "has 2 partitions" in shards_test.status_text(server))
-        check(shards_test.write_now(server) == 503, "writes are rejected")
-        server.stop()
+        run_tool("TopicCommand", "--alter", "--topic", backends.topic, "--partitions", str(SHARD_COUNT + 1))
+        expect(f"has {SHARD_COUNT + 1} partitions")
+        check(all(shards_test.write_now(node) == 503 for node in cluster.nodes), "writes are rejected")
+        for node in cluster.nodes:
+            node.stop()
         run_tool("TopicCommand", "--delete", "--topic", backends.topic)
-        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "false"
-        server.start()
-        wait("the new topic is reported", lambda: "another Kafka topic" in shards_test.status_text(server))
+        start_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="false")
+        expect("another Kafka topic")
 
 
 def main(weed, jars, rounds=20, only=""):
@@ -123,12 +131,16 @@ def main(weed, jars, rounds=20, only=""):
         "empty shards": shards_capacity.check_empty_shards_are_taken_over_without_a_record,
         "exactly once": lambda backends: shards_test.check_failures_lose_and_double_nothing(backends, faults),
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
+        "checkpoint crashes": shards_checkpoint_faults.check_a_crash_at_each_step_loses_and_doubles_nothing,
+        "checkpoint freezes": shards_checkpoint_faults.check_an_owner_that_wakes_up_damages_nothing,
+        "lost responses": shards_checkpoint_faults.check_a_lost_response_damages_nothing,
+        "ignored conditions": shards_checkpoint_faults.check_a_bucket_that_ignores_conditions_is_refused,
         "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "Kafka outage": shards_outages.check_a_minute_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
-        "releases": shards_adoption_test.check_every_release_can_be_adopted,
+        "releases": shards_adoption_test.check_a_cluster_adopts_every_release,
         "bucket outage": shards_outages.check_writes_continue_without_the_bucket,
         "restore": shards_test.check_a_restored_backup_takes_no_shards_from_its_original,
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,

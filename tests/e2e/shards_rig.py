@@ -85,6 +85,18 @@ def wait_for_balance(cluster):
     )
 
 
+def start_all(cluster, **variables):
+    for node in cluster.nodes:
+        node.env.update(variables)
+        node.start(wait_s=120)
+
+
+def restart_all(cluster, **variables):
+    for node in cluster.nodes:
+        node.stop()
+    start_all(cluster, **variables)
+
+
 def disable_pushdown(cluster, node):
     node.stop()
     node.env = {**node.env, "BELFRY_SHARDS__PUSHDOWN": "false"}

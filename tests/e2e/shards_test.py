@@ -23,6 +23,7 @@ from shards_rig import (
     own_backends,
     send_spans,
     shard_status,
+    start_all,
     wait_for_balance,
     wait_for_shards,
 )
@@ -44,8 +45,7 @@ def restart_without_shard_files(cluster):
     for node in cluster.nodes:
         node.kill()
         shutil.rmtree(os.path.join(node.data, "shards"))
-    for node in cluster.nodes:
-        node.start(wait_s=120)
+    start_all(cluster)
     wait_for_balance(cluster)
 
 
