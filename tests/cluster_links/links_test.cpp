@@ -1,6 +1,8 @@
 #include "cluster/links/links.h"
 
+#include "cluster/links/link.h"
 #include "cluster/links/node_address.h"
+#include "cluster/links/stats.h"
 #include "net/sniff.h"
 #include "support/cluster_links.h"
 
@@ -65,6 +67,19 @@ TEST_CASE("nodes that share the secret exchange messages in order, and calls") {
     one.links().send(2, Channel::own_log, "to nobody");
     CHECK(one.links().call(2, Call::status, "", 5'000).ok());
     CHECK(inbox.size() == 102);
+}
+
+TEST_CASE("keepalives hold an idle link open") {
+    LinkedNode one(greeting_of(1));
+    LinkedNode two(greeting_of(2));
+    one.links().set_peers({{2, two.address()}});
+    REQUIRE(eventually([&] { return one.is_linked_to(2) && one.links().states()[0].round_trip_ms >= 0; }));
+    const uint64_t lost = links_lost_total.at({"2"}).value();
+    for (int64_t idle_ms = 0; idle_ms <= Link::SILENCE_MS + Link::PING_MS; idle_ms += Link::PING_MS) {
+        const uint64_t wanted = link_received_bytes_total.value() + 2 * PIECE_HEADER_BYTES;
+        REQUIRE(eventually([&] { return link_received_bytes_total.value() >= wanted; }));
+    }
+    CHECK(links_lost_total.at({"2"}).value() == lost);
 }
 
 TEST_CASE("a node with another secret learns nothing and says nothing") {

@@ -34,6 +34,7 @@ void Link::close(std::string why) {
 void Link::send(PieceKind kind, uint32_t id, std::string message) {
     if (!greeted_ || connection_.closing()) return;
     outbox_.add(kind, id, std::move(message));
+    has_sent_ = true;
     write_on();
 }
 
@@ -141,7 +142,10 @@ void Link::on_deadline() {
     const int64_t now_ms = connection_.loop().now_ms();
     if (now_ms - heard_ms_ > SILENCE_MS) return close(fmt::format("no data received for {} ms", now_ms - heard_ms_));
     if (probing_) return close("no response to a probe");
-    ping(now_ms - padded_ms_ >= PADDED_PING_MS ? PADDED_PING_BYTES : sizeof(int64_t));
+    if (now_ms - padded_ms_ >= PADDED_PING_MS) ping(PADDED_PING_BYTES);
+    // Every pair of nodes has two links, so a keepalive needs no response, and other traffic replaces it.
+    if (!has_sent_) send(PieceKind::pong, 0, "");
+    has_sent_ = false;
     connection_.set_deadline_ms(PING_MS);
 }
 

@@ -84,7 +84,8 @@ class Link final : public net::StreamHandler {
     size_t incomplete_bytes_ = 0;
     Greeting peer_;
     bool greeted_ = false;
-    bool probing_ = false;  // nothing has arrived since `probe`
+    bool probing_ = false;   // nothing has arrived since `probe`
+    bool has_sent_ = false;  // since the last deadline
     std::string why_;
     int64_t heard_ms_ = 0;
     int64_t padded_ms_ = 0;  // when the last padded ping was sent

@@ -30,7 +30,7 @@ enum class PieceKind : uint8_t {
     call = 4,
     answer = 5,
     ping = 6,  // a timestamp of 8 bytes and optional padding; answered by a pong that starts with the timestamp
-    pong = 7,
+    pong = 7,  // an empty one is a keepalive
 };
 
 struct PieceHeader {
