@@ -54,10 +54,11 @@ TrackerCallbacks Collector::tracker_callbacks() {
         processes_.on_dns_answer(address, name);
     };
     callbacks.last_drop_ns = [this] { return last_drop_ns(); };
-    if (parts_.config.service_metrics)
-        callbacks.on_exchange = [this](const ExchangeSide& side, const Exchange& exchange) {
-            service_metrics_.observe(side, exchange);
-        };
+    if (!parts_.config.service_metrics) return callbacks;
+    callbacks.on_connect_failed = std::bind_front(&ServiceMetrics::observe_failed_connect, &service_metrics_);
+    callbacks.on_exchange = [this](const ExchangeSide& side, const Exchange& exchange) {
+        service_metrics_.observe(side, exchange);
+    };
     return callbacks;
 }
 
@@ -78,7 +79,13 @@ void Collector::start() {
 
 void Collector::stop() {
     stopping_ = true;
-    if (thread_.joinable()) thread_.join();
+    if (thread_.joinable()) {
+        thread_.join();
+        tracker_.advance(INT64_MAX);
+        tracker_.flush(parts_.clock.now_ns());
+        profiler_->collect();
+        update_service_metrics(true);
+    }
     profiler_.reset();
     probes_.reset();
 }
@@ -87,7 +94,10 @@ void Collector::run() {
     ::pthread_setname_np(::pthread_self(), "capture");
     int64_t next_flush_ms = 0;
     while (!stopping_) {
-        capture_events.add(probes_->poll(POLL_MS, *this));
+        const int64_t began_ns = parts_.clock.now_ns();
+        const size_t events = probes_->poll(POLL_MS, *this);
+        capture_events.add(events);
+        if (events == 0) tracker_.advance(began_ns);
         // A drop is dated when it is noticed, and excuses the missing responses of all earlier requests.
         if (parts_.clock.monotonic_ms() - next_drop_check_ms_ >= DROP_CHECK_INTERVAL_MS) last_drop_ns();
         if (take_turn(next_flush_ms, parts_.clock.monotonic_ms(), parts_.config.stats_interval_ms))
@@ -122,12 +132,15 @@ void Collector::maintain() {
         sampler_.sample();
         profiler_->collect();
     }
+    update_service_metrics(take_turn(next_metrics_ms_, now_ms, ServiceMetrics::INTERVAL_MS));
+}
+
+void Collector::update_service_metrics(bool writes) {
     if (!parts_.config.service_metrics) return;
     service_metrics_.count({.process = std::bind_front(&ProcessRegistry::find, &processes_),
                             .host = std::bind_front(&ProcessRegistry::host_name, &processes_)},
                            parts_.clock.now_ms());
-    if (take_turn(next_metrics_ms_, now_ms, ServiceMetrics::INTERVAL_MS))
-        service_metrics_.write(parts_.instrumented_services(), parts_.clock.now_ms());
+    if (writes) service_metrics_.write(parts_.instrumented_services(), parts_.clock.now_ms());
 }
 
 void Collector::record_status(int64_t now_ms) {

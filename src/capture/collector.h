@@ -57,6 +57,7 @@ class Collector final : private EventSink {
     [[nodiscard]] TrackerCallbacks tracker_callbacks();
     [[nodiscard]] ProcessRegistryOptions registry_options();
     void publish_counters();
+    void update_service_metrics(bool writes);
     int64_t last_drop_ns();
     void record_status(int64_t now_ms);
 

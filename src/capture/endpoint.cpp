@@ -23,4 +23,9 @@ std::string address_text(const Endpoint& endpoint) {
     return ::inet_ntop(plain.family, plain.address.data(), text, sizeof text) != nullptr ? text : "-";
 }
 
+bool is_loopback(const Endpoint& endpoint) {
+    constexpr std::array<uint8_t, 16> IPV6_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
+    return endpoint.family == AF_INET ? endpoint.address[0] == 127 : endpoint.address == IPV6_LOOPBACK;
+}
+
 }  // namespace belfry::capture

@@ -11,4 +11,6 @@ namespace belfry::capture {
 /// The value of an address column: an IP address, "unix" for a Unix socket, or "-" if it is unknown.
 [[nodiscard]] std::string address_text(const Endpoint& endpoint);
 
+[[nodiscard]] bool is_loopback(const Endpoint& endpoint);
+
 }  // namespace belfry::capture

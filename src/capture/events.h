@@ -32,9 +32,10 @@ struct SocketEvent {
     Transport transport = Transport::stream;
     Role role = Role::unknown;  // known when `connect` or `accept` was seen
     Endpoint local;
-    Endpoint remote;           // for a datagram, its sender or destination
-    uint64_t netns_inode = 0;  // of the socket
-    int error = 0;             // `connect_failed` only
+    Endpoint remote;                              // for a datagram, its sender or destination
+    uint64_t netns_inode = 0;                     // of the socket
+    std::array<uint32_t, 2> initial_sequences{};  // TCP only, by `sent`; that of sent bytes may be one less
+    int error = 0;                                // `connect_failed` only
 
     // `data` only
     bool sent = false;

@@ -39,28 +39,6 @@ std::string_view connection_type(Protocol protocol) {
     }
 }
 
-table::Uint128 address_key(const Endpoint& endpoint) {
-    return std::bit_cast<table::Uint128>(endpoint.address);
-}
-
-bool is_loopback_endpoint(const Endpoint& endpoint) {
-    constexpr std::array<uint8_t, 16> IPV6_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
-    return endpoint.family == AF_INET ? endpoint.address[0] == 127 : endpoint.address == IPV6_LOOPBACK;
-}
-
-/// Loopback and wildcard addresses exist once in each network namespace.
-RequestPairs::EndpointKey endpoint_key(const Endpoint& endpoint, uint64_t netns_inode) {
-    const bool is_per_namespace = is_loopback_endpoint(endpoint) || address_key(endpoint) == table::Uint128{};
-    return {address_key(endpoint), endpoint.port, is_per_namespace ? netns_inode : 0};
-}
-
-RequestPairs::EndpointKey client_key(const ObservedRequest& request) {
-    const Endpoint& client = request.role == Role::client ? request.local : request.remote;
-    // An unconnected UDP socket has no local address.
-    return request.protocol == Protocol::dns ? endpoint_key({.port = client.port}, 0)
-                                             : endpoint_key(client, request.netns_inode);
-}
-
 /// The name of a server that is not captured.
 std::string external_name(const ObservedRequest& request, const ServiceMetrics::Names& names) {
     if (!request.host.empty()) return std::string(request.host);
@@ -92,6 +70,12 @@ void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
                                 exchange.failed});
 }
 
+void ServiceMetrics::observe_failed_connect(const ExchangeSide& side, int error) {
+    const std::lock_guard lock(mutex_);
+    if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
+    queue_->requests.push_back({side, "", "", "", 0, true, error});
+}
+
 std::string_view ServiceMetrics::Queue::keep(std::string_view text) {
     text = text.substr(0, TEXT_BYTES_MAX);
     char* copy = static_cast<char*>(memory.allocate(text.size(), 1));
@@ -113,50 +97,32 @@ bool ServiceMetrics::is_instrumented(std::string_view name, int64_t now_ms) cons
     return service != services_.end() && service->second.instrumented_until_ms > now_ms;
 }
 
-void ServiceMetrics::note_local_addresses(const Queue& queued, int64_t now_ms) {
-    std::optional<Address> last;
-    for (const ObservedRequest& request : queued.requests) {
-        if (request.local.family == AF_UNIX) continue;
-        const Address local = address_key(request.local);
-        if (std::exchange(last, local) != local && local_addresses_.size() < ENDPOINTS_MAX)
-            local_addresses_[local] = now_ms;
-    }
-}
-
 void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     auto queued = std::make_unique<Queue>();
     {
         const std::lock_guard lock(mutex_);
         queued.swap(queue_);
     }
-    std::map<table::Uint128, std::pair<std::string, Service*>> by_process;
-    note_local_addresses(*queued, now_ms);
-    // Servers come first, so that their clients find them.
-    for (const Role role : {Role::server, Role::client}) {
-        for (const ObservedRequest& request : queued->requests) {
-            if (request.role != role) continue;
-            auto& [name, service] = by_process[request.upid];
-            if (name.empty()) {
-                name = service_name_of(names.process(request.upid).get());
-                service = find_service(name, now_ms);
-            }
-            if (service == nullptr) {
-                capture_uncounted_requests.add();
-                continue;
-            }
-            if (request.exports_spans && !request.failed) service->instrumented_until_ms = now_ms + IDLE_MS;
-            if (role == Role::server)
-                count_served(name, *service, request, now_ms);
-            else
-                count_call(name, *service, request, names, now_ms);
+    std::map<table::Uint128, Party> parties = {{table::Uint128{}, Party()}};
+    const auto party_of = [&](const table::Uint128& upid) -> const Party& {
+        const auto [entry, is_new] = parties.try_emplace(upid);
+        if (is_new) entry->second.name = service_name_of(names.process(upid).get());
+        if (is_new) entry->second.service = find_service(entry->second.name, now_ms);
+        return entry->second;
+    };
+    for (const ObservedRequest& request : queued->requests) {
+        const Party& own = party_of(request.upid);
+        if (own.service == nullptr) {
+            capture_uncounted_requests.add();
+            continue;
         }
+        if (request.exports_spans && !request.failed) own.service->instrumented_until_ms = now_ms + IDLE_MS;
+        if (own.service->instrumented_until_ms > now_ms) continue;
+        if (request.role == Role::server)
+            count_served(own, party_of(request.remote_upid), request, now_ms);
+        else
+            count_call(own, party_of(request.remote_upid), request, names, now_ms);
     }
-    pairs_.expire(now_ms, [&](const RequestPairs::Side& served) {
-        if (is_instrumented(served.server, now_ms)) return;
-        ObservedRequest request{};
-        request.failed = served.failed;
-        count_edge({"user", served.server, "virtual_node", "client"}, request, served.duration_ns, now_ms);
-    });
 }
 
 std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) {
@@ -180,23 +146,20 @@ trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list
     return (is_overflow ? table.has_room_for_overflow() : table.has_room(key_)) ? &table.at(key_) : nullptr;
 }
 
-void ServiceMetrics::count_served(std::string_view name,
-                                  Service& service,
+void ServiceMetrics::count_served(const Party& server,
+                                  const Party& client,
                                   const ObservedRequest& request,
                                   int64_t now_ms) {
-    if (const auto key = endpoint_key(request.local, request.netns_inode);
-        listeners_.size() < ENDPOINTS_MAX || listeners_.contains(key)) {
-        Listener& listener = listeners_[key];
-        if (listener.service != name) listener.service = name;
-        listener.active_ms = now_ms;
+    const std::string_view name = server.name;
+    if (client.service == nullptr) {
+        if (trend::Row* edge = edge_row({"user", name, "virtual_node", "client"}, now_ms))
+            trend::count_call(*edge, {.failed = request.failed, .server_ns = request.duration_ns});
+    } else if (client.service->instrumented_until_ms <= now_ms) {  // the client's side counts the call
+        if (trend::Row* edge = edge_row({client.name, name, "", ""}, now_ms))
+            trend::add_server_duration(*edge, request.duration_ns);
     }
-    const bool has_local_client = is_local(request.remote);
-    if (has_local_client)
-        pairs_.add(client_key(request), {std::string(name), false, request.failed, request.duration_ns, now_ms});
-    if (service.instrumented_until_ms > now_ms) return;
-    if (!has_local_client) count_edge({"user", name, "virtual_node", "client"}, request, request.duration_ns, now_ms);
 
-    const std::string_view operation = operation_of(service, request);
+    const std::string_view operation = operation_of(*server.service, request);
     const std::string_view kind = trend::kind_label(model::SpanKind::server);
     const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
     trend::Row* row = operation.empty() ? nullptr : row_of(spans_, {name, operation, kind, status, "", node_});
@@ -207,47 +170,52 @@ void ServiceMetrics::count_served(std::string_view name,
 }
 
 void ServiceMetrics::count_call(
-    std::string_view name, const Service& service, const ObservedRequest& request, const Names& names, int64_t now_ms) {
-    const std::string_view server = server_at(request.remote, request.netns_inode);
-    // Behind NAT, a captured server has another address than the one that was called.
-    const bool may_be_captured =
-        !server.empty() || !(request.remote.family == AF_UNIX || is_loopback_endpoint(request.remote));
-    std::optional<int64_t> server_ns;
-    if (may_be_captured)
-        server_ns =
-            pairs_.add(client_key(request), {std::string(server), true, request.failed, request.duration_ns, now_ms});
-    if (service.instrumented_until_ms > now_ms) return;
-    if (server.empty())
-        return count_edge({name, external_name(request, names), connection_type(request.protocol), "server"}, request,
-                          request.duration_ns, now_ms);
+    const Party& client, const Party& server, const ObservedRequest& request, const Names& names, int64_t now_ms) {
+    const Destination* to = destination_of(request, server, names, now_ms);
+    if (to == nullptr) return;
+    const bool is_captured = to->connection_type.empty();
     // The server's own span already counts as a call from `user`.
-    if (is_instrumented(server, now_ms)) return;
-    count_edge({name, server, "", ""}, request, server_ns.value_or(request.duration_ns), now_ms);
+    if (is_captured && is_instrumented(to->server, now_ms)) return;
+    trend::CallOutcome call{.failed = request.failed};
+    if (request.connect_error == 0) call.client_ns = request.duration_ns;
+    if (!is_captured) call.server_ns = call.client_ns;
+    if (trend::Row* edge =
+            edge_row({client.name, to->server, to->connection_type, is_captured ? "" : "server"}, now_ms))
+        trend::count_call(*edge, call);
 }
 
-bool ServiceMetrics::is_local(const Endpoint& endpoint) const {
-    return endpoint.family == AF_UNIX || is_loopback_endpoint(endpoint) ||
-           local_addresses_.contains(address_key(endpoint));
+const ServiceMetrics::Destination* ServiceMetrics::destination_of(const ObservedRequest& request,
+                                                                  const Party& server,
+                                                                  const Names& names,
+                                                                  int64_t now_ms) {
+    const DestinationKey key = {std::bit_cast<table::Uint128>(request.remote.address), request.remote.port,
+                                is_loopback(request.remote) ? request.netns_inode : 0};
+    const auto known = destinations_.find(key);
+    const bool was_captured = known != destinations_.end() && known->second.connection_type.empty();
+    // A client that races several addresses of a remote server cancels the slower attempts.
+    if (request.connect_error != 0 &&
+        (known == destinations_.end() || (request.connect_error == ECANCELED && !was_captured)))
+        return nullptr;
+    Destination& out = known != destinations_.end()           ? known->second
+                       : destinations_.size() < ENDPOINTS_MAX ? destinations_[key]
+                                                              : unlisted_;
+    out.active_ms = now_ms;
+    if (!server.name.empty()) {
+        if (out.server != server.name) out.server = server.name;
+        out.connection_type = {};
+    } else if (request.connect_error == 0 &&
+               !(request.failed && was_captured)) {  // a hung server accepts no connection
+        out.server = external_name(request, names);
+        out.connection_type = connection_type(request.protocol);
+    }
+    return &out;
 }
 
-std::string_view ServiceMetrics::server_at(const Endpoint& endpoint, uint64_t netns_inode) const {
-    auto found = listeners_.find(endpoint_key(endpoint, netns_inode));
-    // A UDP server can be bound to all addresses.
-    if (found == listeners_.end() && endpoint.port != 0 && is_local(endpoint))
-        found = listeners_.find(endpoint_key({.port = endpoint.port}, netns_inode));
-    return found == listeners_.end() ? std::string_view() : found->second.service;
-}
-
-void ServiceMetrics::count_edge(std::array<std::string_view, 4> labels,
-                                const ObservedRequest& request,
-                                int64_t server_ns,
-                                int64_t now_ms) {
+trend::Row* ServiceMetrics::edge_row(std::array<std::string_view, 4> labels, int64_t now_ms) {
     trend::Row* row = row_of(edges_, {labels[0], labels[1], labels[2], labels[3], "", node_});
     if (row == nullptr) row = row_of(edges_, {"", "", "", "", "true", node_});
-    if (row == nullptr) return;
-    const auto client_ns = request.role == Role::client ? std::optional(request.duration_ns) : std::nullopt;
-    trend::count_call(*row, {.failed = request.failed, .client_ns = client_ns, .server_ns = server_ns});
-    row->changed_ms = now_ms;
+    if (row != nullptr) row->changed_ms = now_ms;
+    return row;
 }
 
 /// Requests that were counted before their service's first spans arrived are dropped, unless they are already written.
@@ -269,8 +237,7 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     std::erase_if(services_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
     for (auto& [name, service] : services_)
         std::erase_if(service.operations, [&](const auto& entry) { return entry.second < idle_ms; });
-    std::erase_if(listeners_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
-    std::erase_if(local_addresses_, [&](const auto& entry) { return entry.second < idle_ms; });
+    std::erase_if(destinations_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
 }
 
 }  // namespace belfry::capture

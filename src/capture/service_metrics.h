@@ -1,6 +1,5 @@
 #pragma once
 
-#include "capture/request_pairs.h"
 #include "capture/tracker.h"
 #include "model/route.h"
 #include "table/metadata.h"
@@ -24,6 +23,7 @@ struct ObservedRequest : ExchangeSide {
     std::string_view host;
     int64_t duration_ns = 0;
     bool failed = false;
+    int connect_error = 0;  // the client could not even connect
 };
 
 /// Counts captured requests under the names of the span metrics and the service graph, with the label `capture_node`.
@@ -43,6 +43,9 @@ class ServiceMetrics {
     /// Queues a request, and never waits for the other methods. Any thread.
     void observe(const ExchangeSide& side, const Exchange& exchange);
 
+    /// A failed call, provided that the address has been called before. Any thread.
+    void observe_failed_connect(const ExchangeSide& side, int error);
+
     // One thread calls these.
     /// Counts the queued requests.
     void count(const Names& names, int64_t now_ms);
@@ -56,9 +59,16 @@ class ServiceMetrics {
         int64_t active_ms = 0;
         int64_t instrumented_until_ms = 0;
     };
-    struct Listener {
-        std::string service;
+    /// The server that last responded at an address.
+    struct Destination {
+        std::string server;
+        std::string_view connection_type;  // static; empty if the server is captured
         int64_t active_ms = 0;
+    };
+    /// A process of the queued requests.
+    struct Party {
+        std::string name;            // empty if it is not captured
+        Service* service = nullptr;  // also null if there are too many
     };
     struct Queue {
         std::pmr::monotonic_buffer_resource memory;  // of the requests and their text
@@ -66,26 +76,22 @@ class ServiceMetrics {
 
         [[nodiscard]] std::string_view keep(std::string_view text);
     };
-    using Address = table::Uint128;
+    using DestinationKey = std::tuple<table::Uint128, uint16_t, uint64_t>;  // address, port, network namespace
 
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
     /// Empty if the service has too many. Valid until the next call.
     [[nodiscard]] std::string_view operation_of(Service& service, const ObservedRequest& request);
-    void count_served(std::string_view name, Service& service, const ObservedRequest& request, int64_t now_ms);
-    void count_call(std::string_view name,
-                    const Service& service,
-                    const ObservedRequest& request,
-                    const Names& names,
-                    int64_t now_ms);
-    void count_edge(std::array<std::string_view, 4> labels,
-                    const ObservedRequest& request,
-                    int64_t server_ns,
-                    int64_t now_ms);
+    void count_served(const Party& server, const Party& client, const ObservedRequest& request, int64_t now_ms);
+    void count_call(
+        const Party& client, const Party& server, const ObservedRequest& request, const Names& names, int64_t now_ms);
+    /// Null if a failed connect is not part of a known call. Valid until the next call.
+    [[nodiscard]] const Destination* destination_of(const ObservedRequest& request,
+                                                    const Party& server,
+                                                    const Names& names,
+                                                    int64_t now_ms);
+    /// Null if there are too many.
+    [[nodiscard]] trend::Row* edge_row(std::array<std::string_view, 4> labels, int64_t now_ms);
     [[nodiscard]] bool is_instrumented(std::string_view name, int64_t now_ms) const;
-    void note_local_addresses(const Queue& queued, int64_t now_ms);
-    [[nodiscard]] bool is_local(const Endpoint& endpoint) const;
-    /// The service at this endpoint; empty if it is not captured.
-    [[nodiscard]] std::string_view server_at(const Endpoint& endpoint, uint64_t netns_inode) const;
     /// The last two labels are `metric_overflow` and `capture_node`.
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);
@@ -96,9 +102,8 @@ class ServiceMetrics {
     std::unique_ptr<Queue> queue_ = std::make_unique<Queue>();
 
     std::map<std::string, Service, std::less<>> services_;
-    std::map<RequestPairs::EndpointKey, Listener> listeners_;
-    RequestPairs pairs_;
-    std::map<Address, int64_t> local_addresses_;  // of captured processes, with the time of their last request
+    std::map<DestinationKey, Destination> destinations_;
+    Destination unlisted_;  // when those are too many
     trend::RowBudget span_budget_;
     trend::RowBudget edge_budget_;
     trend::RowTable spans_;

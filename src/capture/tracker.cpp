@@ -19,8 +19,8 @@ constexpr int64_t DATAGRAM_IDLE_NS_MAX = 30'000'000'000;
 /// A datagram socket is ignored if none of its first datagrams, from whatever peer, is of a known protocol.
 constexpr uint32_t UNMATCHED_DATAGRAMS_MAX = 64;
 constexpr size_t CONN_STATS_BUDGET_DIVISOR = 4;
-/// The nodes of the list and the index, and the text of IPv6 addresses.
-constexpr size_t ENTRY_OVERHEAD_BYTES = 208;
+/// The nodes of the list and the index, the text of IPv6 addresses, and the socket's end.
+constexpr size_t ENTRY_OVERHEAD_BYTES = 224 + sizeof(SocketEnd);
 
 void update_endpoint(NamedEndpoint& named, const Endpoint& endpoint) {
     if (endpoint.family == 0 || endpoint == named.endpoint) return;
@@ -81,7 +81,10 @@ class Tracker::State {
             case SocketEvent::Kind::retransmit: on_retransmit(event); break;
         }
         evict(event.time_ns);
+        advance(event.time_ns);
     }
+
+    void advance(int64_t now_ns) { exchanges_.write_deferred(now_ns); }
 
     void flush(int64_t now_ns) {
         for (auto at = entries_.begin(); at != entries_.end();) {
@@ -121,8 +124,10 @@ class Tracker::State {
         if (event.decrypted && !connection.plaintext) {
             connection.plaintext = std::make_unique<Connection::Layer>();
             connection.plaintext->conversation.fix_role(connection.wire.conversation.role());
+            connection.end->set_owner({event.upid, true});
         }
         Connection::Layer& layer = event.decrypted ? *connection.plaintext : connection.wire;
+        if (layer.first_ns == 0) layer.first_ns = event.time_ns;
         std::optional<uint64_t>& next_offset = layer.next_offsets[event.sent];
         const uint64_t expected = event.offset == 0 ? 0 : next_offset.value_or(event.offset);
         // An event that another thread has overtaken was already passed on as a gap.
@@ -139,15 +144,25 @@ class Tracker::State {
         account(entry);
     }
 
-    void on_datagram(const SocketEvent& event) {
+    void on_datagram(SocketEvent event) {
         TrackerEntry& socket = touch({.socket_id = event.socket_id}, event);
         account(socket);
+        // `recv` on an unconnected socket does not name the sender, which is almost always the last destination.
+        Endpoint& destination = socket.connection.remote.endpoint;
+        if (event.sent) destination = event.remote;
+        if (event.remote.port == 0 && destination.port != 0) event.remote = destination;
         const Endpoint peer = normalized(event.remote.family != 0 ? event.remote : event.local);
         if (peer.family == 0) return;
         TrackerEntry& entry = touch({.socket_id = event.socket_id, .peer = peer}, event);
         Connection& connection = entry.connection;
         feed(connection, connection.wire, event.sent, {event.bytes, event.missing_bytes, event.time_ns});
         account(entry);
+        if (connection.protocol() == Protocol::dns && event.sent == (connection.role() == Role::client)) {
+            // At a server, the next query from the same port can be another client's.
+            if (!connection.end || !event.sent)
+                connection.end = std::make_shared<SocketEnd>(SocketEnd{.own = {event.upid}});
+            pairs_.add_query(connection.end, event);
+        }
         if (connection.protocol() != Protocol::unknown) socket.unmatched_datagrams.reset();
         if (socket.unmatched_datagrams && ++*socket.unmatched_datagrams >= UNMATCHED_DATAGRAMS_MAX) ignore(socket);
     }
@@ -169,7 +184,8 @@ class Tracker::State {
             entry->connection.counted_as ? close(entry, event.time_ns) : erase(entry);
         }
         const std::string address = address_text(event.remote);
-        const std::string message = std::generic_category().message(event.error);
+        const std::string message = event.error == ECANCELED ? "Closed before a response (client timeout)"
+                                                             : std::generic_category().message(event.error);
         const table::Cell row[] = {event.time_ns,
                                    event.upid,
                                    std::string_view(address),
@@ -177,6 +193,10 @@ class Tracker::State {
                                    int64_t{event.error},
                                    std::string_view(message)};
         sink_.append(table::TableId::connect_failures, row);
+        if (callbacks_.on_connect_failed)
+            callbacks_.on_connect_failed(
+                {.upid = event.upid, .role = Role::client, .remote = event.remote, .netns_inode = event.netns_inode},
+                event.error);
     }
 
     /// This is no row of `connect_failures`: a sender such as a StatsD client gets the error for every other datagram.
@@ -217,6 +237,12 @@ class Tracker::State {
 
         Connection& connection = entry.connection;
         if (connection.upid != event.upid && !connection.traffic.empty()) traffic_.report(connection, event.time_ns);
+        if (connection.end && connection.upid != event.upid)
+            connection.end->set_owner({event.upid, connection.plaintext != nullptr});
+        if (!connection.end && event.transport == Transport::stream) {
+            connection.end = std::make_shared<SocketEnd>(SocketEnd{.own = {event.upid}});
+            pairs_.add_stream(connection.end, event);
+        }
         connection.upid = event.upid;
         update_endpoint(connection.local, event.local);
         update_endpoint(connection.remote, event.remote);
@@ -281,6 +307,7 @@ class Tracker::State {
 
     void erase(Entries::iterator entry) {
         if (entry->is_connection()) --stats_.connections;
+        if (entry->connection.end) entry->connection.end->is_closed = true;
         entries_bytes_ -= entry->memory_bytes;
         cache_[entry->key.socket_id % cache_.size()].reset();
         index_.erase(entry->key);
@@ -295,6 +322,7 @@ class Tracker::State {
     TrackerStats stats_;
     ExchangeWriter exchanges_;
     TrafficWriter traffic_;
+    SocketPairs pairs_;
     Entries entries_;                                           // the least recently used first
     std::map<ConnectionKey, Entries::iterator> index_;          // ordered, so that the peers of a socket are adjacent
     std::array<std::optional<Entries::iterator>, 4096> cache_;  // of `index_`, for keys without a peer
@@ -311,6 +339,10 @@ Tracker::~Tracker() = default;
 
 void Tracker::on_event(const SocketEvent& event) {
     state_->on_event(event);
+}
+
+void Tracker::advance(int64_t now_ns) {
+    state_->advance(now_ns);
 }
 
 void Tracker::flush(int64_t now_ns) {

@@ -22,6 +22,7 @@ struct ExchangeSide {
     Endpoint remote;
     bool exports_spans = false;  // it is the client of a span export
     uint64_t netns_inode = 0;
+    table::Uint128 remote_upid;  // zero unless the other side is captured too
 };
 
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.
@@ -33,6 +34,7 @@ struct TrackerCallbacks {
     std::function<void(std::string_view address, std::string_view name)> on_dns_answer;
     /// A time that is not before the kernel last dropped an event, or 0 if it has dropped none.
     std::function<int64_t()> last_drop_ns;
+    std::function<void(const ExchangeSide& side, int error)> on_connect_failed;
 };
 
 /// Turns socket events into redacted rows of the protocol and connection tables. All its state stays within
@@ -49,6 +51,8 @@ class Tracker {
     Tracker& operator=(const Tracker&) = delete;
 
     void on_event(const SocketEvent& event);
+    /// Writes the rows that have waited long enough for their client. Call it when all events until `now_ns` have been passed.
+    void advance(int64_t now_ns);
     /// Writes `conn_stats` and `tcp_stats_events` for the time since the last call, and expires idle state.
     void flush(int64_t now_ns);
     [[nodiscard]] TrackerStats stats() const;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "capture/events.h"
+#include "capture/socket_pairs.h"
 #include "capture/tracker_conversation.h"
 
 #include <array>
@@ -39,6 +40,7 @@ struct Connection {
     struct Layer {
         Conversation conversation;
         std::array<std::optional<uint64_t>, 2> next_offsets;  // received, sent
+        int64_t first_ns = 0;                                 // of its data
     };
 
     table::Uint128 upid;  // the process that used the socket last
@@ -46,6 +48,7 @@ struct Connection {
     NamedEndpoint local;
     NamedEndpoint remote;
     uint64_t netns_inode = 0;
+    std::shared_ptr<SocketEnd> end;  // null for datagrams other than DNS
     Layer wire;
     std::unique_ptr<Layer> plaintext;
     Traffic traffic;

@@ -19,6 +19,7 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
         layouts_.push_back({.local = has("local_addr"),
                             .encrypted = has("encrypted"),
                             .latency = has("latency"),
+                            .remote_upid = has("remote_upid"),
                             .last_clean = std::vector<std::string>(schema.relation.size())});
     }
 }
@@ -30,6 +31,9 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     const size_t first = row_.size();
     row_.insert(row_.end(), exchange.cells.begin(), exchange.cells.end());
     if (layout.latency) row_.emplace_back(std::max<int64_t>(0, exchange.end_ns - exchange.start_ns));
+    const table::Uint128 remote_upid =
+        connection_->end ? connection_->end->remote_upid(layer_ != &connection_->wire) : table::Uint128{};
+    if (layout.remote_upid) row_.emplace_back(remote_upid);
     INVARIANT(row_.size() == relation.size(), "a parser gives one cell per column of its protocol");
     Exchange redacted = exchange;
     std::array unchecked = {&redacted.operation, &redacted.path, &redacted.host};
@@ -39,18 +43,73 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
         for (std::string_view*& label : unchecked)  // the beginning of a cell without secrets has none
             if (label != nullptr && label->data() == text->data() && label->size() <= text->size()) label = nullptr;
     }
-    sink_.append(exchange.table, row_);
     ++stats_.exchanges;
 
-    if (!callbacks_.on_exchange) return;
     redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
     for (std::string_view* label : unchecked)
         if (label != nullptr) *label = clean_label(*label);
     const Conversation& conversation = layer_->conversation;
-    callbacks_.on_exchange({connection_->upid, conversation.role(), conversation.protocol(),
-                            connection_->local.endpoint, connection_->remote.endpoint,
-                            exchange.is_span_export && conversation.role() == Role::client, connection_->netns_inode},
-                           redacted);
+    const ExchangeSide side{connection_->upid,
+                            conversation.role(),
+                            conversation.protocol(),
+                            connection_->local.endpoint,
+                            connection_->remote.endpoint,
+                            exchange.is_span_export && conversation.role() == Role::client,
+                            connection_->netns_inode,
+                            remote_upid};
+    if (layout.remote_upid && remote_upid == table::Uint128{} && may_precede_client(exchange))
+        defer(side, redacted);
+    else
+        write(row_, side, redacted);
+}
+
+void ExchangeWriter::write(std::span<const table::Cell> row, const ExchangeSide& side, const Exchange& exchange) {
+    sink_.append(exchange.table, row);
+    if (callbacks_.on_exchange) callbacks_.on_exchange(side, exchange);
+}
+
+bool ExchangeWriter::may_precede_client(const Exchange& exchange) const {
+    const SocketEnd* end = connection_->end.get();
+    if (end == nullptr || layer_->conversation.role() != Role::server || (end->is_accepted && !end->other))
+        return false;
+    return connection_->transport == Transport::datagram ||
+           exchange.end_ns - layer_->first_ns < SocketPairs::LATE_EVENT_NS;
+}
+
+[[gnu::noinline]] void ExchangeWriter::defer(const ExchangeSide& side, const Exchange& exchange) {
+    DeferredRow& row =
+        deferred_.emplace_back(DeferredRow{connection_->end, layer_ != &connection_->wire, side, exchange, row_});
+    row.exchange.cells = {row.cells.data() + (exchange.cells.data() - row_.data()), exchange.cells.size()};
+    const auto for_each_text = [&](const auto& visit) {
+        for (std::string_view* label : {&row.exchange.operation, &row.exchange.path, &row.exchange.host})
+            visit(*label);
+        for (table::Cell& cell : row.cells)
+            if (auto* text = std::get_if<std::string_view>(&cell)) visit(*text);
+    };
+    size_t bytes = 0;
+    for_each_text([&](std::string_view text) { bytes += text.size(); });
+    row.text.resize(bytes);
+    char* next = row.text.data();
+    for_each_text([&](std::string_view& text) {
+        text = {std::exchange(next, std::ranges::copy(text, next).out), text.size()};
+    });
+    deferred_bytes_ += bytes;
+}
+
+bool ExchangeWriter::is_due(const DeferredRow& row, int64_t now_ns) const {
+    constexpr size_t ROWS_MAX = 2048;
+    constexpr size_t BYTES_MAX = 2 << 20;
+    // The clock can also be set back.
+    return row.end->remote_upid(row.is_plaintext) != table::Uint128{} || deferred_.size() > ROWS_MAX ||
+           deferred_bytes_ > BYTES_MAX || std::abs(now_ns - row.exchange.end_ns) >= SocketPairs::LATE_EVENT_NS;
+}
+
+void ExchangeWriter::write_oldest_deferred() {
+    DeferredRow& row = deferred_.front();
+    row.cells.back() = row.side.remote_upid = row.end->remote_upid(row.is_plaintext);
+    write(row.cells, row.side, row.exchange);
+    deferred_bytes_ -= row.text.size();
+    deferred_.pop_front();
 }
 
 void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {

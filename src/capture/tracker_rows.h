@@ -26,6 +26,11 @@ class ExchangeWriter final : public ExchangeSink {
         layer_ = &layer;
     }
     void emit(const Exchange& exchange) override;
+    /// Writes the rows that need not wait for their client any longer.
+    void write_deferred(int64_t now_ns) {
+        while (!deferred_.empty() && is_due(deferred_.front(), now_ns))
+            write_oldest_deferred();
+    }
     void count_discarded() override { ++stats_.discarded_exchanges; }
     void resolved(const Endpoint& address, std::string_view name) override;
     [[nodiscard]] bool dropped_events_since(int64_t time_ns) override {
@@ -38,9 +43,25 @@ class ExchangeWriter final : public ExchangeSink {
         bool local = false;
         bool encrypted = false;
         bool latency = false;
+        bool remote_upid = false;
         std::vector<std::string> last_clean;  // by column: the latest short text that needed no change
     };
 
+    /// A server's row that may have overtaken its client's first event.
+    struct DeferredRow {
+        std::shared_ptr<const SocketEnd> end;
+        bool is_plaintext = false;
+        ExchangeSide side;
+        Exchange exchange;
+        std::vector<table::Cell> cells;
+        std::vector<char> text;  // that the two above refer to
+    };
+
+    [[nodiscard]] bool may_precede_client(const Exchange& exchange) const;
+    void defer(const ExchangeSide& side, const Exchange& exchange);
+    [[nodiscard]] bool is_due(const DeferredRow& row, int64_t now_ns) const;
+    void write_oldest_deferred();
+    void write(std::span<const table::Cell> row, const ExchangeSide& side, const Exchange& exchange);
     void begin_row(const Layout& layout, int64_t time_ns);
     [[nodiscard]] Redactor::Extent extent_of(const table::Relation& relation, size_t column) const;
     /// Whether the cell of the current row was left as it is.
@@ -60,6 +81,8 @@ class ExchangeWriter final : public ExchangeSink {
     const Connection::Layer* layer_ = nullptr;
     std::vector<table::Cell> row_;
     std::deque<std::string> texts_;  // that `row_` refers to
+    std::deque<DeferredRow> deferred_;
+    size_t deferred_bytes_ = 0;
 };
 
 }  // namespace belfry::capture

@@ -55,9 +55,13 @@ struct SharedColumns {
     Relation role = {code("trace_role", "1 if the process is the client, 2 if it is the server")};
     Relation latency = {
         gauge("latency", "Time from the first request byte to the last response byte", Semantic::duration_ns)};
+    Relation other_side = {
+        {"remote_upid", Type::uint128, Semantic::upid, Pattern::general, "The peer, if it is captured on this node"}};
     Relation socket = joined({process, remote, local, role, {flag("encrypted", "Whether the connection uses TLS")}});
 
-    [[nodiscard]] Relation exchange(const Relation& columns) const { return joined({socket, columns, latency}); }
+    [[nodiscard]] Relation exchange(const Relation& columns) const {
+        return joined({socket, columns, latency, other_side});
+    }
 };
 
 std::vector<Schema> protocol_schemas(const SharedColumns& shared) {
@@ -106,7 +110,8 @@ std::vector<Schema> protocol_schemas(const SharedColumns& shared) {
         {TableId::nats_events, "nats_events.beta", "NATS messages",
          joined({shared.socket,
                  {text("cmd", "Command"), json_payload("body", "Arguments and payload as JSON"),
-                  text("resp", "Acknowledgment")}})},
+                  text("resp", "Acknowledgment")},
+                 shared.other_side})},
         {TableId::amqp_events, "amqp_events", "AMQP 0-9-1 frames",
          shared.exchange({code("frame_type", "Frame type"), integer("channel", "Channel"),
                           code("req_class_id", "Class of the request"), code("req_method_id", "Method of the request"),
@@ -125,7 +130,8 @@ std::vector<Schema> protocol_schemas(const SharedColumns& shared) {
                  shared.role,
                  {code("req_type", "TLS record type"), json_text("req_body", "ClientHello as JSON"),
                   json_text("resp_body", "ServerHello as JSON")},
-                 shared.latency})},
+                 shared.latency,
+                 shared.other_side})},
     };
 }
 

@@ -56,12 +56,16 @@ struct CallOutcome {
     std::optional<int64_t> server_ns;
 };
 
+inline void add_server_duration(Counts& counts, int64_t duration_ns) {
+    observe(&counts.cells[EDGE_SERVER], duration_ns);
+    counts.sketch.add(duration_ns);
+}
+
 /// Adds a call to the counts of the edge family.
 inline void count_call(Counts& counts, const CallOutcome& call) {
     ++counts.cells[EDGE_CALLS];
     counts.cells[EDGE_FAILED] += call.failed;
-    if (call.server_ns) observe(&counts.cells[EDGE_SERVER], *call.server_ns);
-    if (call.server_ns) counts.sketch.add(*call.server_ns);
+    if (call.server_ns) add_server_duration(counts, *call.server_ns);
     if (call.client_ns) observe(&counts.cells[EDGE_CLIENT], *call.client_ns);
 }
 

@@ -47,7 +47,7 @@ void append_rows(store::TableStore& tables, bool unique) {
     for (size_t row = 0; row < ROWS; ++row) {
         const Exchange& exchange = exchanges[row % exchanges.size()];
         const auto noise = static_cast<int64_t>(random() >> 1);
-        const std::array<table::Cell, 22> cells = {static_cast<int64_t>(row) * 100'000 + noise % 50'000,
+        const std::array<table::Cell, 23> cells = {static_cast<int64_t>(row) * 100'000 + noise % 50'000,
                                                    table::make_upid(1, static_cast<uint32_t>(noise % 7), 1),
                                                    "10.0.0.7",
                                                    32768 + noise % 64,
@@ -68,7 +68,8 @@ void append_rows(store::TableStore& tables, bool unique) {
                                                    "OK",
                                                    exchange.body,
                                                    static_cast<int64_t>(exchange.body.size()),
-                                                   noise % 5'000'000};
+                                                   noise % 5'000'000,
+                                                   table::Uint128{}};
         tables.append(TableId::http_events, cells);
     }
     const store::TableStatistics statistics = tables.statistics(TableId::http_events);

@@ -30,12 +30,14 @@ struct Rig {
                 table::Process{.workload = std::make_shared<table::Workload>(table::Workload{.service_name = name})});
     }
     void serve(std::string_view path, bool failed = false, const Endpoint& client = EPHEMERAL) {
-        metrics.observe({SHOP, Role::server, Protocol::http, SHOP_PORT, client},
+        metrics.observe({SHOP, Role::server, Protocol::http, SHOP_PORT, client, false, 0,
+                         client == EPHEMERAL ? PROXY : table::Uint128{}},
                         {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
     }
     void call(table::Uint128 upid, const Endpoint& server, Protocol protocol, std::string_view path = "") {
-        metrics.observe({upid, Role::client, protocol, EPHEMERAL, server},
-                        {.end_ns = 2000, .operation = "GET", .path = path});
+        metrics.observe(
+            {upid, Role::client, protocol, EPHEMERAL, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{}},
+            {.end_ns = 2000, .operation = "GET", .path = path});
     }
     void write(const std::vector<std::string>& instrumented = {}, int64_t now_ms = NOW_MS) {
         metrics.count({.process = [this](auto upid) { return metadata.processes.at(upid); },
@@ -132,77 +134,17 @@ TEST_CASE("a call to a service that sends spans is left to its spans") {
     CHECK(rig.total(EDGES) == 0);
 }
 
-TEST_CASE("a local client that is not captured is the user") {
+TEST_CASE("a server that is down or hangs has failed calls") {
     Rig rig;
-    rig.serve("/a");
-    rig.serve("/a", true);
-    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
-    rig.write();
-    CHECK(rig.total(EDGES, {"user"}) == 2);
-    CHECK(rig.total("traces_service_graph_request_failed_total", {"user"}) == 1);
-}
-
-TEST_CASE("a captured client is never the user") {
-    Rig rig;
-    rig.serve("/a");
     rig.call(PROXY, SHOP_PORT, Protocol::http);
-    SUBCASE("from a new address") {
-        rig.serve("/a", false, OUTSIDE);
-        rig.metrics.observe({PROXY, Role::client, Protocol::http, OUTSIDE, SHOP_PORT}, {.operation = "GET"});
-    }
-    SUBCASE("on an unconnected UDP socket") {
-        rig.metrics.observe({SHOP, Role::server, Protocol::dns, SHOP_PORT, EPHEMERAL}, {.operation = "A"});
-        rig.metrics.observe({PROXY, Role::client, Protocol::dns, {AF_INET, EPHEMERAL.port}, SHOP_PORT},
-                            {.operation = "A"});
-    }
-    SUBCASE("if its side arrives first") {
-        rig.call(PROXY, SHOP_PORT, Protocol::http);
-        rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS - 1);
-        rig.serve("/a");
-    }
-    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
+    rig.call(PROXY, OUTSIDE, Protocol::pgsql);
+    for (const Endpoint& server : {SHOP_PORT, OUTSIDE, EPHEMERAL})
+        for (const int error : {ECONNREFUSED, ECANCELED})
+            rig.metrics.observe_failed_connect({.upid = PROXY, .role = Role::client, .remote = server}, error);
+    rig.metrics.observe({PROXY, Role::client, Protocol::http, EPHEMERAL, SHOP_PORT},
+                        {.operation = "GET", .failed = true});
     rig.write();
-    CHECK(rig.total(EDGES, {"user"}) == 0);
-    CHECK(rig.total(EDGES) == 2);
-}
-
-TEST_CASE("a captured client that reuses a port leaves the user's calls to the user") {
-    Rig rig;
-    rig.serve("/a", true);
-    rig.serve("/a");
-    rig.call(PROXY, SHOP_PORT, Protocol::http);
-    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
-    rig.write();
-    CHECK(rig.total(EDGES, {"user"}) == 1);
-    CHECK(rig.total("traces_service_graph_request_failed_total", {"user"}) == 1);
-}
-
-TEST_CASE("a server is found by its own Unix socket, or by its port if it is bound to all addresses") {
-    const auto calls_to_shop = [](const Endpoint& bound, const Endpoint& called) {
-        Rig rig;
-        rig.metrics.observe({SHOP, Role::server, Protocol::dns, bound, EPHEMERAL}, {.operation = "A"});
-        rig.call(PROXY, called, Protocol::dns);
-        rig.write();
-        return rig.total(EDGES, {"proxy", "shop"});
-    };
-    CHECK(calls_to_shop({AF_UNIX, 0, {1}}, {AF_UNIX, 0, {1}}) == 1);
-    CHECK(calls_to_shop({AF_UNIX, 0, {1}}, {AF_UNIX, 0, {2}}) == 0);
-    CHECK(calls_to_shop({AF_INET, SHOP_PORT.port}, SHOP_PORT) == 1);
-    CHECK(calls_to_shop({AF_INET, OUTSIDE.port}, OUTSIDE) == 0);
-}
-
-TEST_CASE("a call to another loopback server is not paired with a captured one") {
-    Rig rig;
-    rig.serve("/a");
-    SUBCASE("in another network namespace") {
-        rig.metrics.observe({PROXY, Role::client, Protocol::http, EPHEMERAL, SHOP_PORT, false, 7},
-                            {.operation = "GET"});
-    }
-    SUBCASE("from a reused endpoint") {
-        rig.call(PROXY, {AF_INET, 9, {127, 0, 0, 1}}, Protocol::http);
-    }
-    rig.write({}, NOW_MS - ServiceMetrics::INTERVAL_MS);
-    rig.write();
-    CHECK(rig.total(EDGES, {"proxy", "shop"}) == 0);
-    CHECK(rig.total(EDGES, {"user", "shop"}) == 1);
+    CHECK(rig.total("traces_service_graph_request_failed_total", {"shop"}) == 3);
+    CHECK(rig.total("traces_service_graph_request_failed_total", {"192.0.2.1:5432"}) == 1);
+    CHECK(rig.total(EDGES) == 6);
 }

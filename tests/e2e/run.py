@@ -50,6 +50,7 @@ ONE_SERVER = {
     "capture_profile_test": "captured tables stay on their node",
     "capture_test": "captured tables stay on their node",
     "capture_programs_test": "captured tables stay on their node",
+    "capture_topology_test": "captured tables stay on their node",
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "shards_test": "starts clusters itself",
     "shards_adoption_test": "starts sharded servers itself",

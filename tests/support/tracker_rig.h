@@ -78,6 +78,7 @@ class TrackerRig : private table::RowSink {
 
     /// Removes and returns the table's rows.
     std::vector<CapturedRow> take(table::TableId table = table::TableId::http_events) {
+        tracker.advance(INT64_MAX);
         return std::exchange(rows_[table], {});
     }
     /// Removes the table's rows and returns the values of some columns, as in "GET /a 200; GET /b 404".

@@ -1,5 +1,7 @@
 #include "api/pixie/script_request.h"
 
+#include <fmt/ranges.h>
+
 namespace belfry::pixie {
 namespace {
 
@@ -36,6 +38,24 @@ void add_default_arguments(const JsonView& vis, pxl::ScriptArguments& arguments)
         if (const JsonView value = variable.get("defaultValue"); !value.is_null())
             arguments.try_emplace(variable.string_or("name", ""), argument_text(value));
     }
+}
+
+Status check_valid_values(const JsonView& vis, const pxl::ScriptArguments& arguments) {
+    const JsonView variables = vis.get("variables");
+    for (size_t i = 0; i < variables.size(); ++i) {
+        const JsonView variable = variables.at(i);
+        const auto given = arguments.find(variable.string_or("name", ""));
+        if (given == arguments.end() || variable.string_or("type", "") != "PX_STRING" ||
+            given->second == variable.string_or("defaultValue", ""))
+            continue;
+        std::vector<std::string> valid;
+        for (const JsonView values = variable.get("validValues"); valid.size() < values.size();)
+            valid.push_back(argument_text(values.at(valid.size())));
+        if (!valid.empty() && std::ranges::find(valid, given->second) == valid.end())
+            return make_error(Code::invalid, "the argument '{}' must be one of: {}", given->first,
+                              fmt::join(valid, ", "));
+    }
+    return {};
 }
 
 /// `func` is `{"name", "args": [{"name", "variable" or "value"}]}`.
@@ -107,6 +127,7 @@ Result<RunRequest> parse_script_request(std::string_view body, const FindScript&
         if (vis.is_null()) vis = TRY(JsonView::parse(named.vis));
     }
     out.script.arguments = TRY(read_arguments(json->get("args")));
+    TRY(check_valid_values(vis, out.script.arguments));
     add_default_arguments(vis, out.script.arguments);
     out.script.entry_points = TRY(read_funcs(json->get("funcs")));
     if (out.script.entry_points.empty()) out.script.entry_points = TRY(read_vis_funcs(vis, out.script.arguments));

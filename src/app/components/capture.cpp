@@ -67,6 +67,8 @@ void CaptureComponent::start() {
         if (!facility.active && !facility.remedy.empty())
             log_info("capture", "probe is not active",
                      {{"probe", facility.name}, {"reason", facility.reason}, {"remedy", facility.remedy}});
+    if (const capture::FacilityStatus sockets = collector_->status().front(); sockets.active && !sockets.reason.empty())
+        log_warn("capture", "the scope may be wrong", {{"reason", sockets.reason}});
     maintenance_.emplace("capture-stats", std::min(MAINTENANCE_MS, config_.stats_interval_ms),
                          [this, freed = FreedMemory(HEAP_TRIM_GROWTH_BYTES)]() mutable {
                              maintain();
@@ -162,7 +164,9 @@ void CaptureComponent::add_status(api::StatusFacts& out) const {
     const std::vector<capture::FacilityStatus> facilities = collector_->status();
     if (!facilities.empty() && !facilities.front().active)
         out.problems.push_back(
-            {.sentence = fmt::format("Capture is enabled, but sockets are not traced: {}", facilities.front().reason)});
+            {true, fmt::format("Capture is enabled, but sockets are not traced: {}", facilities.front().reason)});
+    else if (!facilities.empty() && !facilities.front().reason.empty())
+        out.problems.push_back({false, fmt::format("Capture may miss processes: {}", facilities.front().reason)});
 }
 
 }  // namespace belfry::app

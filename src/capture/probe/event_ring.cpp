@@ -109,6 +109,7 @@ void EventRing::deliver_socket(std::string_view bytes) {
         .local = endpoint_of_record(record.local),
         .remote = endpoint_of_record(record.remote),
         .netns_inode = record.netns_inode,
+        .initial_sequences = {record.initial_sequences[0], record.initial_sequences[1]},
         .error = record.error,
         .sent = record.sent != 0,
         .decrypted = record.decrypted != 0,

@@ -108,14 +108,14 @@ void CgroupIndex::remember(uint64_t id, std::string_view path) {
 
 std::string CgroupIndex::find(uint64_t id, int64_t monotonic_ns) {
     if (id != 0 && !paths_.contains(id) && monotonic_ns >= next_search_ns_) {
-        next_search_ns_ = monotonic_ns + SEARCH_INTERVAL_NS;
-        search();
+        const int64_t interval_ns = std::min(static_cast<int64_t>(search()) * SEARCH_NS_PER_CGROUP, SEARCH_INTERVAL_NS);
+        next_search_ns_ = std::max(next_search_ns_, monotonic_ns - SEARCH_BURST_NS) + interval_ns;
     }
     const auto found = paths_.find(id);
     return found == paths_.end() ? std::string() : found->second;
 }
 
-void CgroupIndex::search() {
+size_t CgroupIndex::search() {
     std::vector<DirectoryEntry> found = {{"", inode_at(mount_)}};
     for (size_t index = 0; index < found.size(); ++index)
         for (const DirectoryEntry& child : list_subdirectories(mount_ + found[index].name))
@@ -126,6 +126,7 @@ void CgroupIndex::search() {
     if (paths_.size() + added > CGROUPS_MAX) paths_.clear();
     for (const DirectoryEntry& cgroup : found)
         add(cgroup.inode, cgroup.name.empty() ? std::string_view("/") : std::string_view(cgroup.name));
+    return found.size();
 }
 
 }  // namespace belfry::capture

@@ -27,16 +27,19 @@ class CgroupIndex {
 
     /// Records the path if it has this ID. The cgroup may be deleted before `find` needs it.
     void remember(uint64_t id, std::string_view path);
-    /// Empty if it is unknown. A miss searches the hierarchy, at most once per `SEARCH_INTERVAL_NS`.
+    /// Empty if it is unknown. A miss searches the hierarchy, at an average rate that falls with its size.
     [[nodiscard]] std::string find(uint64_t id, int64_t monotonic_ns);
 
-    static constexpr int64_t SEARCH_INTERVAL_NS = 1'000'000'000;
+    static constexpr int64_t SEARCH_INTERVAL_NS = 1'000'000'000;  // at most
+    static constexpr int64_t SEARCH_NS_PER_CGROUP = 2'000'000;
+    static constexpr int64_t SEARCH_BURST_NS = 5'000'000'000;
     /// A search visits at most this many cgroups, and a full index is cleared.
     static constexpr size_t CGROUPS_MAX = 8192;
 
   private:
     void add(uint64_t id, std::string_view path);
-    void search();
+    /// Returns the number of cgroups.
+    size_t search();
 
     std::string mount_;
     std::unordered_map<uint64_t, std::string> paths_;

@@ -20,6 +20,7 @@ constexpr int64_t TIMEOUT_NS = 10'000'000'000;
 /// A resolver that closes its socket sooner has not timed out: it was canceled, or another server has answered.
 constexpr int64_t TIMEOUT_AT_CLOSE_NS = 500'000'000;
 constexpr std::string_view DNS_TIMEOUT_JSON = R"({"rcode":-1,"error":"timeout"})";
+constexpr std::string_view DNS_CLOSED_JSON = R"({"rcode":-1,"error":"closed"})";
 constexpr std::string_view DNS_UNREACHABLE_JSON = R"({"rcode":-1,"error":"unreachable"})";
 
 /// Multicast DNS and LLMNR queries are answered by another peer than they were sent to, or by none.
@@ -81,6 +82,7 @@ class DnsParser final : public Parser, private FrameFormat {
 
     void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
         fail_pending(DNS_TIMEOUT_JSON, TIMEOUT_AT_CLOSE_NS, socket_close.time_ns, sink);
+        if (transport_ == Transport::stream) fail_pending(DNS_CLOSED_JSON, 0, socket_close.time_ns, sink);
     }
 
     void expire(int64_t now_ns, ExchangeSink& sink) override {

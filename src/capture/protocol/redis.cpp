@@ -173,6 +173,7 @@ class RedisParser final : public FramedParser {
     void answer(std::string text, char type, RowOutcome outcome, ExchangeSink& sink) {
         const PendingRequest request = pending_.pop();
         const bool ends_secret_transaction = request.operation == "EXEC" && transaction_has_secrets_;
+        const bool is_routine = outcome.failed && is_routine_error(request.operation, text);
         const bool has_strings = type != '+' && type != ':' && type != '_';
         if (outcome.failed && request.detail != none)
             text = text.substr(0, text.find(' ')).append(" ").append(REDACTED_VALUE);
@@ -183,7 +184,7 @@ class RedisParser final : public FramedParser {
         if (request.operation == "MULTI") in_transaction_ = true;
         if (request.operation == "EXEC" || request.operation == "DISCARD")
             in_transaction_ = transaction_has_secrets_ = false;
-        outcome.failed = outcome.failed && !is_routine_error(request.operation, text);
+        outcome.failed = outcome.failed && !is_routine;
         report(request, text, outcome, sink);
     }
 

@@ -87,7 +87,10 @@ bool is_secret_name(std::string_view name) {
 // In CBOR, the length of a string is a letter, so a name need not end a word.
 bool contains_secret_name(std::string_view bytes) {
     constexpr size_t NAME_BYTES_MAX = 32;
-    constexpr std::string_view LAST_LETTERS = "deghnsty";  // of the names that `is_secret_name` knows
+    constexpr std::string_view LAST_LETTERS = "deghnsty";
+    constexpr auto is_covered = [=](std::string_view name) { return LAST_LETTERS.find(name.back()) != name.npos; };
+    static_assert(std::ranges::all_of(SECRET_NAME_PARTS, is_covered) &&
+                  std::ranges::all_of(SECRET_NAME_ENDINGS, is_covered));
     size_t length = 0;
     for (size_t end = 1; end <= bytes.size(); ++end) {
         const char c = bytes[end - 1];

@@ -128,6 +128,7 @@ TEST_CASE("database recordings: the tracker infers protocol and role on both sid
                 offsets[event.sent ? 1 : 0] += chunk.bytes.size();
                 tracker.on_event(event);
             }
+            tracker.advance(INT64_MAX);
             REQUIRE(rows.rows.size() == direct.rows.size());
             // The general redaction removes the quotes around a value that is redacted already.
             for (size_t i = 0; i < direct.rows.size(); ++i) {

@@ -124,6 +124,7 @@ TEST_CASE("redis: errors that client libraries handle are not failures") {
     CHECK_FALSE(fails("GET a", "-MOVED 1 a:1"));
     CHECK(fails("CLIENT SETINFO a b", "-ERR max number of clients reached"));
     CHECK(fails("HELLO 3 AUTH a b", "-WRONGPASS invalid"));
+    CHECK(fails("HELLO 3 AUTH a b", "-ERR max number of clients reached"));
     CHECK(fails("INCR a", "-ERR value is not an integer"));
 }
 

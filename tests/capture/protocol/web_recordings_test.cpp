@@ -158,6 +158,13 @@ TEST_CASE("recorded traffic: DNS responses may be reordered, queries repeated an
     CHECK(rig.take_text({"resp_body"}, TableId::dns_events) == R"({"answers":[]})");
 }
 
+TEST_CASE("recorded traffic: a DNS query whose TCP connection closes is a failure") {
+    TrackerRig rig;
+    rig.play(web_recording("dig_tcp")[0]);
+    rig.signal(capture::SocketEvent::Kind::close);
+    CHECK(rig.take(TableId::dns_events).size() == 1);
+}
+
 TEST_CASE("recorded traffic: a DNS query that times out is a failure") {
     TrackerRig rig;
     rig.socket.transport = capture::Transport::datagram;

@@ -117,10 +117,29 @@ struct RequestsWithBodies {
             const std::string body = fmt::format("{:x}{:>200}", random(), row);
             const int64_t status = row < 50 && row % 7 == 0 ? 500 : 200;
             const auto latency = static_cast<int64_t>(random() % 20) + (row < 50 ? 20 : 0);
-            tables.append(table::TableId::http_events,
-                          std::array<table::Cell, 22>{
-                              row,  table::Uint128{}, "",   0,    "", 0,      2, 0, 1, 1, 1, "{}", "GET", path, body, 0,
-                              "{}", status,           "OK", body, 2,  latency});
+            tables.append(table::TableId::http_events, std::array<table::Cell, 23>{row,
+                                                                                   table::Uint128{},
+                                                                                   "",
+                                                                                   0,
+                                                                                   "",
+                                                                                   0,
+                                                                                   2,
+                                                                                   0,
+                                                                                   1,
+                                                                                   1,
+                                                                                   1,
+                                                                                   "{}",
+                                                                                   "GET",
+                                                                                   path,
+                                                                                   body,
+                                                                                   0,
+                                                                                   "{}",
+                                                                                   status,
+                                                                                   "OK",
+                                                                                   body,
+                                                                                   2,
+                                                                                   latency,
+                                                                                   table::Uint128{}});
             if (row % 50 == 49) tables.seal_all();
         }
     }

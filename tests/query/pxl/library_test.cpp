@@ -25,12 +25,13 @@ struct Side {
     int64_t local_port = 0;
     std::string_view remote_addr;
     int64_t remote_port = 0;
+    table::Uint128 remote_upid;
 };
 
 /// Every table has this many rows of each side. The first two sides are the same requests, over loopback.
 constexpr int64_t ROWS_PER_SIDE = 20;
-constexpr Side SIDES[] = {{WEB, 1, "127.0.0.1", 40000, "127.0.0.1", 8080},
-                          {API, 2, "127.0.0.1", 8080, "127.0.0.1", 40000},
+constexpr Side SIDES[] = {{WEB, 1, "127.0.0.1", 40000, "127.0.0.1", 8080, API},
+                          {API, 2, "127.0.0.1", 8080, "127.0.0.1", 40000, WEB},
                           {API, 1, "10.0.0.1", 40001, "192.0.2.7", 443},
                           {WEB, 2, "10.0.0.1", 80, "198.51.100.9", 40002}};
 
@@ -60,6 +61,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
             NamedCells given = {{"time_", NOW_NS - (ROWS_PER_SIDE - i) * 5 * SECOND_NS},
                                 {"upid", side.upid},
                                 {"trace_role", side.role},
+                                {"remote_upid", side.remote_upid},
                                 {"local_addr", side.local_addr},
                                 {"local_port", side.local_port},
                                 {"remote_addr", side.remote_addr},
@@ -224,7 +226,7 @@ TEST_CASE("library scripts count a loopback request once") {
     }
 }
 
-TEST_CASE("the library's service map finds a loopback server by its port") {
+TEST_CASE("the library's service map names both processes of a local request") {
     auto calls = run_library_script("service_map")["service_map"];
     std::vector<std::string> edges;
     for (size_t i = 0; i < calls["protocol"].size(); ++i)

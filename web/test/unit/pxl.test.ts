@@ -177,6 +177,21 @@ test('exports and tracepoints count as side effects, however they are imported',
   assert.ok(!hasSideEffects("df = df[df.service == 'node_exporter']"));
 });
 
+test('two distant intervals of a script with a step have a gap between them', () => {
+  const t = table(
+      'time_:TIME64NS n:FLOAT64',
+      [10, 30].map((s) => [at(s), 1]),
+    ),
+    { range } = timeArguments(
+      { variables: [{ name: 'step' }] },
+      { fromMs: 0, toMs: 60_000 },
+      true,
+      60_000,
+    ),
+    { matrix } = timeSeriesOf(t, { timeseries: [{ value: 'n' }] }, range, 20);
+  assert.deepEqual(matrix.series[0]!.values, [1, null, 1]);
+});
+
 test('a time series has gaps for missing intervals, and omits partial ones', () => {
   const t = table(
       'time_:TIME64NS s rate:FLOAT64:THROUGHPUT_PER_NS',

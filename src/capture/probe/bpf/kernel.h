@@ -18,6 +18,7 @@ enum {
     AF_INET6 = 10,
     SOCK_STREAM = 1,
     SOCK_DGRAM = 2,
+    IPPROTO_TCP = 6,
     IPPROTO_UDP = 17,
     MSG_PEEK = 0x2,
     MSG_TRUNC = 0x20,
@@ -167,6 +168,13 @@ struct sock {
     __u16 sk_type;
     __u16 sk_protocol;
     struct socket* sk_socket;
+};
+
+struct tcp_sock {
+    __u32 rcv_nxt;
+    __u32 snd_una;
+    __u64 bytes_received;
+    __u64 bytes_acked;
 };
 
 struct unix_address;

@@ -52,6 +52,7 @@ struct SocketRecord {
     struct RecordAddress local;
     struct RecordAddress remote;
     __u64 netns_inode;
+    __u32 initial_sequences[2];  // by `sent`
 };
 
 struct ProcessRecord {

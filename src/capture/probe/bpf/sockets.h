@@ -53,6 +53,28 @@ static __always_inline void read_unix_identity(struct RecordAddress* out, struct
     __builtin_memcpy(out->bytes, &identity, sizeof(identity));
 }
 
+/// The socket is not locked, so a segment can arrive between the reads.
+static __always_inline __u32 initial_sequence(const __u32* next_field, const __u64* bytes_field) {
+    __u32 next = 0;
+    __u64 bytes = 0;
+    for (int attempt = 0; attempt < 3; attempt++) {
+        __u64 earlier = 0;
+        bpf_probe_read_kernel(&earlier, sizeof(earlier), bytes_field);
+        bpf_probe_read_kernel(&next, sizeof(next), next_field);
+        bpf_probe_read_kernel(&bytes, sizeof(bytes), bytes_field);
+        if (bytes == earlier) break;
+    }
+    return next - bytes;
+}
+
+GLOBAL_FUNCTION int read_sequences(struct SocketRecord* record, __u64 sock) {
+    if (!record || BPF_CORE_READ((struct sock*)sock, sk_protocol) != IPPROTO_TCP) return 0;
+    struct tcp_sock* tcp = (struct tcp_sock*)sock;
+    record->initial_sequences[0] = initial_sequence(&tcp->rcv_nxt, &tcp->bytes_received);
+    record->initial_sequences[1] = initial_sequence(&tcp->snd_una, &tcp->bytes_acked);
+    return 0;
+}
+
 static __always_inline void read_addresses(struct SocketRecord* record, __u64 sock) {
     struct sock_common* common = (struct sock_common*)sock;
     const __u16 family = record->local.family;
@@ -63,6 +85,7 @@ static __always_inline void read_addresses(struct SocketRecord* record, __u64 so
         read_unix_identity(&record->remote, (struct unix_sock*)BPF_CORE_READ(own, peer));
         return;
     }
+    if (!record->datagram) read_sequences(record, sock);
     record->local.port = BPF_CORE_READ(common, skc_num);
     record->remote.port = bpf_ntohs(BPF_CORE_READ(common, skc_dport));
     if (family == AF_INET) {

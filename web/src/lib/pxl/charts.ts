@@ -22,11 +22,21 @@ export const optionalColumn = (t: Table, name: unknown): number =>
 export const labelAt = (t: Table, row: Row, column: number): string =>
   column < 0 ? '' : cellOf(t.columns[column]!, row[column], 0).text;
 
+/** With `binned`, the script takes a `step`, so its times are multiples of one interval. */
+export type ChartRange = Range & { binned?: boolean };
+
+const commonDivisor = (a: number, b: number): number => (b ? commonDivisor(b, a % b) : a);
+
 /** The times of a chart. A regular grid is completed, so that missing points are gaps. */
-function timeAxis(present: readonly number[], range: Range): { timesMs: number[]; stepMs: number } {
+function timeAxis(
+  present: readonly number[],
+  range: ChartRange,
+): { timesMs: number[]; stepMs: number } {
   let times = [...new Set(present)].sort((a, b) => a - b);
   if (times.length < 2) return { timesMs: times, stepMs: 1000 };
-  const stepMs = times.slice(1).reduce((min, t, i) => Math.min(min, t - times[i]!), Infinity),
+  const stepMs = range.binned
+      ? times.reduce(commonDivisor)
+      : times.slice(1).reduce((min, t, i) => Math.min(min, t - times[i]!), Infinity),
     spanMs = times.at(-1)! - times[0]!;
   if (spanMs / stepMs > GRID_POINTS_MAX || times.some((t) => t % stepMs !== 0))
     return { timesMs: times, stepMs: spanMs / (times.length - 1) };
@@ -51,7 +61,7 @@ export interface TimeSeries {
 export function timeSeriesOf(
   t: Table,
   spec: JsonObject,
-  range: Range,
+  range: ChartRange,
   seriesMax: number,
 ): TimeSeries {
   const time = requiredColumn(t, 'time_'),

@@ -1,5 +1,6 @@
 // The layout of a script, in Pixie's vis.json format: its variables and widgets. Reading is tolerant. Pure.
 import { queryStep } from '../ticks.ts';
+import type { ChartRange } from './charts.ts';
 import type { Range } from '../timespec.ts';
 import { isObject, objectOf, objectsOf, textOf, textsOf, type JsonObject } from './json.ts';
 import type { Table } from './table.ts';
@@ -126,18 +127,19 @@ export function timeArguments(
   range: Range,
   live: boolean,
   nowMs: number,
-): { args: Arguments; range: Range } {
+): { args: Arguments; range: ChartRange } {
   const absolute = !live && hasVariable(vis, 'end_time'),
+    bins = hasVariable(vis, 'step') && { binned: true },
     lengthMs = (live || absolute ? range.toMs : nowMs) - range.fromMs,
     step = `${queryStep(lengthMs, POINTS_PER_CHART) / 1000}s`;
   if (absolute)
     return {
       args: { start_time: absoluteTime(range.fromMs), end_time: absoluteTime(range.toMs), step },
-      range,
+      range: { ...range, ...bins },
     };
   return {
     args: { start_time: `-${Math.max(1, Math.round(lengthMs / 1000))}s`, end_time: '-0s', step },
-    range: { fromMs: nowMs - lengthMs, toMs: nowMs },
+    range: { fromMs: nowMs - lengthMs, toMs: nowMs, ...bins },
   };
 }
 

@@ -40,7 +40,10 @@ export function CaptureNotice({ status }: { status: CaptureStatus }) {
       : async (s) => (await import('../../widgets/fleet.tsx')).countCapturingAgents(s),
     [status.enabled, param('tenant')],
   ).value;
-  if (capturesRequests(status) || (!status.enabled && agents === null && !error)) return null;
+  const problem = status.probes[0]?.reason;
+  if (capturesRequests(status))
+    return problem ? <p class="panel px-notice">Warning: {problem}</p> : null;
+  if (!status.enabled && agents === null && !error) return null;
   if (agents)
     return (
       <p class="small faint">
