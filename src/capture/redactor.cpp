@@ -4,7 +4,6 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
-#include "capture/protocol/byte_search.h"
 #include "capture/tracker_stats.h"
 #include "capture/url_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
@@ -103,21 +102,6 @@ bool is_json_literal(std::string_view word) {
         text.remove_prefix(name_end + REDACTED_MEMBER_END.size());
     }
     return ingest::may_contain_secret(text);
-}
-
-/// One pass that spares most headers and bodies those for URLs and binary values. Each of their rules needs a `=`, a hex prefix, a
-/// byte that is not printable ASCII, or a slash that begins a path, unlike those of `text/html` and `curl/8.5`.
-bool may_have_url_or_binary(std::string_view text) {
-    if (text.size() < sizeof(ByteVector) + 2 || text[0] != '{' || text.back() != '}') return true;
-    const size_t last = text.size() - sizeof(ByteVector) - 1;
-    ByteVector found{};
-    for (size_t at = 1;; at = std::min(at + sizeof(ByteVector), last)) {
-        const ByteVector before = load_vector(&text[at - 1]);
-        const ByteVector bytes = load_vector(&text[at]);
-        const ByteVector may_begin_path = (before < 'a') | (before > 'z') | (load_vector(&text[at + 1]) == 'b');
-        found |= (bytes == '=') | (bytes == '\\') | (bytes == '$') | (bytes < ' ') | ((bytes == '/') & may_begin_path);
-        if (at == last) return match_bits(found) != 0;
-    }
 }
 
 /// A JSON member name that is a secret only in captured data. The CORS header Access-Control-Allow-Credentials is not.
@@ -318,9 +302,7 @@ Redactor::Redactor() {
 
 std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent) const {
     std::optional<std::string> out;
-    const bool has_hint = may_need_redaction(text);
-    if (!has_hint && extent == Extent::whole && !may_have_url_or_binary(text)) return out;
-    if (has_hint) {
+    if (may_need_redaction(text)) {
         JsonPass json(*rules_, text);
         const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
         out = json.take();  // also if only the beginning is JSON
