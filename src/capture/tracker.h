@@ -18,7 +18,6 @@ struct ExchangeSide {
     table::Uint128 upid;
     Role role = Role::unknown;
     Protocol protocol = Protocol::unknown;
-    Endpoint local;
     Endpoint remote;
     bool exports_spans = false;  // it is the client of a span export
     uint64_t netns_inode = 0;
@@ -37,7 +36,7 @@ struct TrackerCallbacks {
     std::function<void(const ExchangeSide& side, int error)> on_connect_failed;
 };
 
-/// Turns socket events into redacted rows of the protocol and connection tables. All its state stays within
+/// Turns socket events into redacted rows of the protocol and connection tables. Its connections stay within
 /// `buffer_bytes_max`: the least recently used connections are evicted. One thread.
 class Tracker {
   public:

@@ -47,12 +47,11 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
 
     redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
     for (std::string_view* label : unchecked)
-        if (label != nullptr) *label = clean_label(*label);
+        if (label != nullptr && callbacks_.on_exchange) *label = clean_label(*label);
     const Conversation& conversation = layer_->conversation;
     const ExchangeSide side{connection_->upid,
                             conversation.role(),
                             conversation.protocol(),
-                            connection_->local.endpoint,
                             connection_->remote.endpoint,
                             exchange.is_span_export && conversation.role() == Role::client,
                             connection_->netns_inode,

@@ -30,14 +30,13 @@ struct Rig {
                 table::Process{.workload = std::make_shared<table::Workload>(table::Workload{.service_name = name})});
     }
     void serve(std::string_view path, bool failed = false, const Endpoint& client = EPHEMERAL) {
-        metrics.observe({SHOP, Role::server, Protocol::http, SHOP_PORT, client, false, 0,
-                         client == EPHEMERAL ? PROXY : table::Uint128{}},
-                        {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
+        metrics.observe(
+            {SHOP, Role::server, Protocol::http, client, false, 0, client == EPHEMERAL ? PROXY : table::Uint128{}},
+            {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
     }
     void call(table::Uint128 upid, const Endpoint& server, Protocol protocol, std::string_view path = "") {
-        metrics.observe(
-            {upid, Role::client, protocol, EPHEMERAL, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{}},
-            {.end_ns = 2000, .operation = "GET", .path = path});
+        metrics.observe({upid, Role::client, protocol, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{}},
+                        {.end_ns = 2000, .operation = "GET", .path = path});
     }
     void write(const std::vector<std::string>& instrumented = {}, int64_t now_ms = NOW_MS) {
         metrics.count({.process = [this](auto upid) { return metadata.processes.at(upid); },
@@ -108,7 +107,7 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
         rig.write({"shop"});
     }
     SUBCASE("known by its export request") {
-        rig.metrics.observe({SHOP, Role::client, Protocol::http, EPHEMERAL, OUTSIDE, true}, {.operation = "POST"});
+        rig.metrics.observe({SHOP, Role::client, Protocol::http, OUTSIDE, true}, {.operation = "POST"});
         rig.write();
     }
     CHECK(rig.sink.rows.empty());
@@ -117,8 +116,7 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
 TEST_CASE("a request whose status is unknown counts as a call, so that it cannot raise the error rate") {
     Rig rig;
     const auto before = capture_unknown_status_requests.value();
-    rig.metrics.observe({SHOP, Role::server, Protocol::http2, SHOP_PORT, EPHEMERAL},
-                        {.operation = "GET", .status_unknown = true});
+    rig.metrics.observe({SHOP, Role::server, Protocol::http2, EPHEMERAL}, {.operation = "GET", .status_unknown = true});
     rig.write();
     CHECK(rig.total(CALLS, {"STATUS_CODE_UNSET"}) == 1);
     CHECK(capture_unknown_status_requests.value() == before + 1);
@@ -134,6 +132,16 @@ TEST_CASE("a call to a service that sends spans is left to its spans") {
     CHECK(rig.total(EDGES) == 0);
 }
 
+TEST_CASE("a local client that is not captured is the user") {
+    Rig rig;
+    const Endpoint client = {AF_INET, 9, {127, 0, 0, 1}};
+    rig.serve("/a", false, client);
+    rig.serve("/a", true, client);
+    rig.write();
+    CHECK(rig.total(EDGES, {"user"}) == 2);
+    CHECK(rig.total("traces_service_graph_request_failed_total", {"user"}) == 1);
+}
+
 TEST_CASE("a server that is down or hangs has failed calls") {
     Rig rig;
     rig.call(PROXY, SHOP_PORT, Protocol::http);
@@ -141,8 +149,7 @@ TEST_CASE("a server that is down or hangs has failed calls") {
     for (const Endpoint& server : {SHOP_PORT, OUTSIDE, EPHEMERAL})
         for (const int error : {ECONNREFUSED, ECANCELED})
             rig.metrics.observe_failed_connect({.upid = PROXY, .role = Role::client, .remote = server}, error);
-    rig.metrics.observe({PROXY, Role::client, Protocol::http, EPHEMERAL, SHOP_PORT},
-                        {.operation = "GET", .failed = true});
+    rig.metrics.observe({PROXY, Role::client, Protocol::http, SHOP_PORT}, {.operation = "GET", .failed = true});
     rig.write();
     CHECK(rig.total("traces_service_graph_request_failed_total", {"shop"}) == 3);
     CHECK(rig.total("traces_service_graph_request_failed_total", {"192.0.2.1:5432"}) == 1);
