@@ -8,7 +8,7 @@ namespace belfry::socket_pairs_test {
 namespace {
 
 using namespace capture;
-using namespace std::string_literals;
+using std::string_literals::operator""s;
 using tests::ip_endpoint;
 
 /// The client is process 1 and the server process 2.

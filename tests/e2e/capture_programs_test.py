@@ -101,6 +101,10 @@ def test_curl_and_wget_against_a_python_server():
         for row, seconds in zip(clients, printed.split()[1::2]):
             check(row["latency"] <= float(seconds) * 1e9, f"curl measured {seconds} s: {row}")
         (shown,) = server.pxl(name="http_data").values()
+        # Belfry is never captured, so the test's own requests to it appear with their client's row.
+        own = [row for row in shown if f'"127.0.0.1:{server.port}"' in row["req_headers"]]
+        check({row["side"] for row in own} == {"client"}, own)
+        shown = [row for row in shown if row not in own]
         check_same([(row["req_path"], row["resp_status"], row["resp_body"]) for row in shown], ECHOES * 2)
         check({row["side"] for row in shown} == {"server"}, shown)
 
