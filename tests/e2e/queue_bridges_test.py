@@ -266,7 +266,9 @@ def test_the_status_names_a_wrong_password_of_either_bridge_until_it_is_accepted
     broker = Server("--set", "identity.login_failures_max=1000", env={**QUIET, "BELFRY_KAFKA__LISTEN": address})
     with broker, tempfile.NamedTemporaryFile("w") as properties:
         lines = "security.protocol=SASL_PLAINTEXT", "sasl.mechanism=SCRAM-SHA-256", "sasl.username=ann"
-        print(*lines, "sasl.password=not-yet-valid", sep="\n", file=properties, flush=True)
+        print(
+            *lines, "sasl.password=not-yet-valid", "reconnect.backoff.max.ms=900", sep="\n", file=properties, flush=True
+        )
         produce(broker, "air", ["air t=1"])
         external = f'topic = "air", brokers = "{address}", properties = "{properties.name}"'
         sending = Server("--set", 'kafka.send=[{from = "out", %s}]' % external, env=QUIET)
@@ -278,6 +280,8 @@ def test_the_status_names_a_wrong_password_of_either_bridge_until_it_is_accepted
             for server in ingesting, sending:
                 eventually("the status names the cause", lambda: "SASL authentication error" in status(server))
                 check("not-yet-valid" not in status(server), "the status shows the password")
+            logins = broker.counter("belfry_identity_logins_total", method="scram", outcome="refused")
+            check(0 < logins < 250, f"{logins} logins come close to the broker's rate limit")
             add = [BINARY, "user", "add", "ann", "--role", "monasca-user", "--password-stdin", "--data", broker.data]
             subprocess.run(add, input=b"not-yet-valid\n", check=True, stdout=subprocess.DEVNULL)
             eventually("both recover", lambda: "SASL" not in status(sending) + status(ingesting))

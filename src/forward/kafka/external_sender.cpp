@@ -96,15 +96,8 @@ size_t size_of(const BatchRecord& record) {
     return out;
 }
 
-std::string setting(rd_kafka_t* client, const char* name) {
-    std::array<char, 32> text{};
-    size_t size = text.size();
-    (void)rd_kafka_conf_get(rd_kafka_conf(client), name, text.data(), &size);
-    return text.data();
-}
-
 size_t number_setting(rd_kafka_t* client, const char* name) {
-    return parse_uint(setting(client, name)).value_or(1);
+    return parse_uint(kafka::setting_of(rd_kafka_conf(client), name)).value_or(1);
 }
 
 auto partitioner_of(rd_kafka_t* client) {
@@ -115,7 +108,7 @@ auto partitioner_of(rd_kafka_t* client) {
         {"murmur2", rd_kafka_msg_partitioner_murmur2},
         {"fnv1a", rd_kafka_msg_partitioner_fnv1a},
         {"fnv1a_random", rd_kafka_msg_partitioner_fnv1a_random}};
-    const auto at = all.find(setting(client, "partitioner"));
+    const auto at = all.find(kafka::setting_of(rd_kafka_conf(client), "partitioner"));
     return at == all.end() ? rd_kafka_msg_partitioner_murmur2_random : at->second;
 }
 
@@ -169,6 +162,7 @@ Result<kafka::ExternalClient> ExternalSender::open_producer() {
     const kafka::ClientSettings defaults = {
         {"client.id", "belfry"},
         {"linger.ms", "5"},
+        kafka::BRIDGE_RECONNECT_BACKOFF,
         {"message.max.bytes", "1000000000"},  // librdkafka's maximum: the broker decides
         {"partitioner", "murmur2_random"}};   // as Java's clients choose
     kafka::ExternalClient out =

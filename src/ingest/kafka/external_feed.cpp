@@ -54,6 +54,7 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
                                     {"group.id", group},
                                     {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},
                                     {"auto.offset.reset", "earliest"},
+                                    belfry::kafka::BRIDGE_RECONNECT_BACKOFF,
                                     {"isolation.level", "read_committed"},
                                     {"topic.metadata.refresh.interval.ms", "10000"}},  // finds added partitions
                                    set_callbacks));

@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/number.h"
 
 namespace belfry::kafka {
 namespace {
@@ -47,6 +48,13 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
 
 }  // namespace
 
+std::string setting_of(const rd_kafka_conf_t* conf, const char* name) {
+    std::array<char, 32> text{};
+    size_t size = text.size();
+    (void)rd_kafka_conf_get(conf, name, text.data(), &size);
+    return text.data();
+}
+
 Result<ExternalClient> open_client(rd_kafka_type_t type,
                                    const ExternalBroker& external,
                                    const ClientSettings& settings,
@@ -58,6 +66,10 @@ Result<ExternalClient> open_client(rd_kafka_type_t type,
     for (const auto& [name, value] : defaults)
         TRY(set(*conf, name, value));
     if (!external.properties.empty()) TRY(read_properties(*conf, external.properties));
+    // The properties may lower only the maximum, which librdkafka rejects if it is below our default.
+    const std::string backoff_max = setting_of(conf.get(), "reconnect.backoff.max.ms");
+    if (parse_uint(backoff_max) < parse_uint(setting_of(conf.get(), "reconnect.backoff.ms")))
+        TRY(set(*conf, "reconnect.backoff.ms", backoff_max));
     TRY(set(*conf, "bootstrap.servers", external.brokers));
     for (const auto& [name, value] : settings)
         TRY(set(*conf, name, value));

@@ -35,6 +35,12 @@ using EventQueue = std::unique_ptr<rd_kafka_queue_t, EventQueueCloser>;
 
 using ClientSettings = std::vector<std::pair<std::string, std::string>>;  // librdkafka's
 
+/// librdkafka forgets its exponential backoff when all brokers are down, and then connects twice per `reconnect.backoff.ms`. At
+/// the default, a wrong password exhausts a broker's login rate limit, which then rejects the right one too.
+inline constexpr std::pair<const char*, const char*> BRIDGE_RECONNECT_BACKOFF = {"reconnect.backoff.ms", "1000"};
+
+[[nodiscard]] std::string setting_of(const rd_kafka_conf_t* conf, const char* name);
+
 /// The file `external.properties` overrides `defaults`, and `settings` override both. `prepare` may add callbacks. Connects by
 /// itself, later. `invalid` names a setting that is wrong.
 [[nodiscard]] Result<ExternalClient> open_client(rd_kafka_type_t type,
