@@ -146,7 +146,7 @@ void Link::on_deadline() {
     // Every pair of nodes has two links, so a keepalive needs no response, and other traffic replaces it.
     if (!has_sent_) send(PieceKind::pong, 0, "");
     has_sent_ = false;
-    connection_.set_deadline_ms(PING_MS);
+    connection_.set_deadline_ms(PING_MS - now_ms % PING_MS);  // one wakeup serves all links
 }
 
 void Link::probe() {
