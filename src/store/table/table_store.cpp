@@ -27,7 +27,7 @@ struct TableStore::Table {
     uint64_t next_row = 0;
     uint64_t evicted_rows = 0;
     uint64_t expired_rows = 0;
-    std::optional<int64_t> captured_since_ns;
+    std::optional<int64_t> restored_since_ns;
     std::optional<int64_t> deleted_until_ns;  // exclusive
 
     [[nodiscard]] uint64_t bytes() const { return hot_bytes + sealed_bytes; }
@@ -47,10 +47,7 @@ const TableStore::Table* TableStore::find(table::TableId id) const {
 TableStore::Table& TableStore::open(table::TableId id) {
     const auto index = static_cast<size_t>(id);
     if (index >= tables_.size()) tables_.resize(index + 1);
-    if (!tables_[index]) {
-        tables_[index] = std::make_unique<Table>();
-        tables_[index]->captured_since_ns = options_.started_ns;
-    }
+    if (!tables_[index]) tables_[index] = std::make_unique<Table>();
     return *tables_[index];
 }
 
@@ -156,7 +153,7 @@ TableScan TableStore::scan(table::TableId id, TableQuery query) const {
 TableStatistics TableStore::statistics(table::TableId id) const {
     const std::lock_guard lock(mutex_);
     const Table* source = find(id);
-    if (source == nullptr) return {.complete_since_ns = options_.started_ns};
+    if (source == nullptr) return {.complete_since_ns = captured_since_ns_};
     TableStatistics out{
         .rows = source->next_row - source->evicted_rows - source->expired_rows,
         .bytes = source->bytes(),
@@ -165,7 +162,8 @@ TableStatistics TableStore::statistics(table::TableId id) const {
         .added_rows = source->next_row,
         .evicted_rows = source->evicted_rows,
         .expired_rows = source->expired_rows,
-        .complete_since_ns = std::max(source->captured_since_ns, source->deleted_until_ns)};
+        .complete_since_ns = std::max(source->restored_since_ns ? source->restored_since_ns : captured_since_ns_,
+                                      source->deleted_until_ns)};
     int64_t oldest_ns = source->hot ? source->hot->extent().min_ns : INT64_MAX;
     for (const NumberedBatch& sealed : source->sealed)
         oldest_ns = std::min(oldest_ns, sealed.batch->extent.min_ns);
@@ -197,7 +195,8 @@ uint64_t TableStore::restore(table::TableId id, std::shared_ptr<const SealedBatc
     const std::lock_guard lock(mutex_);
     Table& target = open(id);
     close_hot_batch(target);
-    target.captured_since_ns = std::min(target.captured_since_ns.value_or(INT64_MAX), batch->extent.min_ns);
+    for (std::optional<int64_t>* since_ns : {&target.restored_since_ns, &captured_since_ns_})
+        *since_ns = std::min(since_ns->value_or(INT64_MAX), batch->extent.min_ns);
     const uint64_t first_row = target.next_row;
     target.next_row += batch->extent.rows;
     add_sealed(target, {first_row, std::move(batch)});

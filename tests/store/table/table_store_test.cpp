@@ -150,6 +150,15 @@ TEST_CASE("a flood evicts from its own table and the budget matches the heap") {
     CHECK(flooded.complete_since_ns == flooded.oldest_ns);
 }
 
+TEST_CASE("a table without restored rows is complete since the oldest restored row of any table") {
+    TableStore earlier({});
+    append_exit(earlier, 3);
+    earlier.seal_all();
+    TableStore tables({.started_ns = 7});
+    (void)tables.restore(TableId::proc_exit_events, earlier.sealed_batches(TableId::proc_exit_events, 0)[0].batch);
+    CHECK(tables.statistics(TableId::http_events).complete_since_ns == 3);
+}
+
 TEST_CASE("a row that is larger than the table budget is evicted") {
     TableStore tables({.bytes_max = 1000});
     std::mt19937_64 random(1);
