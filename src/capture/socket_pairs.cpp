@@ -22,9 +22,16 @@ uint64_t key_of_sequences(uint32_t sent, uint32_t received) {
 
 }  // namespace
 
-void SocketEnd::set_owner(const Owner& owner) {
-    own = owner;
-    if (const auto peer = other_end.lock(); peer && peer->other_end.lock().get() == this) peer->other = owner;
+void SocketEnd::publish() const {
+    if (const auto peer = other_end.lock(); peer && peer->other_end.lock().get() == this) peer->other = own;
+}
+
+RemoteRow SocketEnd::remote_row(Role role, bool is_plaintext, bool is_unanswered) const {
+    if (!other.has_rows[is_plaintext]) return RemoteRow::none;
+    // A server that hangs may never read the request.
+    if (role == Role::client) return is_unanswered && !other.has_unanswered ? RemoteRow::none : RemoteRow::present;
+    const bool is_stream_reset = is_unanswered && !is_closed;
+    return other.has_unanswered || is_stream_reset ? RemoteRow::unanswered : RemoteRow::present;
 }
 
 void SocketPairs::add_stream(const std::shared_ptr<SocketEnd>& end, const SocketEvent& event) {

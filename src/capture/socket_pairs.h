@@ -4,7 +4,7 @@
 
 #include <map>
 #include <memory>
-#include <optional>
+#include <utility>
 
 namespace belfry::capture {
 
@@ -12,20 +12,23 @@ namespace belfry::capture {
 struct SocketEnd {
     struct Owner {
         table::Uint128 upid;
-        bool has_plaintext = false;  // from a TLS library
+        std::array<bool, 2> has_rows{};  // on the wire and in TLS plaintext; a proxy that uses `splice` has none
+        bool has_unanswered = false;     // it was closed with an HTTP request pending
     };
 
     Owner own;
-    std::optional<Owner> other;  // stays after the other end is closed
+    Owner other;  // zero if it is not captured; stays after it is closed
     std::weak_ptr<SocketEnd> other_end;
     bool is_accepted = false;  // after capture began, so a captured client was seen before it
     bool is_closed = false;
 
-    void set_owner(const Owner& owner);
-    /// The process that has the same exchanges as this end has in a layer; zero if there is none.
-    [[nodiscard]] table::Uint128 remote_upid(bool is_plaintext) const {
-        return other && (other->has_plaintext || !is_plaintext) ? other->upid : table::Uint128{};
+    /// Changes a member of `own`, and the other end's copy.
+    template <typename T>
+    void update(T& member, const T& value) {
+        if (std::exchange(member, value) != value) publish();
     }
+    void publish() const;
+    [[nodiscard]] RemoteRow remote_row(Role role, bool is_plaintext, bool is_unanswered) const;
 };
 
 /// Finds the two ends of local connections, which arrive in either order. NAT changes addresses and ports, but neither TCP's

@@ -84,6 +84,15 @@ class Tracker::State {
         advance(event.time_ns);
     }
 
+    void on_killed(const ProcessEvent& event) {
+        for (TrackerEntry& entry : entries_) {
+            if (entry.connection.upid != event.upid || entry.connection.transport != Transport::stream) continue;
+            fail_unanswered(entry.connection, event.time_ns);
+            for_each_layer(entry.connection, &Conversation::close, event.time_ns);
+            account(entry);
+        }
+    }
+
     void advance(int64_t now_ns) { exchanges_.write_deferred(now_ns); }
 
     void flush(int64_t now_ns) {
@@ -124,7 +133,6 @@ class Tracker::State {
         if (event.decrypted && !connection.plaintext) {
             connection.plaintext = std::make_unique<Connection::Layer>();
             connection.plaintext->conversation.fix_role(connection.wire.conversation.role());
-            connection.end->set_owner({event.upid, true});
         }
         Connection::Layer& layer = event.decrypted ? *connection.plaintext : connection.wire;
         if (layer.first_ns == 0) layer.first_ns = event.time_ns;
@@ -140,6 +148,9 @@ class Tracker::State {
             feed(connection, layer, event.sent, {event.bytes, event.missing_bytes, event.time_ns});
             next_offset = event.offset + event.bytes.size() + event.missing_bytes;
         }
+        if (layer.conversation.protocol() != Protocol::unknown &&
+            event.sent == (layer.conversation.role() == Role::client))
+            connection.end->update(connection.end->own.has_rows[event.decrypted], true);
         if (connection.wire.conversation.finished()) ignore(entry);
         account(entry);
     }
@@ -160,7 +171,8 @@ class Tracker::State {
         if (connection.protocol() == Protocol::dns && event.sent == (connection.role() == Role::client)) {
             // At a server, the next query from the same port can be another client's.
             if (!connection.end || !event.sent)
-                connection.end = std::make_shared<SocketEnd>(SocketEnd{.own = {event.upid}});
+                connection.end =
+                    std::make_shared<SocketEnd>(SocketEnd{.own = {.upid = event.upid, .has_rows = {true}}});
             pairs_.add_query(connection.end, event);
         }
         if (connection.protocol() != Protocol::unknown) socket.unmatched_datagrams.reset();
@@ -171,9 +183,14 @@ class Tracker::State {
         auto at = index_.lower_bound({.socket_id = event.socket_id});
         while (at != index_.end() && at->first.socket_id == event.socket_id) {
             const Entries::iterator entry = (at++)->second;
-            for_each_layer(entry->connection, &Conversation::fail_unanswered, event.time_ns);
+            fail_unanswered(entry->connection, event.time_ns);
             close(entry, event.time_ns);
         }
+    }
+
+    void fail_unanswered(Connection& connection, int64_t time_ns) {
+        if (connection.end) connection.end->is_closed = true;
+        for_each_layer(connection, &Conversation::fail_unanswered, time_ns);
     }
 
     void on_connect_failed(const SocketEvent& event) {
@@ -237,8 +254,7 @@ class Tracker::State {
 
         Connection& connection = entry.connection;
         if (connection.upid != event.upid && !connection.traffic.empty()) traffic_.report(connection, event.time_ns);
-        if (connection.end && connection.upid != event.upid)
-            connection.end->set_owner({event.upid, connection.plaintext != nullptr});
+        if (connection.end) connection.end->update(connection.end->own.upid, event.upid);
         if (!connection.end && event.transport == Transport::stream) {
             connection.end = std::make_shared<SocketEnd>(SocketEnd{.own = {event.upid}});
             pairs_.add_stream(connection.end, event);
@@ -339,6 +355,10 @@ Tracker::~Tracker() = default;
 
 void Tracker::on_event(const SocketEvent& event) {
     state_->on_event(event);
+}
+
+void Tracker::on_process(const ProcessEvent& event) {
+    if (event.kind == ProcessEvent::Kind::exit && event.signal != 0) state_->on_killed(event);
 }
 
 void Tracker::advance(int64_t now_ns) {

@@ -22,6 +22,7 @@ struct ExchangeSide {
     bool exports_spans = false;  // it is the client of a span export
     uint64_t netns_inode = 0;
     table::Uint128 remote_upid;  // zero unless the other side is captured too
+    RemoteRow remote_row = RemoteRow::none;
 };
 
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.
@@ -50,6 +51,8 @@ class Tracker {
     Tracker& operator=(const Tracker&) = delete;
 
     void on_event(const SocketEvent& event);
+    /// Fails the pending requests of a killed process, whose sockets are reported as closed only later.
+    void on_process(const ProcessEvent& event);
     /// Writes the rows that have waited long enough for their client. Call it when all events until `now_ns` have been passed.
     void advance(int64_t now_ns);
     /// Writes `conn_stats` and `tcp_stats_events` for the time since the last call, and expires idle state.

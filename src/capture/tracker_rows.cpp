@@ -31,9 +31,11 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     const size_t first = row_.size();
     row_.insert(row_.end(), exchange.cells.begin(), exchange.cells.end());
     if (layout.latency) row_.emplace_back(std::max<int64_t>(0, exchange.end_ns - exchange.start_ns));
-    const table::Uint128 remote_upid =
-        connection_->end ? connection_->end->remote_upid(layer_ != &connection_->wire) : table::Uint128{};
-    if (layout.remote_upid) row_.emplace_back(remote_upid);
+    const ExchangeSide side = side_of(exchange);
+    if (layout.remote_upid) {
+        row_.emplace_back(side.remote_upid);
+        row_.emplace_back(static_cast<int64_t>(side.remote_row));
+    }
     INVARIANT(row_.size() == relation.size(), "a parser gives one cell per column of its protocol");
     Exchange redacted = exchange;
     std::array unchecked = {&redacted.operation, &redacted.path, &redacted.host};
@@ -48,18 +50,27 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
     for (std::string_view* label : unchecked)
         if (label != nullptr && callbacks_.on_exchange) *label = clean_label(*label);
-    const Conversation& conversation = layer_->conversation;
-    const ExchangeSide side{connection_->upid,
-                            conversation.role(),
-                            conversation.protocol(),
-                            connection_->remote.endpoint,
-                            exchange.is_span_export && conversation.role() == Role::client,
-                            connection_->netns_inode,
-                            remote_upid};
-    if (layout.remote_upid && remote_upid == table::Uint128{} && may_precede_client(exchange))
+    if (SocketEnd* end = connection_->end.get()) {
+        end->update(end->own.has_rows[is_plaintext()], true);
+        if (exchange.is_unanswered && end->is_closed) end->update(end->own.has_unanswered, true);
+    }
+    if (layout.remote_upid && side.remote_row == RemoteRow::none && may_precede_client(exchange))
         defer(side, redacted);
     else
         write(row_, side, redacted);
+}
+
+ExchangeSide ExchangeWriter::side_of(const Exchange& exchange) const {
+    const Role role = layer_->conversation.role();
+    const SocketEnd* end = connection_->end.get();
+    return {connection_->upid,
+            role,
+            layer_->conversation.protocol(),
+            connection_->remote.endpoint,
+            exchange.is_span_export && role == Role::client,
+            connection_->netns_inode,
+            end != nullptr ? end->other.upid : table::Uint128{},
+            end != nullptr ? end->remote_row(role, is_plaintext(), exchange.is_unanswered) : RemoteRow::none};
 }
 
 void ExchangeWriter::write(std::span<const table::Cell> row, const ExchangeSide& side, const Exchange& exchange) {
@@ -69,15 +80,15 @@ void ExchangeWriter::write(std::span<const table::Cell> row, const ExchangeSide&
 
 bool ExchangeWriter::may_precede_client(const Exchange& exchange) const {
     const SocketEnd* end = connection_->end.get();
-    if (end == nullptr || layer_->conversation.role() != Role::server || (end->is_accepted && !end->other))
+    if (end == nullptr || layer_->conversation.role() != Role::server ||
+        (end->is_accepted && end->other.upid == table::Uint128{}))
         return false;
     return connection_->transport == Transport::datagram ||
            exchange.end_ns - layer_->first_ns < SocketPairs::LATE_EVENT_NS;
 }
 
 [[gnu::noinline]] void ExchangeWriter::defer(const ExchangeSide& side, const Exchange& exchange) {
-    DeferredRow& row =
-        deferred_.emplace_back(DeferredRow{connection_->end, layer_ != &connection_->wire, side, exchange, row_});
+    DeferredRow& row = deferred_.emplace_back(DeferredRow{connection_->end, is_plaintext(), side, exchange, row_});
     row.exchange.cells = {row.cells.data() + (exchange.cells.data() - row_.data()), exchange.cells.size()};
     const auto for_each_text = [&](const auto& visit) {
         for (std::string_view* label : {&row.exchange.operation, &row.exchange.path, &row.exchange.host})
@@ -99,13 +110,16 @@ bool ExchangeWriter::is_due(const DeferredRow& row, int64_t now_ns) const {
     constexpr size_t ROWS_MAX = 2048;
     constexpr size_t BYTES_MAX = 2 << 20;
     // The clock can also be set back.
-    return row.end->remote_upid(row.is_plaintext) != table::Uint128{} || deferred_.size() > ROWS_MAX ||
-           deferred_bytes_ > BYTES_MAX || std::abs(now_ns - row.exchange.end_ns) >= SocketPairs::LATE_EVENT_NS;
+    return row.end->other.has_rows[row.is_plaintext] || deferred_.size() > ROWS_MAX || deferred_bytes_ > BYTES_MAX ||
+           std::abs(now_ns - row.exchange.end_ns) >= SocketPairs::LATE_EVENT_NS;
 }
 
 void ExchangeWriter::write_oldest_deferred() {
     DeferredRow& row = deferred_.front();
-    row.cells.back() = row.side.remote_upid = row.end->remote_upid(row.is_plaintext);
+    row.side.remote_upid = row.end->other.upid;
+    if (row.end->other.has_rows[row.is_plaintext]) row.side.remote_row = RemoteRow::present;
+    row.cells.end()[-2] = row.side.remote_upid;
+    row.cells.back() = static_cast<int64_t>(row.side.remote_row);
     write(row.cells, row.side, row.exchange);
     deferred_bytes_ -= row.text.size();
     deferred_.pop_front();
@@ -128,7 +142,7 @@ void ExchangeWriter::begin_row(const Layout& layout, int64_t time_ns) {
     add_endpoint(connection_->remote);
     if (layout.local) add_endpoint(connection_->local);
     row_.emplace_back(static_cast<int64_t>(layer_->conversation.role()));
-    if (layout.encrypted) row_.emplace_back(int64_t{layer_ != &connection_->wire});
+    if (layout.encrypted) row_.emplace_back(int64_t{is_plaintext()});
 }
 
 Redactor::Extent ExchangeWriter::extent_of(const table::Relation& relation, size_t column) const {

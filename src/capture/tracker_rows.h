@@ -57,6 +57,8 @@ class ExchangeWriter final : public ExchangeSink {
         std::vector<char> text;  // that the two above refer to
     };
 
+    [[nodiscard]] bool is_plaintext() const { return layer_ != &connection_->wire; }
+    [[nodiscard]] ExchangeSide side_of(const Exchange& exchange) const;
     [[nodiscard]] bool may_precede_client(const Exchange& exchange) const;
     void defer(const ExchangeSide& side, const Exchange& exchange);
     [[nodiscard]] bool is_due(const DeferredRow& row, int64_t now_ns) const;

@@ -23,6 +23,7 @@ struct Rig {
     tests::RecordingSink sink;
     ServiceMetrics metrics{"node-a", 3, sink.sink()};
     table::Metadata metadata;
+    RemoteRow remote_row = RemoteRow::present;  // of captured peers
 
     Rig() {
         for (const auto& [upid, name] : {std::pair{SHOP, "system/shop"}, std::pair{PROXY, "system/proxy"}})
@@ -30,13 +31,14 @@ struct Rig {
                 table::Process{.workload = std::make_shared<table::Workload>(table::Workload{.service_name = name})});
     }
     void serve(std::string_view path, bool failed = false, const Endpoint& client = EPHEMERAL) {
-        metrics.observe(
-            {SHOP, Role::server, Protocol::http, client, false, 0, client == EPHEMERAL ? PROXY : table::Uint128{}},
-            {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
+        metrics.observe({SHOP, Role::server, Protocol::http, client, false, 0,
+                         client == EPHEMERAL ? PROXY : table::Uint128{}, remote_row},
+                        {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
     }
     void call(table::Uint128 upid, const Endpoint& server, Protocol protocol, std::string_view path = "") {
-        metrics.observe({upid, Role::client, protocol, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{}},
-                        {.end_ns = 2000, .operation = "GET", .path = path});
+        metrics.observe(
+            {upid, Role::client, protocol, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{}, remote_row},
+            {.end_ns = 2000, .operation = "GET", .path = path});
     }
     void write(const std::vector<std::string>& instrumented = {}, int64_t now_ms = NOW_MS) {
         metrics.count({.process = [this](auto upid) { return metadata.processes.at(upid); },
@@ -154,4 +156,18 @@ TEST_CASE("a server that is down or hangs has failed calls") {
     CHECK(rig.total("traces_service_graph_request_failed_total", {"shop"}) == 3);
     CHECK(rig.total("traces_service_graph_request_failed_total", {"192.0.2.1:5432"}) == 1);
     CHECK(rig.total(EDGES) == 6);
+}
+
+TEST_CASE("a call counts on the side that has its row") {
+    Rig rig;
+    rig.remote_row = RemoteRow::none;
+    SUBCASE("the server") {
+        rig.serve("/a");
+    }
+    SUBCASE("the client") {
+        rig.call(PROXY, SHOP_PORT, Protocol::http);
+    }
+    rig.write();
+    CHECK(rig.total(EDGES, {R"(client="proxy")", R"(server="shop")"}) == 1);
+    CHECK(rig.total("traces_service_graph_request_server_seconds_count") == 1);
 }

@@ -112,16 +112,58 @@ TEST_CASE("the ends of different connections do not name each other") {
     CHECK(rig.pairs() == "0 0");
 }
 
-TEST_CASE("a plaintext row does not name a peer whose traffic stays encrypted") {
+TEST_CASE("a peer whose traffic is encrypted or spliced is named, but has no row") {
     TwoEnds rig;
     rig.open(Sender::client);
     rig.open(Sender::server);
-    rig.server.decrypted = true;
+    SUBCASE("encrypted") {
+        rig.server.decrypted = true;
+    }
+    SUBCASE("spliced") {
+        rig.select(Sender::client);
+        rig.play(tests::from_client("", 18));
+    }
+    SUBCASE("decrypted only after its request") {
+        rig.client.decrypted = rig.server.decrypted = true;
+        rig.select(Sender::client);
+        rig.play(rig.transfers[1]);
+    }
     rig.exchange(Sender::server);
     CHECK(rig.requests.empty());
     rig.tracker.advance(rig.now_ns + SocketPairs::LATE_EVENT_NS);
     CHECK(rig.requests.size() == 1);
-    CHECK(rig.take_text({"req_path", "remote_upid"}) == "/ 0");
+    CHECK(rig.take_text({"req_path", "remote_upid", "remote_row"}) == "/ 1 0");
+}
+
+TEST_CASE("the first end that closes before the response has the row of the failure") {
+    TwoEnds rig;
+    const auto rows = [&] { return rig.take_text({"trace_role", "resp_status", "remote_row"}); };
+    rig.open(Sender::client);
+    rig.play(rig.transfers[0]);
+    SUBCASE("a client that gives up in the accept backlog") {
+        rig.close();
+        rig.open(Sender::server);
+        rig.exchange(Sender::server);
+        CHECK(rows() == "1 0 0; 2 204 2");
+    }
+    SUBCASE("a client that is killed while the server works") {
+        rig.open(Sender::server);
+        rig.play(rig.transfers[0]);
+        rig.tracker.on_process(
+            {.kind = ProcessEvent::Kind::exit, .time_ns = rig.now_ns, .upid = rig.client.upid, .signal = 9});
+        rig.play(rig.transfers[1]);
+        rig.select(Sender::client);
+        rig.close();
+        CHECK(rows() == "1 0 0; 2 204 2");
+    }
+    SUBCASE("a server that crashes") {
+        rig.open(Sender::server);
+        rig.play(rig.transfers[0]);
+        rig.close();
+        rig.select(Sender::client);
+        rig.close();
+        CHECK(rows() == "2 0 1; 1 0 1");
+    }
 }
 
 TEST_CASE("a datagram that is received without its address belongs to the last destination") {

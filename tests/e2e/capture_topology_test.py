@@ -19,6 +19,14 @@ while True:
     query, peer = udp.recvfrom(512)
     udp.sendto(query[:2] + bytes([0x81, 0x80]) + query[4:], peer)
 """
+LATE_SERVER = """
+import socket
+listener = socket.create_server(("", 8080))
+while True:
+    with listener.accept()[0] as client:
+        if client.makefile().read():  # until the client gives up
+            client.send(b"HTTP/1.1 204 OK\\r\\n\\r\\n")
+"""
 
 
 def calls(server, metric="request_total"):
@@ -69,3 +77,14 @@ def test_commands_fail_if_capture_is_denied_or_an_argument_is_invalid():
         ):
             done = subprocess.run([BINARY, *words, "--data", server.data, *more], capture_output=True, text=True)
             check(done.returncode != 0 and text in done.stdout + done.stderr, done)
+
+
+@in_namespace
+def test_a_timeout_is_one_failed_request_although_the_server_responds_later():
+    with CaptureServer() as server, program(8080, sys.executable, "-c", LATE_SERVER):
+        curl("--max-time", "0.3", f"{URL}/late")
+        clients, servers = both_sides(server, "http_events", 1, "df.req_path == '/late'")
+        both = f"{clients[0]['service']}, {servers[0]['service']}"
+        for service in "", both:
+            rows = server.pxl(name="http_data", args={"path": "/late", "service": service})["http_data"]
+            check_same([(row["side"], row["resp_status"]) for row in rows], [("client", 0)])

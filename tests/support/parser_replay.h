@@ -72,7 +72,7 @@ class ParserReplay final : capture::ExchangeSink {
         const table::Relation& relation = table::schema_of(exchange.table).relation;
         // The protocol's columns follow `encrypted`.
         auto field = std::ranges::find(relation, "encrypted", &table::Field::name) + 1;
-        if (relation.end() - field - (table::find_field(relation, "latency") ? 2 : 1) != std::ssize(exchange.cells))
+        if (relation.end() - field - (table::find_field(relation, "latency") ? 3 : 2) != std::ssize(exchange.cells))
             FAIL("the row does not have the columns of its table");
         std::string row;
         for (const table::Cell& cell : exchange.cells) {

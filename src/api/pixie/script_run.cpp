@@ -139,7 +139,10 @@ Status ScriptRun::execute(pxl::Environment visible) {
     }
     ResultBuffer& results = round_->results.emplace(tables_, *encoder_, round_->context);
     ExportSink exports(parts_, request_, execution_->plan().outputs, round_->context, results);
-    TRY(execution_->run(visible, round_->context, exports));
+    Status ran = execution_->run(visible, round_->context, exports);
+    if (!ran.ok() && ran.error().code == Code::timeout && !round_->context.check().ok())
+        return make_error(Code::timeout, "{} (query.wall_max)", ran.error().message);
+    TRY(std::move(ran));
     TRY(exports.finish_round());
     for (const size_t output : results.ended())
         open_streams_.erase(output);

@@ -47,7 +47,7 @@ class Http1Parser final : public Parser {
             finish_response(sink);
             responses_.abandon();
         }
-        if (responses_in_gap_ || responses_.announces_close()) return;
+        if (responses_in_gap_ || responses_.announces_close() || answered_closing_request_) return;
         if (std::exchange(has_request_, false)) queue_request();
         const HttpMessage response{.end_ns = socket_close.time_ns, .reason = std::string(HTTP_CONNECTION_CLOSED)};
         for (; !pipeline_.empty(); pipeline_.pop_front()) {
@@ -171,6 +171,7 @@ class Http1Parser final : public Parser {
     }
 
     void pop_request() {
+        answered_closing_request_ = pipeline_.empty() && requests_.announces_close();
         if (!pipeline_.empty()) return pipeline_.pop_front();
         // After a final response to `Expect: 100-continue`, the client may omit the body.
         if (requests_.in_body() && requests_.expects_continue()) requests_.abandon();
@@ -195,6 +196,7 @@ class Http1Parser final : public Parser {
     int64_t last_response_ns_ = 0;
     bool has_request_ = false;
     bool is_busy_ = false;
+    bool answered_closing_request_ = false;
     bool drops_payloads_ = false;       // until the pipeline is empty
     bool responses_in_gap_ = false;     // a gap may have hidden responses to pipelined requests
     bool is_paired_ = false;            // a request preceded the current response

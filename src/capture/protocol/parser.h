@@ -52,6 +52,7 @@ struct Exchange {
     bool failed = false;
     bool status_unknown = false;  // it may have failed
     bool is_span_export = false;
+    bool is_unanswered = false;  // HTTP only
 };
 
 class ExchangeSink {

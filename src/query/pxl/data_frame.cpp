@@ -307,6 +307,8 @@ Result<ScriptValue> read_table(Compilation& compilation, const CallArguments& ar
     if (request.columns.empty()) request.columns = columns_except(stored, {});
     const int64_t now_ns = compilation.environment.now_ns;
     if (!is_none(values[2])) request.from_ns = TRY(as_time(values[2], "start_time", now_ns));
+    if (request.from_ns > now_ns && compilation.context.warnings())
+        (void)compilation.context.warnings()->add("start_time is in the future; five minutes ago is '-5m'");
     if (!is_none(values[3])) {
         const int64_t last_ns = TRY(as_time(values[3], "end_time", now_ns));  // inclusive, as in Pixie
         request.to_ns = std::min(last_ns, request.to_ns - 1) + 1;

@@ -29,6 +29,18 @@ bool contains(string_view text, string_view part) {
     return find(text, part) >= 0;
 }
 
+bool contains_any(string_view text, string_view list) {
+    bool is_empty = true;
+    for (size_t from = 0, end = 0; from < list.size(); from = end + 1) {
+        end = std::min(list.find(',', from), list.size());
+        const string_view part = trim_blanks(list.substr(from, end - from));
+        if (part.empty()) continue;
+        if (contains(text, part)) return true;
+        is_empty = false;
+    }
+    return is_empty;
+}
+
 int64_t length(string_view text) {
     return static_cast<int64_t>(text.size());
 }
@@ -73,6 +85,8 @@ std::string bytes_to_hex(string_view bytes) {
 std::vector<Function> string_functions() {
     return {
         row_function<contains>("contains", "Whether the first string contains the second."),
+        row_function<contains_any>(
+            "contains_any", "Whether the string contains an item of a comma-separated list, or the list is empty."),
         row_function<find>("find", "Byte position of the second string in the first, or -1."),
         row_function<length>("length", "Length of a string in bytes."),
         row_function<substring>("substring", "Part of a string, given its start and length in bytes."),

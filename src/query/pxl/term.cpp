@@ -83,7 +83,8 @@ std::optional<Term> short_circuit(std::string_view name, std::span<const Term> a
             return std::nullopt;
         return arguments[index].expression->value->integers[0] != 0;
     };
-    if (name == "contains" && is_constant_term(arguments[1]) && arguments[1].expression->value->string_at(0).empty())
+    if ((name == "contains" || name == "contains_any") && is_constant_term(arguments[1]) &&
+        arguments[1].expression->value->string_at(0).empty())
         return constant_term(Type::boolean, int64_t{1});
     if (name == "select") {
         if (const auto condition = flag(0)) return arguments[*condition ? 1 : 2];
@@ -94,6 +95,18 @@ std::optional<Term> short_circuit(std::string_view name, std::span<const Term> a
         }
     }
     return std::nullopt;
+}
+
+/// Tries a constant regular expression on empty strings, so that its error has a position and needs no rows.
+Status check_pattern(Compilation& compilation, const Expression& call) {
+    const std::string_view name = call.function->name;
+    if (name != "regex_match" && name != "replace" && name != "_match_regex_rule") return {};
+    if (call.arguments[0]->kind != Expression::Kind::constant) return {};
+    Expression trial = call;
+    for (ExpressionPtr& argument : trial.arguments)
+        if (argument->kind != Expression::Kind::constant) argument = constant_term(Type::string, "").expression;
+    (void)TRY(fold_call(compilation, trial));
+    return {};
 }
 
 bool derives_from(const Node* node, const Node* ancestor) {
@@ -217,6 +230,7 @@ Result<Term> call_term(Compilation& compilation, const Function& function, std::
     const bool needs_other_nodes = function.lookup != Lookup::none && compilation.environment.is_distributed;
     if (!needs_other_nodes && std::all_of(arguments.begin(), arguments.end(), is_constant_term))
         return fold_call(compilation, *call);
+    TRY(check_pattern(compilation, *call));
     if (const std::optional<Term> decided = short_circuit(function.name, arguments))
         return with_semantic(*decided, call->semantic);
     if (term.size > TERM_SIZE_MAX)

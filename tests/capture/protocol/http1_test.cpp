@@ -72,7 +72,8 @@ TEST_CASE("captured HTTP/1: a row has all columns") {
                                   {"resp_body", "{}"},
                                   {"resp_body_size", "2"},
                                   {"latency", "3000"},
-                                  {"remote_upid", "0"}};
+                                  {"remote_upid", "0"},
+                                  {"remote_row", "0"}};
     CHECK(rig.take() == std::vector{expected});
     CHECK(rig.requests == std::vector<std::string>{"POST shop /orders true"});
 }
@@ -244,6 +245,9 @@ TEST_CASE("captured HTTP/1: a missing response that is not the server's error is
     SUBCASE("a request on a connection that the server had closed") {
         rig.now_ns += 5'000'000'000;
         rig.play(http_get("/b"));
+    }
+    SUBCASE("a request after the client's own announced close") {
+        rig.play_all({from_client("GET /b HTTP/1.1\r\nConnection: close\r\n\r\n"), http_ok("b"), http_get("/c")});
     }
     SUBCASE("a pipelined request after the announced close") {
         rig.play_all({http_get("/b"), http_get("/c"), http_ok("b", "Connection: close\r\n")});

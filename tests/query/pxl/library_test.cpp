@@ -62,6 +62,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
                                 {"upid", side.upid},
                                 {"trace_role", side.role},
                                 {"remote_upid", side.remote_upid},
+                                {"remote_row", int64_t{side.remote_upid != table::Uint128{}}},
                                 {"local_addr", side.local_addr},
                                 {"local_port", side.local_port},
                                 {"remote_addr", side.remote_addr},
@@ -224,6 +225,12 @@ TEST_CASE("library scripts count a loopback request once") {
         CHECK(run_library_script(name, {{"side", "client"}})[name]["side"] ==
               std::vector<std::string>(2 * ROWS_PER_SIDE, "client"));
     }
+}
+
+TEST_CASE("a service filter shows a local request once, from whichever side it matches") {
+    for (const char* name : {"http_data", "pgsql_data"})
+        for (const auto& [service, sides] : {std::pair{"web", 2}, {"api", 2}, {"web,api", 3}})
+            CHECK(std::ssize(run_library_script(name, {{"service", service}})[name]["time_"]) == sides * ROWS_PER_SIDE);
 }
 
 TEST_CASE("the library's service map names both processes of a local request") {

@@ -86,6 +86,12 @@ TEST_CASE("PxL string functions handle empty and out-of-range arguments") {
     CHECK(call("hex_to_ascii", {"48zz"}).empty());
 }
 
+TEST_CASE("contains_any ignores the blanks and empty items of its list") {
+    CHECK(call("contains_any", {"system/api", "web, api"}) == "1");
+    CHECK(call("contains_any", {"system/api", "web,"}) == "0");
+    CHECK(call("contains_any", {"system/api", " "}) == "1");
+}
+
 TEST_CASE("PxL regular expressions match whole strings and replace every match") {
     CHECK(call("regex_match", {"a.c", "a\nc"}) == "1");
     CHECK(call("regex_match", {"b", "abc"}) == "0");

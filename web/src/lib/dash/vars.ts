@@ -111,11 +111,14 @@ const inQuery = (v: Value): string => {
   return parts.length === 1 ? parts[0]! : `(${parts.join('|')})`;
 };
 
-function written(v: Value, format: string | undefined, kind: 'query' | 'text'): string {
+type Kind = 'query' | 'text' | 'list';
+
+function written(v: Value, format: string | undefined, kind: Kind): string {
   if (v.all && v.allValue && format === undefined) return v.allValue;
   switch (format) {
     case undefined:
     case '':
+      if (kind === 'list') return v.values.join(',');
       return kind === 'text' ? v.texts.join(' + ') : inQuery(v);
     case 'regex':
       return v.values.length === 1
@@ -148,7 +151,7 @@ export function interpolate(
   text: string,
   values: Values,
   moment: Moment,
-  kind: 'query' | 'text' = 'query',
+  kind: Kind = 'query',
 ): string {
   return text.replace(
     REFERENCE,
@@ -163,7 +166,7 @@ export function interpolate(
       const name = a ?? b ?? c ?? '';
       if (Object.hasOwn(values, name)) {
         const v = values[name]!;
-        return v.auto && v.values[0] === AUTO && kind === 'query'
+        return v.auto && v.values[0] === AUTO && kind !== 'text'
           ? promDuration(autoInterval(moment, v.auto))
           : written(v, format ?? old, kind);
       }
