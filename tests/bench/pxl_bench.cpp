@@ -60,10 +60,30 @@ void fill(store::TableStore& tables, std::string* csv) {
         const uint64_t outcome = random() % 20;
         const int64_t status = outcome > 1 ? 200 : (outcome == 0 ? 404 : 500);
         const auto latency = static_cast<int64_t>(latency_ns(random));
-        const table::Cell cells[] = {
-            time_ns, upid,    "10.0.0.2",      40'000, "10.0.0.1", 8080, 2,    0,      1,    1,
-            1,       "{}",    "GET",           path,   "",         0,    "{}", status, "OK", "{}",
-            2,       latency, table::Uint128{}};
+        const table::Cell cells[] = {time_ns,
+                                     upid,
+                                     "10.0.0.2",
+                                     40'000,
+                                     "10.0.0.1",
+                                     8080,
+                                     2,
+                                     0,
+                                     1,
+                                     1,
+                                     1,
+                                     "{}",
+                                     "GET",
+                                     path,
+                                     "",
+                                     0,
+                                     "{}",
+                                     status,
+                                     "OK",
+                                     "{}",
+                                     2,
+                                     latency,
+                                     table::Uint128{},
+                                     0};
         tables.append(table::TableId::http_events, cells);
         if (csv != nullptr)
             *csv += fmt::format("{},{},{},{},{}\n", time_ns, table::to_text(upid), path, status, latency);

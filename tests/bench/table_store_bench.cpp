@@ -69,7 +69,8 @@ void append_rows(store::TableStore& tables, bool unique) {
                                                    exchange.body,
                                                    static_cast<int64_t>(exchange.body.size()),
                                                    noise % 5'000'000,
-                                                   table::Uint128{}};
+                                                   table::Uint128{},
+                                                   0};
         tables.append(TableId::http_events, cells);
     }
     const store::TableStatistics statistics = tables.statistics(TableId::http_events);
