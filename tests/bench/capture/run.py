@@ -74,6 +74,7 @@ def measure_probes(seconds, rounds):
             load("both-sides", PACED_RATE, WARM_UP_S)
             captured = cores()
         before, after = after, cores()
+        samples["workload"].append(after[SIDES[0]])
         for mode in SIDES:
             samples[mode].append(captured[mode] - (before[mode] + after[mode]) / 2)
     return samples
@@ -99,6 +100,7 @@ def measure_cost(scale, rounds):
         return f"{statistics.median(samples):.1%}, from {min(samples):.1%} to {max(samples):.1%}"
 
     belfry, probes = measure_server(10 * scale, rounds), measure_probes(0.5 * scale, 5 * rounds)
+    print(f"The workload without capture, which shows the speed of the cores: {summary(probes['workload'])}")
     for mode in SIDES:
         total = statistics.median(belfry[mode]) + statistics.median(probes[mode])
         print(
