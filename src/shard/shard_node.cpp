@@ -140,8 +140,10 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
         exchange_.receive(from, message);
     });
     parts_.links->on_message(cluster::Channel::shard_reports, [this](cluster::NodeId from, const std::string& message) {
-        if (Result<NodeReport> report = NodeReport::decode(message); report.ok())
-            directory_.update(from, *std::move(report));
+        Result<NodeReport> report = NodeReport::decode(message);
+        if (!report.ok()) return;
+        if (!report->shards.empty()) topic_->set_verified();
+        directory_.update(from, *std::move(report));
     });
 }
 
@@ -217,6 +219,7 @@ void ShardNode::tick_topic() {
     Status may_join = topic_->check_group_members(prefix);
     if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
+    if (may_join.ok()) topic_->set_verified();
     lock.lock();
     if (!may_join.ok()) {
         join_error_ = may_join.error().message;

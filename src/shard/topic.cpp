@@ -188,10 +188,11 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
     for (size_t i = 0; count == 1 && i < rd_kafka_ConsumerGroupDescription_member_count(groups[0]); ++i) {
         const rd_kafka_MemberDescription_t* member = rd_kafka_ConsumerGroupDescription_member(groups[0], i);
         const char* const instance = rd_kafka_MemberDescription_group_instance_id(member);
+        const std::string_view host = rd_kafka_MemberDescription_host(member);  // Kafka sends "/192.0.2.1"
         if (instance != nullptr && !std::string_view(instance).starts_with(prefix))
             return make_error(Code::conflict,
                               "a server outside this cluster, at {}, uses shards.topic; waiting until it stops",
-                              rd_kafka_MemberDescription_host(member));
+                              host.substr(host.find('/') + 1));
     }
     return {};
 }
@@ -263,10 +264,12 @@ std::string ShardTopic::problem() const {
 }
 
 Status ShardTopic::produce(Pieces pieces) {
-    if (is_foreign_)
-        return make_error(Code::unavailable, "this server may not write to the shards; see `belfry shards status`");
-    const auto client = producer();
     TRY(facts());
+    if (is_foreign_ || !is_verified_)
+        return make_error(
+            Code::unavailable,
+            "this server has not verified that shards.topic and shards.bucket are its own; see `belfry shards status`");
+    const auto client = producer();
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
     std::unique_lock probing(probe_mutex_, std::defer_lock);
     if (has_timed_out_ && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);

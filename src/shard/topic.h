@@ -42,6 +42,8 @@ class ShardTopic {
     [[nodiscard]] Result<int64_t> offset_after(uint32_t shard, int64_t time_ms) const;
     /// While the shards belong to another cluster, `produce` fails.
     void set_foreign(bool is_foreign) { is_foreign_ = is_foreign; }
+    /// It also fails until a node of this cluster has verified the topic and the bucket.
+    void set_verified() { is_verified_ = true; }
     /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
     [[nodiscard]] Status check_group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
@@ -76,6 +78,7 @@ class ShardTopic {
     int64_t end_offsets_valid_until_ms_ = INT64_MIN;  // for callers whose `since_ms` is earlier
 
     std::atomic<bool> is_foreign_{false};
+    std::atomic<bool> is_verified_{false};
     mutable std::mutex producer_mutex_;
     std::shared_ptr<rd_kafka_t> producer_;
     kafka::ExternalClient consumer_;

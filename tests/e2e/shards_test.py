@@ -273,6 +273,15 @@ def test_a_restored_backup_takes_no_shards_from_its_original():
         check_a_restored_backup_takes_no_shards_from_its_original(backends)
 
 
+def test_a_node_that_restarts_during_a_bucket_outage_accepts_writes():
+    with own_backends() as backends, backends.cluster(3, count=3) as cluster:
+        backends.bucket.fault = lambda method, key: "throttle"
+        cluster.nodes[2].kill()
+        cluster.nodes[2].start()
+        wait("accepted writes", lambda: write_now(cluster.nodes[2]) == 204)
+        backends.bucket.fault = lambda method, key: None
+
+
 def test_dropped_samples_are_reported():
     with own_backends() as backends:
         with Server(env={**backends.env(count=1), "BELFRY_METRIC__MAX_SERIES_PER_METRIC": "30"}) as server:
@@ -309,6 +318,7 @@ def test_outages_and_wrong_settings_are_reported_by_name():
 
         restart(AWS_SECRET_ACCESS_KEY="hush-wrong")
         expect("AWS_SECRET_ACCESS_KEY")
+        check(write_now(server) == 503, "the topic may be another cluster's, and the checkpoints' age is unknown")
         restart(BELFRY_SHARDS__COUNT="2")
         expect("shards.count is 2")
         check(write_now(server) == 503, "data would go to the wrong shard")
