@@ -11,9 +11,6 @@ namespace belfry::capture {
 /// The values of the `trace_role` column.
 enum class Role : uint8_t { unknown = 0, client = 1, server = 2 };
 
-/// The values of the `remote_row` column: what the peer has recorded of the same request.
-enum class RemoteRow : uint8_t { none = 0, present = 1, unanswered = 2 };
-
 enum class Transport : uint8_t { stream, datagram };
 
 struct Endpoint {

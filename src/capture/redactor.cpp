@@ -115,7 +115,7 @@ bool names_credentials(std::string_view name) {
 /// `after_colon` begins with the value. A numeric `session_id`, as in Kafka's Fetch, is not a credential.
 bool is_short_secret_name(std::string_view name, std::string_view after_colon) {
     if (name == "session_id") return after_colon.substr(after_blanks(after_colon, 0)).starts_with('"');
-    constexpr std::string_view NAMES[] = {"pass", "auth", "jwt", "otp", "pin", "cvv", "cvc", "sessionid"};
+    constexpr std::string_view NAMES[] = {"pass", "auth", "jwt", "otp", "pin", "cvv", "cvc", "csrf", "sessionid"};
     return std::ranges::any_of(NAMES, [&](std::string_view known) {
         return known.size() == name.size() && equals_ignoring_case(known, name);
     });

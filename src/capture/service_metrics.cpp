@@ -156,7 +156,7 @@ void ServiceMetrics::count_served(const Party& server,
             trend::count_call(*edge, {.failed = request.failed, .server_ns = request.duration_ns});
     } else if (client.service->instrumented_until_ms <= now_ms) {
         trend::Row* edge = edge_row({client.name, name, "", ""}, now_ms);
-        if (edge != nullptr && request.remote_row == RemoteRow::none)
+        if (edge != nullptr && !request.remote_traced)
             trend::count_call(*edge, {.failed = request.failed, .server_ns = request.duration_ns});
         else if (edge != nullptr)  // the client's side counts the call
             trend::add_server_duration(*edge, request.duration_ns);
@@ -181,7 +181,7 @@ void ServiceMetrics::count_call(
     if (is_captured && is_instrumented(to->server, now_ms)) return;
     trend::CallOutcome call{.failed = request.failed};
     if (request.connect_error == 0) call.client_ns = request.duration_ns;
-    if (!is_captured || (request.remote_row == RemoteRow::none && !request.failed)) call.server_ns = call.client_ns;
+    if (!is_captured || (!request.remote_traced && !request.failed)) call.server_ns = call.client_ns;
     if (trend::Row* edge =
             edge_row({client.name, to->server, to->connection_type, is_captured ? "" : "server"}, now_ms))
         trend::count_call(*edge, call);

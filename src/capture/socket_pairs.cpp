@@ -26,14 +26,6 @@ void SocketEnd::publish() const {
     if (const auto peer = other_end.lock(); peer && peer->other_end.lock().get() == this) peer->other = own;
 }
 
-RemoteRow SocketEnd::remote_row(Role role, bool is_plaintext, bool is_unanswered) const {
-    if (!other.has_rows[is_plaintext]) return RemoteRow::none;
-    // A server that hangs may never read the request.
-    if (role == Role::client) return is_unanswered && !other.has_unanswered ? RemoteRow::none : RemoteRow::present;
-    const bool is_stream_reset = is_unanswered && !is_closed;
-    return other.has_unanswered || is_stream_reset ? RemoteRow::unanswered : RemoteRow::present;
-}
-
 void SocketPairs::add_stream(const std::shared_ptr<SocketEnd>& end, const SocketEvent& event) {
     const auto [received, sent] = event.initial_sequences;
     const bool is_new = event.kind == SocketEvent::Kind::open;

@@ -13,7 +13,7 @@ struct SocketEnd {
     struct Owner {
         table::Uint128 upid;
         std::array<bool, 2> has_rows{};  // on the wire and in TLS plaintext; a proxy that uses `splice` has none
-        bool has_unanswered = false;     // it was closed with an HTTP request pending
+        int64_t request_ns = 0;          // of the latest bytes from the client; published only at the close
     };
 
     Owner own;
@@ -28,7 +28,6 @@ struct SocketEnd {
         if (std::exchange(member, value) != value) publish();
     }
     void publish() const;
-    [[nodiscard]] RemoteRow remote_row(Role role, bool is_plaintext, bool is_unanswered) const;
 };
 
 /// Finds the two ends of local connections, which arrive in either order. NAT changes addresses and ports, but neither TCP's

@@ -87,7 +87,7 @@ class Tracker::State {
     void on_killed(const ProcessEvent& event) {
         for (TrackerEntry& entry : entries_) {
             if (entry.connection.upid != event.upid || entry.connection.transport != Transport::stream) continue;
-            fail_unanswered(entry.connection, event.time_ns);
+            for_each_layer(entry.connection, &Conversation::fail_unanswered, event.time_ns);
             for_each_layer(entry.connection, &Conversation::close, event.time_ns);
             account(entry);
         }
@@ -149,8 +149,10 @@ class Tracker::State {
             next_offset = event.offset + event.bytes.size() + event.missing_bytes;
         }
         if (layer.conversation.protocol() != Protocol::unknown &&
-            event.sent == (layer.conversation.role() == Role::client))
+            event.sent == (layer.conversation.role() == Role::client)) {
             connection.end->update(connection.end->own.has_rows[event.decrypted], true);
+            if (!layer.conversation.finished()) connection.end->own.request_ns = event.time_ns;
+        }
         if (connection.wire.conversation.finished()) ignore(entry);
         account(entry);
     }
@@ -183,14 +185,9 @@ class Tracker::State {
         auto at = index_.lower_bound({.socket_id = event.socket_id});
         while (at != index_.end() && at->first.socket_id == event.socket_id) {
             const Entries::iterator entry = (at++)->second;
-            fail_unanswered(entry->connection, event.time_ns);
+            for_each_layer(entry->connection, &Conversation::fail_unanswered, event.time_ns);
             close(entry, event.time_ns);
         }
-    }
-
-    void fail_unanswered(Connection& connection, int64_t time_ns) {
-        if (connection.end) connection.end->is_closed = true;
-        for_each_layer(connection, &Conversation::fail_unanswered, time_ns);
     }
 
     void on_connect_failed(const SocketEvent& event) {
@@ -323,7 +320,10 @@ class Tracker::State {
 
     void erase(Entries::iterator entry) {
         if (entry->is_connection()) --stats_.connections;
-        if (entry->connection.end) entry->connection.end->is_closed = true;
+        if (const auto& end = entry->connection.end) {
+            end->is_closed = true;
+            end->publish();
+        }
         entries_bytes_ -= entry->memory_bytes;
         cache_[entry->key.socket_id % cache_.size()].reset();
         index_.erase(entry->key);

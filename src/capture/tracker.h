@@ -22,7 +22,7 @@ struct ExchangeSide {
     bool exports_spans = false;  // it is the client of a span export
     uint64_t netns_inode = 0;
     table::Uint128 remote_upid;  // zero unless the other side is captured too
-    RemoteRow remote_row = RemoteRow::none;
+    bool remote_traced = false;  // it has rows for this connection too
 };
 
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.

@@ -34,7 +34,7 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     const ExchangeSide side = side_of(exchange);
     if (layout.remote_upid) {
         row_.emplace_back(side.remote_upid);
-        row_.emplace_back(static_cast<int64_t>(side.remote_row));
+        row_.emplace_back(static_cast<int64_t>(side.remote_traced));
     }
     INVARIANT(row_.size() == relation.size(), "a parser gives one cell per column of its protocol");
     Exchange redacted = exchange;
@@ -50,11 +50,8 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
     for (std::string_view* label : unchecked)
         if (label != nullptr && callbacks_.on_exchange) *label = clean_label(*label);
-    if (SocketEnd* end = connection_->end.get()) {
-        end->update(end->own.has_rows[is_plaintext()], true);
-        if (exchange.is_unanswered && end->is_closed) end->update(end->own.has_unanswered, true);
-    }
-    if (layout.remote_upid && side.remote_row == RemoteRow::none && may_precede_client(exchange))
+    if (SocketEnd* end = connection_->end.get()) end->update(end->own.has_rows[is_plaintext()], true);
+    if (layout.remote_upid && !side.remote_traced && may_precede_client(exchange))
         defer(side, redacted);
     else
         write(row_, side, redacted);
@@ -70,7 +67,7 @@ ExchangeSide ExchangeWriter::side_of(const Exchange& exchange) const {
             exchange.is_span_export && role == Role::client,
             connection_->netns_inode,
             end != nullptr ? end->other.upid : table::Uint128{},
-            end != nullptr ? end->remote_row(role, is_plaintext(), exchange.is_unanswered) : RemoteRow::none};
+            end != nullptr && end->other.has_rows[is_plaintext()]};
 }
 
 void ExchangeWriter::write(std::span<const table::Cell> row, const ExchangeSide& side, const Exchange& exchange) {
@@ -117,12 +114,18 @@ bool ExchangeWriter::is_due(const DeferredRow& row, int64_t now_ns) const {
 void ExchangeWriter::write_oldest_deferred() {
     DeferredRow& row = deferred_.front();
     row.side.remote_upid = row.end->other.upid;
-    if (row.end->other.has_rows[row.is_plaintext]) row.side.remote_row = RemoteRow::present;
+    row.side.remote_traced = row.end->other.has_rows[row.is_plaintext];
     row.cells.end()[-2] = row.side.remote_upid;
-    row.cells.back() = static_cast<int64_t>(row.side.remote_row);
+    row.cells.back() = static_cast<int64_t>(row.side.remote_traced);
     write(row.cells, row.side, row.exchange);
     deferred_bytes_ -= row.text.size();
     deferred_.pop_front();
+}
+
+bool ExchangeWriter::server_read_since(int64_t time_ns) {
+    if (!connection_->end) return false;
+    const auto server = connection_->end->other_end.lock();
+    return (server ? server->own : connection_->end->other).request_ns >= time_ns;
 }
 
 void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {

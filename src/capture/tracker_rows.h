@@ -36,6 +36,7 @@ class ExchangeWriter final : public ExchangeSink {
     [[nodiscard]] bool dropped_events_since(int64_t time_ns) override {
         return callbacks_.last_drop_ns && callbacks_.last_drop_ns() >= time_ns;
     }
+    [[nodiscard]] bool server_read_since(int64_t time_ns) override;
 
   private:
     /// Which of the common columns a table has, and what is remembered of its rows.

@@ -57,7 +57,7 @@ struct SharedColumns {
         gauge("latency", "Time from the first request byte to the last response byte", Semantic::duration_ns)};
     Relation other_side = {
         {"remote_upid", Type::uint128, Semantic::upid, Pattern::general, "The peer, if it is captured on this node"},
-        code("remote_row", "1 if the peer has a row for this request, 2 if that row has no response, otherwise 0")};
+        flag("remote_traced", "Whether the peer has rows for this connection too")};
     Relation socket = joined({process, remote, local, role, {flag("encrypted", "Whether the connection uses TLS")}});
 
     [[nodiscard]] Relation exchange(const Relation& columns) const {

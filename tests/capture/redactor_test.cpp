@@ -150,7 +150,8 @@ TEST_CASE("redactor: URL parameters and names that are secrets only in captured 
 }
 
 TEST_CASE("redactor: short member names and headers that hold credentials") {
-    for (const std::string name : {"pass", "auth", "jwt", "OTP", "pin", "cvv", "cvc", "session_id", "sessionId"})
+    for (const std::string name :
+         {"pass", "auth", "jwt", "OTP", "pin", "cvv", "cvc", "csrf", "session_id", "sessionId"})
         CHECK(shared_redactor().redact(R"({")" + name + R"(":"a","bypass":1})") ==
               R"({")" + name + R"(":"[token]","bypass":1})");
     CHECK(shared_redactor().redact("SAMLResponse=a&n=1") == "SAMLResponse=[token]&n=1");

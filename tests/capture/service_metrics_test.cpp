@@ -23,7 +23,7 @@ struct Rig {
     tests::RecordingSink sink;
     ServiceMetrics metrics{"node-a", 3, sink.sink()};
     table::Metadata metadata;
-    RemoteRow remote_row = RemoteRow::present;  // of captured peers
+    bool remote_traced = true;  // of captured peers
 
     Rig() {
         for (const auto& [upid, name] : {std::pair{SHOP, "system/shop"}, std::pair{PROXY, "system/proxy"}})
@@ -32,13 +32,13 @@ struct Rig {
     }
     void serve(std::string_view path, bool failed = false, const Endpoint& client = EPHEMERAL) {
         metrics.observe({SHOP, Role::server, Protocol::http, client, false, 0,
-                         client == EPHEMERAL ? PROXY : table::Uint128{}, remote_row},
+                         client == EPHEMERAL ? PROXY : table::Uint128{}, remote_traced},
                         {.end_ns = 1000, .operation = "GET", .path = path, .failed = failed});
     }
     void call(table::Uint128 upid, const Endpoint& server, Protocol protocol, std::string_view path = "") {
-        metrics.observe(
-            {upid, Role::client, protocol, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{}, remote_row},
-            {.end_ns = 2000, .operation = "GET", .path = path});
+        metrics.observe({upid, Role::client, protocol, server, false, 0, server == SHOP_PORT ? SHOP : table::Uint128{},
+                         remote_traced},
+                        {.end_ns = 2000, .operation = "GET", .path = path});
     }
     void write(const std::vector<std::string>& instrumented = {}, int64_t now_ms = NOW_MS) {
         metrics.count({.process = [this](auto upid) { return metadata.processes.at(upid); },
@@ -160,7 +160,7 @@ TEST_CASE("a server that is down or hangs has failed calls") {
 
 TEST_CASE("a call counts on the side that has its row") {
     Rig rig;
-    rig.remote_row = RemoteRow::none;
+    rig.remote_traced = false;
     SUBCASE("the server") {
         rig.serve("/a");
     }

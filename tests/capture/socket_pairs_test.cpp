@@ -132,33 +132,37 @@ TEST_CASE("a peer whose traffic is encrypted or spliced is named, but has no row
     CHECK(rig.requests.empty());
     rig.tracker.advance(rig.now_ns + SocketPairs::LATE_EVENT_NS);
     CHECK(rig.requests.size() == 1);
-    CHECK(rig.take_text({"req_path", "remote_upid", "remote_row"}) == "/ 1 0");
+    CHECK(rig.take_text({"req_path", "remote_upid", "remote_traced"}) == "/ 1 0");
 }
 
-TEST_CASE("the first end that closes before the response has the row of the failure") {
+TEST_CASE("a request without a response has a row at its client") {
     TwoEnds rig;
-    const auto rows = [&] { return rig.take_text({"trace_role", "resp_status", "remote_row"}); };
+    const auto rows = [&] { return rig.take_text({"trace_role", "resp_status", "remote_traced"}); };
+    const auto transfer_request = [&](Sender end) {
+        rig.select(end);
+        rig.play(rig.transfers[0]);
+    };
     rig.open(Sender::client);
-    rig.play(rig.transfers[0]);
-    SUBCASE("a client that gives up in the accept backlog") {
+    SUBCASE("if it gives up in the accept backlog") {
+        transfer_request(Sender::client);
         rig.close();
         rig.open(Sender::server);
         rig.exchange(Sender::server);
-        CHECK(rows() == "1 0 0; 2 204 2");
+        CHECK(rows() == "1 0 0; 2 204 1");
     }
-    SUBCASE("a client that is killed while the server works") {
-        rig.open(Sender::server);
-        rig.play(rig.transfers[0]);
+    SUBCASE("from the time at which it is killed") {
+        transfer_request(Sender::client);
         rig.tracker.on_process(
-            {.kind = ProcessEvent::Kind::exit, .time_ns = rig.now_ns, .upid = rig.client.upid, .signal = 9});
-        rig.play(rig.transfers[1]);
-        rig.select(Sender::client);
+            {.kind = ProcessEvent::Kind::exit, .time_ns = rig.now_ns + 7, .upid = rig.client.upid, .signal = 9});
         rig.close();
-        CHECK(rows() == "1 0 0; 2 204 2");
+        CHECK(rig.take_text({"resp_status", "latency"}) == "0 7");
     }
-    SUBCASE("a server that crashes") {
+    SUBCASE("if the server crashes on a connection that was idle") {
         rig.open(Sender::server);
-        rig.play(rig.transfers[0]);
+        CHECK(rig.pairs() == "2 1");
+        rig.now_ns += 2'000'000'000;
+        transfer_request(Sender::client);
+        transfer_request(Sender::server);
         rig.close();
         rig.select(Sender::client);
         rig.close();

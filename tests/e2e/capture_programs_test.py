@@ -106,7 +106,7 @@ def test_curl_and_wget_against_a_python_server():
         check({row["side"] for row in own} == {"client"}, own)
         shown = [row for row in shown if row not in own]
         check_same([(row["req_path"], row["resp_status"], row["resp_body"]) for row in shown], ECHOES * 2)
-        check({row["side"] for row in shown} == {"server"}, shown)
+        check({row["side"] for row in shown} == {"both"}, shown)
 
 
 @in_namespace

@@ -87,4 +87,4 @@ def test_a_timeout_is_one_failed_request_although_the_server_responds_later():
         both = f"{clients[0]['service']}, {servers[0]['service']}"
         for service in "", both:
             rows = server.pxl(name="http_data", args={"path": "/late", "service": service})["http_data"]
-            check_same([(row["side"], row["resp_status"]) for row in rows], [("client", 0)])
+            check_same([(row["service"], row["resp_status"]) for row in rows], [(servers[0]["service"], 0)])

@@ -192,7 +192,7 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
                 : until_close     ? Step::until_close
                 : left_bytes_ > 0 ? Step::content
                                   : Step::complete;
-        framing_.closes |= step_ == Step::until_close;
+        framing_.ends_at_close = step_ == Step::until_close;
         return Event::head;
     }
     if (line_[0] == ' ' || line_[0] == '\t') return std::nullopt;  // obsolete line folding

@@ -28,7 +28,10 @@ class Http1Reader {
     /// Consumes `chunk` up to the next event.
     [[nodiscard]] Event next(Chunk& chunk);
     /// After `head`: the message has no body, whatever its headers say.
-    void omit_body() { step_ = Step::complete; }
+    void omit_body() {
+        step_ = Step::complete;
+        framing_.ends_at_close = false;
+    }
     /// Ends the current message without an event, and skips bytes up to the next start line.
     void abandon();
 
@@ -39,7 +42,7 @@ class Http1Reader {
     [[nodiscard]] bool unframed() const { return step_ == Step::unframed; }
     [[nodiscard]] bool expects_continue() const { return framing_.expects_continue; }
     /// The current or last message is the last one of the connection.
-    [[nodiscard]] bool announces_close() const { return framing_.closes; }
+    [[nodiscard]] bool announces_close() const { return framing_.closes || framing_.ends_at_close; }
     [[nodiscard]] bool upgrades_to_h2c() const { return framing_.h2c; }
     [[nodiscard]] size_t heap_bytes() const { return buffer_.capacity() + message_.heap_bytes(); }
 
@@ -63,6 +66,7 @@ class Http1Reader {
         bool expects_continue = false;
         bool h2c = false;
         bool closes = false;
+        bool ends_at_close = false;
         // For the size of a body whose framing is hidden
         uint64_t largest_chunk_bytes = 0;
         uint64_t framed_body_bytes = 0;

@@ -36,6 +36,19 @@ constexpr GrpcStatus GRPC_STATUSES[] = {{"OK", false},
                                         {"DATA_LOSS", true},
                                         {"UNAUTHENTICATED", false}};
 
+constexpr uint64_t GRPC_DEADLINE_EXCEEDED = 4;
+/// A client rounds its timeout up, and starts its timer before it sends the request.
+constexpr double TIMEOUT_SHARE_MIN = 0.8;
+
+std::optional<double> grpc_timeout_ns(std::string_view text) {
+    constexpr std::string_view UNITS = "HMSmun";
+    constexpr double UNIT_NS[] = {3600e9, 60e9, 1e9, 1e6, 1e3, 1};
+    const size_t unit = text.empty() ? UNITS.npos : UNITS.find(text.back());
+    const std::optional<uint64_t> count = parse_uint(text.substr(0, text.size() - 1));
+    if (unit == UNITS.npos || !count) return std::nullopt;
+    return static_cast<double>(*count) * UNIT_NS[unit];
+}
+
 void emit_message(const HttpMessage& message, uint32_t stream_id, ExchangeSink& sink) {
     const table::Cell cells[] = {int64_t{stream_id}, message.headers_json(), std::string_view(message.body),
                                  static_cast<int64_t>(message.body_bytes)};
@@ -71,6 +84,8 @@ void Http2Stream::add_field(Sender sender,
         content_lengths_[static_cast<size_t>(sender)] = parse_uint(value);
     } else if (name == "grpc-status") {
         grpc_status_ = parse_uint(value);
+    } else if (name == "grpc-timeout") {
+        timeout_ns_ = grpc_timeout_ns(value);
     }
     target.add_header(name, value, options);
 }
@@ -110,6 +125,9 @@ bool Http2Stream::is_grpc() const {
 bool Http2Stream::settle_status() {
     const bool is_unanswered = !has_response() && !has_gap_[SERVER] && (reset_code_ || !response_.reason.empty());
     if (response_.status == HTTP_NO_RESPONSE && !is_unanswered) response_.status = HTTP_STATUS_UNKNOWN;
+    if (!grpc_status_ && reset_code_ == NGHTTP2_CANCEL && timeout_ns_ &&
+        static_cast<double>(response_.end_ns - request_.start_ns) >= TIMEOUT_SHARE_MIN * *timeout_ns_)
+        grpc_status_ = GRPC_DEADLINE_EXCEEDED;
     if (grpc_status_ && *grpc_status_ < std::size(GRPC_STATUSES)) {
         response_.reason = GRPC_STATUSES[*grpc_status_].name;
         return GRPC_STATUSES[*grpc_status_].is_server_error;

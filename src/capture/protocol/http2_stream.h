@@ -40,6 +40,7 @@ class Http2Stream {
     uint32_t response_header_blocks_ = 0;
     std::optional<uint64_t> grpc_status_;
     std::optional<uint32_t> reset_code_;
+    std::optional<double> timeout_ns_;  // from `grpc-timeout`
     // By Sender
     std::array<std::optional<uint64_t>, 2> content_lengths_;
     std::array<bool, 2> has_gap_{};

@@ -255,8 +255,7 @@ void emit_http_exchange(const HttpMessage& request, const HttpMessage& response,
                .host = request.host,
                .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE,
                .status_unknown = request.major_version == 2 && response.reason == HTTP_UNKNOWN_FIELD,
-               .is_span_export = is_span_export(request, response),
-               .is_unanswered = response.status == HTTP_NO_RESPONSE});
+               .is_span_export = is_span_export(request, response)});
 }
 
 bool fails_at_close(const HttpMessage& request,
@@ -264,8 +263,9 @@ bool fails_at_close(const HttpMessage& request,
                     const SocketClose& socket_close,
                     ExchangeSink& sink) {
     const bool was_idle = last_response_ns != 0 && request.start_ns - last_response_ns >= KEEP_ALIVE_IDLE_NS_MIN;
-    const bool was_stale =
-        socket_close.side == Sender::client && was_idle && socket_close.time_ns - request.start_ns <= ROUND_TRIP_NS_MAX;
+    const bool was_stale = socket_close.side == Sender::client && was_idle &&
+                           socket_close.time_ns - request.start_ns <= ROUND_TRIP_NS_MAX &&
+                           !sink.server_read_since(request.start_ns - ROUND_TRIP_NS_MAX);
     return !was_stale && !sink.dropped_events_since(request.start_ns);
 }
 

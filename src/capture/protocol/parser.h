@@ -52,7 +52,6 @@ struct Exchange {
     bool failed = false;
     bool status_unknown = false;  // it may have failed
     bool is_span_export = false;
-    bool is_unanswered = false;  // HTTP only
 };
 
 class ExchangeSink {
@@ -65,6 +64,8 @@ class ExchangeSink {
     virtual void resolved(const Endpoint& /*address*/, std::string_view /*name*/) {}
     /// Whether a response may be missing because the kernel has dropped events, of any socket, since that time.
     [[nodiscard]] virtual bool dropped_events_since(int64_t /*time_ns*/) { return false; }
+    /// Whether this client's server is captured too, and has read from the connection since that time.
+    [[nodiscard]] virtual bool server_read_since(int64_t /*time_ns*/) { return false; }
 };
 
 struct ParserOptions {

@@ -26,7 +26,7 @@ constexpr std::string_view KEYWORDS[] = {
     "auth ",         "auth2 ",       "setuser",     "jsessionid=", "curl ",       "curl\"", "mysql",
     "credential",    "hooks",        "auth\"",      "jwt\"",       "otp\"",       "pin\"",  "cvv\"",
     "cvc\"",         "session_id\"", "sessionid\"", "telegram",    "auth:",       "auth'",  "auth\\",
-    "options_auth",  "options.auth", "_csrf",       "jwt\\",       "otp\\",       "pin\\",  "cvv\\",
+    "options_auth",  "options.auth", "csrf",        "jwt\\",       "otp\\",       "pin\\",  "cvv\\",
     "cvc\\",         "session_id\\", "sessionid\\"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = 13;

@@ -115,6 +115,17 @@ TEST_CASE("captured HTTP/2: RST_STREAM ends a request, which fails if it has no 
     CHECK(rig.tracker.stats().discarded_exchanges == 0);
 }
 
+TEST_CASE("captured HTTP/2: a gRPC stream that is canceled at its deadline has failed") {
+    TrackerRig rig;
+    for (const auto& [id, timeout] : {std::pair{1U, "100m"}, {3U, "100S"}}) {
+        rig.play_all({h2_get(id, "\x84\0\x0cgrpc-timeout\4"s + timeout), h2_ok(id, Http2Frame::end_headers)});
+        rig.now_ns += 99'000'000;
+        rig.play(from_client(h2_frame(Http2Frame::reset, 0, id, "\0\0\0\x08"s)));
+    }
+    CHECK(rig.take_text({"resp_message"}) == "DEADLINE_EXCEEDED; RST_STREAM CANCEL");
+    CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / false"});
+}
+
 TEST_CASE("captured HTTP/2: at the memory limit, headers and bodies are dropped before streams") {
     TrackerRig rig({.redact = false});
     const auto run = [&](uint32_t streams) {

@@ -62,7 +62,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
                                 {"upid", side.upid},
                                 {"trace_role", side.role},
                                 {"remote_upid", side.remote_upid},
-                                {"remote_row", int64_t{side.remote_upid != table::Uint128{}}},
+                                {"remote_traced", int64_t{side.remote_upid != table::Uint128{}}},
                                 {"local_addr", side.local_addr},
                                 {"local_port", side.local_port},
                                 {"remote_addr", side.remote_addr},
@@ -225,6 +225,17 @@ TEST_CASE("library scripts count a loopback request once") {
         CHECK(run_library_script(name, {{"side", "client"}})[name]["side"] ==
               std::vector<std::string>(2 * ROWS_PER_SIDE, "client"));
     }
+}
+
+TEST_CASE("a local HTTP request is shown under its server") {
+    auto rows = run_library_script("http_data")["http_data"];
+    CHECK(std::ranges::count(rows["side"], "both") == ROWS_PER_SIDE);
+    CHECK(std::ranges::count(rows["service"], "system/api") == 2 * ROWS_PER_SIDE);
+}
+
+TEST_CASE("the script of one service accepts its name as in metric labels") {
+    CHECK_FALSE(run_library_script("service", {{"service", "api"}}).empty());
+    CHECK(run_library_script("service", {{"service", "ap"}}).empty());
 }
 
 TEST_CASE("a service filter shows a local request once, from whichever side it matches") {
