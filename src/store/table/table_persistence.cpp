@@ -123,6 +123,7 @@ Status TablePersistence::load_file(const std::string& name, int64_t now_ns) {
 
 Status TablePersistence::maintain(int64_t now_ns) {
     if (now_ns >= flushed_ns_ && now_ns - flushed_ns_ < FLUSH_INTERVAL_NS) return {};
+    tables_.seal_all();
     return flush(now_ns);
 }
 

@@ -34,7 +34,7 @@ class TablePersistence {
     /// Restores the rows of earlier runs. Call it once, before the first row is appended. It cannot fail: a file that cannot be
     /// read is logged and counted, and is deleted if it is corrupt or has another version.
     void load(int64_t now_ns);
-    /// Calls `flush` once per `FLUSH_INTERVAL_NS`. Call it after `TableStore::maintain`.
+    /// Seals the hot batches and calls `flush` once per `FLUSH_INTERVAL_NS`. Call it after `TableStore::maintain`.
     [[nodiscard]] Status maintain(int64_t now_ns);
     /// Writes the batches that were sealed since the last successful call, and deletes obsolete files. At shutdown, call
     /// `TableStore::seal_all` first.

@@ -119,6 +119,15 @@ TEST_CASE("a slow table is flushed once a minute into one file per hour, and its
     CHECK(persisted_files(host).empty());
 }
 
+TEST_CASE("the periodic flush includes the newest rows") {
+    tests::ProcTree host;
+    PersistentRun run(host);
+    host.clock.advance_ms(61'000);
+    run.add_exit({1, 1}, "job");
+    REQUIRE(run.persistence.maintain(host.clock.now_ns()).ok());
+    CHECK(PersistentRun(host).rows() == 1);
+}
+
 TEST_CASE("files of captured rows stay within the byte budget, also after it is lowered") {
     constexpr uint64_t BYTES_MAX = 300'000;
     tests::ProcTree host;
