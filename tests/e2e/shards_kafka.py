@@ -111,9 +111,12 @@ def check_changes_of_the_topic_are_reported(backends, jars):
         run_tool("TopicCommand", "--alter", "--topic", backends.topic, "--partitions", str(SHARD_COUNT + 1))
         expect(f"has {SHARD_COUNT + 1} partitions")
         check(all(shards_test.write_now(node) == 503 for node in cluster.nodes), "writes are rejected")
-        for node in cluster.nodes:
-            node.stop()
         run_tool("TopicCommand", "--delete", "--topic", backends.topic)
+        expect("Unknown topic")
+        logs = lambda: "".join(line for node in cluster.nodes for line in node.output)
+        wait("a consumer drops its partitions", lambda: "desired partition is no longer available" in logs(), 90)
+        for node in cluster.nodes:
+            node.stop(40)
         start_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="false")
         expect("another Kafka topic")
 

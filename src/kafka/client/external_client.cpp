@@ -5,11 +5,15 @@
 #include "base/log.h"
 #include "base/number.h"
 
+#include <future>
+#include <thread>
+
 namespace belfry::kafka {
 namespace {
 
 constexpr uint64_t PROPERTIES_BYTES_MAX = 1ULL << 20;
 constexpr size_t ERROR_BYTES = 512;
+constexpr int64_t CLOSE_MS_MAX = 5'000;
 constexpr int DESCRIBE_MS = 2'000;  // the longest delay of a shutdown
 constexpr int WARNING = 4;          // of syslog
 
@@ -47,6 +51,18 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
 }
 
 }  // namespace
+
+// librdkafka can wait forever for a partition of a deleted topic, so a client that does not close in time is abandoned.
+void ClientCloser::operator()(rd_kafka_t* client) const {
+    // Closing a consumer would wait for an unreachable broker. Offsets are committed by then, and a static member stays in its group.
+    std::packaged_task<void()> destroy(
+        [client] { rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE); });
+    const std::future<void> destroyed = destroy.get_future();
+    std::thread thread(std::move(destroy));
+    if (destroyed.wait_for(std::chrono::milliseconds(CLOSE_MS_MAX)) == std::future_status::ready) return thread.join();
+    thread.detach();
+    log_warn("kafka", "a Kafka client did not close in time", {{"timeout_ms", CLOSE_MS_MAX}});
+}
 
 std::string setting_of(const rd_kafka_conf_t* conf, const char* name) {
     std::array<char, 32> text{};

@@ -16,8 +16,7 @@ namespace belfry::kafka {
 // librdkafka with our errors. Its handles close connections when they go, which takes a moment.
 
 struct ClientCloser {
-    // Closing a consumer would wait for an unreachable broker. Offsets are committed by then, and a static member stays in its group.
-    void operator()(rd_kafka_t* client) const { rd_kafka_destroy_flags(client, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE); }
+    void operator()(rd_kafka_t* client) const;
 };
 using ExternalClient = std::unique_ptr<rd_kafka_t, ClientCloser>;
 struct MessageCloser {
