@@ -22,7 +22,8 @@ class TopicConsumer;
 
 namespace belfry::cluster {
 struct ClusterNode;
-}
+struct ShardHealth;
+}  // namespace belfry::cluster
 
 namespace belfry::ingest::kubernetes {
 class NodePods;
@@ -47,6 +48,7 @@ struct Shared {
     const cluster::ClusterNode* cluster = nullptr;  // null: this server is alone
     std::shared_ptr<ingest::kubernetes::NodePods> node_pods;  // see `node_pod_source`
     const shard::ShardedMetrics* sharded_metrics = nullptr;   // null without shards
+    std::function<cluster::ShardHealth()> shard_health;       // empty without shards
     std::set<const http::Route*> unproxied_routes;            // write routes that any node of a cluster serves
 };
 

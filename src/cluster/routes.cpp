@@ -17,8 +17,10 @@ std::string why_not_writable(const NodeApi& with) {
     return wal.disk_guard == queue::DiskGuard::full ? "the disk is full" : "";
 }
 
-http::Response probe(const NodeApi& with, const http::Request& /*request*/) {
-    const std::string failure = why_not_writable(with);
+http::Response probe(const NodeApi& with, const http::Request& request) {
+    std::string failure = why_not_writable(with);
+    if (failure.empty() && with.shards && !request.param("ignore_shards") && !with.shards().is_writable)
+        failure = "it cannot write to the shards; see `belfry shards status`";
     http::Response out;
     out.status = failure.empty() ? 200 : 503;
     out.content_type = "text/plain; charset=utf-8";
@@ -28,8 +30,10 @@ http::Response probe(const NodeApi& with, const http::Request& /*request*/) {
 }
 
 http::Response list_nodes(const NodeApi& with, const http::Request& /*request*/) {
-    return http::json_response(
-        report_nodes(with.node == nullptr ? std::nullopt : std::optional(with.node->status().poll())));
+    if (with.node == nullptr) return http::json_response(report_nodes(std::nullopt));
+    ClusterFacts facts = with.node->status().poll();
+    if (with.shards) facts.shards = with.shards();
+    return http::json_response(report_nodes(facts));
 }
 
 http::Response change_node(const NodeApi& with,

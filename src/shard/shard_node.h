@@ -77,6 +77,8 @@ class ShardNode {
     };
     /// `with_lag` asks Kafka for the end offsets.
     [[nodiscard]] Facts facts(bool with_lag) const;
+    /// Stays true in an outage of Kafka or the bucket, which affects all nodes alike.
+    [[nodiscard]] bool is_writable() const { return topic_->check_writable().ok(); }
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;

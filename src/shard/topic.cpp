@@ -190,8 +190,7 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
         const char* const instance = rd_kafka_MemberDescription_group_instance_id(member);
         const std::string_view host = rd_kafka_MemberDescription_host(member);  // Kafka sends "/192.0.2.1"
         if (instance != nullptr && !std::string_view(instance).starts_with(prefix))
-            return make_error(Code::conflict,
-                              "a server outside this cluster, at {}, uses shards.topic; waiting until it stops",
+            return make_error(Code::conflict, "a server outside this cluster, at {}, uses shards.topic",
                               host.substr(host.find('/') + 1));
     }
     return {};
@@ -263,12 +262,17 @@ std::string ShardTopic::problem() const {
     return problem_ ? problem_->message : "";
 }
 
-Status ShardTopic::produce(Pieces pieces) {
+Status ShardTopic::check_writable() const {
     TRY(facts());
     if (is_foreign_ || !is_verified_)
         return make_error(
             Code::unavailable,
             "this server has not verified that shards.topic and shards.bucket are its own; see `belfry shards status`");
+    return {};
+}
+
+Status ShardTopic::produce(Pieces pieces) {
+    TRY(check_writable());
     const auto client = producer();
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
     std::unique_lock probing(probe_mutex_, std::defer_lock);

@@ -44,6 +44,7 @@ class ShardTopic {
     void set_foreign(bool is_foreign) { is_foreign_ = is_foreign; }
     /// It also fails until a node of this cluster has verified the topic and the bucket.
     void set_verified() { is_verified_ = true; }
+    [[nodiscard]] Status check_writable() const;
     /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
     [[nodiscard]] Status check_group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.

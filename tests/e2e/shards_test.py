@@ -279,6 +279,9 @@ def test_a_node_that_restarts_during_a_bucket_outage_accepts_writes():
         cluster.nodes[2].kill()
         cluster.nodes[2].start()
         wait("accepted writes", lambda: write_now(cluster.nodes[2]) == 204)
+        nodes = lambda: get(cluster.nodes[2], "/api/v1/belfry/nodes")[1]
+        wait("its shard is reported without a login", lambda: nodes()["unavailable_shards"] > 0)
+        check("no impact" not in str(nodes()), nodes())
         backends.bucket.fault = lambda method, key: None
 
 
@@ -319,6 +322,8 @@ def test_outages_and_wrong_settings_are_reported_by_name():
         restart(AWS_SECRET_ACCESS_KEY="hush-wrong")
         expect("AWS_SECRET_ACCESS_KEY")
         check(write_now(server) == 503, "the topic may be another cluster's, and the checkpoints' age is unknown")
+        probes = [server.request("GET", "/-/writable" + query)[0] for query in ("", "?ignore_shards=true")]
+        check(probes == [503, 200], probes)
         restart(BELFRY_SHARDS__COUNT="2")
         expect("shards.count is 2")
         check(write_now(server) == 503, "data would go to the wrong shard")

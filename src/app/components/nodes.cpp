@@ -54,8 +54,10 @@ void NodesComponent::start() {
 }
 
 void NodesComponent::add_routes(http::Router& router) {
-    cluster::add_node_routes(router,
-                             {.node = node_.get(), .readiness = shared_.readiness, .wal = uses_.data_path.wal()});
+    cluster::add_node_routes(router, {.node = node_.get(),
+                                      .readiness = shared_.readiness,
+                                      .wal = uses_.data_path.wal(),
+                                      .shards = shared_.shard_health});
 }
 
 void NodesComponent::add_status(api::StatusFacts& out) const {

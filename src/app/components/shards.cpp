@@ -4,8 +4,10 @@
 #include "app/keep_rules.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "cluster/health/node_report.h"
 #include "shard/routes.h"
 #include "shard/shard_node.h"
+#include "shard/stats.h"
 
 #include <filesystem>
 
@@ -43,6 +45,9 @@ Status ShardComponent::open() {
                                         .changes = catalog_.changes(),
                                         .links = is_clustered ? &node_context(shared_).links() : nullptr}));
     shared_.sharded_metrics = &node_->metrics();
+    shared_.shard_health = [this] {
+        return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value())};
+    };
     return {};
 }
 

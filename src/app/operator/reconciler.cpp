@@ -143,7 +143,8 @@ void Reconciler::probe(Pass& pass, size_t ordinal) const {
     const std::string ip = status.string_or("podIP", "");
     if (ip.empty() || status.string_or("phase", "") != "Running") return;
     Server& server = pass.cluster.servers[ordinal];
-    const Result<JsonView> writable = call_server(ip, "GET", "/-/writable");
+    // A wrong shard setting must not block the upgrade that corrects it.
+    const Result<JsonView> writable = call_server(ip, "GET", "/-/writable?ignore_shards=true");
     server.writable = writable.ok();
     const bool responds = writable.ok() || writable.error().code == Code::conflict;
     server.running = server.running || responds;

@@ -15,7 +15,8 @@ auto find_node(const Items& items, NodeId node) {
 /// In words of the command and the page: what happens when this node is lost now.
 std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, size_t voters) {
     if (member == nullptr) return "no impact: this node has not replicated the data yet";
-    if (!member->votes) return "no impact: the other nodes have the same data";
+    constexpr std::string_view SHARDS_MOVE = "queries fail until its shards have moved";
+    if (!member->votes) return cluster.shards ? SHARDS_MOVE : "no impact: the other nodes have the same data";
     if (voters == 1) return "the cluster stops: no other node can take over yet";
     if (!cluster.facts.contains(member->node)) return "already down";
     const auto can_store_writes = [&](const RaftMember& other) {
@@ -26,7 +27,7 @@ std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, 
     };
     if (2 * static_cast<size_t>(std::ranges::count_if(cluster.in_log, can_store_writes)) <= voters)
         return "writes stop until quorum is restored";
-    return "no impact: the other nodes keep quorum";
+    return cluster.shards ? SHARDS_MOVE : "no impact: the other nodes keep quorum";
 }
 
 void write_link(JsonWriter& out, const LinkState* link) {
@@ -131,6 +132,7 @@ std::string report_nodes(const std::optional<ClusterFacts>& cluster) {
         return out.take();
     }
     const ClusterFacts& all = *cluster;
+    if (all.shards) out.field("unavailable_shards", all.shards->unavailable);
     size_t voters = 0;
     size_t voters_there = 0;
     uint64_t end = 0;

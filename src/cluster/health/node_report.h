@@ -38,6 +38,11 @@ struct NodeFacts {
 [[nodiscard]] std::string encode_facts(const NodeFacts& facts);
 [[nodiscard]] Result<NodeFacts> decode_facts(std::string_view json);
 
+struct ShardHealth {
+    bool is_writable = false;  // on this node
+    uint64_t unavailable = 0;
+};
+
 /// All that the page of nodes is made of.
 struct ClusterFacts {
     std::string cluster;
@@ -50,6 +55,7 @@ struct ClusterFacts {
     std::map<NodeId, int64_t> clock_ahead_ms;  // of the same nodes, relative to this one
     std::string configured_settings;           // hash of this node's
     bool topics_have_leader = true;
+    std::optional<ShardHealth> shards;  // in sharded mode
 };
 
 /// Of the others that vote the one with most room on its disk; 0: no disk takes writes.

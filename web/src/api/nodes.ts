@@ -26,6 +26,8 @@ export interface Nodes {
   leader?: number;
   voters?: number;
   voters_there?: number;
+  /** Only in sharded mode. */
+  unavailable_shards?: number;
   nodes: Node[];
 }
 

@@ -48,7 +48,7 @@ export default function NodesPage() {
       false,
       [admin],
     ).value.data,
-    degraded = shards?.enabled && areShardsDegraded(shards),
+    degraded = shards?.enabled ? areShardsDegraded(shards) : !!n?.unavailable_shards,
     verdict = n?.cluster ? judge(n) : null;
   return (
     <div class="page">
@@ -105,7 +105,10 @@ const Join = ({ n }: { n: Nodes }) => {
       <header>
         <h2 id="nj">Add a node</h2>
         <span class="sub">
-          run this on a host that has the secret file; the new node replicates the data first
+          run this on a host that has the secret file
+          {n.unavailable_shards === undefined
+            ? '; the new node replicates the data first'
+            : ' and the same [shards] section'}
         </span>
       </header>
       <div class="pbox">
