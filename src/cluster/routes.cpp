@@ -19,7 +19,7 @@ std::string why_not_writable(const NodeApi& with) {
 
 http::Response probe(const NodeApi& with, const http::Request& request) {
     std::string failure = why_not_writable(with);
-    if (failure.empty() && with.shards && !request.param("ignore_shards") && !with.shards().is_writable)
+    if (failure.empty() && with.shards && request.param("ignore_shards") != "true" && !with.shards().is_writable)
         failure = "it cannot write to the shards; see `belfry shards status`";
     http::Response out;
     out.status = failure.empty() ? 200 : 503;
