@@ -4,6 +4,7 @@ Another Belfry is the broker and a Python server is the bucket; their CPU time i
 import collections
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import os
 import random
@@ -21,6 +22,8 @@ from trace_queries_test import attribute, resource  # noqa: E402
 Cost = collections.namedtuple("Cost", "cpu_us above_idle_us bytes cpu_share byte_share")
 SHARDS = 12
 CONNECTIONS = int(os.environ.get("CONNECTIONS", 24))
+SLICES = 4  # of a turn; the speed of shared cores changes within seconds
+SETTLE_S = 0.2  # for the stores to apply the last records
 ITEMS = 2_000  # per request
 FIRST_MS = (int(time.time()) - 120) * 1000
 
@@ -44,7 +47,7 @@ def sample_requests(turn, scale):
 
 
 def line_requests(turn, scale):
-    rng, count = random.Random(turn), 300 * scale
+    rng, count = random.Random(turn), 384 * scale
 
     def stream(request, app):
         times = ((FIRST_MS + 1000 * turn) * 10**6 + request * ITEMS + n for n in range(ITEMS // 50))
@@ -56,7 +59,7 @@ def line_requests(turn, scale):
 
 
 def span_requests(turn, scale):
-    count = 360 * scale
+    count = 384 * scale
 
     def spans(request):
         for n in range(ITEMS):
@@ -85,7 +88,7 @@ def measure(nodes, requests, connections, idle_cores):
     with concurrent.futures.ThreadPoolExecutor(connections) as pool:
         list(pool.map(send, range(connections)))
     wait("no lag", lambda: all(shard.get("lag_records") == 0 for shard in shard_status(nodes[0])["shards"]))
-    time.sleep(1)
+    time.sleep(SETTLE_S)
     used = [node.cpu_s() - start for node, start in zip(nodes, before)]
     sizes, items = [end - start for end, start in zip(consumed(), bytes_before)], len(requests) * ITEMS
     above_idle = sum(used) - idle_cores * (time.monotonic() - began)
@@ -135,17 +138,19 @@ def main():
         for title, (nodes, _) in setups.items():
             print(f"{title}: idle {idle[title]:.1%} of a core, {sum(node.memory_mb() for node in nodes):.0f} MB")
         for item, requests, turns in (
-            ("sample", sample_requests, 5),
+            ("sample", sample_requests, 4),
             ("line", line_requests, 3),
             ("span", span_requests, 3),
         ):
             costs = collections.defaultdict(list)
             for turn in range(turns):
                 loads = {scale: requests(turn, scale) for scale in (1, 2)}
-                for title, (nodes, scale) in setups.items():
-                    costs[title].append(measure(nodes, loads[scale], CONNECTIONS * scale, idle[title]))
+                for part, (title, (nodes, scale)) in itertools.product(range(SLICES), setups.items()):
+                    size = len(loads[scale]) // SLICES
+                    load = loads[scale][part * size : (part + 1) * size]
+                    costs[title].append(measure(nodes, load, CONNECTIONS * scale, idle[title]))
             for title, runs in costs.items():
-                cost = Cost(*map(statistics.median, zip(*runs)))
+                cost = Cost(*map(statistics.mean, zip(*runs)))
                 print(
                     f"{title}: {item} {cost.cpu_us:.3f} µs, {cost.above_idle_us:.3f} above idle, {cost.bytes:.0f} B;"
                     f" the busiest node has {cost.cpu_share:.0%} of the CPU time and {cost.byte_share:.0%} of the bytes",
