@@ -131,7 +131,7 @@ test('variables in queries, in every way of writing them', () => {
     every: value(['a', 'b'], { all: true, many: true, allValue: '.*' }),
   });
   const q = (t: string): string => interpolate(t, v, moment);
-  assert.equal(interpolate('$hosts $one', v, moment, 'list'), 'a.b,c|d x"y');
+  assert.equal(interpolate('$hosts $one', v, moment, 'csv'), 'a.b,c|d x"y');
   assert.equal(q('up{i=~"$host"}'), 'up{i=~"a\\\\.b"}');
   assert.equal(q('up{i=~"$hosts"}'), 'up{i=~"(a\\\\.b|c\\\\|d)"}');
   assert.equal(q('up{i="${one}"}'), 'up{i="x\\"y"}');

@@ -111,15 +111,12 @@ const inQuery = (v: Value): string => {
   return parts.length === 1 ? parts[0]! : `(${parts.join('|')})`;
 };
 
-type Kind = 'query' | 'text' | 'list';
+/** The format of a reference that names none. */
+type Kind = 'query' | 'text' | 'csv';
 
 function written(v: Value, format: string | undefined, kind: Kind): string {
   if (v.all && v.allValue && format === undefined) return v.allValue;
-  switch (format) {
-    case undefined:
-    case '':
-      if (kind === 'list') return v.values.join(',');
-      return kind === 'text' ? v.texts.join(' + ') : inQuery(v);
+  switch (format || kind) {
     case 'regex':
       return v.values.length === 1
         ? escapeRegex(v.values[0]!)

@@ -70,7 +70,7 @@ function withValues(p: Panel, values: Values, title: string): PxlQuery {
   const moment = momentOf(p, 600, title, 0, 3_600_000),
     args = Object.entries(p.pxl.args).map(([name, text]) => [
       name,
-      interpolate(text, values, moment, 'list'),
+      interpolate(text, values, moment, 'csv'),
     ]);
   return { ...p.pxl, args: Object.fromEntries(args) };
 }
