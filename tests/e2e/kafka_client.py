@@ -257,8 +257,11 @@ def test_two_servers_pass_records_on_once_also_when_one_is_killed():
             while time.monotonic() < end and not tower.query('air_temperature{room="cellar"}'):
                 time.sleep(0.2)
             check(tower.query('air_temperature{room="cellar"}'), "what came after the kill")
-            groups = json.loads(shop.request("GET", "/api/v1/belfry/queue/groups")[1])["groups"]
-            lags = {p["topic"]: p["lag"] for g in groups if g["name"] == "belfry" for p in g["positions"]}
+            lags, end = {}, time.monotonic() + 20
+            while time.monotonic() < end and lags != {"air": 0}:  # the offset is committed after the ingestion
+                time.sleep(0.2)
+                groups = json.loads(shop.request("GET", "/api/v1/belfry/queue/groups")[1])["groups"]
+                lags = {p["topic"]: p["lag"] for g in groups if g["name"] == "belfry" for p in g["positions"]}
             check(lags == {"air": 0}, f"its position there: {lags}")
 
 

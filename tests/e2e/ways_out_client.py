@@ -249,7 +249,8 @@ def case_remote_read(directory):
 
 def case_streamed_chunks(directory):
     """The same samples in a Prometheus and in Belfry: streamed reads of both carry the same chunks, bit for bit."""
-    now = int(time.time()) - 60
+    # In the middle of a minute, so that the two samples of `ended` never span one of Prometheus's block boundaries.
+    now = int(time.time()) // 60 * 60 - 90
     with Server(env=QUIET) as server, Prometheus(
         directory, "store", "global: {}\n", "--web.enable-remote-write-receiver"
     ) as store:
