@@ -135,6 +135,7 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     int64_t earliest_ms = 0;
     int64_t trim_due_ms = 0;
     uint64_t saved_bytes = 0;
+    bool has_saved_during_problem = false;
     for (bool goes_on = true; goes_on;) {
         goes_on = pause(OWNER_TICK_MS);
         if (aborted_->wait(0)) break;
@@ -153,15 +154,23 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
             const std::lock_guard lock(mutex_);
             storage_error_ = std::move(error);
         }
-        if (consumer.progress().has_failed) continue;  // the bucket stays as it is until an operator decides
-        const bool is_due =
-            was_reassigned_ || now_ms >= due_ms || consumer.progress().bytes - saved_bytes >= config_.checkpoint_bytes;
+        const ShardConsumer::Progress progress = consumer.progress();
+        const bool has_topic_problem = !parts_.topic.problem().empty();
+        if (!has_topic_problem) has_saved_during_problem = false;
+        // This node may now have the only copy of what it has applied since the last checkpoint.
+        const bool is_urgent =
+            progress.offset > checkpoints.state().offset &&
+            (progress.has_failed ? progress.is_at_gap : has_topic_problem && !has_saved_during_problem);
+        if (progress.has_failed && !is_urgent) continue;  // the bucket stays as it is until an operator decides
+        const bool is_due = is_urgent || was_reassigned_ || now_ms >= due_ms ||
+                            progress.bytes - saved_bytes >= config_.checkpoint_bytes;
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
         if (!goes_on) consumer.store().stop_forwarding();
         Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
         if (saved.ok()) {
             was_reassigned_ = false;
             saved_bytes = *saved;
+            has_saved_during_problem = has_topic_problem;
             due_ms = now_ms + config_.checkpoint_interval_ms;
             continue;
         }

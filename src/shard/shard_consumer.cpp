@@ -50,16 +50,18 @@ void ShardConsumer::run() {
         consumed = consume();
     }
     if (consumed.ok()) return;
+    const bool is_at_gap = consumed.error().code == Code::not_found;
     const std::string error =
-        consumed.error().code == Code::not_found
-            ? fmt::format(
-                  "Kafka no longer has offset {}; set shards.accept_data_loss to continue without the "
-                  "lost records",
-                  progress().offset)
-            : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss skips it", progress().offset,
-                          consumed.error().message);
+        is_at_gap ? fmt::format(
+                        "Kafka no longer has offset {}; set shards.accept_data_loss to continue without the "
+                        "lost records",
+                        progress().offset)
+                  : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss skips it", progress().offset,
+                                consumed.error().message);
     log_error("shard", "a shard has stopped", {{"shard", parts_.shard}, {"error", error}});
     set_error(error, true);
+    const std::lock_guard lock(mutex_);
+    progress_.is_at_gap = is_at_gap;
 }
 
 Status ShardConsumer::seek_past_gap() {

@@ -32,6 +32,7 @@ class ShardConsumer {
         uint64_t bytes = 0;       // consumed so far
         std::string error;        // why it does not advance
         bool has_failed = false;  // and never will
+        bool is_at_gap = false;   // it has failed because Kafka has lost records
     };
     [[nodiscard]] Progress progress() const;
     /// Waits until all records below `offset` are applied. `try_again` if that takes too long.

@@ -187,9 +187,10 @@ Status ShardNode::check_bucket() const {
     if (!shard_config_.shards.accept_data_loss &&
         TRY(Checkpoints({bucket, parts_.files, 0, ""}).has_other_topic(TRY(topic_->facts()).id)) &&
         TRY(topic_->has_committed_offsets().context("shards.brokers")))
-        return make_error(Code::conflict,
-                          "its checkpoints belong to another Kafka topic, and shards.topic is in use with another "
-                          "bucket; correct one of the two settings");
+        return make_error(
+            Code::conflict,
+            "its checkpoints belong to another Kafka topic, and shards.topic is in use with another "
+            "bucket; correct one of the two settings or, if the topic was created again, set shards.accept_data_loss");
     TRY(claim_bucket(bucket, parts_.installation, parts_.single_node));
     const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket));
     if (!final_id || Adoption::is_known(parts_.catalog, *final_id)) return {};

@@ -235,7 +235,8 @@ void ShardTopic::refresh() {
         found = created.ok() ? describe() : created.error();
     }
     if (found.ok() && known && found->id != known->id)
-        found = make_error(Code::conflict, "the topic was deleted and created again; restart Belfry");
+        found = make_error(Code::conflict,
+                           "the topic was deleted and created again; restart all nodes with shards.accept_data_loss");
     lock.lock();
     if (found.ok()) {
         facts_ = *std::move(found);

@@ -1,6 +1,7 @@
 """Sharded mode when Kafka or the bucket has lost data."""
 import concurrent.futures
 import shutil
+import signal
 import time
 
 from cluster_test import wait
@@ -32,21 +33,33 @@ def count_lines(server):
 
 
 def test_a_truncated_partition_neither_hides_new_records_nor_repeats_old_ones():
-    with own_backends() as backends, Server(env=backends.env(count=1)) as server:
+    check_truncated_partition(has_checkpoint=True)
+
+
+def test_records_that_a_truncated_partition_lost_are_kept_once_applied():
+    check_truncated_partition(has_checkpoint=False)
+
+
+def check_truncated_partition(has_checkpoint):
+    interval = "3s" if has_checkpoint else "1h"
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval=interval)) as server:
         broker = backends.broker
         wait_for_shards(server)
         write_lines(server, 3)
-        broker.stop()
+        broker.process.send_signal(signal.SIGSTOP)
         shutil.copytree(broker.data, broker.data + ".earlier")
-        broker.start()
+        broker.process.send_signal(signal.SIGCONT)
         write_lines(server, 5)
         wait("the lines are applied", lambda: not status_text(server) and count_lines(server) == 8)
-        wait_for_checkpoints(server)
+        if has_checkpoint:
+            wait_for_checkpoints(server)
+        backends.bucket.fault = lambda method, key: "throttle"  # or the rebalance would cause a checkpoint
         broker.stop()
         shutil.rmtree(broker.data)
         shutil.move(broker.data + ".earlier", broker.data)
         broker.start()
         wait("the loss is reported", lambda: "no longer has offset" in status_text(server))
+        backends.bucket.fault = lambda method, key: None
         write_lines(server, 20)  # with a new producer, and past the checkpoint's offset
         server.stop()
         server.start()
@@ -56,6 +69,27 @@ def test_a_truncated_partition_neither_hides_new_records_nor_repeats_old_ones():
         server.start()
         wait("a result", lambda: count_lines(server))
         check(count_lines(server) == 28, count_lines(server))
+
+
+def test_the_loss_of_the_topic_or_of_kafka_triggers_a_checkpoint():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+        broker, topic = backends.broker, f"/api/v1/belfry/queue/topics/{backends.topic}"
+
+        def write_and_lose(total, lose):
+            write_lines(server, 5)
+            wait("the lines are applied", lambda: not status_text(server) and count_lines(server) == total)
+            lose()
+            wait("a checkpoint", lambda: shard_status(server)["shards"][0].get("checkpoint_offset", 0) >= total)
+
+        wait_for_shards(server)
+        write_and_lose(5, broker.stop)
+        broker.start()
+        write_and_lose(10, lambda: broker.request("DELETE", topic, headers=broker.admin()))
+        server.kill()
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
+        server.start()
+        wait("a result", lambda: count_lines(server))
+        check(count_lines(server) == 10, count_lines(server))
 
 
 def test_a_missing_state_object_costs_no_data():
