@@ -84,9 +84,9 @@ void EventRing::update_clock_offset() {
 int EventRing::on_record(void* self, void* record, size_t size) {
     auto& ring = *static_cast<EventRing*>(self);
     const std::string_view bytes(static_cast<const char*>(record), size);
-    // Another CPU wrote the records, so none is in this CPU's cache.
+    // Another CPU wrote the records, so none is in this CPU's cache. Each is read once, and should not stay there.
     for (size_t at = 0; at < std::min(size, PREFETCH_BYTES); at += CACHE_LINE_BYTES)
-        __builtin_prefetch(bytes.data() + PREFETCH_BYTES + at);
+        __builtin_prefetch(bytes.data() + PREFETCH_BYTES + at, 0, 0);
     if (bytes.front() >= ebpf::record_process_seen)
         ring.deliver_process(bytes);
     else

@@ -70,61 +70,67 @@ void HotBatch::HotColumn::clear() {
     std::fill(slots.begin(), slots.end(), 0);
 }
 
-size_t HotBatch::HotColumn::memory_bytes() const {
-    return sizeof(HotColumn) + values.capacity() * sizeof(int64_t) + entries.bytes.capacity() +
-           (entries.ends.capacity() + slots.capacity()) * sizeof(uint32_t);
+size_t HotBatch::HotColumn::dictionary_bytes() const {
+    return entries.bytes.capacity() + (entries.ends.capacity() + slots.capacity()) * sizeof(uint32_t);
 }
 
-HotBatch::HotBatch(const table::Relation& relation) {
+HotBatch::HotBatch(const table::Relation& relation) : memory_bytes_(relation.size() * sizeof(HotColumn)) {
     columns_.reserve(relation.size());
     for (const table::Field& field : relation)
         columns_.push_back({.type = field.type});
 }
 
+void HotBatch::put(HotColumn& column, int64_t value) {
+    if (value == column.last_value && extent_.rows > 0) return;
+    std::vector<int64_t>& values = column.values;
+    if (values.capacity() <= extent_.rows) {
+        memory_bytes_ -= values.capacity() * sizeof(int64_t);
+        values.reserve(std::bit_ceil(size_t{extent_.rows} + 1));
+        memory_bytes_ += values.capacity() * sizeof(int64_t);
+    }
+    while (values.size() < extent_.rows)
+        values.push_back(column.last_value);
+    values.push_back(column.last_value = value);
+}
+
 [[gnu::flatten]] void HotBatch::append(std::span<const table::Cell> row) {
     INVARIANT(row.size() == columns_.size(), "a row has one cell per column");
-    // All value buffers have the same capacity.
-    const bool grows = extent_.rows == columns_[0].values.capacity();
+    const size_t rows = extent_.rows;
     pending_.clear();
-    for (size_t index = 0; index < row.size(); ++index) {
-        HotColumn& target = columns_[index];
+    for (const table::Cell* cell = row.data(); HotColumn & target : columns_) {
         if (!uses_dictionary(target.type)) {
-            target.values.push_back(target.type == table::Type::float64
-                                        ? std::bit_cast<int64_t>(std::get<double>(row[index]))
-                                        : std::get<int64_t>(row[index]));
-        } else if (const std::string_view text = entry_bytes_of(row[index], target.type);
-                   extent_.rows > 0 && table::same_text(target.last, text)) {
-            target.values.push_back(target.values.back());
-        } else {
-            memory_bytes_ -= target.memory_bytes();
+            put(target, target.type == table::Type::float64 ? std::bit_cast<int64_t>(std::get<double>(*cell))
+                                                            : std::get<int64_t>(*cell));
+        } else if (const std::string_view text = entry_bytes_of(*cell, target.type);
+                   rows == 0 || !table::same_text(target.last, text)) {
+            memory_bytes_ -= target.dictionary_bytes();
             used_bytes_ -= target.entries.bytes.size();
             target.prefetch(text);
-            pending_.push_back(index);
+            pending_.emplace_back(&target, text);
         }
+        ++cell;
     }
-    for (const size_t index : pending_) {
-        HotColumn& target = columns_[index];
-        const int64_t code = target.code_of(entry_bytes_of(row[index], target.type));
-        target.values.push_back(code);
-        target.last = target.entry(static_cast<size_t>(code));
-        memory_bytes_ += target.memory_bytes();
-        used_bytes_ += target.entries.bytes.size();
+    for (const auto& [target, text] : pending_) {
+        const int64_t code = target->code_of(text);
+        put(*target, code);
+        target->last = target->entry(static_cast<size_t>(code));
+        memory_bytes_ += target->dictionary_bytes();
+        used_bytes_ += target->entries.bytes.size();
     }
     used_bytes_ += row.size() * sizeof(int64_t);
-    if (grows) {
-        memory_bytes_ = 0;
-        for (const HotColumn& target : columns_)
-            memory_bytes_ += target.memory_bytes();
-    }
-    const int64_t time_ns = columns_[0].values.back();
+    const int64_t time_ns = columns_[0].last_value;
     extent_ = {extent_.rows + 1, std::min(extent_.min_ns, time_ns), std::max(extent_.max_ns, time_ns)};
 }
 
 table::Column HotBatch::column(size_t index) const {
     const HotColumn& source = columns_[index];
-    if (!uses_dictionary(source.type)) return make_number_column(source.type, source.values);
-    std::vector<uint32_t> codes(source.values.size());
-    for (size_t row = 0; row < codes.size(); ++row)
+    if (!uses_dictionary(source.type)) {
+        std::vector<int64_t> values(extent_.rows, source.last_value);
+        std::ranges::copy(source.values, values.begin());
+        return make_number_column(source.type, std::move(values));
+    }
+    std::vector<uint32_t> codes(extent_.rows, static_cast<uint32_t>(source.last_value));
+    for (size_t row = 0; row < source.values.size(); ++row)
         codes[row] = static_cast<uint32_t>(source.values[row]);
     return make_dictionary_column(source.type, source.entries, std::move(codes));
 }
@@ -135,13 +141,15 @@ SealedBatch HotBatch::seal() {
     used_bytes_ = 0;
     memory_bytes_ = 0;
     for (HotColumn& source : columns_) {
+        // A constant has the same encoding for any number of rows.
+        if (source.values.size() > 1) source.values.resize(out.extent.rows, source.last_value);
         if (uses_dictionary(source.type))
             encode_dictionary_column(source.values, source.entries, out.bytes);
         else
             encode_integer_column(source.values, out.bytes);
         out.column_ends.push_back(narrow<uint32_t>(out.bytes.size()));
         source.clear();
-        memory_bytes_ += source.memory_bytes();
+        memory_bytes_ += sizeof source + source.values.capacity() * sizeof(int64_t) + source.dictionary_bytes();
     }
     out.bytes.shrink_to_fit();
     return out;

@@ -34,11 +34,12 @@ class HotBatch {
   private:
     struct HotColumn {
         table::Type type = table::Type::int64;
+        uint32_t hash = 0;            // from `prefetch`
+        int64_t last_value = 0;       // also that of all rows after those in `values`
+        std::string_view last;        // the entry of the last row
         std::vector<int64_t> values;  // integers, the bits of floats, or dictionary codes
         DictionaryEntries entries;
         std::vector<uint32_t> slots;  // open addressing: 16 bits of the hash, then the code + 1; 0 is free
-        std::string_view last;        // the entry of the last row
-        uint32_t hash = 0;            // from `prefetch`
 
         [[nodiscard]] std::string_view entry(size_t code) const;
         /// Starts a lookup, so that the cache misses of a row's columns overlap.
@@ -47,11 +48,14 @@ class HotBatch {
         [[nodiscard]] int64_t code_of(std::string_view text);
         void grow_slots();
         void clear();
-        [[nodiscard]] size_t memory_bytes() const;
+        [[nodiscard]] size_t dictionary_bytes() const;
     };
 
+    /// Sets the column's value in the current row.
+    void put(HotColumn& column, int64_t value);
+
     std::vector<HotColumn> columns_;
-    std::vector<size_t> pending_;  // the columns of the current row that await `code_of`
+    std::vector<std::pair<HotColumn*, std::string_view>> pending_;  // the cells of the current row that await `code_of`
     BatchExtent extent_;
     size_t used_bytes_ = 0;
     size_t memory_bytes_ = 0;

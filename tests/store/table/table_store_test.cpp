@@ -91,6 +91,8 @@ TEST_CASE("table scans match a list of rows across sealing and eviction") {
             const TableId id = IDS[random() % IDS.size()];
             std::vector<OwnedRow>& rows = model[id];
             rows.push_back(random_table_row(id, step * 10 + static_cast<int64_t>(random() % 100), random));
+            for (size_t index = 1; rows.size() > 1 && index < rows[0].size(); ++index)  // runs of up to several batches
+                if (random() % (1U << index % 4 * 3) != 0) rows.back()[index] = rows.end()[-2][index];
             append_owned(tables, id, rows.back());
             if (random() % 400 == 0) tables.seal_all();
             if (random() % 20 != 0) continue;

@@ -4,9 +4,7 @@
 #include "capture/probe/bpf/kernel.h"
 #include "capture/probe/bpf/records.h"
 
-enum {
-    WAKEUP_BYTES = 512 << 10
-};  // the reader is woken once per this many pending bytes, and otherwise by its timeout
+enum { WAKEUP_BYTES = 1 << 20 };  // the reader is woken once per this many pending bytes, and otherwise by its timeout
 
 struct {
     __uint(type, BPF_MAP_TYPE_RINGBUF);
