@@ -91,6 +91,28 @@ def test_pxl_needs_a_credential_on_loopback_and_with_authentication_off():
             )
 
 
+def test_pxl_explains_a_future_start_time_and_a_timeout():
+    with Server() as s:
+        response = post(s, s.admin(), script="import px\npx.display(px.DataFrame('logs', start_time='5m'))")[1]
+        check("start_time is in the future" in str(response), response)
+    with Server("--set", "query.wall_max=1s") as s:
+        push_logs(s, ["line"] * 20_000)
+        join = ".merge(df, how='inner', left_on='service', right_on='service', suffixes=['', '_x'])[['service']]"
+        script = (
+            f"import px\ndf = px.DataFrame('logs')[['service']]\npx.display(df{join * 2}.agg(n=('service', px.count)))"
+        )
+        response = post(s, s.admin(), script=script)[1]
+        check("(query.wall_max)" in str(response), response)
+
+
+def test_px_prints_a_remedy_in_full():
+    text = "x" * 150
+    script = f"import px\ndf = px.GetSchemas().head(1)\ndf.other = '{text}'\ndf.remedy = '{text}'\npx.display(df)"
+    with Server() as s:
+        table = belfry(s, "px", "run", "-f", "-", text=script).stdout
+        check(f"x...  {text}\n" in table, table)
+
+
 def test_pxl_permissions_of_keys_and_users_survive_a_restart():
     def may_export(headers):
         status, response = post(s, headers, script=EXPORT)

@@ -131,7 +131,8 @@ std::string_view character_range(std::string_view text, size_t skipped, size_t c
 
 std::string px_table_cell(const PxColumn& column, const JsonView& value) {
     std::string text = printable(semantic_text(column, value), false);
-    if (character_count(text) <= PX_CELL_CHARACTERS_MAX) return text;
+    // A remedy contains a command to copy.
+    if (character_count(text) <= PX_CELL_CHARACTERS_MAX || column.name == "remedy") return text;
     return std::string(character_range(text, 0, PX_CELL_CHARACTERS_MAX - 3)) + "...";
 }
 
