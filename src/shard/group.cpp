@@ -1,5 +1,7 @@
 #include "shard/group.h"
 
+#include "base/log.h"
+
 #include <pthread.h>
 #include <span>
 
@@ -26,12 +28,17 @@ Result<std::unique_ptr<ShardGroup>> ShardGroup::join(const ShardConfig& config,
                                 {"enable.auto.commit", "false"}},
                                {{"client.id", "belfry"}, {"reconnect.backoff.max.ms", "2000"}}, set_callbacks));
     (void)rd_kafka_poll_set_consumer(out->client_.get());
-    const kafka::PartitionList topics(rd_kafka_topic_partition_list_new(1));
-    rd_kafka_topic_partition_list_add(topics.get(), config.topic.c_str(), RD_KAFKA_PARTITION_UA);
-    if (const auto error = rd_kafka_subscribe(out->client_.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
-        return make_error(Code::invalid, "shards.topic: {}", rd_kafka_err2str(error));
+    TRY(out->subscribe());
     out->thread_ = std::thread([group = out.get()] { group->run(); });
     return out;
+}
+
+Status ShardGroup::subscribe() {
+    const kafka::PartitionList topics(rd_kafka_topic_partition_list_new(1));
+    rd_kafka_topic_partition_list_add(topics.get(), topic_.c_str(), RD_KAFKA_PARTITION_UA);
+    if (const auto error = rd_kafka_subscribe(client_.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::invalid, "shards.topic: {}", rd_kafka_err2str(error));
+    return {};
 }
 
 ShardGroup::~ShardGroup() {
@@ -44,6 +51,10 @@ void ShardGroup::run() {
     while (!is_stopping_) {
         const kafka::ExternalMessage message(rd_kafka_consumer_poll(client_.get(), 100));
         if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) set_problem(rd_kafka_message_errstr(message.get()));
+        if (!wants_rebalance_.exchange(false) || !std::exchange(has_empty_assignment_, false)) continue;
+        log_warn("shard", "no shard has an owner; rejoining the consumer group", {{"group", topic_}});
+        (void)rd_kafka_unsubscribe(client_.get());  // unlike a shutdown, this ends a static membership
+        if (const Status subscribed = subscribe(); !subscribed.ok()) set_problem(subscribed.error().message);
     }
 }
 
@@ -54,6 +65,7 @@ void ShardGroup::rebalance(rd_kafka_resp_err_t event, rd_kafka_topic_partition_l
         shards.push_back(static_cast<uint32_t>(partition.partition));
         partition.offset = RD_KAFKA_OFFSET_END;
     }
+    has_empty_assignment_ = is_assigned && shards.empty();
     const bool is_lost = !is_assigned && rd_kafka_assignment_lost(client_.get()) != 0;
     if (!is_stopping_) listener_(is_assigned ? Change::assigned : is_lost ? Change::lost : Change::revoked, shards);
     const auto change = is_assigned ? rd_kafka_incremental_assign : rd_kafka_incremental_unassign;

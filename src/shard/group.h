@@ -32,6 +32,8 @@ class ShardGroup {
 
     /// For Kafka's lag displays only: shards resume at the offset in their checkpoint. Does not block. Any thread.
     void commit(uint32_t shard, int64_t offset);
+    /// Leaves and joins again, if the last rebalance has ended without new shards. Does not block. Any thread.
+    void request_rebalance() { wants_rebalance_ = true; }
     /// The last error of the group; empty after a rebalance. Any thread.
     [[nodiscard]] std::string problem() const;
     /// The membership has ended for good, for example because another process has used its instance ID.
@@ -41,6 +43,7 @@ class ShardGroup {
 
   private:
     ShardGroup(std::string topic, Listener listener) : topic_(std::move(topic)), listener_(std::move(listener)) {}
+    [[nodiscard]] Status subscribe();
     void run();
     void rebalance(rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t& partitions);
     void set_problem(std::string problem);
@@ -50,6 +53,8 @@ class ShardGroup {
     mutable std::mutex mutex_;  // guards problem_
     std::string problem_;
     std::atomic<bool> is_stopping_{false};
+    std::atomic<bool> wants_rebalance_{false};
+    bool has_empty_assignment_ = false;
     kafka::ExternalClient client_;
     std::thread thread_;
 };

@@ -10,6 +10,7 @@ namespace {
 
 constexpr int64_t OWNER_TICK_MS = 200;
 constexpr int64_t OWNER_BACKOFF_MS = 2'000;
+constexpr int64_t URGENT_BACKOFF_MS_MAX = 5'000;
 constexpr int64_t CACHE_TRIM_MS = 2'000;
 
 }  // namespace
@@ -177,7 +178,8 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
         if (saved.error().code == Code::conflict) return saved.take_error();
         set_error(saved.error());
         // Every attempt flushes the stores, so frequent ones would leave many small files.
-        earliest_ms = clock.monotonic_ms() + std::max(OWNER_BACKOFF_MS, config_.checkpoint_interval_ms / 10);
+        earliest_ms = clock.monotonic_ms() + std::clamp(config_.checkpoint_interval_ms / 10, OWNER_BACKOFF_MS,
+                                                        is_urgent ? URGENT_BACKOFF_MS_MAX : INT64_MAX);
     }
     return {};
 }

@@ -202,8 +202,13 @@ Status ShardNode::check_bucket() const {
 
 void ShardNode::tick_topic() {
     if (parts_.clock.monotonic_ms() < next_topic_check_ms_) return;
-    topic_->refresh();
+    const bool is_usable = topic_->refresh();
     if (!topic_->facts().ok()) return;
+    if (const std::unique_lock assigning(assignment_mutex_, std::try_to_lock);
+        assigning && is_usable && std::exchange(is_release_deferred_, false)) {
+        release(unassigned_shards(), false);
+        remove_unassigned_files();
+    }
     next_topic_check_ms_ = parts_.clock.monotonic_ms() + TOPIC_CHECK_INTERVAL_MS;
     std::unique_lock lock(mutex_);
     if (group_ && group_->has_failed()) {
@@ -212,6 +217,11 @@ void ShardNode::tick_topic() {
         lock.unlock();
         return on_assignment(ShardGroup::Change::lost, all_shards(shard_config_.shards.count));
     }
+    // Static members that return inherit their assignment, even the empty one from a time without the topic.
+    const bool is_idle = group_ && is_usable && owners_.empty() &&
+                         std::ranges::none_of(all_shards(shard_config_.shards.count),
+                                              [this](uint32_t shard) { return directory_.find(shard).has_value(); });
+    if (std::exchange(was_idle_, is_idle) && is_idle) group_->request_rebalance();
     if (group_) return;
     lock.unlock();
     // The host name tells a single node from its restored backup.
@@ -233,8 +243,11 @@ void ShardNode::tick_topic() {
 }
 
 // Lost shards stay open until the next assignment, so that queries work while Kafka is down. The bucket fences them.
+// Without a usable topic, no shard is released, because the next owner could not replay its records.
 void ShardNode::on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards) {
-    if (change == ShardGroup::Change::revoked) return release(shards, true);
+    const std::lock_guard assigning(assignment_mutex_);
+    is_release_deferred_ = false;
+    if (change == ShardGroup::Change::revoked && topic_->refresh()) return release(shards, true);
     const bool is_assigned = change == ShardGroup::Change::assigned;
     std::unique_lock lock(mutex_);
     for (const uint32_t shard : shards) {
@@ -244,12 +257,20 @@ void ShardNode::on_assignment(ShardGroup::Change change, const std::vector<uint3
             owners_[shard] = std::make_unique<ShardOwner>(owner_parts_, shard);
     }
     if (!is_assigned) return;
-    std::vector<uint32_t> moved;
-    for (const auto& [shard, owner] : owners_)
-        if (!owner->is_assigned() && shard != ADOPTED_SHARD) moved.push_back(shard);
     lock.unlock();
+    const std::vector<uint32_t> moved = unassigned_shards();
+    is_release_deferred_ = !moved.empty() && !topic_->refresh();
+    if (is_release_deferred_) return;
     release(moved, false);
     remove_unassigned_files();
+}
+
+std::vector<uint32_t> ShardNode::unassigned_shards() const {
+    std::vector<uint32_t> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [shard, owner] : owners_)
+        if (!owner->is_assigned() && shard != ADOPTED_SHARD) out.push_back(shard);
+    return out;
 }
 
 // The shards keep serving reads until their last checkpoint is written.

@@ -94,6 +94,7 @@ class ShardNode {
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();
+    [[nodiscard]] std::vector<uint32_t> unassigned_shards() const;
     void remove_checkpoint_copy(uint32_t shard) const;
     [[nodiscard]] std::vector<std::shared_ptr<ShardConsumer>> consumers() const;
     [[nodiscard]] Result<std::shared_ptr<datapath::DataPath>> find_data_path(uint32_t shard, int64_t offset) const;
@@ -111,7 +112,10 @@ class ShardNode {
     const ShardOwner::Parts owner_parts_;
     int64_t next_topic_check_ms_ = 0;  // of `tick_topic`; monotonic
 
-    std::mutex adopt_mutex_;    // keeps the stages in order
+    std::mutex adopt_mutex_;       // keeps the stages in order
+    std::mutex assignment_mutex_;  // held while an assignment is applied; guards the next
+    bool is_release_deferred_ = false;
+    bool was_idle_ = false;     // no shard had an owner at the last check of the topic
     std::mutex release_mutex_;  // held while owners are given up; only its holder removes them
     std::mutex report_mutex_;   // keeps reports in order
     mutable std::mutex mutex_;  // guards the next four; taken last

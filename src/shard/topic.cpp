@@ -225,7 +225,7 @@ Result<ShardTopic::Facts> ShardTopic::describe() {
     return out;
 }
 
-void ShardTopic::refresh() {
+bool ShardTopic::refresh() {
     std::unique_lock lock(mutex_);
     const std::optional<Facts> known = facts_;
     lock.unlock();
@@ -237,19 +237,25 @@ void ShardTopic::refresh() {
     if (found.ok() && known && found->id != known->id)
         found = make_error(Code::conflict,
                            "the topic was deleted and created again; restart all nodes with shards.accept_data_loss");
+    const bool is_missing = known && !found.ok() && found.error().code == Code::not_found;
+    if (is_missing)
+        found = make_error(Code::not_found, "{}; if it was deleted, restart all nodes with shards.accept_data_loss",
+                           found.error().message);
     lock.lock();
+    is_missing_ = is_missing;
     if (found.ok()) {
         facts_ = *std::move(found);
         problem_.reset();
         has_changed_ = false;
         handshake_error_.clear();
-        return;
+        return true;
     }
     has_changed_ = has_changed_ || found.error().code == Code::conflict;
     const std::string reason = handshake_error_.explain(found.error());
     problem_ =
         make_error(Code::unavailable, "Kafka topic {} (shards.topic) at {} (shards.brokers): {}{}", config_.topic,
                    config_.brokers, reason, reason == found.error().message ? "" : "; check shards.properties");
+    return false;
 }
 
 Result<ShardTopic::Facts> ShardTopic::facts() const {
@@ -265,6 +271,7 @@ std::string ShardTopic::problem() const {
 
 Status ShardTopic::check_writable() const {
     TRY(facts());
+    if (const std::lock_guard lock(mutex_); is_missing_) return *problem_;
     if (is_foreign_ || !is_verified_)
         return make_error(
             Code::unavailable,

@@ -27,7 +27,8 @@ class ShardTopic {
         bool has_single_replica = false;  // min.insync.replicas is 1
     };
     /// Creates the topic if it is missing, and checks that it still is the same one. Call it every few seconds; it blocks.
-    void refresh();
+    /// Returns whether it is usable.
+    bool refresh();
     /// An error until the first successful `refresh`, and after the topic has changed.
     [[nodiscard]] Result<Facts> facts() const;
     /// Why the last `refresh` failed; empty if it succeeded.
@@ -68,10 +69,11 @@ class ShardTopic {
     const ShardConfig& config_;
     const Clock& clock_;
 
-    mutable std::mutex mutex_;  // guards the next four
+    mutable std::mutex mutex_;  // guards the next five
     std::optional<Facts> facts_;
     std::optional<Error> problem_ = Error(Code::unavailable, "connecting to Kafka (shards.brokers)");
     bool has_changed_ = false;
+    bool is_missing_ = false;
     kafka::HandshakeError handshake_error_;
 
     std::mutex offsets_mutex_;  // held during a request; guards the next two

@@ -7,6 +7,7 @@ import json
 import pathlib
 import random
 import re
+import signal
 import subprocess
 import sys
 import tempfile
@@ -26,7 +27,17 @@ from cluster_test import wait
 from harness import check
 from logs_test import lines_of, push
 from s3_seaweedfs import seaweedfs
-from shards_rig import SHARD_COUNT, Backends, get, restart_all, start_all, wait_for_balance, wait_for_checkpoints
+from shards_rig import (
+    SHARD_COUNT,
+    Backends,
+    NumberedLoad,
+    get,
+    restart_all,
+    shard_status,
+    start_all,
+    wait_for_balance,
+    wait_for_checkpoints,
+)
 
 KAFKA_PORT, TLS_PORT = 9092, 9094  # in the network namespace that `seaweedfs` creates
 USER, PASSWORD = "belfry", "hush-scram"
@@ -121,6 +132,34 @@ def check_changes_of_the_topic_are_reported(backends, jars):
         expect("another Kafka topic")
 
 
+def check_recovery_from_an_empty_broker(backends, jars):
+    """The nodes are frozen during the outage, so they have no time for a checkpoint. This ends the shared broker."""
+    with backends.cluster(checkpoint_interval="1h", session_timeout="60s") as cluster, contextlib.ExitStack() as stack:
+        server, load = cluster.nodes[0], NumberedLoad(cluster)
+        load.advance(20)
+        load.stop()
+        load.check_stored_once(server)
+        for node in cluster.nodes:
+            node.process.send_signal(signal.SIGSTOP)
+        backends.kafka.kill()
+        backends.kafka.wait()
+        directory = stack.enter_context(tempfile.TemporaryDirectory())
+        kafka = start_kafka(
+            jars, directory, KAFKA_PORT, group_initial_rebalance_delay_ms=0, offsets_topic_num_partitions=1
+        )
+        stack.callback(lambda: (kafka.kill(), kafka.wait()))
+        wait_for(KAFKA_PORT, kafka)
+        for node in cluster.nodes:
+            node.process.send_signal(signal.SIGCONT)
+        tool = ["java", "-cp", jars + "/*", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"]
+        tool += ["--bootstrap-server", backends.brokers, "--describe", "--group", backends.topic, "--state"]
+        wait("an empty assignment", lambda: b"Stable" in subprocess.run(tool, capture_output=True).stdout)
+        wait("the shards stay open", lambda: all(s["state"] == "serving" for s in shard_status(server)["shards"]))
+        restart_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
+        wait_for_balance(cluster)
+        load.check_stored_once(server)
+
+
 def main(weed, jars, rounds=20, only=""):
     faults = list(itertools.islice(itertools.cycle(["kill", "restart", "stop"]), int(rounds)))
     checks = {
@@ -148,6 +187,7 @@ def main(weed, jars, rounds=20, only=""):
         "restore": shards_test.check_a_restored_backup_takes_no_shards_from_its_original,
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
         "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
+        "empty broker": lambda backends: check_recovery_from_an_empty_broker(backends, jars),  # must be last
     }
     checks = {name: run for name, run in checks.items() if re.search(only, name)}
     failed = []

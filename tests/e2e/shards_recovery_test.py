@@ -9,11 +9,14 @@ from harness import Server, check
 from logs_test import push
 from shards_rig import (
     Backends,
+    NumberedLoad,
     get,
     make_span,
     own_backends,
+    restart_all,
     send_spans,
     shard_status,
+    wait_for_balance,
     wait_for_checkpoints,
     wait_for_shards,
 )
@@ -90,6 +93,27 @@ def test_the_loss_of_the_topic_or_of_kafka_triggers_a_checkpoint():
         server.start()
         wait("a result", lambda: count_lines(server))
         check(count_lines(server) == 10, count_lines(server))
+
+
+def test_a_broker_that_returns_empty_during_a_bucket_outage_costs_no_applied_records():
+    with own_backends() as backends, backends.cluster(checkpoint_interval="1h", session_timeout="30s") as cluster:
+        broker, server, load = backends.broker, cluster.nodes[0], NumberedLoad(cluster)
+        load.advance(20)
+        load.stop()
+        load.check_stored_once(server)
+        backends.bucket.fault = lambda method, key: "throttle"
+        broker.stop()
+        shutil.rmtree(broker.data)
+        broker.start()
+        for node in cluster.nodes:
+            wait("the remedy is named", lambda: "if it was deleted" in status_text(node))
+        check(server.request("GET", "/-/writable")[0] == 503, "writes are rejected")
+        backends.bucket.fault = lambda method, key: None
+        is_saved = lambda shard: shard.get("checkpoint_offset", -1) == shard.get("offset")
+        wait("checkpoints", lambda: all(map(is_saved, shard_status(server)["shards"])))
+        restart_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
+        wait_for_balance(cluster)
+        load.check_stored_once(server)
 
 
 def test_a_missing_state_object_costs_no_data():
