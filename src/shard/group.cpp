@@ -53,6 +53,7 @@ void ShardGroup::run() {
         if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) set_problem(rd_kafka_message_errstr(message.get()));
         if (!wants_rebalance_.exchange(false) || !std::exchange(has_empty_assignment_, false)) continue;
         log_warn("shard", "no shard has an owner; rejoining the consumer group", {{"group", topic_}});
+        is_joining_ = true;
         (void)rd_kafka_unsubscribe(client_.get());  // unlike a shutdown, this ends a static membership
         if (const Status subscribed = subscribe(); !subscribed.ok()) set_problem(subscribed.error().message);
     }
@@ -65,6 +66,7 @@ void ShardGroup::rebalance(rd_kafka_resp_err_t event, rd_kafka_topic_partition_l
         shards.push_back(static_cast<uint32_t>(partition.partition));
         partition.offset = RD_KAFKA_OFFSET_END;
     }
+    is_joining_ = !is_assigned;
     has_empty_assignment_ = is_assigned && shards.empty();
     const bool is_lost = !is_assigned && rd_kafka_assignment_lost(client_.get()) != 0;
     if (!is_stopping_) listener_(is_assigned ? Change::assigned : is_lost ? Change::lost : Change::revoked, shards);

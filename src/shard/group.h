@@ -36,6 +36,8 @@ class ShardGroup {
     void request_rebalance() { wants_rebalance_ = true; }
     /// The last error of the group; empty after a rebalance. Any thread.
     [[nodiscard]] std::string problem() const;
+    /// It waits for an assignment. Any thread.
+    [[nodiscard]] bool is_joining() const { return is_joining_; }
     /// The membership has ended for good, for example because another process has used its instance ID.
     [[nodiscard]] bool has_failed() const {
         return rd_kafka_fatal_error(client_.get(), nullptr, 0) != RD_KAFKA_RESP_ERR_NO_ERROR;
@@ -54,6 +56,7 @@ class ShardGroup {
     std::string problem_;
     std::atomic<bool> is_stopping_{false};
     std::atomic<bool> wants_rebalance_{false};
+    std::atomic<bool> is_joining_{true};
     bool has_empty_assignment_ = false;
     kafka::ExternalClient client_;
     std::thread thread_;

@@ -24,7 +24,7 @@ class ShardOwner {
         ShardStore::Parts adopted_store;
         datapath::DataPath& local;
         const catalog::Catalog& catalog;
-        const ShardTopic& topic;
+        ShardTopic& topic;
         const s3::Options& bucket;
         std::string node_name;
         std::string directory;  // of all shards

@@ -2,25 +2,69 @@
 
 namespace belfry::shard {
 
-PartitionReader::PartitionReader(const ShardTopic& topic, const std::string& name, uint32_t partition, int64_t offset)
-    : topic_(rd_kafka_topic_new(topic.consumer(), name.c_str(), nullptr)), partition_(static_cast<int32_t>(partition)) {
-    INVARIANT(topic_ != nullptr, "the broker has accepted the topic's name");
-    const int started = rd_kafka_consume_start(topic_, partition_, offset);
-    INVARIANT(started == 0, "the partition and the offset are valid");
+PartitionReader::PartitionReader(
+    ShardTopic& topic, const Clock& clock, const std::string& name, uint32_t partition, int64_t offset)
+    : topic_(topic), clock_(clock), name_(name), partition_(static_cast<int32_t>(partition)), offset_(offset) {
+    start();
 }
 
 PartitionReader::~PartitionReader() {
-    (void)rd_kafka_consume_stop(topic_, partition_);
-    rd_kafka_topic_destroy(topic_);
+    stop();
+}
+
+void PartitionReader::start() {
+    client_ = topic_.consumer();
+    handle_ = rd_kafka_topic_new(client_.get(), name_.c_str(), nullptr);
+    INVARIANT(handle_ != nullptr, "the broker has accepted the topic's name");
+    const int started = rd_kafka_consume_start(handle_, partition_, offset_);
+    INVARIANT(started == 0, "the partition and the offset are valid");
+    checked_ms_ = clock_.monotonic_ms();
+    was_behind_ = is_at_end_ = false;
+}
+
+void PartitionReader::stop() {
+    (void)rd_kafka_consume_stop(handle_, partition_);
+    rd_kafka_topic_destroy(handle_);
+}
+
+// After repeated broker failures, librdkafka can stop fetching without an error.
+bool PartitionReader::has_stalled() {
+    constexpr int64_t CHECK_INTERVAL_MS = 5'000;
+    constexpr int DOUBLINGS_MAX = 4;  // of the interval, so that a fetch over a slow link can finish
+    const int64_t now_ms = clock_.monotonic_ms();
+    if (now_ms - checked_ms_ < (CHECK_INTERVAL_MS << std::min(replacements_, DOUBLINGS_MAX))) return false;
+    checked_ms_ = now_ms;
+    const bool was_behind = std::exchange(was_behind_, false);
+    if (!topic_.problem().empty()) return false;
+    const Result<std::vector<int64_t>> ends = topic_.end_offsets(now_ms - CHECK_INTERVAL_MS / 2);
+    was_behind_ = ends.ok() && (*ends)[static_cast<size_t>(partition_)] > offset_;
+    return was_behind && was_behind_;
 }
 
 Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
-    kafka::ExternalMessage message(rd_kafka_consume(topic_, partition_, timeout_ms));
+    if (timeout_ms > 0 && client_ != topic_.consumer()) {
+        stop();
+        start();
+    }
+    kafka::ExternalMessage message(rd_kafka_consume(handle_, partition_, timeout_ms));
     while (message && message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         is_at_end_ = true;
-        message.reset(rd_kafka_consume(topic_, partition_, 0));
+        replacements_ = 0;
+        offset_ = std::max(offset_, message->offset);  // past any transaction markers
+        message.reset(rd_kafka_consume(handle_, partition_, 0));
     }
-    if (message && message->err == RD_KAFKA_RESP_ERR_NO_ERROR) is_at_end_ = false;
+    if (message && message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        offset_ = message->offset + 1;
+        checked_ms_ = clock_.monotonic_ms();
+        was_behind_ = is_at_end_ = false;
+    }
+    if (!message && timeout_ms > 0 && has_stalled()) {
+        ++replacements_;
+        is_at_end_ = false;
+        const Status replaced = topic_.replace_consumer(client_);
+        return make_error(Code::timeout, "fetching from Kafka has stalled at offset {}; {}", offset_,
+                          replaced.ok() ? "reconnecting" : replaced.error().message);
+    }
     if (!message || message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return message;
     const bool is_gap =
         message->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || message->err == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE;

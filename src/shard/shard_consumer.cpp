@@ -85,7 +85,7 @@ Status ShardConsumer::seek_past_gap() {
 }
 
 Status ShardConsumer::consume() {
-    PartitionReader reader(parts_.topic, parts_.config.topic, parts_.shard, progress().offset);
+    PartitionReader reader(parts_.topic, parts_.clock, parts_.config.topic, parts_.shard, progress().offset);
     while (!is_stopping_) {
         std::vector<kafka::ExternalMessage> messages;
         size_t bytes = 0;
@@ -96,6 +96,7 @@ Status ShardConsumer::consume() {
         }
         TRY(apply_all(messages));
         if (!next.ok() && next.error().code == Code::not_found) return next.take_error();
+        if (!next.ok() && next.error().code == Code::timeout) set_error(next.error().message);
         if (!next.ok())  // librdkafka retries
             log_warn("shard", "cannot fetch from Kafka", {{"shard", parts_.shard}, {"error", next.error().message}});
         if (bytes > 0 && bytes < CONSUME_BATCH_BYTES) linger();

@@ -15,7 +15,8 @@ class ShardConsumer {
     /// The references outlive this.
     struct Parts {
         const ShardConfig& config;
-        const ShardTopic& topic;
+        ShardTopic& topic;
+        const Clock& clock;
         uint32_t shard = 0;
     };
     /// `store` holds the records below `offset`.

@@ -14,6 +14,7 @@ namespace belfry::shard {
 namespace {
 
 constexpr int64_t TOPIC_CHECK_INTERVAL_MS = 5'000;
+constexpr int64_t JOIN_GRACE_MS = 20'000;    // a rebalance can wait for a session timeout and for handovers
 constexpr int64_t CATCH_UP_WAIT_MS = 2'000;  // of a query, for a shard to apply what was acknowledged
 
 LogLimiter local_deletion_log;
@@ -211,7 +212,11 @@ void ShardNode::tick_topic() {
     }
     next_topic_check_ms_ = parts_.clock.monotonic_ms() + TOPIC_CHECK_INTERVAL_MS;
     std::unique_lock lock(mutex_);
-    if (group_ && group_->has_failed()) {
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    if (!group_ || !is_usable || !group_->is_joining())
+        join_deadline_ms_ = now_ms + shard_config_.shards.session_timeout_ms + JOIN_GRACE_MS;
+    if (group_ && (group_->has_failed() || now_ms > join_deadline_ms_)) {
+        log_warn("shard", "cannot join the consumer group; replacing its client", {{"error", group_->problem()}});
         const std::shared_ptr<ShardGroup> failed = std::move(group_);
         join_error_ = failed->problem();
         lock.unlock();

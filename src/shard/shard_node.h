@@ -111,6 +111,7 @@ class ShardNode {
     ShardWriter writer_;
     const ShardOwner::Parts owner_parts_;
     int64_t next_topic_check_ms_ = 0;  // of `tick_topic`; monotonic
+    int64_t join_deadline_ms_ = 0;     // likewise
 
     std::mutex adopt_mutex_;       // keeps the stages in order
     std::mutex assignment_mutex_;  // held while an assignment is applied; guards the next

@@ -55,9 +55,17 @@ Result<AdminReply> admin_request(rd_kafka_t* client,
 
 Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, const Clock& clock) {
     std::unique_ptr<ShardTopic> out(new ShardTopic(config, clock));
-    const kafka::ExternalBroker broker{config.brokers, config.properties};
     TRY(out->open_producer());
-    out->consumer_ = TRY(kafka::open_client(
+    TRY(out->replace_consumer(nullptr));
+    out->poller_ = std::thread([topic = out.get()] { topic->poll(); });
+    return out;
+}
+
+Status ShardTopic::replace_consumer(const std::shared_ptr<rd_kafka_t>& stalled) {
+    const kafka::ExternalBroker broker{config_.brokers, config_.properties};
+    const std::lock_guard lock(consumer_mutex_);
+    if (consumer_ != stalled) return {};
+    consumer_ = TRY(kafka::open_client(
         RD_KAFKA_CONSUMER, broker,
         {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}, {"enable.partition.eof", "true"}},
         {{"client.id", "belfry"},
@@ -68,8 +76,12 @@ Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, 
          {"fetch.min.bytes", "524288"},
          {"fetch.wait.max.ms", "25"},
          {"fetch.queue.backoff.ms", "20"}}));
-    out->poller_ = std::thread([topic = out.get()] { topic->poll(); });
-    return out;
+    return {};
+}
+
+std::shared_ptr<rd_kafka_t> ShardTopic::consumer() const {
+    const std::lock_guard lock(consumer_mutex_);
+    return consumer_;
 }
 
 Status ShardTopic::open_producer() {
@@ -114,7 +126,7 @@ void ShardTopic::poll() {
     while (!is_stopping_) {
         const auto client = producer();
         rd_kafka_poll(client.get(), 100);
-        rd_kafka_poll(consumer_.get(), 0);
+        rd_kafka_poll(consumer().get(), 0);
         for (const auto& old : replaced)
             rd_kafka_poll(old.get(), 0);
         std::erase_if(replaced, [](const auto& old) { return old.use_count() == 1; });

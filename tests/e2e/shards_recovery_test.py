@@ -1,7 +1,10 @@
-"""Sharded mode when Kafka or the bucket has lost data."""
+"""Sharded mode when Kafka or the bucket has lost data, or a Kafka client has stalled."""
 import concurrent.futures
+import contextlib
 import shutil
 import signal
+import subprocess
+import tempfile
 import time
 
 from cluster_test import wait
@@ -114,6 +117,32 @@ def test_a_broker_that_returns_empty_during_a_bucket_outage_costs_no_applied_rec
         restart_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
         wait_for_balance(cluster)
         load.check_stored_once(server)
+
+
+def test_a_stalled_consumer_is_reported_and_replaced():
+    with own_backends() as backends, tempfile.NamedTemporaryFile(buffering=0) as properties:
+        properties.write(b"fetch.wait.max.ms=300000\n")
+        with Server(env=backends.env(count=2, properties=properties.name)) as server:
+            wait_for_shards(server)
+            write_lines(server, 3)
+            wait("the stall is reported", lambda: "has stalled" in status_text(server))
+            wait("it counts as failing", lambda: server.counter("belfry_shards_failing") == 1)
+            properties.truncate(0)  # only a new client reads the file
+            wait("the lines", lambda: count_lines(server) == 3 and not status_text(server))
+
+
+def test_a_group_client_that_cannot_join_is_replaced():
+    with own_backends() as backends, contextlib.ExitStack() as stack:
+        kcat = ["kcat", "-b", backends.brokers]
+        subprocess.run([*kcat, "-P", "-t", "other"], input=b"x", check=True)
+        # Its assignment strategy is incompatible with Belfry's.
+        member = stack.enter_context(subprocess.Popen([*kcat, "-G", backends.topic, "other"], stderr=subprocess.PIPE))
+        stack.callback(member.terminate)
+        check(any(b"assigned" in line for line in member.stderr), "kcat joins")
+        with Server(env=backends.env(count=1)) as server:
+            wait("a new client", lambda: "replacing its client" in "".join(server.output))
+            member.terminate()
+            wait_for_shards(server)
 
 
 def test_a_missing_state_object_costs_no_data():
