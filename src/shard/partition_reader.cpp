@@ -2,9 +2,18 @@
 
 namespace belfry::shard {
 
-PartitionReader::PartitionReader(
-    ShardTopic& topic, const Clock& clock, const std::string& name, uint32_t partition, int64_t offset)
-    : topic_(topic), clock_(clock), name_(name), partition_(static_cast<int32_t>(partition)), offset_(offset) {
+PartitionReader::PartitionReader(ShardTopic& topic,
+                                 ShardTopic& fetcher,
+                                 const Clock& clock,
+                                 const std::string& name,
+                                 uint32_t partition,
+                                 int64_t offset)
+    : topic_(topic),
+      fetcher_(fetcher),
+      clock_(clock),
+      name_(name),
+      partition_(static_cast<int32_t>(partition)),
+      offset_(offset) {
     start();
 }
 
@@ -13,7 +22,7 @@ PartitionReader::~PartitionReader() {
 }
 
 void PartitionReader::start() {
-    client_ = topic_.consumer();
+    client_ = fetcher_.consumer();
     handle_ = rd_kafka_topic_new(client_.get(), name_.c_str(), nullptr);
     INVARIANT(handle_ != nullptr, "the broker has accepted the topic's name");
     const int started = rd_kafka_consume_start(handle_, partition_, offset_);
@@ -42,7 +51,7 @@ bool PartitionReader::has_stalled() {
 }
 
 Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
-    if (timeout_ms > 0 && client_ != topic_.consumer()) {
+    if (timeout_ms > 0 && client_ != fetcher_.consumer()) {
         stop();
         start();
     }
@@ -61,7 +70,7 @@ Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
     if (!message && timeout_ms > 0 && has_stalled()) {
         ++replacements_;
         is_at_end_ = false;
-        const Status replaced = topic_.replace_consumer(client_);
+        const Status replaced = fetcher_.replace_consumer(client_);
         return make_error(Code::timeout, "fetching from Kafka has stalled at offset {}; {}", offset_,
                           replaced.ok() ? "reconnecting" : replaced.error().message);
     }

@@ -7,8 +7,13 @@ namespace belfry::shard {
 /// Consumes one partition from an offset that the caller stores. One thread; at most one per partition at a time.
 class PartitionReader {
   public:
-    /// The references outlive this.
-    PartitionReader(ShardTopic& topic, const Clock& clock, const std::string& name, uint32_t partition, int64_t offset);
+    /// The references outlive this. `fetcher` provides the consumer client, and may be `topic`.
+    PartitionReader(ShardTopic& topic,
+                    ShardTopic& fetcher,
+                    const Clock& clock,
+                    const std::string& name,
+                    uint32_t partition,
+                    int64_t offset);
     ~PartitionReader();
     PartitionReader(const PartitionReader&) = delete;
     PartitionReader& operator=(const PartitionReader&) = delete;
@@ -26,6 +31,7 @@ class PartitionReader {
     [[nodiscard]] bool has_stalled();
 
     ShardTopic& topic_;
+    ShardTopic& fetcher_;
     const Clock& clock_;
     const std::string& name_;
     const int32_t partition_;

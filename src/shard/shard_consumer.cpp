@@ -85,7 +85,8 @@ Status ShardConsumer::seek_past_gap() {
 }
 
 Status ShardConsumer::consume() {
-    PartitionReader reader(parts_.topic, parts_.clock, parts_.config.topic, parts_.shard, progress().offset);
+    PartitionReader reader(parts_.topic, parts_.fetcher, parts_.clock, parts_.config.topic, parts_.shard,
+                           progress().offset);
     while (!is_stopping_) {
         std::vector<kafka::ExternalMessage> messages;
         size_t bytes = 0;

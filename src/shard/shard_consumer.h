@@ -16,6 +16,7 @@ class ShardConsumer {
     struct Parts {
         const ShardConfig& config;
         ShardTopic& topic;
+        ShardTopic& fetcher;  // provides the consumer client
         const Clock& clock;
         uint32_t shard = 0;
     };
