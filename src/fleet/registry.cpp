@@ -137,6 +137,7 @@ std::vector<AgentView> Registry::list(std::optional<std::string_view> tenant) co
 }
 
 Status Registry::retire(const std::string& tenant, std::string_view id, std::string_view by) {
+    const std::lock_guard retiring(retire_mutex_);
     const std::string key = agent_document_id(tenant, id);
     const Result<RegisteredAgent> agent = agents_.find(tenant, key);
     if (!agent.ok()) return make_error(Code::not_found, "there is no agent with the ID '{:.100}'", id);
@@ -147,6 +148,13 @@ Status Registry::retire(const std::string& tenant, std::string_view id, std::str
     const std::lock_guard lock(mutex_);
     received_.erase(key);
     return {};
+}
+
+Status Registry::mark_silent(RegisteredAgent agent) {
+    const std::lock_guard lock(retire_mutex_);
+    if (!agents_.find(agent.tenant, agent_document_id(agent.tenant, agent.facts.id)).ok()) return {};
+    agent.is_silent = true;
+    return save(agent);
 }
 
 Status Registry::maintain() {
@@ -164,12 +172,8 @@ Status Registry::maintain() {
                 std::any_of(first, end, [&](const AgentView& other) { return replaces(other, *view); })) {
                 TRY(retire(view->agent.tenant, view->agent.facts.id, REGISTRY_AUTHOR));
                 ++writes;
-            } else if (!view->agent.is_silent &&
-                       agents_.find(view->agent.tenant, agent_document_id(view->agent.tenant, view->agent.facts.id))
-                           .ok()) {
-                RegisteredAgent silent = view->agent;
-                silent.is_silent = true;
-                TRY(save(silent));
+            } else if (!view->agent.is_silent) {
+                TRY(mark_silent(view->agent));
                 ++writes;
             }
         }

@@ -75,11 +75,13 @@ class Registry {
     [[nodiscard]] AgentView view_of(const RegisteredAgent& agent) const;
     [[nodiscard]] Status check_capacity(const std::string& tenant) const;
     [[nodiscard]] Status save(const RegisteredAgent& agent);
+    [[nodiscard]] Status mark_silent(RegisteredAgent agent);
 
     const Parts parts_;
     const ParsedDocuments<RegisteredAgent> agents_;
-    const int64_t started_ms_;                  // monotonic
-    mutable std::mutex mutex_;                  // guards received_
+    const int64_t started_ms_;  // monotonic
+    std::mutex retire_mutex_;   // held during a commit, so that marking an agent as silent cannot undo its retirement
+    mutable std::mutex mutex_;  // guards received_
     std::map<std::string, Received> received_;  // by document ID
 };
 

@@ -27,7 +27,14 @@ const dialog = (page) => page.locator('dialog[open]');
 const drawer = (page) => page.locator('.drawer');
 const rows = (page, list) => page.locator(`section[aria-label="${list}"] tbody tr`);
 const shows = (page, selector, pattern, ms) =>
-  until(`${pattern} in ${selector}`, async () => pattern.test(await text(page, selector)), ms);
+  until(
+    `${pattern} in ${selector}`,
+    async () => {
+      assert.match(await text(page, selector), pattern);
+      return true;
+    },
+    ms,
+  );
 
 async function signedIn(browser, server, options) {
   const w = await watched(browser, server.base, options);

@@ -1,6 +1,8 @@
 #include "fleet/fleet_fixture.h"
 #include "fleet/install_text.h"
 
+#include <future>
+
 namespace belfry::registry_test {
 namespace {
 
@@ -75,6 +77,21 @@ TEST_CASE("only a silent agent of one's own tenant can be retired") {
     f.identity.tenant = "default";
     CHECK(f.call("DELETE", path).status == 204);
     CHECK(f.gauges("belfry_agent_up").empty());
+}
+
+TEST_CASE("maintenance does not restore an agent whose retirement is being committed") {
+    FleetFixture f;
+    const fleet::Heartbeat heartbeat = FleetFixture::heartbeat_of("edge");
+    f.beat(heartbeat);
+    f.clock.advance_ms(60'001);
+    std::future<Status> maintained;
+    f.log.before_next = [&] {
+        maintained = std::async(std::launch::async, [&] { return f.registry->maintain(); });
+        maintained.wait_for(std::chrono::milliseconds(100));  // a slow commit
+    };
+    CHECK(f.call("DELETE", "/api/v1/belfry/agents/" + heartbeat.agent.id).status == 204);
+    CHECK(maintained.get().ok());
+    CHECK(states(f) == "");
 }
 
 TEST_CASE("a reinstalled host replaces its old entry, but a second host of the same name does not") {

@@ -2,6 +2,7 @@
 
 #include "catalog/changes.h"
 
+#include <functional>
 #include <mutex>
 #include <string>
 
@@ -13,6 +14,7 @@ class LoopChangeLog : public catalog::ChangeLog {
     explicit LoopChangeLog(catalog::Catalog& catalog) : catalog_(catalog), next_(catalog.applied_to()) {}
 
     [[nodiscard]] Result<uint64_t> submit(std::string record) override {
+        if (before_next) std::exchange(before_next, nullptr)();
         const std::lock_guard lock(mutex_);
         if (refuse) return make_error(Code::try_again, "disk full");
         if (!write_first.empty()) {
@@ -32,7 +34,8 @@ class LoopChangeLog : public catalog::ChangeLog {
 
     bool refuse = false;
     bool apply_at_once = true;
-    std::string write_first;  // a record that comes between the check of the next change and its own record
+    std::string write_first;            // a record that comes between the check of the next change and its own record
+    std::function<void()> before_next;  // runs once, while the next change is in flight
 
   private:
     std::mutex mutex_;           // guards next_ and written_
