@@ -11,6 +11,7 @@ import threading
 import time
 import traceback
 
+from cluster_test import wait
 from harness import BINARY, Server, check
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
@@ -241,28 +242,21 @@ def test_two_servers_pass_records_on_once_also_when_one_is_killed():
             for count in (1, 2):
                 alert = {"labels": {"alertname": f"Fire {count}"}, "annotations": {"summary": "it burns"}}
                 tower.request("POST", "/api/v2/alerts", json.dumps([alert]))
-                end = time.monotonic() + 40
-                while time.monotonic() < end and ("alarms" not in shop.kcat("-L") or len(shop.read("alarms")) < count):
-                    time.sleep(0.2)
+                wait("the alarms", lambda: "alarms" in shop.kcat("-L") and len(shop.read("alarms")) >= count)
                 found = [json.loads(line)["alarm"]["name"] for line in shop.read("alarms")]
                 check(found == [f"Fire {n}" for n in range(1, count + 1)], f"the alarms there: {found}")
                 tower.kill()
                 tower.start()
-            end = time.monotonic() + 40
-            while time.monotonic() < end and not tower.query('air_temperature{room="attic"}'):
-                time.sleep(0.2)
-            check(tower.query('air_temperature{room="attic"}')[0]["value"][1] == "21", "the metric")
+            found = wait("the metric", lambda: tower.query('air_temperature{room="attic"}'))
+            check(found[0]["value"][1] == "21", found)
             shop.kcat("-P", "-t", "air", text="air,room=cellar temperature=9")
-            end = time.monotonic() + 20
-            while time.monotonic() < end and not tower.query('air_temperature{room="cellar"}'):
-                time.sleep(0.2)
-            check(tower.query('air_temperature{room="cellar"}'), "what came after the kill")
-            lags, end = {}, time.monotonic() + 20
-            while time.monotonic() < end and lags != {"air": 0}:  # the offset is committed after the ingestion
-                time.sleep(0.2)
+            wait("what came after the kill", lambda: tower.query('air_temperature{room="cellar"}'))
+
+            def lags():
                 groups = json.loads(shop.request("GET", "/api/v1/belfry/queue/groups")[1])["groups"]
-                lags = {p["topic"]: p["lag"] for g in groups if g["name"] == "belfry" for p in g["positions"]}
-            check(lags == {"air": 0}, f"its position there: {lags}")
+                return {p["topic"]: p["lag"] for g in groups if g["name"] == "belfry" for p in g["positions"]}
+
+            wait("the offset is committed", lambda: lags() == {"air": 0})
 
 
 def test_a_stop_does_not_wait_for_who_reads():
