@@ -31,10 +31,12 @@ namespace {
 constexpr uint64_t SECRET_BYTES_MAX = 4096;
 constexpr size_t ID_LETTERS = 16;
 constexpr int64_t POLL_MS = 100;
-constexpr int64_t PROGRESS_MS = 10'000;        // between two lines of the log about a copy
-constexpr int PAUSES_MAX = 30;                 // after copies that failed: each takes the leader a snapshot
-constexpr int64_t DEFER_RESYNC_MS = 5'000;     // without a leader; longer than an election
-constexpr int64_t SHARDED_HEARTBEAT_MS = 100;  // heartbeats are most of a large cluster's idle cost
+constexpr int64_t PROGRESS_MS = 10'000;               // between two lines of the log about a copy
+constexpr int PAUSES_MAX = 30;                        // after copies that failed: each takes the leader a snapshot
+constexpr int64_t DEFER_RESYNC_MS = 5'000;            // without a leader; longer than an election
+constexpr int64_t SHARDED_HEARTBEAT_MS = 100;         // heartbeats are most of a large cluster's idle cost
+constexpr int64_t SHARDED_TOPICS_HEARTBEAT_MS = 300;  // no query waits for this one
+constexpr int64_t SHARDED_TOPICS_ELECTION_MS = 1'200;
 constexpr Formats FORMATS;
 // Nodes reconnect to a lost member every 2 s. If its host was down, up to 4 s pass between two SYN packets.
 constexpr int64_t DETECT_CLUSTER_MS = 5'000;
@@ -194,7 +196,11 @@ Result<std::optional<ClusterNode>> ClusterStart::prepare() {
     node.log.journal = parts_.config.journal;
     node.log.journal.directory = parts_.data.wal();
     node.topics.channel = Channel::user_topics;
-    if (parts_.config.shards.is_enabled()) node.log.heartbeat_ms = node.topics.heartbeat_ms = SHARDED_HEARTBEAT_MS;
+    if (parts_.config.shards.is_enabled()) {
+        node.log.heartbeat_ms = SHARDED_HEARTBEAT_MS;
+        node.topics.heartbeat_ms = SHARDED_TOPICS_HEARTBEAT_MS;
+        node.topics.election_ms = SHARDED_TOPICS_ELECTION_MS;
+    }
     node.topics.journal = journal_of_topics(parts_.config, parts_.data);
     if (founds && had_secret) TRY(check_no_cluster_exists(node));
     if (known)

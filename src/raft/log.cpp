@@ -330,10 +330,10 @@ std::vector<PeerState> RaftLog::peers() const {
 }
 
 bool RaftLog::is_in_sync(NodeId node) const {
-    constexpr int64_t SILENT_MS = 250;      // a node responds every 50 ms
+    const int64_t silent_ms_max = 5 * impl_->config.heartbeat_ms;
     constexpr uint64_t BEHIND_MAX = 1'000;  // blocks
     return std::ranges::any_of(peers(), [&](const PeerState& peer) {
-        return peer.node == node && peer.silent_ms < SILENT_MS && peer.stored_below + BEHIND_MAX >= tail();
+        return peer.node == node && peer.silent_ms < silent_ms_max && peer.stored_below + BEHIND_MAX >= tail();
     });
 }
 

@@ -9,7 +9,12 @@ ClusterMonitor::ClusterMonitor(Parts parts)
 
 void ClusterMonitor::tick() {
     check_self();
+    if (--ticks_until_poll_ > 0) return;
     const ClusterFacts now = parts_.poll();
+    const bool is_healthy = !now.members.empty() && std::ranges::all_of(now.members, [&](const Member& member) {
+        return now.facts.contains(member.node) && problems_of(now, member.node).empty();
+    });
+    ticks_until_poll_ = is_healthy ? parts_.ticks_per_poll : 1;
     {
         const std::lock_guard lock(mutex_);
         cluster_ = now;

@@ -22,13 +22,14 @@ class ClusterMonitor {
         std::function<ClusterFacts()> poll;                // may wait for the other nodes
         std::function<Status()> save_configured_settings;  // they apply from the next start on
         std::function<void()> restart;
+        uint32_t ticks_per_poll = 1;  // while all nodes are healthy
     };
     explicit ClusterMonitor(Parts parts);
 
     /// Call it about once a second.
     void tick();
 
-    /// As of the last tick.
+    /// As of the last tick, and the last poll.
     [[nodiscard]] NodeHealth own_health() const;
     [[nodiscard]] ClusterFacts cluster() const;
 
@@ -43,6 +44,7 @@ class ClusterMonitor {
     NodeHealth health_;
     int64_t caught_up_ms_;  // monotonic; the last time it was
     ClusterFacts cluster_;
+    uint32_t ticks_until_poll_ = 1;
     bool settings_saved_ = false;
     Gauge damaged_{"belfry_cluster_damaged_nodes", "Reachable nodes that have corrupt data."};
     Gauge lagging_{"belfry_cluster_lagging_nodes",

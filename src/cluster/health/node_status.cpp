@@ -11,6 +11,7 @@ namespace belfry::cluster {
 namespace {
 
 constexpr int64_t FACTS_MS = 1'000;
+constexpr uint32_t SHARDED_TICKS_PER_POLL = 5;  // every node polls every other, which adds up in a large cluster
 
 }  // namespace
 
@@ -29,7 +30,8 @@ NodeStatus::NodeStatus(const NodeContext& context,
                 .check_caught_up = [&server, &progress] { return server.is_ready() && progress.catch_up(); },
                 .poll = [this] { return poll(); },
                 .save_configured_settings = std::move(save_settings),
-                .restart = [&context] { context.node.parts->restart(); }}) {
+                .restart = [&context] { context.node.parts->restart(); },
+                .ticks_per_poll = context.config.shards.is_enabled() ? SHARDED_TICKS_PER_POLL : 1}) {
     RpcServer& rpc = context.links().rpc_server();
     rpc.set_handler(Call::leader, [this](NodeId, const std::string&) -> Result<std::string> {
         return std::to_string(context_.wal().leadership().leader);

@@ -144,8 +144,7 @@ void Link::on_deadline() {
     if (probing_) return close("no response to a probe");
     if (now_ms - padded_ms_ >= PADDED_PING_MS) ping(PADDED_PING_BYTES);
     // Every pair of nodes has two links, so a keepalive needs no response, and other traffic replaces it.
-    if (!has_sent_) send(PieceKind::pong, 0, "");
-    has_sent_ = false;
+    if (!std::exchange(has_sent_, false)) send(PieceKind::pong, 0, "");
     connection_.set_deadline_ms(PING_MS - now_ms % PING_MS);  // one wakeup serves all links
 }
 
