@@ -49,7 +49,7 @@ ShardGroup::~ShardGroup() {
 void ShardGroup::run() {
     ::pthread_setname_np(::pthread_self(), "shard-group");
     while (!is_stopping_) {
-        const kafka::ExternalMessage message(rd_kafka_consumer_poll(client_.get(), 100));
+        const kafka::ExternalMessage message(rd_kafka_consumer_poll(client_.get(), 250));
         if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) set_problem(rd_kafka_message_errstr(message.get()));
         if (!wants_rebalance_.exchange(false) || !std::exchange(has_empty_assignment_, false)) continue;
         log_warn("shard", "no shard has an owner; rejoining the consumer group", {{"group", topic_}});

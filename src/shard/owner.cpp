@@ -107,9 +107,9 @@ Status ShardOwner::own() {
     origin->set_checkpoint(state);
     auto store =
         TRY(ShardStore::open(adoption_ ? parts_.adopted_store : parts_.store, shard_, data, std::move(origin)));
-    std::unique_ptr<ShardTopic> own_client;  // one client cannot read a partition twice
-    if (adoption_) own_client = TRY(ShardTopic::open(config_, clock));
-    const ShardConsumer::Parts source{config_, parts_.topic, own_client ? *own_client : parts_.topic, clock,
+    std::unique_ptr<FetchClient> own_client;  // one client cannot read a partition twice
+    if (adoption_) own_client = TRY(FetchClient::open(config_));
+    const ShardConsumer::Parts source{config_, parts_.topic, own_client ? *own_client : parts_.fetcher, clock,
                                       partition_of(shard_)};
     const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset);
     log_info("shard", "opened a shard",

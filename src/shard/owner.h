@@ -25,6 +25,7 @@ class ShardOwner {
         datapath::DataPath& local;
         const catalog::Catalog& catalog;
         ShardTopic& topic;
+        FetchClient& fetcher;
         const s3::Options& bucket;
         std::string node_name;
         std::string directory;  // of all shards

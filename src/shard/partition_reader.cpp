@@ -3,7 +3,7 @@
 namespace belfry::shard {
 
 PartitionReader::PartitionReader(ShardTopic& topic,
-                                 ShardTopic& fetcher,
+                                 FetchClient& fetcher,
                                  const Clock& clock,
                                  const std::string& name,
                                  uint32_t partition,
@@ -22,7 +22,7 @@ PartitionReader::~PartitionReader() {
 }
 
 void PartitionReader::start() {
-    client_ = fetcher_.consumer();
+    client_ = fetcher_.handle();
     handle_ = rd_kafka_topic_new(client_.get(), name_.c_str(), nullptr);
     INVARIANT(handle_ != nullptr, "the broker has accepted the topic's name");
     const int started = rd_kafka_consume_start(handle_, partition_, offset_);
@@ -51,10 +51,11 @@ bool PartitionReader::has_stalled() {
 }
 
 Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
-    if (timeout_ms > 0 && client_ != fetcher_.consumer()) {
+    if (timeout_ms > 0 && client_ != fetcher_.handle()) {
         stop();
         start();
     }
+    if (timeout_ms > 0) rd_kafka_poll(client_.get(), 0);
     kafka::ExternalMessage message(rd_kafka_consume(handle_, partition_, timeout_ms));
     while (message && message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         is_at_end_ = true;
@@ -70,7 +71,7 @@ Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
     if (!message && timeout_ms > 0 && has_stalled()) {
         ++replacements_;
         is_at_end_ = false;
-        const Status replaced = fetcher_.replace_consumer(client_);
+        const Status replaced = fetcher_.replace(client_);
         return make_error(Code::timeout, "fetching from Kafka has stalled at offset {}; {}", offset_,
                           replaced.ok() ? "reconnecting" : replaced.error().message);
     }

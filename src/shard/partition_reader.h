@@ -1,5 +1,6 @@
 #pragma once
 
+#include "shard/fetch_client.h"
 #include "shard/topic.h"
 
 namespace belfry::shard {
@@ -7,9 +8,9 @@ namespace belfry::shard {
 /// Consumes one partition from an offset that the caller stores. One thread; at most one per partition at a time.
 class PartitionReader {
   public:
-    /// The references outlive this. `fetcher` provides the consumer client, and may be `topic`.
+    /// The references outlive this.
     PartitionReader(ShardTopic& topic,
-                    ShardTopic& fetcher,
+                    FetchClient& fetcher,
                     const Clock& clock,
                     const std::string& name,
                     uint32_t partition,
@@ -31,7 +32,7 @@ class PartitionReader {
     [[nodiscard]] bool has_stalled();
 
     ShardTopic& topic_;
-    ShardTopic& fetcher_;
+    FetchClient& fetcher_;
     const Clock& clock_;
     const std::string& name_;
     const int32_t partition_;

@@ -59,9 +59,11 @@ void ShardConsumer::run() {
                   : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss skips it", progress().offset,
                                 consumed.error().message);
     log_error("shard", "a shard has stopped", {{"shard", parts_.shard}, {"error", error}});
-    set_error(error, true);
     const std::lock_guard lock(mutex_);
+    progress_.error = error;
+    progress_.has_failed = true;
     progress_.is_at_gap = is_at_gap;
+    advanced_.notify_all();
 }
 
 Status ShardConsumer::seek_past_gap() {
@@ -162,11 +164,9 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     return count;
 }
 
-void ShardConsumer::set_error(std::string error, bool is_permanent) {
+void ShardConsumer::set_error(std::string error) {
     const std::lock_guard lock(mutex_);
     progress_.error = std::move(error);
-    progress_.has_failed = is_permanent;
-    advanced_.notify_all();
 }
 
 ShardConsumer::Progress ShardConsumer::progress() const {

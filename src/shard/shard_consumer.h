@@ -1,5 +1,6 @@
 #pragma once
 
+#include "shard/fetch_client.h"
 #include "shard/shard_store.h"
 #include "shard/topic.h"
 
@@ -16,7 +17,7 @@ class ShardConsumer {
     struct Parts {
         const ShardConfig& config;
         ShardTopic& topic;
-        ShardTopic& fetcher;  // provides the consumer client
+        FetchClient& fetcher;
         const Clock& clock;
         uint32_t shard = 0;
     };
@@ -55,7 +56,7 @@ class ShardConsumer {
     [[nodiscard]] Status apply_all(std::span<const kafka::ExternalMessage> messages);
     /// Lets records accumulate, unless a query needs them.
     void linger();
-    void set_error(std::string error, bool is_permanent = false);
+    void set_error(std::string error);
 
     const Parts parts_;
     const std::unique_ptr<ShardStore> store_;

@@ -80,16 +80,22 @@ Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
     s3::Options bucket = TRY(s3::resolve_options(settings, SHARD_BUCKET_KEYS).context("shards.bucket"));
     TRY(remove_scratch_files(parts.files, parts.directory));
     auto topic = TRY(ShardTopic::open(config, parts.clock).context("shards.properties"));
-    return std::unique_ptr<ShardNode>(new ShardNode(std::move(parts), std::move(bucket), std::move(topic)));
+    auto fetcher = TRY(FetchClient::open(config).context("shards.properties"));
+    return std::unique_ptr<ShardNode>(
+        new ShardNode(std::move(parts), std::move(bucket), std::move(topic), std::move(fetcher)));
 }
 
-ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic)
+ShardNode::ShardNode(Parts parts,
+                     s3::Options bucket,
+                     std::unique_ptr<ShardTopic> topic,
+                     std::unique_ptr<FetchClient> fetcher)
     : parts_(std::move(parts)),
       self_(parts_.links != nullptr ? parts_.links->self() : 1),
       shard_config_(config_of_one_shard(parts_.config)),
       shard_metric_store_(with_limits_of(parts_.metric_store, shard_config_.metric_store)),
       bucket_(std::move(bucket)),
       topic_(std::move(topic)),
+      fetcher_(std::move(fetcher)),
       directory_(parts_.clock, shard_config_.shards.count),
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
       writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
@@ -99,6 +105,7 @@ ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic
                    .local = parts_.local,
                    .catalog = parts_.catalog,
                    .topic = *topic_,
+                   .fetcher = *fetcher_,
                    .bucket = bucket_,
                    .node_name = parts_.name,
                    .directory = parts_.directory,

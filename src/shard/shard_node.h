@@ -86,7 +86,7 @@ class ShardNode {
   private:
     using Owners = std::map<uint32_t, std::unique_ptr<ShardOwner>>;
 
-    ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic);
+    ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic, std::unique_ptr<FetchClient> fetcher);
     void redirect_data_path();
     [[nodiscard]] s3::Client connect_to_bucket() const;
     /// Before the node joins the group.
@@ -106,6 +106,7 @@ class ShardNode {
     const store::MetricStoreConfig shard_metric_store_;
     const s3::Options bucket_;
     const std::unique_ptr<ShardTopic> topic_;
+    const std::unique_ptr<FetchClient> fetcher_;
     ShardDirectory directory_;
     ThresholdMetrics thresholds_;
     ShardWriter writer_;

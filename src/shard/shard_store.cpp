@@ -22,6 +22,8 @@ constexpr const char* LAST_RECORD_FILE = "last_record";
 constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 constexpr int64_t DROP_REPORT_MS = 300'000;
 
+constexpr size_t RESERVED_ROWS_MAX = 16'384;
+
 LogLimiter rejected_samples_log;
 
 bool deletes_data(const RecordView& record) {
@@ -146,6 +148,10 @@ Status ShardStore::append(queue::Topic topic, std::string_view payload) {
 Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<const std::string_view> later) {
     cluster::ForwardedSamples samples = TRY(cluster::decode_samples(payload, cluster::SampleLabels::validated));
     samples.batch.tenant = samples.tenant;
+    // Records tend to be alike. The bound holds when they are not.
+    const auto expected = [&](size_t first) { return std::min(first * (later.size() + 2), RESERVED_ROWS_MAX); };
+    samples.batch.series.reserve(expected(samples.batch.series.size()));
+    samples.batch.samples.reserve(expected(samples.batch.samples.size()));
     for (const std::string_view record : later) {
         const Result<RecordView> view = parse_record(record);
         if (!view.ok() || view->kind != RecordKind::samples) break;

@@ -161,7 +161,7 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
     const auto needs_replica = [&](const ingest::ValidRows::Series& series) {
         return has_threshold && has_threshold(series.labels.metric_name());
     };
-    if (std::ranges::none_of(valid.series, needs_replica)) {
+    if (!has_threshold || std::ranges::none_of(valid.series, needs_replica)) {
         if (std::optional<Pieces> pieces = split_plain_samples(batch, valid, receiver, count)) {
             out.pieces = *std::move(pieces);
             return out;

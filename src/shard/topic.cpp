@@ -23,13 +23,28 @@ struct Delivery {
     std::condition_variable ended;
     size_t pending = 0;
     rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
+};
+
+struct PendingRecord {
+    Delivery* delivery = nullptr;
+    bool is_reported = false;  // librdkafka both returns and reports some errors
 
     void report(rd_kafka_resp_err_t result) {
-        const std::lock_guard lock(mutex);
-        if (result != RD_KAFKA_RESP_ERR_NO_ERROR) error = result;
-        if (--pending == 0) ended.notify_one();
+        const std::lock_guard lock(delivery->mutex);
+        if (std::exchange(is_reported, true)) return;
+        if (result != RD_KAFKA_RESP_ERR_NO_ERROR) delivery->error = result;
+        if (--delivery->pending == 0) delivery->ended.notify_one();
     }
 };
+
+/// An interceptor runs on librdkafka's own threads. A delivery callback would wake the polling thread for every batch.
+rd_kafka_resp_err_t report_deliveries(rd_kafka_t* client, const rd_kafka_conf_t*, void*, char*, size_t) {
+    const auto report = [](rd_kafka_t*, rd_kafka_message_t* message, void*) {
+        static_cast<PendingRecord*>(message->_private)->report(message->err);
+        return RD_KAFKA_RESP_ERR_NO_ERROR;
+    };
+    return rd_kafka_interceptor_add_on_acknowledgement(client, "belfry", report, nullptr);
+}
 
 Error not_accepted(rd_kafka_resp_err_t error) {
     return make_error(Code::unavailable, "Kafka (shards.brokers) has not accepted the data: {}",
@@ -56,32 +71,8 @@ Result<AdminReply> admin_request(rd_kafka_t* client,
 Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, const Clock& clock) {
     std::unique_ptr<ShardTopic> out(new ShardTopic(config, clock));
     TRY(out->open_producer());
-    TRY(out->replace_consumer(nullptr));
     out->poller_ = std::thread([topic = out.get()] { topic->poll(); });
     return out;
-}
-
-Status ShardTopic::replace_consumer(const std::shared_ptr<rd_kafka_t>& stalled) {
-    const kafka::ExternalBroker broker{config_.brokers, config_.properties};
-    const std::lock_guard lock(consumer_mutex_);
-    if (consumer_ != stalled) return {};
-    consumer_ = TRY(kafka::open_client(
-        RD_KAFKA_CONSUMER, broker,
-        {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}, {"enable.partition.eof", "true"}},
-        {{"client.id", "belfry"},
-         {"check.crcs", "true"},
-         {"reconnect.backoff.max.ms", "2000"},
-         {"queued.max.messages.kbytes", "8192"},
-         // Otherwise each batch of each producer costs a fetch, which grows with the number of nodes.
-         {"fetch.min.bytes", "524288"},
-         {"fetch.wait.max.ms", "25"},
-         {"fetch.queue.backoff.ms", "20"}}));
-    return {};
-}
-
-std::shared_ptr<rd_kafka_t> ShardTopic::consumer() const {
-    const std::lock_guard lock(consumer_mutex_);
-    return consumer_;
 }
 
 Status ShardTopic::open_producer() {
@@ -93,9 +84,7 @@ Status ShardTopic::open_producer() {
             const std::lock_guard lock(topic.mutex_);
             topic.handshake_error_.note(code, reason);
         });
-        rd_kafka_conf_set_dr_msg_cb(&conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
-            static_cast<Delivery*>(message->_private)->report(message->err);
-        });
+        (void)rd_kafka_conf_interceptor_add_on_new(&conf, "belfry", report_deliveries, nullptr);
     };
     kafka::ExternalClient opened = TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
                                                           {{"enable.idempotence", "true"},
@@ -125,8 +114,7 @@ void ShardTopic::poll() {
     std::vector<std::shared_ptr<rd_kafka_t>> replaced;  // until no request waits for their delivery reports
     while (!is_stopping_) {
         const auto client = producer();
-        rd_kafka_poll(client.get(), 100);
-        rd_kafka_poll(consumer().get(), 0);
+        rd_kafka_poll(client.get(), 250);
         for (const auto& old : replaced)
             rd_kafka_poll(old.get(), 0);
         std::erase_if(replaced, [](const auto& old) { return old.use_count() == 1; });
@@ -300,13 +288,16 @@ Status ShardTopic::produce(Pieces pieces) {
     Delivery delivery;
     delivery.pending = pieces.size();
     uint64_t bytes = 0;
+    std::vector<PendingRecord> records;
+    records.reserve(pieces.size());
     for (Piece& piece : pieces) {
+        PendingRecord& record = records.emplace_back(PendingRecord{&delivery});
         bytes += piece.bytes.size();
         const rd_kafka_resp_err_t error = rd_kafka_producev(
             client.get(), RD_KAFKA_VTYPE_TOPIC, config_.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,
             static_cast<int32_t>(piece.shard), RD_KAFKA_VTYPE_VALUE, static_cast<void*>(piece.bytes.data()),
-            piece.bytes.size(), RD_KAFKA_VTYPE_OPAQUE, static_cast<void*>(&delivery), RD_KAFKA_VTYPE_END);
-        if (error != RD_KAFKA_RESP_ERR_NO_ERROR) delivery.report(error);
+            piece.bytes.size(), RD_KAFKA_VTYPE_OPAQUE, static_cast<void*>(&record), RD_KAFKA_VTYPE_END);
+        if (error != RD_KAFKA_RESP_ERR_NO_ERROR) record.report(error);
     }
     // librdkafka refers to the pieces until it has reported each, which it does within the message timeout.
     std::unique_lock lock(delivery.mutex);

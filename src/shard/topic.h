@@ -50,10 +50,6 @@ class ShardTopic {
     [[nodiscard]] Status check_group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
     [[nodiscard]] Result<bool> has_committed_offsets() const;
-    /// The handle that `PartitionReader`s share.
-    [[nodiscard]] std::shared_ptr<rd_kafka_t> consumer() const;
-    /// Opens another, unless that one is already replaced.
-    [[nodiscard]] Status replace_consumer(const std::shared_ptr<rd_kafka_t>& stalled);
 
     static constexpr int64_t PRODUCE_TIMEOUT_MS = 10'000;
 
@@ -86,8 +82,6 @@ class ShardTopic {
     std::atomic<bool> is_verified_{false};
     mutable std::mutex producer_mutex_;
     std::shared_ptr<rd_kafka_t> producer_;
-    mutable std::mutex consumer_mutex_;
-    std::shared_ptr<rd_kafka_t> consumer_;
     std::atomic<const rd_kafka_t*> timed_out_producer_{nullptr};  // only compared
     std::atomic<bool> has_timed_out_{false};                      // the last `produce`
     std::mutex probe_mutex_;                                      // held by the `produce` that tries again

@@ -96,6 +96,20 @@ def test_an_adoption_can_be_undone_until_the_local_copies_are_deleted():
         check("--delete-local" in refused_start(server), "it must not start without its data")
 
 
+def test_a_stalled_consumer_of_the_adopted_shard_is_replaced():
+    with own_backends() as backends, tempfile.NamedTemporaryFile(buffering=0) as properties:
+        with Server(env=QUIET) as server:
+            write_line(server, "1")
+            restart(server, backends.env(count=1, properties=properties.name))
+            properties.write(b"fetch.wait.max.ms=300000\n")  # only a new client reads the file
+            adopt(server)
+            write_line(server, "2")
+            wait("the stall is reported", lambda: "has stalled" in json.dumps(shard_status(server)["adopted"]))
+            properties.truncate(0)
+            wait("it has recovered", lambda: "has stalled" not in json.dumps(shard_status(server)))
+            check(stored_lines(server) == ["1", "2"], stored_lines(server))
+
+
 def test_a_backup_from_before_the_adoption_cannot_hide_or_replace_the_adopted_data():
     with own_backends() as backends, Server(env=QUIET) as server:
         backup = os.path.join(server.own_dir, "backup.tar")

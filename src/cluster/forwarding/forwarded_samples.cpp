@@ -156,7 +156,7 @@ Result<std::string> encode_samples(const ingest::WireBatch& batch,
     }
 }
 
-Result<ForwardedSamples> decode_samples(std::string_view bytes, SampleLabels trust) {
+[[gnu::flatten]] Result<ForwardedSamples> decode_samples(std::string_view bytes, SampleLabels trust) {
     ByteReader reader(bytes);
     std::string_view receiver;
     std::string_view tenant;

@@ -1,5 +1,7 @@
 #include "ingest/metric/wire_batch.h"
 
+#include <span>
+
 namespace belfry::ingest {
 
 void WireBatch::append_request(const WireBatch& later) {
@@ -11,8 +13,9 @@ void WireBatch::append_request(const WireBatch& later) {
     const auto first_series = static_cast<uint32_t>(series.size());
     const auto first_sample = static_cast<uint32_t>(samples.size());
     request_rows.push_back(first_series);
-    for (const Series& one : later.series)
-        series.push_back({one.wire, first_sample + one.samples_end});
+    append(series, later.series);
+    for (Series& one : std::span(series).subspan(first_series))
+        one.samples_end += first_sample;
     append(samples, later.samples);
     append(metadata, later.metadata);
     append_rows(histogram_rows, later.histogram_rows, first_sample);

@@ -691,7 +691,7 @@ Status MetricWriter::validate_series(const WireBatch& batch, Scratch& s, ValidRo
 }
 
 Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
-    ValidRows out{.samples = std::vector<bool>(batch.samples.size())};
+    ValidRows out;
     WriteOutcome& outcome = out.outcome;
     Scratch s{.oldest_ms = clock_.settled_ms() - config_.retention_ms,
               .newest_ms = clock_.now_ms() + config_.future_ms_max,
@@ -700,12 +700,12 @@ Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
     check_exemplars(batch, s, outcome);
     hash_rows(batch, dictionary_.tables_->seeds, s, outcome);
     TRY(validate_series(batch, s, out));
-    for (const ValidRows::Series& series : out.series) {
-        for (size_t k = batch.samples_begin(series.row); k < batch.series[series.row].samples_end; ++k) {
-            out.samples[k] = s.takes(batch, k);
-            outcome.accepted_samples += out.samples[k];
-        }
-    }
+    outcome.accepted_samples = batch.samples.size() - outcome.rejected_samples;
+    out.samples.assign(batch.samples.size(), outcome.rejected_samples == 0);
+    if (outcome.rejected_samples > 0)
+        for (const ValidRows::Series& series : out.series)
+            for (size_t k = batch.samples_begin(series.row); k < batch.series[series.row].samples_end; ++k)
+                out.samples[k] = s.takes(batch, k);
     for (const uint32_t row : batch.histogram_rows)
         outcome.accepted_histograms += out.samples[row];
     for (const uint32_t place : s.exemplars)

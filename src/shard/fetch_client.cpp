@@ -1,0 +1,33 @@
+#include "shard/fetch_client.h"
+
+namespace belfry::shard {
+
+Result<std::unique_ptr<FetchClient>> FetchClient::open(const ShardConfig& config) {
+    std::unique_ptr<FetchClient> out(new FetchClient(config));
+    TRY(out->replace(nullptr));
+    return out;
+}
+
+Status FetchClient::replace(const std::shared_ptr<rd_kafka_t>& stalled) {
+    const std::lock_guard lock(mutex_);
+    if (handle_ != stalled) return {};
+    handle_ = TRY(kafka::open_client(
+        RD_KAFKA_CONSUMER, broker_,
+        {{"auto.offset.reset", "error"}, {"enable.auto.commit", "false"}, {"enable.partition.eof", "true"}},
+        {{"client.id", "belfry"},
+         {"check.crcs", "true"},
+         {"reconnect.backoff.max.ms", "2000"},
+         {"queued.max.messages.kbytes", "8192"},
+         // Otherwise each batch of each producer costs a fetch, which grows with the number of nodes.
+         {"fetch.min.bytes", "524288"},
+         {"fetch.wait.max.ms", "25"},
+         {"fetch.queue.backoff.ms", "20"}}));
+    return {};
+}
+
+std::shared_ptr<rd_kafka_t> FetchClient::handle() const {
+    const std::lock_guard lock(mutex_);
+    return handle_;
+}
+
+}  // namespace belfry::shard
