@@ -153,6 +153,18 @@ TEST_CASE("tracker: an unconnected UDP socket keeps its peers apart") {
     CHECK(rig.tracker.stats().connections == 0);
 }
 
+TEST_CASE("tracker: an SRV answer has its priority, weight and port") {
+    using std::string_literals::operator""s;
+    const std::string question = "\2db\4test\0\0\x21\0\1"s;
+    const std::string answer = "\xc0\x0c\0\x21\0\1\0\0\0\1\0\x08\0\1\0\2\x15\x38\xc0\x0c"s;
+    TrackerRig rig;
+    rig.socket.transport = capture::Transport::datagram;
+    rig.play(from_client("\0\7\1\0\0\1\0\0\0\0\0\0"s + question));
+    rig.play(from_server("\0\7\x81\x80\0\1\0\1\0\0\0\0"s + question + answer));
+    CHECK(rig.take_text({"resp_body"}, TableId::dns_events) ==
+          R"({"answers":[{"name":"db.test","type":"SRV","priority":1,"weight":2,"port":5432,"target":"db.test"}]})");
+}
+
 TEST_CASE("tracker: a Unix socket that a child inherits belongs to the child") {
     TrackerRig rig;
     rig.side = Sender::server;

@@ -154,6 +154,22 @@ def test_postgresql_with_concurrent_prepared_statements():
 
 
 @in_namespace
+def test_postgresql_statements_that_fail_at_parse_or_commit_count_once():
+    with postgresql() as directory:
+        login = ["-h", "127.0.0.1", "-U", "ann", "postgres"]
+        client("psql", "-X", "-c", "CREATE TABLE t (i int UNIQUE INITIALLY DEFERRED)", *login, cwd=directory)
+        with CaptureServer() as server:
+            for script in ("INSERT INTO t VALUES (1), (1);", "SELECT * FROM missing;"):
+                client("pgbench", *"-n -M extended -t 1 -f -".split(), *login, input=script, cwd=directory)
+            rows = server.exactly(2, "pgsql_events", "df.trace_role == 1")
+            found = [(row["req_cmd"], row["resp"][:11]) for row in rows]
+            check(found == [("Execute", "ERROR 23505"), ("Parse", "ERROR 42P01")], rows)
+            check([row["calls"] for row in server.pxl(name="sql_queries")["sql_queries"]] == [1, 1], "sql_queries")
+            edges = server.pxl(name="service_map")["service_map"]
+            check([edge["requests"] for edge in edges if edge["protocol"] == "PostgreSQL"] == [2], edges)
+
+
+@in_namespace
 def test_mariadb_over_tcp_and_a_unix_socket():
     query, prepare, execute, ok, error = 3, 22, 23, 2, 3
     queries = [

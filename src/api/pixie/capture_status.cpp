@@ -20,11 +20,11 @@ std::string shell_argument(std::string_view text) {
     return out + "'";
 }
 
-/// It keeps the data directory, and never widens the scope.
+/// It keeps the data directory and the address, and never widens the scope.
 std::string enable_command(const CaptureFacts& facts) {
     std::string out = "sudo belfry serve --capture";
     if (facts.data_directory.empty()) return out;
-    out += " --data " + shell_argument(facts.data_directory);
+    out += " --data " + shell_argument(facts.data_directory) + " --listen " + shell_argument(facts.listen);
     if (facts.scope == std::vector<std::string>{"host"}) return out;
     JsonWriter scope;
     scope.begin_array();

@@ -26,6 +26,7 @@ struct CaptureFacts {
     uint64_t table_bytes = 0;
     uint64_t table_bytes_max = 0;
     std::string data_directory;
+    std::string listen;
 };
 
 /// GET /api/v1/capture/status

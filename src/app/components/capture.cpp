@@ -146,7 +146,8 @@ void CaptureComponent::add_routes(http::Router& router) {
                                   .discarded_exchanges = capture::capture_discarded_exchanges.value(),
                                   .table_bytes = store_.memory_bytes(),
                                   .table_bytes_max = config_.table_bytes_max,
-                                  .data_directory = shared_.data.path()};
+                                  .data_directory = shared_.data.path(),
+                                  .listen = shared_.config.server.listen};
         if (collector_)
             for (capture::FacilityStatus& facility : collector_->status())
                 facts.probes.push_back({facility.name, facility.active, facility.reason, facility.remedy});

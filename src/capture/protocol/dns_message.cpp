@@ -131,7 +131,10 @@ std::string dns_answers_json(std::string_view message, const DnsQuestion& questi
             out.field(type.member, address_text(*address));
             sink.resolved(*address, question.name);
         } else if (!type.member.empty() && type.member != "addr") {
-            record.bytes(type.name_offset);
+            FieldReader numbers(record.bytes(type.name_offset));
+            if (type.name == "SRV")
+                for (const char* member : {"priority", "weight", "port"})
+                    out.field(member, numbers.be(2));
             out.field(type.member, read_name(record, message));
         }
         out.end_object();

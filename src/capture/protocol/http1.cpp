@@ -155,7 +155,8 @@ class Http1Parser final : public Parser {
         HttpMessage* request = is_paired ? oldest_request() : nullptr;
         if (request == nullptr) {
             if (is_paired && skipped_ > 0) --skipped_;
-            sink.count_discarded();
+            // Servers send these to a connection that closes or idles without a request, such as a TCP health check.
+            if (is_paired || (response.status != 400 && response.status != 408)) sink.count_discarded();
         } else {
             if (!pipeline_.empty()) pipeline_bytes_ -= queued_bytes(*request);
             request->decode_body(options_);

@@ -37,6 +37,8 @@ class PendingRequests {
     /// The queue must not be empty.
     PendingRequest pop();
     [[nodiscard]] const PendingRequest& front() const { return requests_.front(); }
+    /// The request after `front`, or null.
+    [[nodiscard]] const PendingRequest* second() const { return requests_.size() > 1 ? &requests_[1] : nullptr; }
 
     /// Discards a request with the same ID, and the oldest requests if there is no room.
     void insert(PendingRequest request, ExchangeSink& sink);

@@ -185,12 +185,13 @@ class PgsqlParser final : public FramedParser {
             case 'I': return on_complete("EMPTY QUERY", time_ns, sink);
             case 's': return on_complete("PORTAL SUSPENDED", time_ns, sink);
             case 'G':
-                if (waiting == 'E') drop_syncs_during_copy(sink);
+                if (waiting == 'E' && !completed_ns_) drop_syncs_during_copy(sink);
                 return;
             case 'W':  // replication continues until the connection ends
                 response_.add_status("COPY BOTH");
                 return finish(time_ns, sink);
             case 'E':
+                if (completed_ns_) response_.clear();
                 response_.add_error(in, !has_secrets);
                 aborted_ = !ends_batch(waiting);
                 error_ns_ = time_ns;
@@ -210,11 +211,20 @@ class PgsqlParser final : public FramedParser {
     void on_complete(std::string_view status, int64_t time_ns, ExchangeSink& sink) {
         const int32_t waiting = pending_.front().code;
         if (waiting == 'Q' || waiting == 'E') response_.add_status(status);
-        if (waiting == 'E') finish(time_ns, sink);
+        if (waiting != 'E') return;
+        // Sync commits an implicit transaction, which a deferred constraint or a serialization conflict can still fail.
+        const PendingRequest* next = pending_.second();
+        completed_ns_ = time_ns;
+        if (next == nullptr || next->code != 'S' || next->detail != 0) finish(time_ns, sink);
+    }
+
+    void finish_completed(ExchangeSink& sink) {
+        if (completed_ns_) finish(*completed_ns_, sink);
     }
 
     /// ReadyForQuery ends a batch. After an error, the server has skipped the rest of it.
     void on_ready(int64_t time_ns, ExchangeSink& sink) {
+        finish_completed(sink);
         while (!pending_.empty() && !ends_batch(pending_.front().code)) {
             if (pending_.pop().code == 'E') sink.count_discarded();
         }
@@ -238,6 +248,7 @@ class PgsqlParser final : public FramedParser {
     }
 
     void finish(int64_t time_ns, ExchangeSink& sink) {
+        completed_ns_.reset();
         PendingRequest request = pending_.pop();
         if (request.operation.empty()) request.operation = OTHER_OPERATION;
         emit_row(sink, TABLE, request, {time_ns, response_.failed()},
@@ -248,6 +259,7 @@ class PgsqlParser final : public FramedParser {
     [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
+        finish_completed(sink);
         while (!pending_.empty()) {
             if (pending_.front().code != 'Q' && pending_.front().code != 'E') {
                 pending_.pop();
@@ -262,6 +274,7 @@ class PgsqlParser final : public FramedParser {
     }
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        finish_completed(sink);
         if (response_.failed() || aborted_) return;
         for (; !pending_.empty() && !sink.dropped_events_since(pending_.front().start_ns); response_.clear()) {
             const PendingRequest request = pending_.pop();
@@ -273,6 +286,7 @@ class PgsqlParser final : public FramedParser {
 
     /// A fatal error is not followed by ReadyForQuery.
     void on_end(ExchangeSink& sink) override {
+        finish_completed(sink);
         if (response_.failed() && !pending_.empty()) finish(error_ns_, sink);
         while (!pending_.empty()) {
             const int32_t type = pending_.pop().code;
@@ -318,7 +332,8 @@ class PgsqlParser final : public FramedParser {
     PendingRequests pending_;
     PreparedStatements statements_;
     PgsqlResponse response_;
-    std::optional<int64_t> bind_ns_;  // of a Bind that has no Execute yet
+    std::optional<int64_t> bind_ns_;       // of a Bind that has no Execute yet
+    std::optional<int64_t> completed_ns_;  // of the oldest request, an Execute that waits for its commit
     int64_t error_ns_ = 0;
     uint64_t discarded_batches_ = 0;
     bool discarding_batch_ = false;

@@ -163,7 +163,7 @@ class RedisParser final : public FramedParser {
             return emit_row(sink, TABLE, {.start_ns = reply_ns_}, {end_ns},
                             {name, std::string_view(), complete.finish()});
         }
-        if (!pending_.empty()) return answer(complete.finish(), complete.type(), {end_ns, complete.failed()}, sink);
+        if (!pending_.empty()) return answer(complete.finish(), complete.type(), {end_ns, complete.has_error()}, sink);
         if (discarded_ > 0)
             --discarded_;
         else
@@ -176,7 +176,7 @@ class RedisParser final : public FramedParser {
         const bool is_routine = outcome.failed && is_routine_error(request.operation, text);
         const bool has_strings = type != '+' && type != ':' && type != '_';
         if (outcome.failed && request.detail != none)
-            text = text.substr(0, text.find(' ')).append(" ").append(REDACTED_VALUE);
+            text = (text.starts_with('-') ? text.substr(0, text.find(' ')) + " " : "").append(REDACTED_VALUE);
         else if (request.detail == reply || (request.detail == reply_strings && has_strings) || ends_secret_transaction)
             text = REDACTED_VALUE;
         if (request.detail >= reply_strings) transaction_has_secrets_ = in_transaction_;

@@ -86,6 +86,8 @@ void RedisReply::write(const RespElement& element) {
     if (++count_ == 1) type_ = element.type;
     if (count_ == 2 && is_name) kind_ = element.text;
     ends_with_zero_ = element.type == ':' && element.text == "0";
+    const bool is_error = element.type == '-' || element.type == '!';
+    has_error_ = has_error_ || is_error;
     if (full_) return;
     if (open_.empty() && !element.is_aggregate()) {
         if (failed()) json_.buffer() = "-";
@@ -107,7 +109,7 @@ void RedisReply::write(const RespElement& element) {
         std::string value = limit_value(secret ? REDACTED_VALUE : element.text, room, element.missing_bytes > 0);
         full_ = value.size() > room;
         if (redact_) redact_session_key(value);
-        json_.string(value);
+        json_.string(is_error ? "-" + value : value);
     }
 }
 

@@ -42,6 +42,8 @@ class RedisReply {
     /// The type of the outermost element; 0 before it.
     [[nodiscard]] char type() const { return type_; }
     [[nodiscard]] bool failed() const { return type_ == '-' || type_ == '!'; }
+    /// Also inside an aggregate.
+    [[nodiscard]] bool has_error() const { return has_error_; }
     /// The first element of an aggregate, if it is a short string: "message", "subscribe".
     [[nodiscard]] const std::string& kind() const { return kind_; }
     /// Whether the last element is 0, as in the confirmation that no subscription is left.
@@ -66,6 +68,7 @@ class RedisReply {
     int attributes_ = 0;
     char type_ = 0;
     bool full_ = false;
+    bool has_error_ = false;
     bool after_secret_name_ = false;
     bool ends_with_zero_ = false;
 };

@@ -176,6 +176,15 @@ TEST_CASE("captured HTTP/1: a response that precedes every request is dropped") 
     CHECK(replay_http({from_server("end of a body"), http_get("/a"), http_ok("a")}) == "GET /a 200 a 1");
 }
 
+TEST_CASE("captured HTTP/1: the response to a TCP health check is not a discarded request") {
+    for (const std::string status : {"400 Bad request", "408 Request Time-out", "200 OK"}) {
+        TrackerRig rig;
+        rig.play(from_server("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n"));
+        rig.close();
+        CHECK(rig.tracker.stats().discarded_exchanges == (status == "200 OK" ? 1 : 0));
+    }
+}
+
 TEST_CASE("captured HTTP/1: a pipeline beyond the memory limit discards requests and stays in step") {
     TrackerRig rig({.redact = false});
     for (int i = 0; i < 4000; ++i)

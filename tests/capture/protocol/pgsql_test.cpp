@@ -48,6 +48,18 @@ TEST_CASE("pgsql: a statement that was prepared before capture says so and hides
     }
 }
 
+TEST_CASE("pgsql: a statement that fails at its implicit commit has one row") {
+    ParserReplay replay(make_pgsql_parser);
+    const std::string batch = pg_execute("", "1") + pg('S');
+    replay.client(pg_parse("", "INSERT INTO t VALUES ($1)") + batch + batch);
+    replay.server(pg('1') + pg('2') + pg_text('C', "INSERT 0 1"));
+    replay.server(pg('E', std::string("C23505") + '\0' + "Mno" + '\0' + '\0') + pg('Z', "I"));
+    replay.server(pg('2') + pg_done("INSERT 0 1"));
+    const std::string request = "Execute | query=[INSERT INTO t VALUES ($1)] params=[1] | ";
+    CHECK(replay.rows == ReplayRows{request + "ERROR 23505: no (INSERT failed)", request + "INSERT 0 1 (INSERT)"});
+    CHECK(replay.discarded == 0);
+}
+
 TEST_CASE("pgsql: binary parameters are decoded with the types that the server describes") {
     ParserReplay replay(make_pgsql_parser);
     const std::string describe = pg_text('D', "S");

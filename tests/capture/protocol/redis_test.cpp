@@ -29,6 +29,20 @@ TEST_CASE("redis: pushes and attributes do not shift the replies") {
                                     R"(HGETALL | {"key":"b"} | ["f","t","g",[]] (HGETALL))"});
 }
 
+TEST_CASE("redis: EXEC fails if one of its commands does") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("MULTI\r\nINCR a\r\nINCR b\r\nEXEC\r\n");
+    replay.server("+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n-WRONGTYPE no\r\n:1\r\n");
+    CHECK(replay.rows.at(3) == R"(EXEC | [] | ["-WRONGTYPE no","1"] (EXEC failed))");
+}
+
+TEST_CASE("redis: a secret reply stays redacted if it contains an error") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("GET api_key\r\n");
+    replay.server("*2\r\n+zzz\r\n-ERR no\r\n");
+    CHECK(replay.rows.at(0).ends_with("| [token] (GET failed)"));
+}
+
 TEST_CASE("redis: the output of MONITOR is neither stored nor counted as discarded") {
     ParserReplay replay(make_redis_parser);
     replay.client("MONITOR\r\n");
