@@ -324,8 +324,8 @@ Judgement judge_this_node(const StatusFacts& facts) {
                                         c.lag_ms / 1000)};
     }
     if (const uint64_t refused = refused_last_hour(facts); refused > 0)
-        return {"warn", fmt::format("All accepted data is stored; {} {} rejected in the last hour.",
-                                    plural(refused, "record"), refused == 1 ? "was" : "were")};
+        return {"warn", fmt::format("All accepted data is stored; {} {} rejected in the last hour.", refused,
+                                    refused == 1 ? "record or request was" : "records or requests were")};
     return {"ok", "All accepted data is stored."};
 }
 

@@ -111,7 +111,7 @@ TEST_CASE("the judgement is the worst that is true") {
     api::StatusFacts facts;
     CHECK(judge(facts).state == "ok");
     facts.receivers = {{.refused_last_hour = 3}};
-    CHECK(judge(facts).sentence.find("3 records were rejected") != std::string::npos);
+    CHECK(judge(facts).sentence.find("3 records or requests were rejected") != std::string::npos);
     facts.consumers = {{.title = "metric store", .lag_ms = 60'000}};
     CHECK(judge(facts).sentence == "All accepted data is safe; the metric store consumer is lagging by 60 s.");
     facts.disk.guard = api::DiskGuard::low;

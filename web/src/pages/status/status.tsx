@@ -44,7 +44,7 @@ export default function StatusPage() {
           {l.error && 'Last known status: '}
           {s.judgement.sentence}
           {refused > 0 && !/refused|rejected/.test(s.judgement.sentence)
-            ? ` ${plural(refused, 'record was', 'records were')} rejected in the last hour; see Ingestion.`
+            ? ` ${plural(refused, 'record or request was', 'records or requests were')} rejected in the last hour; see Ingestion.`
             : ''}
           {l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
