@@ -349,8 +349,9 @@ void ShardNode::tick_report() {
     for (const ShardReport& shard : report.shards)
         cached_bytes += shard.cached_bytes;
     shard_cache_bytes.set(static_cast<double>(cached_bytes));
-    shards_failing.set(static_cast<double>(
-        std::ranges::count_if(report.shards, [](const ShardReport& shard) { return !shard.error.empty(); })));
+    const int64_t failing =
+        std::ranges::count_if(report.shards, [](const ShardReport& shard) { return !shard.error.empty(); });
+    shards_failing.set(static_cast<double>(std::max<int64_t>(failing, topic_->write_problem().empty() ? 0 : 1)));
     shards_owned.set(static_cast<double>(std::ranges::count(report.shards, true, &ShardReport::is_open)));
     if (parts_.links != nullptr) {
         const std::string message = report.encode();
@@ -458,7 +459,8 @@ Result<std::shared_ptr<datapath::DataPath>> ShardNode::find_data_path(uint32_t s
 ShardNode::Facts ShardNode::facts(bool with_lag) const {
     Facts out;
     const Result<ShardTopic::Facts> topic = topic_->facts();
-    if (const std::string problem = topic_->problem(); !problem.empty()) out.problems.push_back({true, problem});
+    for (const std::string& problem : {topic_->problem(), topic_->write_problem()})
+        if (!problem.empty()) out.problems.push_back({true, problem});
     {
         const std::lock_guard lock(mutex_);
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
@@ -474,7 +476,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
     }
     out.adoption = Adoption::find(parts_.catalog);
     out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
-    out.has_single_replica = topic.ok() && topic->has_single_replica;
+    out.has_single_replica = topic.ok() && topic->in_sync_min == 1;
     return out;
 }
 

@@ -5,8 +5,9 @@
 namespace belfry::shard {
 
 inline Gauge shards_owned("belfry_shards_owned", "Shards that this node serves.");
-inline Gauge shards_failing("belfry_shards_failing",
-                            "Shards of this node whose checkpoints, ingestion or forwarding fail.");
+inline Gauge shards_failing(
+    "belfry_shards_failing",
+    "Shards of this node whose checkpoints, ingestion or forwarding fail; at least 1 while Kafka rejects its writes.");
 inline Gauge shard_backup_failing("belfry_shard_backup_failing", "1 while the scheduled backup fails on this node.");
 inline Gauge shards_unavailable("belfry_shards_unavailable", "Shards that no node serves.");
 inline Counter shard_produced_bytes_total("belfry_shard_produced_bytes_total",

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/number.h"
+#include "base/plural.h"
 #include "shard/stats.h"
 
 #include <pthread.h>
@@ -14,6 +15,10 @@ namespace {
 constexpr int ADMIN_TIMEOUT_MS = 2'000;  // the longest delay of a shutdown
 constexpr int64_t END_OFFSETS_BACKOFF_MS = 2'000;
 constexpr const char* MESSAGE_BYTES_MAX = "33554432";
+constexpr int64_t MESSAGE_BYTES_MIN = 1'000'000;
+constexpr size_t PRODUCE_BATCH_BYTES = 950'000;  // between PIECE_BYTES_MAX and that
+constexpr int64_t WRITE_ERROR_REPORT_MS = 30'000;
+constexpr int64_t LEADER_RETRY_MS = 100;
 
 using AdminReply = std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)>;
 
@@ -22,17 +27,22 @@ struct Delivery {
     std::mutex mutex;
     std::condition_variable ended;
     size_t pending = 0;
-    rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
+    rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;  // that a retry can overcome
+    bool has_oversized_item = false;
 };
 
 struct PendingRecord {
     Delivery* delivery = nullptr;
+    size_t bytes = 0;
     bool is_reported = false;  // librdkafka both returns and reports some errors
 
     void report(rd_kafka_resp_err_t result) {
         const std::lock_guard lock(delivery->mutex);
         if (std::exchange(is_reported, true)) return;
-        if (result != RD_KAFKA_RESP_ERR_NO_ERROR) delivery->error = result;
+        if (result == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE && bytes > PRODUCE_BATCH_BYTES)
+            delivery->has_oversized_item = true;
+        else if (result != RD_KAFKA_RESP_ERR_NO_ERROR)
+            delivery->error = result;
         if (--delivery->pending == 0) delivery->ended.notify_one();
     }
 };
@@ -46,9 +56,22 @@ rd_kafka_resp_err_t report_deliveries(rd_kafka_t* client, const rd_kafka_conf_t*
     return rd_kafka_interceptor_add_on_acknowledgement(client, "belfry", report, nullptr);
 }
 
-Error not_accepted(rd_kafka_resp_err_t error) {
-    return make_error(Code::unavailable, "Kafka (shards.brokers) has not accepted the data: {}",
-                      rd_kafka_err2str(error));
+Error message_limit_too_low() {
+    return make_error(Code::unavailable, "max.message.bytes of the Kafka topic (shards.topic) must be at least {}",
+                      MESSAGE_BYTES_MIN);
+}
+
+Status check_message_limit(const ShardTopic::Facts& topic) {
+    if (topic.message_bytes_max >= 0 && topic.message_bytes_max < MESSAGE_BYTES_MIN) return message_limit_too_low();
+    return {};
+}
+
+Status check_replicas(const ShardTopic::Facts& topic) {
+    if (topic.unwritable_partitions == 0) return {};
+    return make_error(
+        Code::unavailable,
+        "Kafka (shards.brokers) rejects writes to {} with fewer than {} in-sync replicas (min.insync.replicas)",
+        plural(topic.unwritable_partitions, "partition"), topic.in_sync_min);
 }
 
 /// `send` makes an admin request whose reply goes to the given queue.
@@ -94,6 +117,7 @@ Status ShardTopic::open_producer() {
                                                           {{"client.id", "belfry"},
                                                            {"compression.type", "lz4"},
                                                            {"linger.ms", "10"},
+                                                           {"batch.size", std::to_string(PRODUCE_BATCH_BYTES)},
                                                            {"socket.nagle.disable", "true"},
                                                            {"reconnect.backoff.max.ms", "2000"},
                                                            {"message.max.bytes", MESSAGE_BYTES_MAX},
@@ -172,7 +196,8 @@ void ShardTopic::read_settings(Facts& out) {
         const char* const text = rd_kafka_ConfigEntry_value(entry);
         const int64_t value = parse_int(text == nullptr ? "" : text).value_or(-1);
         if (name == "retention.ms") out.retention_ms = value;
-        if (name == "min.insync.replicas") out.has_single_replica = value == 1;
+        if (name == "min.insync.replicas") out.in_sync_min = value;
+        if (name == "max.message.bytes") out.message_bytes_max = value;
     }
 }
 
@@ -222,6 +247,8 @@ Result<ShardTopic::Facts> ShardTopic::describe() {
                           config_.count);
     Facts out{.id = found.id};
     read_settings(out);
+    out.unwritable_partitions = std::ranges::count_if(
+        found.under_replicated, [&](size_t in_sync) { return std::cmp_less(in_sync, out.in_sync_min); });
     return out;
 }
 
@@ -269,8 +296,26 @@ std::string ShardTopic::problem() const {
     return problem_ ? problem_->message : "";
 }
 
+std::string ShardTopic::write_problem() const {
+    const std::lock_guard lock(mutex_);
+    if (facts_ && !problem_)
+        for (const Status& checked : {check_message_limit(*facts_), check_replicas(*facts_)})
+            if (!checked.ok()) return checked.error().message;
+    return clock_.monotonic_ms() < write_error_until_ms_ ? "a recent write failed: " + write_error_ : "";
+}
+
+// librdkafka retries while replicas are missing, and then reports only a timeout.
+Error ShardTopic::not_accepted(rd_kafka_resp_err_t error) const {
+    if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) return message_limit_too_low();
+    if (const std::lock_guard lock(mutex_); facts_ && !problem_)
+        if (const Status replicas = check_replicas(*facts_); !replicas.ok()) return replicas.error();
+    return make_error(Code::unavailable, "Kafka (shards.brokers) has not accepted the data: {}",
+                      rd_kafka_err2str(error));
+}
+
 Status ShardTopic::check_writable() const {
-    TRY(facts());
+    const Facts topic = TRY(facts());
+    TRY(check_message_limit(topic));
     if (const std::lock_guard lock(mutex_); is_missing_) return *problem_;
     if (is_foreign_ || !is_verified_)
         return make_error(
@@ -291,7 +336,7 @@ Status ShardTopic::produce(Pieces pieces) {
     std::vector<PendingRecord> records;
     records.reserve(pieces.size());
     for (Piece& piece : pieces) {
-        PendingRecord& record = records.emplace_back(PendingRecord{&delivery});
+        PendingRecord& record = records.emplace_back(PendingRecord{&delivery, piece.bytes.size()});
         bytes += piece.bytes.size();
         const rd_kafka_resp_err_t error = rd_kafka_producev(
             client.get(), RD_KAFKA_VTYPE_TOPIC, config_.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,
@@ -304,21 +349,29 @@ Status ShardTopic::produce(Pieces pieces) {
     delivery.ended.wait(lock, [&] { return delivery.pending == 0; });
     has_timed_out_ = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
     if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) timed_out_producer_ = client.get();
-    if (delivery.error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
-        return make_error(Code::too_large, "an item exceeds max.message.bytes of the Kafka topic {}", config_.topic);
-    if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) return not_accepted(delivery.error);
+    if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        Error error = not_accepted(delivery.error);
+        const std::lock_guard reporting(mutex_);
+        write_error_ = error.message;
+        write_error_until_ms_ = clock_.monotonic_ms() + WRITE_ERROR_REPORT_MS;
+        return error;
+    }
+    if (delivery.has_oversized_item)
+        return make_error(Code::too_large,
+                          "an item exceeds max.message.bytes of the Kafka topic {}; the others were accepted",
+                          config_.topic);
     shard_produced_bytes_total.add(bytes);
     return {};
 }
 
 // On the producer's connection, because the consumer's is blocked by long polls.
-Result<std::vector<int64_t>> ShardTopic::fetch_end_offsets() {
+Result<std::vector<int64_t>> ShardTopic::fetch_end_offsets(int timeout_ms) {
     const auto client = producer();
     const kafka::PartitionList partitions(rd_kafka_topic_partition_list_new(static_cast<int>(config_.count)));
     for (uint32_t shard = 0; shard < config_.count; ++shard)
         rd_kafka_topic_partition_list_add(partitions.get(), config_.topic.c_str(), static_cast<int32_t>(shard))
             ->offset = RD_KAFKA_OFFSET_END;
-    rd_kafka_resp_err_t error = rd_kafka_offsets_for_times(client.get(), partitions.get(), ADMIN_TIMEOUT_MS);
+    rd_kafka_resp_err_t error = rd_kafka_offsets_for_times(client.get(), partitions.get(), timeout_ms);
     std::vector<int64_t> out(config_.count);
     for (const rd_kafka_topic_partition_t& found : std::span(partitions->elems, config_.count)) {
         if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = found.err;
@@ -344,7 +397,14 @@ Result<std::vector<int64_t>> ShardTopic::end_offsets(int64_t since_ms) {
     const std::lock_guard lock(offsets_mutex_);
     if (since_ms < end_offsets_valid_until_ms_) return end_offsets_;
     const int64_t began_ms = clock_.monotonic_ms();
-    end_offsets_ = fetch_end_offsets();
+    end_offsets_ = fetch_end_offsets(ADMIN_TIMEOUT_MS);
+    // When a partition's leader changes, requests fail until the client has refreshed its metadata.
+    while (!end_offsets_.ok()) {
+        const int64_t left_ms = began_ms + ADMIN_TIMEOUT_MS - LEADER_RETRY_MS - clock_.monotonic_ms();
+        if (left_ms < LEADER_RETRY_MS) break;
+        std::this_thread::sleep_for(std::chrono::milliseconds(LEADER_RETRY_MS));
+        end_offsets_ = fetch_end_offsets(static_cast<int>(left_ms));
+    }
     end_offsets_valid_until_ms_ = end_offsets_.ok() ? began_ms : clock_.monotonic_ms() + END_OFFSETS_BACKOFF_MS;
     return end_offsets_;
 }

@@ -22,9 +22,11 @@ class ShardTopic {
     ShardTopic& operator=(const ShardTopic&) = delete;
 
     struct Facts {
-        std::string id;                   // empty if the broker has no topic IDs
-        int64_t retention_ms = -1;        // negative: unlimited or unknown
-        bool has_single_replica = false;  // min.insync.replicas is 1
+        std::string id;                     // empty if the broker has no topic IDs
+        int64_t retention_ms = -1;          // negative: unlimited or unknown
+        int64_t message_bytes_max = -1;     // negative: unknown
+        int64_t in_sync_min = -1;           // negative: unknown
+        int64_t unwritable_partitions = 0;  // with fewer in-sync replicas than that
     };
     /// Creates the topic if it is missing, and checks that it still is the same one. Call it every few seconds; it blocks.
     /// Returns whether it is usable.
@@ -33,6 +35,8 @@ class ShardTopic {
     [[nodiscard]] Result<Facts> facts() const;
     /// Why the last `refresh` failed; empty if it succeeded.
     [[nodiscard]] std::string problem() const;
+    /// Why Kafka rejects writes, or has in the last 30 seconds; otherwise empty.
+    [[nodiscard]] std::string write_problem() const;
 
     /// Returns when all in-sync replicas have all pieces. After an error, some of them may have been written.
     [[nodiscard]] Status produce(Pieces pieces);
@@ -62,17 +66,20 @@ class ShardTopic {
     [[nodiscard]] Result<Facts> describe();
     [[nodiscard]] Status create();
     void read_settings(Facts& out);
-    [[nodiscard]] Result<std::vector<int64_t>> fetch_end_offsets();
+    [[nodiscard]] Result<std::vector<int64_t>> fetch_end_offsets(int timeout_ms);
+    [[nodiscard]] Error not_accepted(rd_kafka_resp_err_t error) const;
 
     const ShardConfig& config_;
     const Clock& clock_;
 
-    mutable std::mutex mutex_;  // guards the next five
+    mutable std::mutex mutex_;  // guards the next seven
     std::optional<Facts> facts_;
     std::optional<Error> problem_ = Error(Code::unavailable, "connecting to Kafka (shards.brokers)");
     bool has_changed_ = false;
     bool is_missing_ = false;
     kafka::HandshakeError handshake_error_;
+    std::string write_error_;
+    int64_t write_error_until_ms_ = INT64_MIN;  // monotonic
 
     std::mutex offsets_mutex_;  // held during a request; guards the next two
     Result<std::vector<int64_t>> end_offsets_ = std::vector<int64_t>();

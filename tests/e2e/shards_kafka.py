@@ -2,6 +2,7 @@
 
 As root: python3 shards_kafka.py WEED KAFKA_JARS [ROUNDS [PATTERN OF CHECKS]]"""
 import contextlib
+import functools
 import itertools
 import json
 import pathlib
@@ -24,7 +25,8 @@ import shards_outages
 import shards_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
-from harness import check
+from fake_bucket import BUCKET
+from harness import Server, check
 from logs_test import lines_of, push
 from s3_seaweedfs import seaweedfs
 from shards_rig import (
@@ -37,9 +39,10 @@ from shards_rig import (
     start_all,
     wait_for_balance,
     wait_for_checkpoints,
+    wait_for_shards,
 )
 
-KAFKA_PORT, TLS_PORT = 9092, 9094  # in the network namespace that `seaweedfs` creates
+KAFKA_PORT, TLS_PORT, SECOND_PORT = 9092, 9094, 9096  # in the network namespace that `seaweedfs` creates
 USER, PASSWORD = "belfry", "hush-scram"
 
 
@@ -94,11 +97,43 @@ def check_a_large_request_over_tls_and_scram(backends):
         wait("the status names the setting", lambda: "shards.properties" in shards_test.status_text(server))
 
 
-def check_changes_of_the_topic_are_reported(backends, jars):
-    def run_tool(name, *arguments):
-        command = ["java", "-cp", jars + "/*", "org.apache.kafka.tools." + name, "--bootstrap-server", backends.brokers]
-        subprocess.run([*command, *arguments], check=True, capture_output=True)
+def kafka_tool(backends, jars, name, *arguments):
+    command = ["java", "-cp", jars + "/*", "org.apache.kafka.tools." + name, "--bootstrap-server", backends.brokers]
+    subprocess.run([*command, *arguments], check=True, capture_output=True)
 
+
+def check_an_unwritable_topic_is_reported(backends, jars):
+    def expect(setting, topic):
+        with Server(env=backends.env(count=1, topic=topic, bucket=f"s3://{BUCKET}/{topic}")) as server:
+            wait_for_shards(server)
+            wait(f"the status names {setting}", lambda: setting in shards_test.status_text(server))
+            wait("it counts as failing", lambda: server.counter("belfry_shards_failing") == 1)
+            response = push(server, {"app": "a"}, [[str(time.time_ns()), "line"]])
+            check(response[0] == 503 and setting in str(response[1]), response)
+
+    create = functools.partial(kafka_tool, backends, jars, "TopicCommand", "--create", "--topic")
+    create("small", "--partitions", "1", "--config", "max.message.bytes=500000")
+    expect("max.message.bytes", "small")
+    with tempfile.TemporaryDirectory() as directory:
+        second = start_kafka(
+            jars,
+            directory,
+            KAFKA_PORT,
+            process_roles="broker",
+            node_id=2,
+            listeners=f"PLAINTEXT://127.0.0.1:{SECOND_PORT}",
+        )
+        try:
+            wait_for(SECOND_PORT, second)
+            create("replicated", "--replica-assignment", "1:2", "--config", "min.insync.replicas=2")
+        finally:
+            second.terminate()
+            second.wait()
+    expect("min.insync.replicas", "replicated")
+
+
+def check_changes_of_the_topic_are_reported(backends, jars):
+    run_tool = functools.partial(kafka_tool, backends, jars)
     with backends.cluster(checkpoint_interval="1h") as cluster:
 
         def expect(text):
@@ -187,6 +222,7 @@ def main(weed, jars, rounds=20, only=""):
         "restore": shards_test.check_a_restored_backup_takes_no_shards_from_its_original,
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
         "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
+        "unwritable topic": lambda backends: check_an_unwritable_topic_is_reported(backends, jars),
         "empty broker": lambda backends: check_recovery_from_an_empty_broker(backends, jars),  # must be last
     }
     checks = {name: run for name, run in checks.items() if re.search(only, name)}

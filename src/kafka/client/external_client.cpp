@@ -125,8 +125,16 @@ Result<TopicDescription> describe_topic(rd_kafka_t* client, const char* topic) {
     }
     const rd_kafka_Uuid_t* const id = rd_kafka_TopicDescription_topic_id(found[0]);
     const bool is_zero = rd_kafka_Uuid_most_significant_bits(id) == 0 && rd_kafka_Uuid_least_significant_bits(id) == 0;
-    (void)rd_kafka_TopicDescription_partitions(found[0], &count);
-    return TopicDescription{is_zero ? "" : rd_kafka_Uuid_base64str(id), count};
+    const auto** partitions = rd_kafka_TopicDescription_partitions(found[0], &count);
+    TopicDescription out{is_zero ? "" : rd_kafka_Uuid_base64str(id), count};
+    for (size_t i = 0; i < count; ++i) {
+        size_t replicas = 0;
+        size_t in_sync = 0;
+        (void)rd_kafka_TopicPartitionInfo_replicas(partitions[i], &replicas);
+        (void)rd_kafka_TopicPartitionInfo_isr(partitions[i], &in_sync);
+        if (in_sync < replicas) out.under_replicated.push_back(in_sync);
+    }
+    return out;
 }
 
 }  // namespace belfry::kafka
