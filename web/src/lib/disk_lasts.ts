@@ -16,7 +16,7 @@ export function diskLasts(s: DiskFacts): { big: string; unit: string; text: stri
     const known = s.stores.some((x) => x.id === 'metric' && x.bytes_per_day != null);
     return known
       ? { big: '∞', unit: 'not growing', text: 'not growing' }
-      : { big: '–', unit: 'not enough data', text: 'not enough data' };
+      : { big: '–', unit: 'forecast pending', text: 'forecast pending' };
   }
   if (days > YEARS_FROM) {
     const years = Math.floor(days / 365),

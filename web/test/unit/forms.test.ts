@@ -81,7 +81,7 @@ test('how long the disk lasts is not known before the store knows its growth', (
       disk: { days_to_full: days },
       stores: [{ id: 'metric', bytes_per_day: growth }],
     }).text;
-  assert.equal(of(null, null), 'not enough data');
+  assert.equal(of(null, null), 'forecast pending');
   assert.equal(of(null, 0), 'not growing');
   assert.equal(of(1.5, 9), 'full in 1 day');
   assert.equal(of(800, 9), 'full in 2 years');
