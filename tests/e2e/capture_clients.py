@@ -164,7 +164,8 @@ def test_postgresql_statements_that_fail_at_parse_or_commit_count_once():
             rows = server.exactly(2, "pgsql_events", "df.trace_role == 1")
             found = [(row["req_cmd"], row["resp"][:11]) for row in rows]
             check(found == [("Execute", "ERROR 23505"), ("Parse", "ERROR 42P01")], rows)
-            check([row["calls"] for row in server.pxl(name="sql_queries")["sql_queries"]] == [1, 1], "sql_queries")
+            queries = server.pxl(name="sql_queries")["sql_queries"]
+            check([(row["calls"], row["errors"]) for row in queries] == [(1, 1)] * 2, queries)
             edges = server.pxl(name="service_map")["service_map"]
             check([edge["requests"] for edge in edges if edge["protocol"] == "PostgreSQL"] == [2], edges)
 

@@ -22,6 +22,7 @@ constexpr uint64_t MYSQL_CLIENT_PROTOCOL_41 = 1 << 9;
 constexpr uint64_t MYSQL_CLIENT_SSL = 1 << 11;
 /// MariaDB's clients pipeline an execution behind its preparation by using this ID.
 constexpr uint32_t MYSQL_LAST_PREPARED = 0xffffffff;
+constexpr std::string_view MYSQL_UNKNOWN_STATEMENT = "ERROR 1243:";
 
 /// The values of `resp_status`.
 enum class MysqlOutcome : uint8_t { unknown, no_response, ok, error };
@@ -183,6 +184,10 @@ class MysqlParser final : public FramedParser {
             return State::parsing;
         const MysqlResponse response = std::exchange(response_, {});
         PendingRequest request = pending_.pop();
+        // An execution that was pipelined behind a failed preparation never ran. The preparation has the real error.
+        if (std::exchange(has_failed_prepare_, command == MysqlCommand::prepare && response.failed()) &&
+            response.failed() && response.text().starts_with(MYSQL_UNKNOWN_STATEMENT))
+            return State::parsing;
         if (command == MysqlCommand::connect && !response.failed())
             return compressed_ ? State::switched : State::parsing;
         if (command == MysqlCommand::prepare && !response.failed()) {
@@ -251,6 +256,7 @@ class MysqlParser final : public FramedParser {
     bool after_client_packet_ = false;  // the response follows a login or a command of several packets
     bool request_continues_ = false;
     bool response_continues_ = false;
+    bool has_failed_prepare_ = false;  // the last command
     bool logged_in_ = false;
     bool compressed_ = false;
     bool query_attributes_ = false;

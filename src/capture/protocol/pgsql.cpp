@@ -226,7 +226,7 @@ class PgsqlParser final : public FramedParser {
     void on_ready(int64_t time_ns, ExchangeSink& sink) {
         finish_completed(sink);
         while (!pending_.empty() && !ends_batch(pending_.front().code)) {
-            if (pending_.pop().code == 'E') sink.count_discarded();
+            if (pending_.pop().code == 'E' && !aborted_) sink.count_discarded();
         }
         if (pending_.empty())
             discarded_batches_ -= discarded_batches_ > 0 ? 1 : 0;

@@ -59,6 +59,17 @@ TEST_CASE("mysql: the SSL request switches the protocol, and the plaintext begin
     CHECK(inner.rows == ReplayRows{"14 |  | 2 | "});
 }
 
+TEST_CASE("mysql: a failed preparation and its pipelined execution have one row") {
+    const auto error = [](uint16_t code) { return my(1, {'\xff' + little_endian(code, 2) + "#HY000no"}); };
+    ParserReplay replay(make_mysql_parser);
+    replay.client(my(0, {"\x16SELECT a"}) + my(0, {my_execute(0xffffffff)}));
+    replay.server(error(1054) + error(1243));
+    CHECK(replay.rows == ReplayRows{"22 | SELECT a | 3 | ERROR 1054: no (SELECT failed)"});
+    replay.client(my(0, {my_execute(7)}));
+    replay.server(error(1243));
+    CHECK(replay.rows.size() == 2);
+}
+
 TEST_CASE("mysql: a statement that was prepared before capture says so") {
     ParserReplay replay(make_mysql_parser);
     const std::string request = my(0, {my_execute(7) + "parameters"});

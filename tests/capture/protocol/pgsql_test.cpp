@@ -60,6 +60,14 @@ TEST_CASE("pgsql: a statement that fails at its implicit commit has one row") {
     CHECK(replay.discarded == 0);
 }
 
+TEST_CASE("pgsql: an Execute that the server skips after an error is not a discarded request") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_parse("", "SELECT a") + pg_execute("", "1") + pg('S'));
+    replay.server(pg('E', std::string("C42703") + '\0' + "Mno" + '\0' + '\0') + pg('Z', "I"));
+    CHECK(replay.rows == ReplayRows{"Parse | SELECT a | ERROR 42703: no (SELECT failed)"});
+    CHECK(replay.discarded == 0);
+}
+
 TEST_CASE("pgsql: binary parameters are decoded with the types that the server describes") {
     ParserReplay replay(make_pgsql_parser);
     const std::string describe = pg_text('D', "S");

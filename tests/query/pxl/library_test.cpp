@@ -72,7 +72,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
                                 {"conn_active", ROWS_PER_SIDE + 2 - i},
                                 {"cpu_utime_ns", i * SECOND_NS},
                                 {"cpu_ktime_ns", i * SECOND_NS / 4}};
-            if (schema.name == "http_events") given.insert(fixed.begin(), fixed.end());
+            given.insert(fixed.begin(), fixed.end());
             std::vector<table::Cell> row;
             for (const table::Field& field : schema.relation)
                 row.push_back(cell_for(field, given, random));
@@ -84,7 +84,9 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
     return out;
 }
 
-pxl::Environment seeded_environment(std::mt19937::result_type seed, const NamedCells& http_cells = {}) {
+pxl::Environment seeded_environment(std::mt19937::result_type seed,
+                                    const NamedCells& cells = {},
+                                    std::string_view of_table = "http_events") {
     auto metadata = std::make_shared<table::Metadata>();
     for (const auto& [upid, name] : {std::pair{WEB, "system/web"}, {API, "system/api"}}) {
         const auto workload = std::make_shared<const table::Workload>(
@@ -95,7 +97,7 @@ pxl::Environment seeded_environment(std::mt19937::result_type seed, const NamedC
     pxl::Environment out{.metadata = metadata, .now_ns = NOW_NS};
     std::mt19937 random(seed);
     for (const table::Schema& schema : table::schemas())
-        out.tables.push_back(seeded_table(schema, http_cells, random));
+        out.tables.push_back(seeded_table(schema, schema.name == of_table ? cells : NamedCells(), random));
     return out;
 }
 
@@ -253,6 +255,20 @@ TEST_CASE("the library's service map names both processes of a local request") {
     CHECK(executor_test::sorted(edges) == std::vector<std::string>{"198.51.100.9 system/web 20",
                                                                    "system/api 192.0.2.7:443 20",
                                                                    "system/web system/api 20"});
+}
+
+TEST_CASE("library scripts count MySQL's statements, but not its pings and successful preparations") {
+    constexpr int64_t REQUESTS = 3 * ROWS_PER_SIDE;
+    constexpr std::array<int64_t, 3> CASES[] = {{250, 2, 1}, {22, 3, 1}, {22, 2, 0}, {14, 2, 0}, {26, 2, 0}};
+    for (const auto& [command, status, counts] : CASES) {
+        const pxl::Environment environment =
+            seeded_environment(1, {{"req_cmd", command}, {"resp_status", status}}, "mysql_events");
+        auto queries = run_library_script("sql_queries", {}, environment)["sql_queries"];
+        CHECK(sum_of(queries["calls"]) == (1 + counts) * REQUESTS);
+        CHECK(sum_of(queries["errors"]) == (status == 3 ? REQUESTS : 0));
+        auto edges = run_library_script("service_map", {}, environment)["service_map"];
+        CHECK(std::ranges::count(edges["protocol"], "MySQL") == 3 * counts);
+    }
 }
 
 TEST_CASE("library scripts count the same failures as the service metrics") {
