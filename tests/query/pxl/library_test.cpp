@@ -271,6 +271,17 @@ TEST_CASE("library scripts count MySQL's statements, but not its pings and succe
     }
 }
 
+TEST_CASE("sql_queries tells PostgreSQL's errors from rows that look like one") {
+    constexpr std::pair<std::string_view, int64_t> CASES[] = {{"BEGIN\nERROR P0001: two\nlines", 3},
+                                                              {"Connection closed before response", 3},
+                                                              {"msg\nERROR 42P01: x\nSELECT 1", 0}};
+    for (const auto& [response, sides] : CASES) {
+        const pxl::Environment environment = seeded_environment(1, {{"resp", response}}, "pgsql_events");
+        CHECK(sum_of(run_library_script("sql_queries", {}, environment)["sql_queries"]["errors"]) ==
+              sides * ROWS_PER_SIDE);
+    }
+}
+
 TEST_CASE("library scripts count the same failures as the service metrics") {
     struct Case {
         int64_t status;
