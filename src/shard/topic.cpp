@@ -2,9 +2,9 @@
 
 #include "base/log.h"
 #include "base/number.h"
-#include "base/plural.h"
 #include "shard/stats.h"
 
+#include <fmt/ranges.h>
 #include <pthread.h>
 #include <condition_variable>
 #include <span>
@@ -34,11 +34,11 @@ struct Delivery {
 struct PendingRecord {
     Delivery* delivery = nullptr;
     size_t bytes = 0;
-    bool is_reported = false;  // librdkafka both returns and reports some errors
+    std::optional<rd_kafka_resp_err_t> outcome;  // librdkafka both returns and reports some errors
 
     void report(rd_kafka_resp_err_t result) {
         const std::lock_guard lock(delivery->mutex);
-        if (std::exchange(is_reported, true)) return;
+        if (std::exchange(outcome, result)) return;
         if (result == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE && bytes > PRODUCE_BATCH_BYTES)
             delivery->has_oversized_item = true;
         else if (result != RD_KAFKA_RESP_ERR_NO_ERROR)
@@ -67,11 +67,11 @@ Status check_message_limit(const ShardTopic::Facts& topic) {
 }
 
 Status check_replicas(const ShardTopic::Facts& topic) {
-    if (topic.unwritable_partitions == 0) return {};
+    if (topic.unwritable_partitions.empty()) return {};
     return make_error(
         Code::unavailable,
-        "Kafka (shards.brokers) rejects writes to {} with fewer than {} in-sync replicas (min.insync.replicas)",
-        plural(topic.unwritable_partitions, "partition"), topic.in_sync_min);
+        "Kafka (shards.brokers) rejects writes to shards with fewer than {} in-sync replicas (min.insync.replicas): {}",
+        topic.in_sync_min, fmt::join(topic.unwritable_partitions, ", "));
 }
 
 /// `send` makes an admin request whose reply goes to the given queue.
@@ -247,16 +247,19 @@ Result<ShardTopic::Facts> ShardTopic::describe() {
                           config_.count);
     Facts out{.id = found.id};
     read_settings(out);
-    out.unwritable_partitions = std::ranges::count_if(
-        found.under_replicated, [&](size_t in_sync) { return std::cmp_less(in_sync, out.in_sync_min); });
+    for (const auto& [partition, in_sync] : found.under_replicated)
+        if (std::cmp_less(in_sync, out.in_sync_min)) out.unwritable_partitions.push_back(partition);
     return out;
 }
 
 bool ShardTopic::refresh() {
     std::unique_lock lock(mutex_);
     const std::optional<Facts> known = facts_;
+    const bool was_usable = !problem_;
     lock.unlock();
     Result<Facts> found = describe();
+    // The request may have gone to the one broker that is stopping.
+    if (was_usable && !found.ok() && found.error().code == Code::try_again) found = describe();
     if (!found.ok() && found.error().code == Code::not_found && !known) {
         const Status created = create();
         found = created.ok() ? describe() : created.error();
@@ -324,12 +327,17 @@ Status ShardTopic::check_writable() const {
     return {};
 }
 
+bool ShardTopic::is_likely_to_time_out(const Pieces& pieces) const {
+    if (!problem().empty()) return std::ranges::any_of(has_timed_out_, [](const auto& one) { return one.load(); });
+    return std::ranges::any_of(pieces, [this](const Piece& piece) { return has_timed_out_[piece.shard].load(); });
+}
+
 Status ShardTopic::produce(Pieces pieces) {
     TRY(check_writable());
     const auto client = producer();
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
     std::unique_lock probing(probe_mutex_, std::defer_lock);
-    if (has_timed_out_ && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
+    if (is_likely_to_time_out(pieces) && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
     Delivery delivery;
     delivery.pending = pieces.size();
     uint64_t bytes = 0;
@@ -347,7 +355,8 @@ Status ShardTopic::produce(Pieces pieces) {
     // librdkafka refers to the pieces until it has reported each, which it does within the message timeout.
     std::unique_lock lock(delivery.mutex);
     delivery.ended.wait(lock, [&] { return delivery.pending == 0; });
-    has_timed_out_ = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
+    for (size_t i = 0; i < pieces.size(); ++i)
+        has_timed_out_[pieces[i].shard] = records[i].outcome == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
     if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) timed_out_producer_ = client.get();
     if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) {
         Error error = not_accepted(delivery.error);

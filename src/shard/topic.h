@@ -22,11 +22,11 @@ class ShardTopic {
     ShardTopic& operator=(const ShardTopic&) = delete;
 
     struct Facts {
-        std::string id;                     // empty if the broker has no topic IDs
-        int64_t retention_ms = -1;          // negative: unlimited or unknown
-        int64_t message_bytes_max = -1;     // negative: unknown
-        int64_t in_sync_min = -1;           // negative: unknown
-        int64_t unwritable_partitions = 0;  // with fewer in-sync replicas than that
+        std::string id;                          // empty if the broker has no topic IDs
+        int64_t retention_ms = -1;               // negative: unlimited or unknown
+        int64_t message_bytes_max = -1;          // negative: unknown
+        int64_t in_sync_min = -1;                // negative: unknown
+        std::vector<int> unwritable_partitions;  // with fewer in-sync replicas than that
     };
     /// Creates the topic if it is missing, and checks that it still is the same one. Call it every few seconds; it blocks.
     /// Returns whether it is usable.
@@ -58,11 +58,13 @@ class ShardTopic {
     static constexpr int64_t PRODUCE_TIMEOUT_MS = 10'000;
 
   private:
-    ShardTopic(const ShardConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
+    ShardTopic(const ShardConfig& config, const Clock& clock)
+        : config_(config), clock_(clock), has_timed_out_(config.count) {}
     /// Also replaces one that a fatal error has stopped, as after a broker has lost acknowledged records.
     [[nodiscard]] Status open_producer();
     [[nodiscard]] std::shared_ptr<rd_kafka_t> producer() const;
     void poll();
+    [[nodiscard]] bool is_likely_to_time_out(const Pieces& pieces) const;
     [[nodiscard]] Result<Facts> describe();
     [[nodiscard]] Status create();
     void read_settings(Facts& out);
@@ -90,7 +92,7 @@ class ShardTopic {
     mutable std::mutex producer_mutex_;
     std::shared_ptr<rd_kafka_t> producer_;
     std::atomic<const rd_kafka_t*> timed_out_producer_{nullptr};  // only compared
-    std::atomic<bool> has_timed_out_{false};                      // the last `produce`
+    std::vector<std::atomic<bool>> has_timed_out_;                // by shard: its last write
     std::mutex probe_mutex_;                                      // held by the `produce` that tries again
     std::atomic<bool> is_stopping_{false};
     std::thread poller_;

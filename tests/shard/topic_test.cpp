@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 #include <librdkafka/rdkafka_mock.h>
 
+#include <semaphore>
+
 namespace belfry::shard_topic_test {
 namespace {
 
@@ -41,6 +43,28 @@ TEST_CASE("the end offsets are requested again while a partition's leader change
     mock.fail_next(LIST_OFFSETS_API, RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION);
     mock.fail_next(LIST_OFFSETS_API, RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE);
     CHECK(mock.topic->end_offsets(0).value() == std::vector<int64_t>{1, 1});
+}
+
+TEST_CASE("a partition that times out does not block writes to the others") {
+    const MockTopic mock;
+    const auto write = [&](uint32_t to) {
+        return mock.topic->produce({shard::Piece(to, shard::RecordKind::logs, "x")}).ok();
+    };
+    (void)rd_kafka_mock_broker_add(mock.cluster, 2);
+    (void)rd_kafka_mock_broker_set_down(mock.cluster, 2);
+    (void)rd_kafka_mock_partition_set_leader(mock.cluster, mock.config.topic.c_str(), 1, 1);
+    (void)rd_kafka_mock_partition_set_leader(mock.cluster, mock.config.topic.c_str(), 0, 2);
+    CHECK_FALSE(write(0));
+    // One of the two waits for the partition, and the other is rejected.
+    std::counting_semaphore<2> ended(0);
+    const auto retry = [&] {
+        write(0);
+        ended.release();
+    };
+    const std::array<std::jthread, 2> retries{std::jthread(retry), std::jthread(retry)};
+    ended.acquire();
+    CHECK(write(1));
+    (void)rd_kafka_mock_partition_set_leader(mock.cluster, mock.config.topic.c_str(), 0, 1);
 }
 
 TEST_CASE("a write that Kafka rejects is retryable and reported, unless an item is too large") {

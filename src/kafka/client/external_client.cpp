@@ -132,7 +132,7 @@ Result<TopicDescription> describe_topic(rd_kafka_t* client, const char* topic) {
         size_t in_sync = 0;
         (void)rd_kafka_TopicPartitionInfo_replicas(partitions[i], &replicas);
         (void)rd_kafka_TopicPartitionInfo_isr(partitions[i], &in_sync);
-        if (in_sync < replicas) out.under_replicated.push_back(in_sync);
+        if (in_sync < replicas) out.under_replicated[rd_kafka_TopicPartitionInfo_partition(partitions[i])] = in_sync;
     }
     return out;
 }

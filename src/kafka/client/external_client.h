@@ -6,6 +6,7 @@
 #include <librdkafka/rdkafka.h>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -71,7 +72,7 @@ void set_metadata(rd_kafka_topic_partition_t& offset, std::string_view text);
 struct TopicDescription {
     std::string id;  // empty if the broker has no topic IDs
     size_t partition_count = 0;
-    std::vector<size_t> under_replicated;  // the number of in-sync replicas of each partition that lacks some
+    std::map<int, size_t> under_replicated;  // the number of in-sync replicas of each partition that lacks some
 };
 /// `not_found`: the topic does not exist.
 [[nodiscard]] Result<TopicDescription> describe_topic(rd_kafka_t* client, const char* topic);
