@@ -18,3 +18,11 @@ void rd_kafka_coord_reqs_scan(rd_kafka_t *rk) {\
                         rd_kafka_coord_req_fsm(rk, creq);\
         }\
 }
+
+# rd_kafka_ListConsumerGroupOffsets crashes a client without a group if the coordinator is not ready or has moved.
+# Such a client clears its coordinator cache instead.
+/^ *rd_kafka_cgrp_op(rkb->rkb_rk->rk_cgrp, NULL, RD_KAFKA_NO_REPLYQ,$/i\
+                if (!rk->rk_cgrp) rd_kafka_coord_cache_destroy(&rk->rk_coord_cache); else
+
+# If the coordinator is found after an admin request has timed out, returning an error releases the request a second time.
+/^rd_kafka_admin_coord_request(/,/^}/s/return RD_KAFKA_RESP_ERR__DESTROY;/{ rd_kafka_replyq_destroy(\&replyq); return RD_KAFKA_RESP_ERR_NO_ERROR; }/

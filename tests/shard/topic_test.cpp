@@ -10,6 +10,7 @@ namespace {
 
 constexpr int16_t PRODUCE_API = 0;
 constexpr int16_t LIST_OFFSETS_API = 2;
+constexpr int16_t OFFSET_FETCH_API = 9;
 
 /// A topic with two partitions on librdkafka's mock broker.
 struct MockTopic {
@@ -43,6 +44,13 @@ TEST_CASE("the end offsets are requested again while a partition's leader change
     mock.fail_next(LIST_OFFSETS_API, RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION);
     mock.fail_next(LIST_OFFSETS_API, RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE);
     CHECK(mock.topic->end_offsets(0).value() == std::vector<int64_t>{1, 1});
+}
+
+TEST_CASE("a group coordinator that is not ready gives an error, and not an empty group") {
+    const MockTopic mock;
+    mock.fail_next(OFFSET_FETCH_API, RD_KAFKA_RESP_ERR_NOT_COORDINATOR);
+    CHECK_FALSE(mock.topic->has_committed_offsets().ok());
+    CHECK_FALSE(mock.topic->has_committed_offsets().value());
 }
 
 TEST_CASE("a partition that times out does not block writes to the others") {
