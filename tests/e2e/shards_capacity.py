@@ -21,7 +21,7 @@ def send_evenly(node, time_s, rng, traces=300):
     for app in rng.sample(range(1_000), 20):
         check(push(node, {"app": f"a{app}"}, [[str(time_s * 10**9), rng.randbytes(40).hex()]])[0] == 204, "a line")
     spans = [make_span(rng.getrandbits(99), 1, 0, "work", time_s * 10**9, 1) for _ in range(traces)]
-    check(send_spans(node, [resource("web", spans)])[0] == 200, "spans are accepted")
+    check(not spans or send_spans(node, [resource("web", spans)])[0] == 200, "spans are accepted")
 
 
 def check_no_node_has_over_45_percent(backends):
@@ -87,8 +87,8 @@ def takeover_bytes(backends, days):
     with backends.cluster(env={**QUICK_COMPACTION, "BELFRY_SERVER__RETENTION": "40d"}) as cluster:
         first, _, last = cluster.nodes
         for day in range(days + 1):  # two days back touch three dates
-            # Span metrics remember the spans that have just arrived, however old they are.
-            send_evenly(first, NOW_S - 60 - day * 86_400, rng, 300 if day < 3 else 12)
+            # Span metrics add files for today on a timer. shards_cache_test checks that old trace files are not needed.
+            send_evenly(first, NOW_S - 60 - day * 86_400, rng, traces=0)
         wait_for_checkpoints(first)
         wait(
             "compaction",
