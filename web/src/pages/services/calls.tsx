@@ -101,7 +101,7 @@ export default function OperationCalls({
               )}
             </div>
           ) : (
-            <Empty icon="traces" title="No calls between services in this time range" />
+            <Empty icon="traces" title="No traced calls in this time range" />
           );
         }}
       </Panel>

@@ -94,6 +94,9 @@ export function OneService({ name }: { name: string }) {
         <a class="ctl sm" href={toLogs(name)}>
           Logs
         </a>
+        <a class="ctl sm" href={href('/live', { 'arg.service': name })}>
+          Live
+        </a>
       </div>
       {!!deploys?.length && (
         <p class="small faint">
