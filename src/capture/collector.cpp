@@ -65,7 +65,9 @@ TrackerCallbacks Collector::tracker_callbacks() {
 int64_t Collector::last_drop_ns() {
     if (!take_turn(next_drop_check_ms_, parts_.clock.monotonic_ms(), 1)) return last_drop_ns_;  // it takes system calls
     const uint64_t drops = probes_->dropped_events();
-    if (std::exchange(seen_drops_, drops) != drops) last_drop_ns_ = parts_.clock.now_ns();
+    if (std::exchange(seen_drops_, drops) == drops) return last_drop_ns_;
+    last_drop_ns_ = parts_.clock.now_ns();
+    if (parts_.on_drop) parts_.on_drop(last_drop_ns_);
     return last_drop_ns_;
 }
 

@@ -31,6 +31,7 @@ class Collector final : private EventSink {
         std::function<std::vector<std::string>()> instrumented_services;  // those that have recently sent spans
         std::string host_root;
         ingest::kubernetes::PodSource pods;
+        std::function<void(int64_t time_ns)> on_drop;  // the kernel has dropped events
     };
 
     explicit Collector(Parts parts);

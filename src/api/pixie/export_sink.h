@@ -32,6 +32,7 @@ class ExportSink final : public pxl::ResultSink {
 
     [[nodiscard]] Status rows(size_t output, const table::Batch& batch) override;
     [[nodiscard]] Status end(size_t output, bool truncated) override;
+    [[nodiscard]] bool is_full() const override { return next_.is_full(); }
     /// Sends and reports what streams have produced in this round.
     [[nodiscard]] Status finish_round();
 

@@ -46,6 +46,7 @@ Status ResultBuffer::push(size_t output, std::string chunk) {
     if (chunk.empty()) return {};
     chunk.shrink_to_fit();
     TRY(budget_.charge_memory(chunk.size()));
+    pushed_bytes_ += chunk.size();
     chunks_[output].push_back(std::move(chunk));
     ++chunk_count_;
     return {};

@@ -17,6 +17,7 @@ class ResultBuffer final : public pxl::ResultSink {
 
     [[nodiscard]] Status rows(size_t output, const table::Batch& batch) override;
     [[nodiscard]] Status end(size_t output, bool truncated) override;
+    [[nodiscard]] bool is_full() const override { return pushed_bytes_ >= FULL_BYTES; }
 
     [[nodiscard]] bool empty() const { return chunk_count_ == 0; }
     /// Appends the next chunks, about one response part, to `out`.
@@ -25,6 +26,8 @@ class ResultBuffer final : public pxl::ResultSink {
     [[nodiscard]] const std::vector<std::string>& truncated() const { return truncated_; }
 
   private:
+    static constexpr size_t FULL_BYTES = size_t{1} << 20;
+
     [[nodiscard]] Status push(size_t output, std::string chunk);
 
     const std::vector<pxl::PlanOutput>& outputs_;
@@ -32,6 +35,7 @@ class ResultBuffer final : public pxl::ResultSink {
     query::Budget& budget_;
     std::vector<std::deque<std::string>> chunks_;  // by output
     size_t chunk_count_ = 0;
+    size_t pushed_bytes_ = 0;
     std::vector<size_t> ended_;
     std::vector<std::string> truncated_;
 };

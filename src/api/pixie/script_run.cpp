@@ -154,6 +154,7 @@ Status ScriptRun::execute(pxl::Environment visible) {
     summary_.bytes_scanned = stats.bytes_scanned;
     summary_.complete_since_ns = stats.complete_since_ns;
     next_round_ms_ = parts_.clock.monotonic_ms() + (distributed_ ? DistributedRun::ROUND_MS : STREAM_POLL_MS / 2);
+    if (!distributed_ && results.is_full()) next_round_ms_ = 0;
     return {};
 }
 

@@ -55,7 +55,8 @@ Status CaptureComponent::open() {
                                   .metrics = metrics_.sink("capture"),
                                   .instrumented_services = [this] { return instrumented_services(); },
                                   .host_root = shared_.config.host.root,
-                                  .pods = node_pod_source(shared_)});
+                                  .pods = node_pod_source(shared_),
+                                  .on_drop = [this](int64_t time_ns) { store_.set_last_drop(time_ns); }});
     return {};
 }
 

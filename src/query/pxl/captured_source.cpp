@@ -27,6 +27,7 @@ class CapturedSource : public TableSource {
     [[nodiscard]] std::optional<int64_t> complete_since_ns() const override {
         return tables_.statistics(schema_.id).complete_since_ns;
     }
+    [[nodiscard]] bool can_pause() const override { return true; }
 
   private:
     [[nodiscard]] Result<uint64_t> read(const ScanRequest& request,
@@ -40,6 +41,10 @@ class CapturedSource : public TableSource {
                                                           .time_floor_ns = request.time_floor_ns.get(),
                                                           .defer_large_columns = lazily});
         warn_if_evicted(request, context);
+        if (context.warnings() && is_filled_from_events() && request.from_ns < tables_.last_drop_ns())
+            (void)context.warnings()->add(
+                "rows may be missing: the kernel has dropped events since the start of the time range "
+                "(belfry_capture_dropped_events_total)");
         if (context.warnings() && request.from_ns < tables_.lost_before_ns())
             (void)context.warnings()->add(
                 "rows from before the last restart may be missing: a file of captured rows was corrupt");
@@ -49,9 +54,13 @@ class CapturedSource : public TableSource {
             std::optional<table::Batch> batch = TRY(rows.next());
             if (!batch) break;
             const bool wants_more = TRY(consume(std::move(*batch), load));
-            if (!wants_more) break;
+            if (!wants_more) return rows.next_row();
         }
         return rows.cursor();
+    }
+
+    [[nodiscard]] bool is_filled_from_events() const {
+        return schema_.id <= table::TableId::connect_failures || schema_.id == table::TableId::proc_exit_events;
     }
 
     void warn_if_evicted(const ScanRequest& request, query::Context& context) const {

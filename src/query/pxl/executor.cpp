@@ -30,7 +30,7 @@ class PlanRunner {
         for (const size_t source : schedule_.sources) {
             for (size_t index = operators.size(); index-- > 0;)
                 operators[index]->update_closed();
-            if (!operators[source]->closed()) TRY(read(source, *operators[source], context));
+            if (!operators[source]->closed()) TRY(read(source, *operators[source], context, sink));
             TRY(operators[source]->end_input(0));
         }
         return retire_outputs(sink);
@@ -80,11 +80,11 @@ class PlanRunner {
         return SortOp{.keys = {{.column = *time}}};
     }
 
-    Status read(size_t index, PhysicalOperator& source, RunContext& context) {
+    Status read(size_t index, PhysicalOperator& source, RunContext& context, const ResultSink& sink) {
         TRY(context.query.check());
         const Node& node = *schedule_.nodes[index].node;
         if (const auto* scan = std::get_if<ScanOp>(&node.op))
-            return read_table(*scan, progress_[index], source, context);
+            return read_table(*scan, progress_[index], source, context, sink);
         if (std::exchange(progress_[index].exhausted, true)) return {};
         const TableFunction& function = *std::get<TableFunctionOp>(node.op).function;
         table::BatchBuilder rows(function.relation);
@@ -92,13 +92,15 @@ class PlanRunner {
         return source.push(0, rows.take());
     }
 
-    Status read_table(const ScanOp& scan, Progress& progress, PhysicalOperator& source, RunContext& context) {
+    Status read_table(
+        const ScanOp& scan, Progress& progress, PhysicalOperator& source, RunContext& context, const ResultSink& sink) {
         ScanRequest request = scan.request;
         request.cursor = progress.cursor;
+        const bool can_pause = plan_.outputs[schedule_.outputs.front().output].streaming && scan.source->can_pause();
         const auto consume = [&](table::Batch batch, const ColumnLoader& load) -> Result<bool> {
             TRY(scan.source->holds_results() ? source.push(0, batch)
                                              : push_scanned(std::move(batch), load, source, context.deferred));
-            return !source.closed();
+            return !source.closed() && !(can_pause && sink.is_full());
         };
         progress.cursor = TRY(scan.source->scan_lazily(request, context.query, consume));
         stats_.complete_since_ns = std::max(stats_.complete_since_ns, scan.source->complete_since_ns());

@@ -59,6 +59,8 @@ class TableSource {
     }
     /// The time before which rows have been evicted or were never captured, if there is one.
     [[nodiscard]] virtual std::optional<int64_t> complete_since_ns() const { return std::nullopt; }
+    /// If the consumer stops a scan, its cursor continues after the last consumed batch.
+    [[nodiscard]] virtual bool can_pause() const { return false; }
     /// Its rows come from scans on other nodes, so they do not count as scanned again.
     [[nodiscard]] virtual bool holds_results() const { return false; }
 };

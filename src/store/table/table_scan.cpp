@@ -89,6 +89,11 @@ table::Batch TableScan::read_hot() {
     return out;
 }
 
+uint64_t TableScan::next_row() const {
+    const uint64_t hot_rows = hot_columns_.empty() ? 0 : hot_columns_.back().size();
+    return std::max(query_.cursor, next_index_ < sealed_.size() ? sealed_[next_index_].first_row : end_row_ - hot_rows);
+}
+
 Result<std::optional<table::Batch>> TableScan::next() {
     table::Batch batch;
     if (query_.time_floor_ns != nullptr) {

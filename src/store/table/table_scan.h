@@ -32,6 +32,8 @@ class TableScan {
     [[nodiscard]] Result<table::ColumnPtr> load(size_t position) const;
     /// The number of the first row that arrived after the scan began.
     [[nodiscard]] uint64_t cursor() const { return end_row_; }
+    /// The cursor at which another scan continues this one, if it reads from oldest to newest.
+    [[nodiscard]] uint64_t next_row() const;
 
   private:
     friend class TableStore;

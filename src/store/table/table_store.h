@@ -47,6 +47,10 @@ class TableStore : public table::RowSink {
     [[nodiscard]] TableStatistics statistics(table::TableId id) const;
     [[nodiscard]] uint64_t memory_bytes() const;
 
+    /// When the kernel last dropped events; INT64_MIN if never.
+    [[nodiscard]] int64_t last_drop_ns() const { return last_drop_ns_; }
+    void set_last_drop(int64_t time_ns) { last_drop_ns_ = time_ns; }
+
     // For persistence
 
     void seal_all();
@@ -75,6 +79,7 @@ class TableStore : public table::RowSink {
     const TableStoreOptions options_;
     const uint64_t hot_bytes_max_;
     std::atomic<int64_t> lost_before_ns_{INT64_MIN};
+    std::atomic<int64_t> last_drop_ns_{INT64_MIN};
 
     mutable std::mutex mutex_;                    // guards everything below
     std::vector<std::unique_ptr<Table>> tables_;  // by ID; null before the first row

@@ -31,7 +31,7 @@ TEST_CASE("a captured source scans its table, resumes at a cursor and stops when
         times.push_back(batch.columns[0]->integers[0]);
         return false;
     };
-    CHECK(source.scan({.columns = {0}, .from_ns = 11}, context, first_only).value() == 3);
+    CHECK(source.scan({.columns = {0}, .from_ns = 11}, context, first_only).value() == 2);
     CHECK(source.scan({.columns = {0}, .cursor = 2}, context, first_only).value() == 3);
     CHECK(source.scan({.columns = {0}, .to_ns = 10}, context, first_only).value() == 3);
     CHECK(times == std::vector<int64_t>{20, 30});
@@ -49,6 +49,7 @@ struct TimeSink final : ResultSink {
         return {};
     }
     Status end(size_t /*output*/, bool /*truncated*/) override { return {}; }
+    [[nodiscard]] bool is_full() const override { return true; }
     int64_t count = 0;
 };
 
@@ -217,6 +218,49 @@ TEST_CASE("a scan warns when rows of its time range were evicted") {
             source->scan({.from_ns = from_ns}, context, [](const table::Batch&) -> Result<bool> { return true; }).ok());
         CHECK(warnings->finish().size() == (from_ns == 0 ? 1 : 0));
     }
+}
+
+TEST_CASE("a scan of socket events warns when the kernel dropped some in its time range") {
+    store::TableStore tables;
+    const ManualClock clock(0);
+    const auto warns = [&](table::TableId id, int64_t from_ns) {
+        const auto warnings = std::make_shared<Warnings>();
+        query::Context context("", {}, clock, {.warnings = warnings});
+        REQUIRE(captured_sources(tables)[static_cast<size_t>(id)]->scan({.from_ns = from_ns}, context, {}).ok());
+        return !warnings->finish().empty();
+    };
+    CHECK_FALSE(warns(table::TableId::http_events, INT64_MIN));
+    tables.set_last_drop(20);
+    CHECK(warns(table::TableId::http_events, 10));
+    CHECK_FALSE(warns(table::TableId::http_events, 30));
+    CHECK_FALSE(warns(table::TableId::proc_stat, 10));
+}
+
+TEST_CASE("a stream pauses while its sink is full, and delivers every row once") {
+    store::TableStore tables;
+    std::vector<int64_t> expected;
+    const auto append = [&](int count) {
+        while (count-- > 0) {
+            expected.push_back(std::ssize(expected));
+            tables.append(table::TableId::proc_stat, std::array<table::Cell, 4>{expected.back(), 0.0, 0.0, 0.0});
+            if (expected.size() % 10 == 0) tables.seal_all();
+        }
+    };
+    append(35);
+    const ManualClock clock(0);
+    query::Context context("", {}, clock);
+    const Environment environment{.tables = captured_sources(tables), .metadata = std::make_shared<table::Metadata>()};
+    SourcePosition position;
+    Execution execution(
+        compile({.text = "import px\npx.display(px.DataFrame('proc_stat').stream())"}, environment, context, position)
+            .value());
+    TimeSink sink;
+    for (size_t round = 1; round <= 20; ++round) {
+        if (round < 15) append(3);
+        REQUIRE(execution.run(environment, context, sink).ok());
+        CHECK(sink.times.size() <= 10 * round);
+    }
+    CHECK(sink.times == expected);
 }
 
 }  // namespace
