@@ -61,6 +61,12 @@ class ParserReplay final : capture::ExchangeSink {
     State server(std::string_view bytes, uint64_t missing_bytes = 0) {
         return feed(capture::Sender::server, {bytes, missing_bytes, ++now_ns_});
     }
+    void advance(int64_t duration_ns) { parser_->expire(now_ns_ += duration_ns, *this); }
+    void close_socket() {
+        parser_->fail_unanswered({capture::Sender::client, now_ns_}, *this);
+        close();
+    }
+    [[nodiscard]] int64_t last_latency_ns() const { return times_ns.back().second - times_ns.back().first; }
     void close() { parser_->close(now_ns_, *this); }
 
     std::vector<std::string> rows;

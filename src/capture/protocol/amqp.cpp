@@ -96,6 +96,9 @@ class AmqpParser final : public FramedParser {
             report(event, *waiting, request, side, failed, sink);
             (void)pending_.take(peer_key);
             if (!rejects) return;
+        } else if (!from_client && (failed || method->name == "basic.nack")) {
+            // A login or publication has no reply and already has its row, so its rejection counts by itself.
+            return report_alone(event, side, method->name, true, sink);
         }
         const bool counted =
             from_client && !method->is_reply() && (method->reply_id != 0 || method->name == "basic.publish");

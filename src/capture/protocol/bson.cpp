@@ -73,6 +73,17 @@ std::string_view take_bson_value(FieldReader& in, BsonType type) {
     return {};
 }
 
+/// In an aggregation expression, such as `"$password"`.
+bool is_field_path(const BsonElement& element) {
+    return static_cast<BsonType>(element.type) == BsonType::string && element.value.starts_with('$');
+}
+
+bool has_secret_field_path(FieldReader elements) {
+    while (const auto element = take_bson_element(elements))
+        if (is_field_path(*element) && is_secret_name(element->value.substr(1))) return true;
+    return false;
+}
+
 }  // namespace
 
 double BsonElement::number() const {
@@ -120,13 +131,14 @@ std::string BsonJson::finish(bool truncated) {
 
 void BsonJson::write_elements(std::string_view elements, bool is_array, int depth) {
     FieldReader in(elements);
+    const bool has_secret_operands = is_array && options_.redact && has_secret_field_path(in);
     while (!truncated_) {
         const std::optional<BsonElement> element = take_bson_element(in);
         if (!element) break;
         truncated_ = element->name.size() >= room() || depth > BSON_DEPTH_MAX;
         if (truncated_) break;
         if (!is_array) json_.key(element->name);
-        if (is_secret(element->name)) {
+        if (has_secret_operands || is_secret(element->name)) {
             has_secrets_ = true;
             json_.string(REDACTED_VALUE);
         } else {
@@ -175,6 +187,7 @@ bool BsonJson::is_secret(std::string_view name) const {
     if (!options_.redact) return false;
     if (options_.authentication && (name == "payload" || name == "key" || name == "nonce")) return true;
     if (options_.hide_errors && (name == "errmsg" || name == "values")) return true;
+    if (name == "consideredValue" || name == "consideredValues") return true;  // a validation error quotes any field
     return name == "speculativeAuthenticate" || is_secret_name(name);
 }
 

@@ -80,17 +80,16 @@ class CqlEnvelopeParser final : public FramedParser {
         if ((header.flags & CQL_COMPRESSED) == 0) sql = read_cql_request(body, statements_, options_);
         if (header.opcode == CqlOpcode::startup) compressed_ = in.rest().find("COMPRESSION") != std::string_view::npos;
         if (header.opcode == CqlOpcode::prepare) statements_.put(key_of(header.stream), {sql});
-        const std::string_view operation = header.opcode == CqlOpcode::prepare ? "" : sql.operation;
         shorten_for_backlog(sql.text, pending_);
-        pending_.insert({frame.first_ns, header.stream, static_cast<int32_t>(header.opcode), sql.has_secrets, operation,
-                         std::move(sql.text)},
+        pending_.insert({frame.first_ns, header.stream, static_cast<int32_t>(header.opcode), sql.has_secrets,
+                         sql.operation, std::move(sql.text)},
                         sink);
         return State::parsing;
     }
 
     State on_response(const CqlHeader& header, const CqlBody& body, const Frame& frame, ExchangeSink& sink) {
         // An event answers no request; it is reported as a response to REGISTER.
-        const std::optional<PendingRequest> request =
+        std::optional<PendingRequest> request =
             header.opcode == CqlOpcode::event
                 ? PendingRequest{.start_ns = frame.first_ns, .code = static_cast<int32_t>(CqlOpcode::register_events)}
                 : pending_.take(header.stream);
@@ -102,9 +101,10 @@ class CqlEnvelopeParser final : public FramedParser {
                                          ? CqlResponse{"compressed"}
                                          : read_cql_response(body, request->detail != 0, row_text_limit(options_));
         const bool failed = header.opcode == CqlOpcode::error;
+        const auto opcode = static_cast<CqlOpcode>(request->code);
+        if (opcode == CqlOpcode::prepare && !failed) request->operation = {};  // its execution counts
         emit_row(sink, table::TableId::cql_events, *request, {frame.last_ns, failed},
                  {int64_t{request->code}, request->text, static_cast<int64_t>(header.opcode), response.text});
-        const auto opcode = static_cast<CqlOpcode>(request->code);
         if (opcode == CqlOpcode::prepare) remember(header.stream, response.prepared_id);
         if (opcode != CqlOpcode::startup || body.version < 5 || failed) return State::parsing;
         uses_segments_ = true;

@@ -42,7 +42,7 @@ class Http2Parser final : public Parser {
     State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
         using Event = Http2FrameReader::Event;
         Direction& direction = directions_[static_cast<size_t>(sender)];
-        if (gap_ns_ && chunk.time_ns - *gap_ns_ >= GAP_SILENCE_NS) finish_interrupted(*gap_ns_, sink);
+        if (gap_ns_ && chunk.time_ns - *gap_ns_ >= GAP_SILENCE_NS) expire(chunk.time_ns, sink);
         Chunk rest = chunk;
         while (true) {
             switch (direction.frames.next(rest)) {
@@ -66,6 +66,12 @@ class Http2Parser final : public Parser {
             update(stream, [&] { stream.fail(socket_close.time_ns); });
             finish(entry, &sink);
         }
+    }
+
+    void expire(int64_t now_ns, ExchangeSink& sink) override {
+        if (!gap_ns_) return;
+        finish_interrupted(std::min(*gap_ns_, now_ns - GAP_SILENCE_NS), sink);
+        if (now_ns - *gap_ns_ >= GAP_SILENCE_NS) gap_ns_.reset();
     }
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override {
@@ -226,11 +232,10 @@ class Http2Parser final : public Parser {
         streams_.erase(stream);
     }
 
-    void finish_interrupted(int64_t gap_ns, ExchangeSink& sink) {
-        gap_ns_.reset();
+    void finish_interrupted(int64_t silent_since_ns, ExchangeSink& sink) {
         for (auto at = streams_.begin(); at != streams_.end();) {
             const auto stream = at++;
-            if (stream->second.has_response() && stream->second.message(Sender::server).end_ns <= gap_ns)
+            if (stream->second.has_response() && stream->second.message(Sender::server).end_ns <= silent_since_ns)
                 finish(stream, &sink);
         }
     }

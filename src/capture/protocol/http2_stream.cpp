@@ -137,7 +137,7 @@ bool Http2Stream::settle_status() {
         if (*reset_code_ != NGHTTP2_NO_ERROR && *reset_code_ != NGHTTP2_CANCEL) return true;
     }
     const bool grpc_status_unknown =
-        response_.status == 200 && !reset_code_ && has_unknown_fields_[SERVER] && is_grpc();
+        response_.status == 200 && !reset_code_ && (has_unknown_fields_[SERVER] || has_gap_[SERVER]) && is_grpc();
     if (response_.status == HTTP_STATUS_UNKNOWN || grpc_status_unknown) response_.reason = HTTP_UNKNOWN_FIELD;
     return false;
 }

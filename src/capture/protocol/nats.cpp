@@ -103,13 +103,17 @@ class NatsParser final : public FramedParser {
         if (!line) return State::lost;
         const std::string_view name = line->operation->name;
         if (name == "PING" || name == "PONG") return State::parsing;
+        // An error counts by itself, unless it answers a pending publication in verbose mode.
+        const bool is_lone_error = name == "-ERR" && (pending_.empty() || pending_.front().operation.empty());
         if (name == "+OK" || (name == "-ERR" && !pending_.empty())) {
             on_acknowledgment(name, frame.last_ns, sink);
             if (name == "+OK") return State::parsing;
         }
         PendingRequest request{.start_ns = frame.first_ns,
                                .code = static_cast<int32_t>(line->operation - std::begin(NATS_OPERATIONS)),
-                               .operation = name.ends_with("PUB") ? "PUB" : "",
+                               .operation = name.ends_with("PUB") ? "PUB"
+                                            : is_lone_error       ? name
+                                                                  : "",
                                .text = body_of(*line, frame.bytes.substr(end + 1))};
         if (sender == Sender::server || !verbose_) {
             report(request, "", {frame.last_ns, name == "-ERR"}, sink);

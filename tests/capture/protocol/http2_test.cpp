@@ -100,7 +100,12 @@ TEST_CASE("captured HTTP/2: a response whose end was in a gap is reported after 
     rig.play_all({h2_get(1, h2_path("/large")), from_server(h2_ok(1, Http2Frame::end_headers).bytes, 100'000)});
     rig.play_all({h2_get(3, h2_path("/a")), h2_ok(3)});
     rig.now_ns += 1'000'000'000;
-    rig.play(h2_get(5, "\x84"));
+    SUBCASE("at the next event") {
+        rig.play(h2_get(5, "\x84"));
+    }
+    SUBCASE("on an idle connection") {
+        rig.tracker.flush(rig.now_ns);
+    }
     CHECK(rig.take_text({"req_path", "resp_status", "latency"}) == "/a 200 1000; /large 200 1000");
 }
 
@@ -203,4 +208,12 @@ TEST_CASE("captured HTTP/2: the size of a body includes the DATA frames in a gap
     }
     rig.play(from_server(h2_frame(Http2Frame::data, Http2Frame::end_stream, 1, "")));
     CHECK(rig.take_text({"resp_body_size"}) == "50000");
+}
+
+TEST_CASE("captured HTTP/2: a gRPC call whose trailers were in a gap has an unknown status") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, "\x84\0\014content-type\020application/grpc"s),
+                  from_server(h2_ok(1, Http2Frame::end_headers).bytes, 100'000)});
+    rig.close();
+    CHECK(rig.take_text({"resp_status", "resp_message"}) == "200 [unknown]");
 }

@@ -1,8 +1,10 @@
-// Cases of Kafka, MongoDB, CQL and Mux that the recordings do not have.
+// Cases of Kafka, MongoDB, AMQP, NATS, CQL and Mux that the recordings do not have.
+#include "capture/protocol/amqp.h"
 #include "capture/protocol/cql.h"
 #include "capture/protocol/kafka.h"
 #include "capture/protocol/mongodb.h"
 #include "capture/protocol/mux.h"
+#include "capture/protocol/nats.h"
 #include "support/parser_replay.h"
 
 #include <doctest/doctest.h>
@@ -99,6 +101,9 @@ TEST_CASE("cql: responses are paired by stream, and compressed bodies keep their
     replay.server(envelope(0x83, 2, 1, 8, std::string(16, 't') + big_endian(3, 4) + big_endian(1, 2) + "a"));
     CHECK(replay.rows == ReplayRows{"7 | compressed | 0 | compressed (OTHER failed)",
                                     "7 | USE a | 8 | Response type = SET_KEYSPACE\nKeyspace = a (USE)"});
+    replay.client(envelope(3, 0, 1, 9, size_prefixed("SELECT a")));
+    replay.close_socket();
+    CHECK(replay.rows.back() == "9 | SELECT a | 0 | Connection closed before response (SELECT failed)");
 }
 
 TEST_CASE("mux: fragments form one exchange") {
@@ -114,6 +119,50 @@ TEST_CASE("mux: fragments form one exchange") {
     CHECK(replay.rows == ReplayRows{"2 (Tdispatch failed)", "2 (Tdispatch)"});
     CHECK(replay.times_ns.back() == std::pair<int64_t, int64_t>(1, 4));
     CHECK(replay.discarded == 0);
+}
+
+TEST_CASE("mongodb: expressions and validation errors do not reveal a secret field") {
+    const auto text = [](const std::string& name, const std::string& value) {
+        return '\2' + name + '\0' + little_endian(value.size() + 1, 4) + value + '\0';
+    };
+    const auto compared = [&](const std::string& field) {
+        return std::string("\4$eq\0", 5) + bson_of(text("0", "x") + text("1", field));
+    };
+    ParserReplay replay(make_mongodb_parser);
+    replay.client(mongo_message(1, 0, bson_of(text("find", "u") + compared("$name") + compared("$password"))));
+    replay.server(mongo_message(2, 1, bson_of(text("consideredValue", "x"))));
+    CHECK(replay.rows == ReplayRows{R"(find | {"find":"u","$eq":["x","$name"],"$eq":["[token]","[token]"]} | ok: 1 | )"
+                                    R"({"consideredValue":"[token]"} (find))"});
+}
+
+TEST_CASE("amqp: a rejected login or publication counts as a failure") {
+    const std::tuple<uint64_t, uint64_t, std::string> cases[] = {
+        {10, 50, "connection.close"}, {20, 40, "channel.close"}, {60, 50, "basic.return"}, {60, 120, "basic.nack"}};
+    for (const auto& [class_id, method_id, name] : cases) {
+        ParserReplay replay(make_amqp_parser);
+        replay.server(
+            '\1' + big_endian(1, 2) +
+            size_prefixed(big_endian(class_id, 2) + big_endian(method_id, 2) + big_endian(403, 2) + big_endian(0, 7)) +
+            '\xce');
+        replay.close_socket();
+        REQUIRE(replay.rows.size() == 1);
+        CHECK(replay.rows[0].ends_with("(" + name + " failed)"));
+        CHECK(replay.discarded == 0);
+    }
+}
+
+TEST_CASE("nats: a rejected operation counts as one failure, with and without verbose mode") {
+    for (const std::string verbose : {"true", "false"}) {
+        for (const std::string operation : {"PUB a 0\r\n\r\n", "SUB a 1\r\n"}) {
+            ParserReplay replay(make_nats_parser);
+            replay.client("CONNECT {\"verbose\":" + verbose + "}\r\n" + operation);
+            if (verbose == "true") replay.server("+OK\r\n");
+            replay.server("-ERR 'Permissions Violation'\r\n");
+            CHECK(std::ranges::count_if(replay.rows, [](const std::string& row) {
+                      return row.ends_with("(PUB failed)") || row.ends_with("(-ERR failed)");
+                  }) == 1);
+        }
+    }
 }
 
 }  // namespace
