@@ -93,6 +93,7 @@ std::vector<Schema> protocol_schemas(const SharedColumns& shared) {
                           payload("resp_body", "Summary of the response")})},
         {TableId::pgsql_events, "pgsql_events", "PostgreSQL commands",
          shared.exchange({text("req_cmd", "Message type"), payload("req", "Statement"),
+                          code("resp_status", "0 unknown, 2 OK, 3 error"),
                           payload("resp", "Summary of the response")})},
         {TableId::redis_events, "redis_events", "Redis commands",
          shared.exchange({text("req_cmd", "Command"), payload("req_args", "Arguments"), payload("resp", "Reply")})},

@@ -7,6 +7,8 @@ namespace {
 
 /// A larger buffer is released after its message, so that idle connections stay small.
 constexpr size_t IDLE_BYTES_MAX = 512;
+/// A skipped response is assumed to have ended after this much silence. A pooled connection can stay idle for hours.
+constexpr int64_t SKIPPED_IDLE_NS_MAX = 5'000'000'000;
 
 size_t kept_size(const FrameHeader& header) {
     return std::min<uint64_t>(header.size, std::min(header.keep_bytes, FRAME_BYTES_MAX));
@@ -107,6 +109,10 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
 
 void FramedParser::fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) {
     if (state_ == State::parsing && !skipping_) on_socket_closed(socket_close.time_ns, sink);
+}
+
+void FramedParser::expire(int64_t now_ns, ExchangeSink& sink) {
+    if (skipping_ && now_ns - skipped_ns_ >= SKIPPED_IDLE_NS_MAX) on_responses_skipped(skipped_ns_, sink);
 }
 
 void FramedParser::close(int64_t /*time_ns*/, ExchangeSink& sink) {

@@ -79,6 +79,7 @@ class FramedParser : public Parser, protected FrameFormat {
   public:
     [[nodiscard]] State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) final;
     void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) final;
+    void expire(int64_t now_ns, ExchangeSink& sink) final;
     void close(int64_t time_ns, ExchangeSink& sink) final;
     [[nodiscard]] size_t memory_bytes() const final;
 

@@ -24,9 +24,6 @@ constexpr uint64_t MYSQL_CLIENT_SSL = 1 << 11;
 constexpr uint32_t MYSQL_LAST_PREPARED = 0xffffffff;
 constexpr std::string_view MYSQL_UNKNOWN_STATEMENT = "ERROR 1243:";
 
-/// The values of `resp_status`.
-enum class MysqlOutcome : uint8_t { unknown, no_response, ok, error };
-
 /// Whether the payload begins a handshake response or an SSL request.
 bool is_mysql_login(std::string_view payload) {
     FieldReader in(payload);
@@ -109,10 +106,12 @@ class MysqlParser final : public FramedParser {
         PendingRequest request{
             frame.first_ns, sql.secret_parameters.bits, static_cast<int32_t>(command), sql.has_secrets,
             sql.operation,  std::move(sql.text)};
+        if (command == MysqlCommand::execute || command == MysqlCommand::bulk_execute)
+            request.start_ns -= statements_.take_preparation_ns(in.bytes(4)).value_or(0);
         const bool replication = command == MysqlCommand::binlog_dump || command == MysqlCommand::binlog_dump_gtid;
         if (replication || command == MysqlCommand::quit || command == MysqlCommand::close ||
             command == MysqlCommand::send_long_data)
-            report(request, MysqlOutcome::no_response, "", frame.last_ns, sink);
+            report(request, SqlOutcome::no_response, "", frame.last_ns, sink);
         else
             enqueue(std::move(request), sink);
         return State::parsing;
@@ -135,7 +134,12 @@ class MysqlParser final : public FramedParser {
                 long_data_.add(in.le(2));
                 return {};
             case MysqlCommand::close: statements_.erase(in.bytes(4)); return {};
-            case MysqlCommand::fetch: return {.operation = "FETCH"};
+            case MysqlCommand::fetch: {
+                const PreparedStatement* statement = statements_.find(in.bytes(4));
+                SqlStatement sql = statement != nullptr ? statement->sql : SqlStatement{};
+                sql.operation = "FETCH";
+                return sql;
+            }
             case MysqlCommand::change_user:
                 statements_.clear();
                 return {.text = limit_text(in.c_string(), limit())};  // the user; the credentials follow
@@ -162,7 +166,8 @@ class MysqlParser final : public FramedParser {
                          .operation = statement->sql.operation,
                          .has_secrets = statement->sql.has_secrets};
         if (!execution.parameter_types.empty() && execution.parameter_types != statement->parameter_types)
-            statements_.put(key_of(id), {statement->sql, std::move(execution.parameter_types)});
+            statements_.put(key_of(id),
+                            {statement->sql, std::move(execution.parameter_types), statement->preparation_ns});
         return sql;
     }
 
@@ -191,18 +196,19 @@ class MysqlParser final : public FramedParser {
         if (command == MysqlCommand::connect && !response.failed())
             return compressed_ ? State::switched : State::parsing;
         if (command == MysqlCommand::prepare && !response.failed()) {
-            remember(request, response);
+            remember(request, response, time_ns);
             request.operation = {};
         }
-        report(request, response.failed() ? MysqlOutcome::error : MysqlOutcome::ok, response.text(), time_ns, sink);
+        report(request, response.failed() ? SqlOutcome::error : SqlOutcome::ok, response.text(), time_ns, sink);
         return State::parsing;
     }
 
-    void remember(const PendingRequest& request, const MysqlResponse& response) {
+    void remember(const PendingRequest& request, const MysqlResponse& response, int64_t end_ns) {
         PreparedStatement statement{
             {request.text, request.operation, response.parameter_count(), {request.id}, request.detail != 0}};
         const PreparedStatement* last = statements_.find(key_of(MYSQL_LAST_PREPARED));
         if (last != nullptr && last->sql.text == request.text) statement.parameter_types = last->parameter_types;
+        if (last == nullptr || last->preparation_ns) statement.preparation_ns = end_ns - request.start_ns;
         statements_.put(key_of(response.statement_id()), std::move(statement));
     }
 
@@ -211,7 +217,7 @@ class MysqlParser final : public FramedParser {
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
         while (!pending_.empty()) {
             response_.truncate();
-            report(pending_.pop(), MysqlOutcome::unknown, response_.text(), end_ns, sink);
+            report(pending_.pop(), SqlOutcome::unknown, response_.text(), end_ns, sink);
             response_ = {};
         }
         discarded_ = 0;
@@ -221,8 +227,8 @@ class MysqlParser final : public FramedParser {
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
         // A client may close when it is asked for a password.
         constexpr std::string_view exempt[] = {"CONNECT"};
-        while (const auto request = pending_.pop_unanswered(exempt, sink))
-            report(*request, MysqlOutcome::error, UNANSWERED_TEXT, end_ns, sink);
+        while (const auto request = pending_.pop_unanswered(std::span(exempt).first(response_.started() ? 1 : 0), sink))
+            report(*request, SqlOutcome::error, UNANSWERED_TEXT, end_ns, sink);
     }
 
     void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
@@ -232,12 +238,10 @@ class MysqlParser final : public FramedParser {
     }
     [[nodiscard]] size_t limit() const { return row_text_limit(options_); }
 
-    static void report(const PendingRequest& request,
-                       MysqlOutcome outcome,
-                       std::string_view text,
-                       int64_t end_ns,
-                       ExchangeSink& sink) {
-        emit_row(sink, table::TableId::mysql_events, request, {end_ns, outcome == MysqlOutcome::error},
+    static void report(
+        const PendingRequest& request, SqlOutcome outcome, std::string_view text, int64_t end_ns, ExchangeSink& sink) {
+        emit_row(sink, table::TableId::mysql_events, request,
+                 {end_ns, outcome == SqlOutcome::error, outcome == SqlOutcome::unknown},
                  {int64_t{request.code}, request.text, static_cast<int64_t>(outcome), text});
     }
     static std::string key_of(uint32_t id) {

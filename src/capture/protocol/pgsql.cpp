@@ -1,5 +1,6 @@
 #include "capture/protocol/pgsql.h"
 
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "capture/protocol/framer.h"
 #include "capture/protocol/pgsql_values.h"
@@ -29,6 +30,7 @@ bool is_pgsql_version(uint64_t code) {
 }
 
 /// Pending requests have their message type as `code` (0 for the startup message), and `has_secrets` as `detail`.
+/// A Parse has `id_of` its name as `id`, and an Execute has 1 if it continues a suspended portal.
 class PgsqlParser final : public FramedParser {
   public:
     explicit PgsqlParser(const ParserOptions& options) : options_(options), response_(options) {}
@@ -54,6 +56,7 @@ class PgsqlParser final : public FramedParser {
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         const char type = frame.bytes[0];
+        awaits_server_ = sender == Sender::client && type != 'X';
         if (sender == Sender::client && type == 0) {
             on_startup(frame, sink);
             return State::parsing;
@@ -72,6 +75,7 @@ class PgsqlParser final : public FramedParser {
         FieldReader in(frame.bytes.substr(4));
         const uint64_t code = in.be(4);
         encryption_requested_ = code == PGSQL_SSL_REQUEST || code == PGSQL_GSS_REQUEST;
+        startup_ns_ = frame.first_ns;
         if (!is_pgsql_version(code)) return;
         std::string text;
         for (std::string_view name = in.c_string(); !name.empty(); name = in.c_string()) {
@@ -104,9 +108,13 @@ class PgsqlParser final : public FramedParser {
         PreparedStatement statement{read_statement(in)};
         statement.parameter_types = read_parameter_types(in);
         PendingRequest request = request_of('P', statement.sql, time_ns);
-        request.id = name.empty() ? 0 : 1;
+        request.id = id_of(name);
         enqueue(std::move(request), sink);
-        statements_.put(key_of('S', name), std::move(statement));
+        // asyncpg parses an unnamed statement again when it executes it.
+        const std::string key = key_of('S', name);
+        if (const PreparedStatement* old = statements_.find(key); old != nullptr && old->sql.text == statement.sql.text)
+            statement.preparation_ns = old->preparation_ns.value_or(0);
+        statements_.put(key, std::move(statement));
     }
 
     /// The request has the statement's key as `text` and a hash of its SQL as `id`, because the name can be reused.
@@ -123,13 +131,14 @@ class PgsqlParser final : public FramedParser {
         const PendingRequest request = pending_.pop();
         const PreparedStatement* statement = statements_.find(request.text);
         if (statement != nullptr && hash64(statement->sql.text, 0) == request.id)
-            statements_.put(request.text, {statement->sql, read_parameter_types(in)});
+            statements_.put(request.text, {statement->sql, read_parameter_types(in), statement->preparation_ns});
     }
 
     void on_bind(FieldReader in, int64_t time_ns) {
         const std::string_view portal = in.c_string();
         const std::string_view name = in.c_string();
-        const PreparedStatement* statement = in.ok() ? statements_.find(key_of('S', name)) : nullptr;
+        const std::string key = key_of('S', name);
+        const PreparedStatement* statement = in.ok() ? statements_.find(key) : nullptr;
         PreparedStatement unknown;
         if (statement == nullptr) {
             unknown.sql = statement_prepared_earlier(name, options_);
@@ -139,13 +148,21 @@ class PgsqlParser final : public FramedParser {
                            .operation = statement->sql.operation,
                            .has_secrets = statement->sql.has_secrets};
         bind_ns_ = time_ns;
-        statements_.put(key_of('P', portal), {std::move(bound)});
+        statements_.put(key_of('P', portal), {std::move(bound), {}, statements_.take_preparation_ns(key).value_or(0)});
     }
 
     void on_execute(std::string_view portal, int64_t time_ns, ExchangeSink& sink) {
         const int64_t start_ns = std::exchange(bind_ns_, std::nullopt).value_or(time_ns);
-        if (const PreparedStatement* bound = statements_.find(key_of('P', portal)))
-            return enqueue(request_of('E', bound->sql, start_ns), sink);
+        const std::string key = key_of('P', portal);
+        if (const PreparedStatement* bound = statements_.find(key)) {
+            const std::optional<int64_t> preparation_ns = statements_.take_preparation_ns(key);
+            PendingRequest request = request_of('E', bound->sql, start_ns - preparation_ns.value_or(0));
+            if (!preparation_ns) {
+                request.id = 1;
+                request.operation = "FETCH";
+            }
+            return enqueue(std::move(request), sink);
+        }
         SqlStatement unknown = statement_prepared_earlier(portal, options_);
         unknown.text = ExecutionText(unknown, limit()).finish();
         enqueue(request_of('E', std::move(unknown), start_ns), sink);
@@ -205,7 +222,8 @@ class PgsqlParser final : public FramedParser {
     void on_parsed(int64_t time_ns, ExchangeSink& sink) {
         PendingRequest request = pending_.pop();
         request.operation = {};
-        if (request.id != 0) emit_row(sink, TABLE, request, {time_ns}, {name_of('P'), request.text, PARSE_COMPLETE});
+        statements_.set_preparation_ns(key_of('S', request.id), time_ns - request.start_ns);
+        if (request.id != 0) report(request, SqlOutcome::ok, "PARSE COMPLETE", time_ns, sink);
     }
 
     void on_complete(std::string_view status, int64_t time_ns, ExchangeSink& sink) {
@@ -247,12 +265,11 @@ class PgsqlParser final : public FramedParser {
         if (!pending_.push(std::move(copy))) sink.count_discarded();
     }
 
-    void finish(int64_t time_ns, ExchangeSink& sink) {
+    void finish(int64_t time_ns, ExchangeSink& sink, SqlOutcome outcome = SqlOutcome::ok) {
         completed_ns_.reset();
         PendingRequest request = pending_.pop();
         if (request.operation.empty()) request.operation = OTHER_OPERATION;
-        emit_row(sink, TABLE, request, {time_ns, response_.failed()},
-                 {name_of(request.code), request.text, response_.text()});
+        report(request, response_.failed() ? SqlOutcome::error : outcome, response_.text(), time_ns, sink);
         response_.clear();
     }
 
@@ -266,7 +283,7 @@ class PgsqlParser final : public FramedParser {
                 continue;
             }
             if (!response_.text().ends_with(TRUNCATED_SUFFIX)) response_.add_status(TRUNCATED_SUFFIX);
-            finish(end_ns, sink);
+            finish(end_ns, sink, SqlOutcome::unknown);
         }
         response_.clear();
         aborted_ = false;
@@ -276,12 +293,20 @@ class PgsqlParser final : public FramedParser {
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
         finish_completed(sink);
         if (response_.failed() || aborted_) return;
+        // A login or Parse fails only if no statement does. A client may close when it is asked for a password.
+        std::optional<PendingRequest> setup;
+        if (encryption_requested_ && !sink.dropped_events_since(startup_ns_))
+            setup = {.start_ns = startup_ns_, .operation = "CONNECT"};
+        bool has_statement = false;
         for (; !pending_.empty() && !sink.dropped_events_since(pending_.front().start_ns); response_.clear()) {
             const PendingRequest request = pending_.pop();
+            if (!setup && (request.code == 'P' || (request.code == 0 && awaits_server_))) setup = request;
             if (request.code != 'Q' && request.code != 'E') continue;
+            has_statement = true;
             response_.add_status(UNANSWERED_TEXT);
-            emit_row(sink, TABLE, request, {end_ns, true}, {name_of(request.code), request.text, response_.text()});
+            report(request, SqlOutcome::error, response_.text(), end_ns, sink);
         }
+        if (setup && !has_statement) report(*setup, SqlOutcome::error, UNANSWERED_TEXT, end_ns, sink);
     }
 
     /// A fatal error is not followed by ReadyForQuery.
@@ -306,6 +331,12 @@ class PgsqlParser final : public FramedParser {
     [[nodiscard]] bool sync_has_secrets() const { return options_.redact && bind_ns_.has_value(); }
     [[nodiscard]] size_t limit() const { return row_text_limit(options_); }
 
+    static void report(
+        const PendingRequest& request, SqlOutcome outcome, std::string_view text, int64_t end_ns, ExchangeSink& sink) {
+        emit_row(sink, table::TableId::pgsql_events, request,
+                 {end_ns, outcome == SqlOutcome::error, outcome == SqlOutcome::unknown},
+                 {name_of(request), request.text, static_cast<int64_t>(outcome), text});
+    }
     static PendingRequest request_of(char type, SqlStatement sql, int64_t start_ns) {
         return {start_ns, 0, type, sql.has_secrets, sql.operation, std::move(sql.text)};
     }
@@ -313,20 +344,24 @@ class PgsqlParser final : public FramedParser {
         return std::string(in.bytes(4 * std::min<uint64_t>(in.be(2), PGSQL_TYPED_PARAMETERS_MAX)));
     }
     /// `kind` is 'S' for a statement and 'P' for a portal.
-    static std::string key_of(char kind, std::string_view name) {
-        return std::string(1, kind).append(name.substr(0, PGSQL_NAME_BYTES_MAX));
+    static std::string key_of(char kind, std::string_view name) { return key_of(kind, id_of(name)); }
+    static std::string key_of(char kind, uint64_t id) {
+        std::string key(1, kind);
+        put_le(key, id);
+        return key;
+    }
+    static uint64_t id_of(std::string_view name) {
+        return name.empty() ? 0 : hash64(name.substr(0, PGSQL_NAME_BYTES_MAX), 0);
     }
     static bool ends_batch(int32_t type) { return type != 'P' && type != 'D' && type != 'E'; }
-    static std::string_view name_of(int32_t type) {
+    static std::string_view name_of(const PendingRequest& request) {
+        if (request.code == 'E' && request.id != 0) return "Fetch";
         constexpr std::pair<char, std::string_view> names[] = {
             {'Q', "Query"}, {'E', "Execute"}, {'P', "Parse"}, {'S', "Sync"}, {'F', "Function Call"}};
         for (const auto& [code, name] : names)
-            if (code == type) return name;
+            if (code == request.code) return name;
         return "Startup";
     }
-
-    static constexpr table::TableId TABLE = table::TableId::pgsql_events;
-    static constexpr std::string_view PARSE_COMPLETE = "PARSE COMPLETE";
 
     ParserOptions options_;
     PendingRequests pending_;
@@ -334,10 +369,12 @@ class PgsqlParser final : public FramedParser {
     PgsqlResponse response_;
     std::optional<int64_t> bind_ns_;       // of a Bind that has no Execute yet
     std::optional<int64_t> completed_ns_;  // of the oldest request, an Execute that waits for its commit
+    int64_t startup_ns_ = 0;
     int64_t error_ns_ = 0;
     uint64_t discarded_batches_ = 0;
     bool discarding_batch_ = false;
     bool aborted_ = false;
+    bool awaits_server_ = false;  // the client sent the last message
     bool encryption_requested_ = false;
 };
 

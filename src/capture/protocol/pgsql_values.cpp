@@ -92,10 +92,10 @@ void PgsqlResponse::add_row(FieldReader in) {
 }
 
 void PgsqlResponse::add_status(std::string_view status) {
-    // Rows leave room for the status lines, but a script of many statements can exhaust that too.
+    // Rows leave room for the status lines, but a script of many statements can exhaust that too. Its error is kept.
     constexpr size_t status_bytes_max = 256;
     column_types_.clear();
-    if (text_.size() > limit_ + status_bytes_max) {
+    if (text_.size() > limit_ + status_bytes_max * (failed_ ? 3 : 1)) {
         if (!text_.ends_with(TRUNCATED_SUFFIX)) text_ += TRUNCATED_SUFFIX;
         return;
     }

@@ -26,6 +26,17 @@ const PreparedStatement* PreparedStatements::find(std::string_view key) {
     return &found->second->statement;
 }
 
+void PreparedStatements::set_preparation_ns(std::string_view key, int64_t duration_ns) {
+    const auto found = by_key_.find(key);
+    if (found == by_key_.end()) return;
+    if (auto& longest_ns = found->second->statement.preparation_ns) longest_ns = std::max(*longest_ns, duration_ns);
+}
+
+std::optional<int64_t> PreparedStatements::take_preparation_ns(std::string_view key) {
+    const auto found = by_key_.find(key);
+    return found == by_key_.end() ? std::nullopt : std::exchange(found->second->statement.preparation_ns, std::nullopt);
+}
+
 void PreparedStatements::erase(std::string_view key) {
     const auto found = by_key_.find(key);
     if (found == by_key_.end()) return;

@@ -4,6 +4,7 @@
 
 #include <list>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,8 @@ inline constexpr size_t PREPARED_BYTES_MAX = 32 << 10;
 struct PreparedStatement {
     SqlStatement sql;
     std::string parameter_types;  // in the protocol's own encoding
+    /// Counts toward the first execution, because a server waits for table locks while it prepares. Empty after that.
+    std::optional<int64_t> preparation_ns = 0;
 };
 
 /// Prepared statements by name or ID. When it is full, the least recently used ones are evicted; their executions
@@ -24,6 +27,10 @@ class PreparedStatements {
     void put(std::string_view key, PreparedStatement statement);
     /// Valid until the next `put`, `erase` or `clear`.
     [[nodiscard]] const PreparedStatement* find(std::string_view key);
+    /// Keeps the longest. Has no effect after an execution, because a pipelined one already includes the wait.
+    void set_preparation_ns(std::string_view key, int64_t duration_ns);
+    /// Marks the statement as executed. Returns nothing if it was executed before or is unknown.
+    [[nodiscard]] std::optional<int64_t> take_preparation_ns(std::string_view key);
     void erase(std::string_view key);
     void clear();
     [[nodiscard]] size_t memory_bytes() const { return bytes_; }

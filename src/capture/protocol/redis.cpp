@@ -193,7 +193,7 @@ class RedisParser final : public FramedParser {
         if (partial.type() != 0 && !pending_.empty() && !subscribed_)
             answer(partial.finish(), partial.type(), {end_ns}, sink);
         while (!pending_.empty())
-            answer(std::string(TRUNCATED_SUFFIX), '+', {end_ns}, sink);
+            answer(std::string(TRUNCATED_SUFFIX), '+', {.end_ns = end_ns, .status_unknown = true}, sink);
         discarded_ = 0;
         confirmations_left_ = 0;
     }

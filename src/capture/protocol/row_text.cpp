@@ -127,7 +127,8 @@ void emit_row(ExchangeSink& sink,
                .end_ns = outcome.end_ns,
                .cells = {cells.begin(), cells.size()},
                .operation = request.operation,
-               .failed = outcome.failed});
+               .failed = outcome.failed,
+               .status_unknown = outcome.status_unknown});
 }
 
 }  // namespace belfry::capture

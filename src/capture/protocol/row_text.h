@@ -47,7 +47,11 @@ void redact_session_key(std::string& key);
 struct RowOutcome {
     int64_t end_ns = 0;
     bool failed = false;
+    bool status_unknown = false;
 };
+
+/// The values of `resp_status` in the SQL tables.
+enum class SqlOutcome : uint8_t { unknown, no_response, ok, error };
 
 void emit_row(ExchangeSink& sink,
               table::TableId table,

@@ -42,6 +42,28 @@ bool is_value(const SqlToken& token) {
            equals_ignoring_case(token.text, "true") || equals_ignoring_case(token.text, "false");
 }
 
+/// Recognizes the numbered names that drivers generate for prepared statements, savepoints and cursors.
+class GeneratedNames {
+  public:
+    /// Call it for each token in order.
+    bool matches(string_view token) {
+        constexpr string_view COMMANDS[] = {"CLOSE", "DEALLOCATE", "FETCH", "MOVE", "RELEASE", "ROLLBACK", "SAVEPOINT"};
+        if (std::exchange(at_start_, token == ";")) {
+            const bool has_only_names = std::ranges::any_of(
+                COMMANDS, [&](string_view command) { return equals_ignoring_case(token, command); });
+            tokens_left_ = has_only_names ? SIZE_MAX : equals_ignoring_case(token, "DECLARE") ? 1 : 0;
+            return false;
+        }
+        if (tokens_left_ == 0) return false;
+        --tokens_left_;
+        return token.find_first_of("0123456789") != string_view::npos;
+    }
+
+  private:
+    bool at_start_ = true;
+    size_t tokens_left_ = 0;  // that can be a name
+};
+
 std::string normalize(string_view text, SqlDialect dialect) {
     constexpr size_t PARAMETER_BYTES_MAX = 16 << 10;  // a placeholder can repeat a long value many times
     auto [sql, bound] = split_execution(text, dialect);
@@ -50,12 +72,13 @@ std::string normalize(string_view text, SqlDialect dialect) {
     parameters.begin_array();
     size_t placeholder_count = 0;
     size_t value_count = 0;
+    GeneratedNames names;
     const char* previous_end = sql.data();
     for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;) {
         if (token.kind == SqlToken::Kind::comment) continue;
         if (std::exchange(previous_end, sql.data()) != token.text.data() && !query.empty()) query += ' ';
         string_view value = token.text;
-        if (!is_value(token)) {
+        if (!names.matches(value) && !is_value(token)) {
             query += value;
             continue;
         }

@@ -116,5 +116,27 @@ TEST_CASE("mysql: a gap over rows gives an unknown status, and the next command 
           ReplayRows{"3 | SELECT 1 | 0 | Resultset rows >= 1... [TRUNCATED] (SELECT)", "3 | BEGIN | 2 |  (BEGIN)"});
 }
 
+TEST_CASE("mysql: a lock wait in a preparation counts toward the first execution only") {
+    ParserReplay replay(make_mysql_parser);
+    replay.client(my(0, {"\x16UPDATE t SET a = 1"}));
+    replay.advance(1000);
+    replay.server(my(1, {'\0' + little_endian(7, 4) + little_endian(0, 7)}));
+    for (const int64_t expected_ns : {1002, 1}) {
+        replay.client(my(0, {my_execute(7)}));
+        replay.server(my(1, {my_ok()}));
+        CHECK(replay.last_latency_ns() == expected_ns);
+    }
+}
+
+TEST_CASE("mysql: a login that times out fails, but one that ends at a password prompt does not") {
+    for (const bool prompts : {false, true}) {
+        ParserReplay replay(make_mysql_parser);
+        replay.client(my(1, {my_login(0) + "ann" + '\0'}));
+        if (prompts) replay.server(my(2, {"\1\4"}));
+        replay.close_socket();
+        CHECK(replay.rows.size() == (prompts ? 0 : 1));
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture

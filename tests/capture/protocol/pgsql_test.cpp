@@ -44,7 +44,7 @@ TEST_CASE("pgsql: a statement that was prepared before capture says so and hides
         replay.server(pg('2') + pg_done("UPDATE 1"));
         const std::string value = redact ? "[token]" : "42";
         CHECK(replay.rows ==
-              ReplayRows{"Execute | query=[prepared earlier: s1] params=[" + value + "] | UPDATE 1 (EXECUTE)"});
+              ReplayRows{"Execute | query=[prepared earlier: s1] params=[" + value + "] | 2 | UPDATE 1 (EXECUTE)"});
     }
 }
 
@@ -56,7 +56,8 @@ TEST_CASE("pgsql: a statement that fails at its implicit commit has one row") {
     replay.server(pg('E', std::string("C23505") + '\0' + "Mno" + '\0' + '\0') + pg('Z', "I"));
     replay.server(pg('2') + pg_done("INSERT 0 1"));
     const std::string request = "Execute | query=[INSERT INTO t VALUES ($1)] params=[1] | ";
-    CHECK(replay.rows == ReplayRows{request + "ERROR 23505: no (INSERT failed)", request + "INSERT 0 1 (INSERT)"});
+    CHECK(replay.rows ==
+          ReplayRows{request + "3 | ERROR 23505: no (INSERT failed)", request + "2 | INSERT 0 1 (INSERT)"});
     CHECK(replay.discarded == 0);
 }
 
@@ -64,7 +65,7 @@ TEST_CASE("pgsql: an Execute that the server skips after an error is not a disca
     ParserReplay replay(make_pgsql_parser);
     replay.client(pg_parse("", "SELECT a") + pg_execute("", "1") + pg('S'));
     replay.server(pg('E', std::string("C42703") + '\0' + "Mno" + '\0' + '\0') + pg('Z', "I"));
-    CHECK(replay.rows == ReplayRows{"Parse | SELECT a | ERROR 42703: no (SELECT failed)"});
+    CHECK(replay.rows == ReplayRows{"Parse | SELECT a | 3 | ERROR 42703: no (SELECT failed)"});
     CHECK(replay.discarded == 0);
 }
 
@@ -82,14 +83,14 @@ TEST_CASE("pgsql: binary parameters are decoded with the types that the server d
         replay.client(pg_text('D', "Smissing") + pg('S') + pg_parse("", "SELECT $1") + describe + pg('H'));
         replay.server(pg('E', std::string("C26000") + '\0' + "Mno" + '\0' + '\0') + pg('Z', "I") + pg('1') + int4);
         execute();
-        CHECK(replay.rows == ReplayRows{"Sync |  | ERROR 26000: no (OTHER failed)",
-                                        "Execute | query=[SELECT $1] params=[7] | SELECT 0 (SELECT)"});
+        CHECK(replay.rows == ReplayRows{"Sync |  | 3 | ERROR 26000: no (OTHER failed)",
+                                        "Execute | query=[SELECT $1] params=[7] | 2 | SELECT 0 (SELECT)"});
     }
     SUBCASE("but not with those of a statement that was replaced") {
         replay.client(pg_parse("", "SELECT 1 + $1") + describe + pg_parse("", "SELECT $1") + pg('S'));
         replay.server(pg('1') + int4 + pg('1') + pg('Z', "I"));
         execute();
-        CHECK(replay.rows == ReplayRows{R"(Execute | query=[SELECT $1] params=[\x00000007] | SELECT 0 (SELECT))"});
+        CHECK(replay.rows == ReplayRows{R"(Execute | query=[SELECT $1] params=[\x00000007] | 2 | SELECT 0 (SELECT))"});
     }
     CHECK(replay.discarded == 0);
 }
@@ -101,9 +102,9 @@ TEST_CASE("pgsql: a gap over rows keeps the request, its end time and the prepar
     CHECK(replay.server("the middle of a row") == Parser::State::parsing);
     replay.client(pg_execute("s", "2") + pg('S'));
     replay.server(pg('2') + pg_done("SELECT 0"));
-    CHECK(replay.rows == ReplayRows{"Parse | SELECT $1 | PARSE COMPLETE",
-                                    "Execute | query=[SELECT $1] params=[1] | ... [TRUNCATED] (SELECT)",
-                                    "Execute | query=[SELECT $1] params=[2] | SELECT 0 (SELECT)"});
+    CHECK(replay.rows == ReplayRows{"Parse | SELECT $1 | 2 | PARSE COMPLETE",
+                                    "Execute | query=[SELECT $1] params=[1] | 0 | ... [TRUNCATED] (SELECT)",
+                                    "Execute | query=[SELECT $1] params=[2] | 2 | SELECT 0 (SELECT)"});
     CHECK(replay.times_ns.at(1).second == 3);
 }
 
@@ -111,7 +112,7 @@ TEST_CASE("pgsql: a statement of a gigabyte is truncated") {
     ParserReplay replay(make_pgsql_parser);
     replay.client('Q' + big_endian(1'000'000'012, 4) + "SELECT 1", 1'000'000'000);
     replay.server(pg_done("SELECT 1"));
-    CHECK(replay.rows == ReplayRows{"Query | SELECT 1... [TRUNCATED] | SELECT 1 (SELECT)"});
+    CHECK(replay.rows == ReplayRows{"Query | SELECT 1... [TRUNCATED] | 2 | SELECT 1 (SELECT)"});
 }
 
 TEST_CASE("pgsql: a batch of 2,000 long statements is complete, with less text in its backlog") {
@@ -139,7 +140,7 @@ TEST_CASE("pgsql: a pipeline beyond the limit is counted, and later requests sta
     CHECK(replay.rows.size() + replay.discarded == count);
     replay.client(pg_text('Q', "COMMIT"));
     replay.server(pg_done("COMMIT"));
-    CHECK(replay.rows.back() == "Query | COMMIT | COMMIT (COMMIT)");
+    CHECK(replay.rows.back() == "Query | COMMIT | 2 | COMMIT (COMMIT)");
 }
 
 TEST_CASE("pgsql: an error does not repeat a password, and a fatal one is reported at the close") {
@@ -147,7 +148,78 @@ TEST_CASE("pgsql: an error does not repeat a password, and a fatal one is report
     replay.client(pg_text('Q', "ALTER ROLE PASSWORD 'x'"));
     replay.server(pg('E', std::string("VFATAL") + '\0' + "C42601" + '\0' + "Mnear 'x'" + '\0' + '\0'));
     replay.close();
-    CHECK(replay.rows == ReplayRows{"Query | ALTER ROLE PASSWORD '[token]' | FATAL 42601: [token] (ALTER failed)"});
+    CHECK(replay.rows == ReplayRows{"Query | ALTER ROLE PASSWORD '[token]' | 3 | FATAL 42601: [token] (ALTER failed)"});
+}
+
+TEST_CASE("pgsql: a lock wait in Parse counts toward the first execution only") {
+    for (const std::string name : {"", "s"}) {
+        for (const bool pipelined : {false, true}) {
+            ParserReplay replay(make_pgsql_parser);
+            const std::string execute = pg_execute(name, "1") + pg('S');
+            replay.client(pg_parse(name, "SELECT $1") + pg_text('D', "S" + name) + (pipelined ? execute : pg('H')));
+            replay.advance(1000);
+            replay.server(pg('1') + pg('t', big_endian(0, 2)));
+            if (!pipelined) {
+                replay.advance(50'000);
+                replay.client((name.empty() ? pg_parse(name, "SELECT $1") : "") + execute);
+            }
+            replay.server((name.empty() && !pipelined ? pg('1') : "") + pg('2') + pg_done("SELECT 0"));
+            CHECK(replay.last_latency_ns() == 1002);
+            replay.client(execute);
+            replay.server(pg('2') + pg_done("SELECT 0"));
+            CHECK(replay.last_latency_ns() == 1);
+        }
+    }
+}
+
+TEST_CASE("pgsql: a client timeout at any step is one failure, but a password prompt is none") {
+    const std::string startup = big_endian(16, 4) + big_endian(3 << 16, 4) + std::string("user\0a\0\0", 8);
+    const std::string parse = pg_parse("s", "SELECT $1");
+    for (const std::string& request :
+         {big_endian(8, 4) + big_endian(80877103, 4), startup, parse + pg('S'), parse + pg_execute("s", "1")}) {
+        ParserReplay replay(make_pgsql_parser);
+        replay.client(request);
+        replay.close_socket();
+        REQUIRE(replay.rows.size() == 1);
+        CHECK(replay.rows[0].ends_with(" failed)"));
+    }
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(startup);
+    replay.server(pg('R', big_endian(3, 4)));
+    replay.close_socket();
+    CHECK(replay.rows.empty());
+}
+
+TEST_CASE("pgsql: continuing a suspended portal is a fetch") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_parse("", "SELECT $1") + pg_execute("", "1") + pg('S'));
+    replay.server(pg('1') + pg('2') + pg('s') + pg('Z', "T"));
+    replay.client(pg('E', std::string(5, '\0')) + pg('S'));
+    replay.server(pg_done("SELECT 0"));
+    CHECK(replay.rows == ReplayRows{"Execute | query=[SELECT $1] params=[1] | 2 | PORTAL SUSPENDED (SELECT)",
+                                    "Fetch | query=[SELECT $1] params=[1] | 2 | SELECT 0 (FETCH)"});
+}
+
+TEST_CASE("pgsql: a long script keeps its error") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_text('Q', "INSERT"));
+    for (int i = 0; i < 500; ++i)
+        replay.server(pg_text('C', "INSERT 0 1"));
+    replay.server(pg('E', std::string("C22012\0Mno\0\0", 12)) + pg('Z', "I"));
+    CHECK(replay.rows.at(0).ends_with("[TRUNCATED]\nERROR 22012: no (INSERT failed)"));
+}
+
+TEST_CASE("pgsql: a response with a gap is reported while its connection is idle") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_text('Q', "SELECT 1"));
+    replay.server(pg('D', "rows"), 100'000);
+    replay.advance(1'000'000'000);
+    CHECK(replay.rows.empty());
+    replay.advance(5'000'000'000);
+    CHECK(replay.rows == ReplayRows{"Query | SELECT 1 | 0 | ... [TRUNCATED] (SELECT)"});
+    CHECK(replay.server("the middle of a row") == Parser::State::parsing);
+    replay.close_socket();
+    CHECK(replay.rows.size() == 1);
 }
 
 }  // namespace

@@ -271,15 +271,17 @@ TEST_CASE("library scripts count MySQL's statements, but not its pings and succe
     }
 }
 
-TEST_CASE("sql_queries tells PostgreSQL's errors from rows that look like one") {
-    constexpr std::pair<std::string_view, int64_t> CASES[] = {{"BEGIN\nERROR P0001: two\nlines", 3},
-                                                              {"Connection closed before response", 3},
-                                                              {"msg\nERROR 42P01: x\nSELECT 1", 0}};
-    for (const auto& [response, sides] : CASES) {
-        const pxl::Environment environment = seeded_environment(1, {{"resp", response}}, "pgsql_events");
-        CHECK(sum_of(run_library_script("sql_queries", {}, environment)["sql_queries"]["errors"]) ==
-              sides * ROWS_PER_SIDE);
-    }
+TEST_CASE("sql_queries counts errors by their status, and fetches add no calls") {
+    constexpr int64_t REQUESTS = 3 * ROWS_PER_SIDE;
+    const auto totals = [](std::string_view table, const NamedCells& cells) {
+        auto queries = run_library_script("sql_queries", {}, seeded_environment(1, cells, table))["sql_queries"];
+        return std::pair<int64_t, int64_t>(sum_of(queries["calls"]), sum_of(queries["errors"]));
+    };
+    CHECK(totals("pgsql_events", {{"resp", "ERROR 42P01: x"}, {"resp_status", int64_t{2}}}).second == 0);
+    CHECK(totals("pgsql_events", {{"resp_status", int64_t{3}}}) == std::pair(2 * REQUESTS, REQUESTS));
+    CHECK(totals("pgsql_events", {{"req_cmd", "Fetch"}, {"resp_status", int64_t{3}}}) == std::pair(REQUESTS, REQUESTS));
+    CHECK(totals("mysql_events", {{"req_cmd", int64_t{28}}, {"resp_status", int64_t{3}}}) ==
+          std::pair(REQUESTS, REQUESTS));
 }
 
 TEST_CASE("library scripts count the same failures as the service metrics") {

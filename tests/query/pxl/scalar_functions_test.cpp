@@ -153,6 +153,9 @@ TEST_CASE("SQL normalization replaces literals and keeps identifiers") {
           R"({"query":"SELECT $1, $2, $3","params":["2","true","'a, b'"],"error":""})");
     CHECK(call("normalize_mysql", {R"(query=[UPDATE `t1` SET a=?, b='x\'y', c="cut] params=[5])", n(0x17)}) ==
           R"({"query":"UPDATE `t1` SET a=?, b=?, c=?","params":["5","'x\\'y'","\"cut"],"error":""})");
+    CHECK(call("normalize_pgsql",
+               {R"(DEALLOCATE pdo_stmt_0a; release savepoint "s1_x2"; DECLARE c1 CURSOR FOR TABLE t1)", "Query"})
+              .starts_with(R"({"query":"DEALLOCATE $1; release savepoint $2; DECLARE $3 CURSOR FOR TABLE t1",)"));
     CHECK(call("normalize_mysql", {"", n(0x0e)}).starts_with(R"({"query":"",)"));
 }
 
