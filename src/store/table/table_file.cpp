@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "store/kv/builder.h"
 #include "store/kv/read_file.h"
+#include "store/table/column_codec.h"
 
 #include <map>
 
@@ -43,10 +44,54 @@ std::string encode_table_header(const table::Schema& schema) {
     return out;
 }
 
-Result<table::TableId> decode_table_header(std::string_view bytes) {
-    for (const table::Schema& schema : table::schemas())
-        if (encode_table_header(schema) == bytes) return schema.id;
-    return make_error(Code::invalid, "written by another version of Belfry");
+struct TableHeader {
+    table::TableId id;
+    size_t column_count;
+    std::vector<std::optional<size_t>> stored_indexes;  // by column of the current schema
+};
+
+Result<TableHeader> decode_table_header(std::string_view bytes) {
+    const Error unsupported(Code::invalid, "written by another version of Belfry");
+    ByteReader reader(bytes);
+    uint8_t version = 0;
+    std::string_view name;
+    uint64_t count = 0;
+    if (!reader.le(&version) || version != TABLE_FILE_VERSION) return unsupported;
+    if (!reader.sized(&name) || !reader.varint(&count)) return invalid_table_value("header");
+    const auto& schemas = table::schemas();
+    const auto schema = std::ranges::find(schemas, name, &table::Schema::name);
+    if (schema == schemas.end()) return unsupported;
+    TableHeader out{schema->id, count, std::vector<std::optional<size_t>>(schema->relation.size())};
+    for (size_t stored = 0; stored < count; ++stored) {
+        uint8_t type = 0;
+        if (!reader.sized(&name) || !reader.le(&type)) return invalid_table_value("header");
+        const std::optional<size_t> index = table::find_field(schema->relation, name);
+        if (!index) continue;
+        if (static_cast<uint8_t>(schema->relation[*index].type) != type) return unsupported;
+        out.stored_indexes[*index] = stored;
+    }
+    return out;
+}
+
+/// A column that was added after the file was written is zero or empty.
+SealedBatch with_current_columns(const SealedBatch& stored, const TableHeader& header) {
+    constexpr int64_t CONSTANT_ZERO[] = {0};  // has the same encoding for any number of rows
+    SealedBatch out{.extent = stored.extent};
+    out.bytes.reserve(stored.bytes.size());
+    out.column_ends.reserve(header.stored_indexes.size());
+    for (const table::Field& field : table::schema_of(header.id).relation) {
+        if (const std::optional<size_t> index = header.stored_indexes[out.column_ends.size()]) {
+            out.bytes += stored.encoded_column(*index);
+        } else if (uses_dictionary(field.type)) {
+            const uint32_t size = field.type == table::Type::string ? 0 : sizeof(table::Uint128);
+            encode_dictionary_column(CONSTANT_ZERO, {std::string(size, '\0'), {size}}, out.bytes);
+        } else {
+            encode_integer_column(CONSTANT_ZERO, out.bytes);
+        }
+        out.column_ends.push_back(static_cast<uint32_t>(out.bytes.size()));
+    }
+    out.bytes.shrink_to_fit();
+    return out;
 }
 
 std::string encode_sealed_batch(const SealedBatch& batch) {
@@ -167,14 +212,14 @@ Result<uint64_t> write_table_file(const std::string& path, const TableFile& cont
 
 Result<TableFile> read_table_file(const std::string& path) {
     const std::shared_ptr<const kv::ReadFile> file = TRY(kv::ReadFile::open(path, TABLE_FILE_SECTIONS));
-    TableFile out;
-    out.id = TRY(decode_table_header(TRY(read_table_meta(*file, TABLE_HEADER_KEY))));
+    const TableHeader header = TRY(decode_table_header(TRY(read_table_meta(*file, TABLE_HEADER_KEY))));
+    TableFile out{.id = header.id};
     out.processes = TRY(decode_persisted_processes(TRY(read_table_meta(*file, TABLE_PROCESSES_KEY))));
-    const size_t column_count = table::schema_of(out.id).relation.size();
     kv::ReadFile::Cursor cursor = TRY(file->cursor(BATCH_SECTION));
     for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
         const std::string_view bytes = TRY(file->checked(entry->value));
-        out.batches.push_back(std::make_shared<const SealedBatch>(TRY(decode_sealed_batch(bytes, column_count))));
+        const SealedBatch stored = TRY(decode_sealed_batch(bytes, header.column_count));
+        out.batches.push_back(std::make_shared<const SealedBatch>(with_current_columns(stored, header)));
     }
     return out;
 }

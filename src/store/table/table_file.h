@@ -45,7 +45,7 @@ struct TableFile {
 
 /// Replaces the file atomically and returns its size.
 [[nodiscard]] Result<uint64_t> write_table_file(const std::string& path, const TableFile& content);
-/// `invalid` if the file has another version, or if its table has other columns in this binary.
+/// Matches columns by name. `invalid` if the file has another version, an unknown table or a column of another type.
 [[nodiscard]] Result<TableFile> read_table_file(const std::string& path);
 /// The `kv::CheckValues` of these files.
 [[nodiscard]] Status check_table_file_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);

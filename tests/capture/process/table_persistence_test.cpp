@@ -1,8 +1,12 @@
 #include "store/table/table_persistence.h"
 
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "capture/process/process_registry.h"
 #include "datapath/file_checks.h"
+#include "store/kv/builder.h"
 #include "store/kv/format.h"
+#include "store/table/column_codec.h"
 #include "store/table/stats.h"
 #include "support/golden_file.h"
 #include "support/proc_tree.h"
@@ -234,6 +238,42 @@ TEST_CASE("the golden file of captured rows is readable") {
               .value_or(table::Batch())
               .rows == 1);
     CHECK(registry.snapshot()->processes.at(upid)->workload->pod_id == run.registry.find(upid)->workload->pod_id);
+}
+
+TEST_CASE("a file of captured rows is readable after its table has gained and lost columns") {
+    using namespace std::string_literals;
+    std::string header = "\1\14pgsql_events\3";
+    std::string batch = "\2\2\4";  // two rows, at the times 1 and 2
+    for (int64_t first = 1; const std::string_view name : {"time_", "obsolete", "latency"}) {
+        put_sized(header, name);
+        header += static_cast<char>(name == "time_" ? table::Type::time64ns : table::Type::int64);
+        std::string column;
+        store::encode_integer_column(std::array{first, first + 1}, column);
+        put_sized(batch, column);
+        first += 10;
+    }
+    const auto checked = [](const std::string& value) {
+        std::string out;
+        put_le(out, crc32c(value));
+        return out + value;
+    };
+    const tests::ProcTree host;
+    auto builder = kv::Builder::create(host.path("old.mdb"), {"meta", "batch"}).value();
+    REQUIRE(builder.append(0, "header", checked(header)).ok());
+    REQUIRE(builder.append(0, "processes", checked("\0\0"s)).ok());
+    REQUIRE(builder.append(1, "\0\0\0\0"s, checked(batch)).ok());
+    REQUIRE(builder.finish().ok());
+
+    const store::TableFile file = store::read_table_file(host.path("old.mdb")).value();
+    const table::Relation& relation = table::schema_of(TableId::pgsql_events).relation;
+    const auto column = [&](std::string_view name) {
+        const size_t index = table::find_field(relation, name).value_or(0);
+        return file.batches.at(0)->column(index, relation[index].type).value();
+    };
+    CHECK(column("latency").integers == std::vector<int64_t>{21, 22});
+    CHECK(column("resp_status").integers == std::vector<int64_t>{0, 0});
+    CHECK(column("req").string_at(1).empty());
+    CHECK((std::get<table::Uint128>(column("upid").cell_at(1)) == table::Uint128{}));
 }
 
 }  // namespace
