@@ -138,6 +138,12 @@ class NdjsonEncoder final : public ResultEncoder {
         return close_line(json.field("truncated", true));
     }
 
+    std::string warning(std::string_view text) override {
+        JsonWriter json = open_line("warning");
+        json.field("warning", text);
+        return close_line(json);
+    }
+
     std::string incomplete(const std::vector<std::string>& nodes) override {
         JsonWriter json = open_line("incomplete");
         write_strings(json, "nodes", nodes);

@@ -56,6 +56,7 @@ class ScriptRun {
 
     [[nodiscard]] pxl::Environment environment() const;
     [[nodiscard]] Status execute(pxl::Environment visible);
+    void write_new_warnings(std::vector<std::string> warnings, std::string& out);
     void write_heartbeat(std::string& out);
 
     const PxlParts& parts_;  // outlives this
@@ -71,6 +72,7 @@ class ScriptRun {
     std::unique_ptr<DistributedRun> distributed_;  // null if the script runs on this node only
     Delivery delivery_ = Delivery::atomic;
     std::vector<std::string> reported_incomplete_;
+    std::vector<std::string> reported_warnings_;  // of the previous round
     std::shared_ptr<void> stream_slot_;
     std::string head_;  // not sent yet
     std::set<size_t> open_streams_;
@@ -119,8 +121,8 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
     if (!mutations.empty()) head_ = encoder_->mutations(mutations);
     head_ += encoder_->begin(tables_);
     TRY(execute(std::move(visible)));
-    // Without a place for warnings, corrupt data fails a later round.
-    if (const auto warnings = std::exchange(request_.warnings, nullptr)) summary_.warnings = warnings->finish();
+    if (request_.warnings) summary_.warnings = request_.warnings->finish();
+    if (is_stream()) write_new_warnings(summary_.warnings, head_);
     return {};
 }
 
@@ -158,6 +160,12 @@ Status ScriptRun::execute(pxl::Environment visible) {
     return {};
 }
 
+void ScriptRun::write_new_warnings(std::vector<std::string> warnings, std::string& out) {
+    for (const std::string& warning : warnings)
+        if (std::ranges::count(reported_warnings_, warning) == 0) out += encoder_->warning(warning);
+    reported_warnings_ = std::move(warnings);
+}
+
 void ScriptRun::write_heartbeat(std::string& out) {
     const table::Batch nothing;
     if (!open_streams_.empty()) out += encoder_->rows(*open_streams_.begin(), {nothing});
@@ -169,12 +177,14 @@ bool ScriptRun::read(std::string& out) {
     out += std::exchange(head_, {});
     if (!is_first && round_->results->empty() && is_stream()) {
         if (parts_.clock.monotonic_ms() < next_round_ms_) return true;
+        request_.warnings = std::make_shared<Warnings>();
         round_ = std::make_unique<Round>(parts_, request_);
         if (const Status executed = execute(environment()); !executed.ok()) {
             distributed_.reset();  // cancels the round on the other nodes
             abort(executed.error(), out);
             return false;
         }
+        write_new_warnings(request_.warnings->finish(), out);
     }
     round_->results->take(out);
     if (!round_->results->empty()) return true;

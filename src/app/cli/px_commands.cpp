@@ -76,6 +76,8 @@ void PxPrinter::take_line(const JsonView& line) {
         for (size_t i = 0; i < nodes.size(); ++i)
             names += (i == 0 ? "" : ", ") + nodes.at(i).as_string().value_or("");
         note(names.empty() ? "all nodes respond again" : "the stream is missing the rows of " + names);
+    } else if (type == "warning") {
+        note(line.string_or("warning", ""));
     } else if (type == "error") {
         error_ = Error(Code::unavailable, printable(line.string_or("error", ""), false));
     } else if (type == "stats") {

@@ -66,6 +66,12 @@ class CapturedSource : public TableSource {
     void warn_if_evicted(const ScanRequest& request, query::Context& context) const {
         const store::TableStatistics table = tables_.statistics(schema_.id);
         if (!context.warnings() || table.evicted_rows == 0 || table.complete_since_ns <= request.from_ns) return;
+        if (request.cursor > 0) {
+            if (request.cursor < table.first_row)
+                (void)context.warnings()->add(fmt::format(
+                    "rows of {} were evicted before the stream read them (capture.table_bytes_max)", schema_.name));
+            return;
+        }
         // A response that has begun reports this as `since`.
         (void)context.warnings()->add(fmt::format(
             "{} does not cover the whole time range: older rows were evicted (capture.table_bytes_max)", schema_.name));

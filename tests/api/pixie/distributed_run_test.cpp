@@ -418,6 +418,11 @@ TEST_CASE("a stream delivers each row of each node once, also after a node has m
     fleet.nodes[1].fault = [](fleet::NodeResponse& failed) { failed.body = Error(Code::timeout, "frozen"); };
     next_round(1);
     CHECK(response.body.ends_with("{\"type\":\"incomplete\",\"nodes\":[\"node1\"]}\n"));
+    fleet.base.clock.advance_ms(pixie::DistributedRun::ROUND_MS);
+    REQUIRE(response.more(response.body).value());
+    const size_t warning = response.body.find(R"({"type":"warning")");
+    CHECK(warning < response.body.find("frozen"));
+    CHECK(warning == response.body.rfind(R"({"type":"warning")"));
     fleet.nodes[1].fault = nullptr;
     next_round(2);
     CHECK(response.body.find("{\"type\":\"incomplete\",\"nodes\":[]}\n") != std::string::npos);

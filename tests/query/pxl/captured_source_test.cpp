@@ -218,6 +218,13 @@ TEST_CASE("a scan warns when rows of its time range were evicted") {
             source->scan({.from_ns = from_ns}, context, [](const table::Batch&) -> Result<bool> { return true; }).ok());
         CHECK(warnings->finish().size() == (from_ns == 0 ? 1 : 0));
     }
+    for (const uint64_t cursor : {1U, 3U}) {
+        const auto warnings = std::make_shared<Warnings>();
+        query::Context context("", {}, clock, {.warnings = warnings});
+        REQUIRE(
+            source->scan({.cursor = cursor}, context, [](const table::Batch&) -> Result<bool> { return true; }).ok());
+        CHECK(warnings->finish().size() == (cursor == 1 ? 1 : 0));
+    }
 }
 
 TEST_CASE("a scan of socket events warns when the kernel dropped some in its time range") {
