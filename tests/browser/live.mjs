@@ -74,7 +74,7 @@ export const journeys = [
       const { page, done } = await signedIn(browser, server);
       await page.goto(server.base + '/live');
       await shows(page, '.px-notice', /Capture is off[\s\S]*--capture/);
-      await shows(page, widget('Recent requests'), /No data in this time range/);
+      await shows(page, widget('Recent HTTP requests'), /No data in this time range/);
       await picture(page, 'live-off-dark');
 
       await button(page, 'script overview').click();
@@ -143,7 +143,7 @@ export const journeys = [
     { full: true },
     async (page, base) => {
       await page.goto(base + '/live');
-      await shows(page, widget('Recent requests'), /Truncated to 500 rows/);
+      await shows(page, widget('Recent HTTP requests'), /Truncated to 500 rows/);
       await shows(page, '.px-summary', /Data since .*1,200 events dropped/);
       await button(page, '1 probe inactive').click();
       await shows(page, '.pop', /tls: uprobes require/);
@@ -154,7 +154,7 @@ export const journeys = [
         /profile\?start=-300s$/,
       );
 
-      const requests = page.locator(widget('Recent requests'));
+      const requests = page.locator(widget('Recent HTTP requests'));
       assert.ok((await requests.locator('tbody tr').count()) < 40, 'rows are virtual');
       await requests.getByRole('cell', { name: 'POST' }).first().click();
       await shows(page, '.drawer', /Traceparent[\s\S]*"total":1250/);
