@@ -73,14 +73,19 @@ std::string_view take_bson_value(FieldReader& in, BsonType type) {
     return {};
 }
 
-/// In an aggregation expression, such as `"$password"`.
-bool is_field_path(const BsonElement& element) {
-    return static_cast<BsonType>(element.type) == BsonType::string && element.value.starts_with('$');
+bool has_elements(const BsonElement& element) {
+    const auto type = static_cast<BsonType>(element.type);
+    return type == BsonType::document || type == BsonType::array;
 }
 
-bool has_secret_field_path(FieldReader elements) {
+/// Whether it contains a field path of an aggregation expression, such as `"$password"`.
+bool refers_to_secret(const BsonElement& parent, int depth = 0) {
+    if (static_cast<BsonType>(parent.type) == BsonType::string)
+        return parent.value.starts_with('$') && is_secret_name(parent.value.substr(1));
+    if (!has_elements(parent) || depth > BSON_DEPTH_MAX) return false;
+    FieldReader elements(parent.value);
     while (const auto element = take_bson_element(elements))
-        if (is_field_path(*element) && is_secret_name(element->value.substr(1))) return true;
+        if (refers_to_secret(*element, depth + 1)) return true;
     return false;
 }
 
@@ -119,7 +124,10 @@ void BsonJson::add_sequence(std::string_view name, std::string_view documents) {
     json_.key(name).begin_array();
     for (FieldReader in(documents); !in.rest().empty() && !truncated_;) {
         truncated_ = room() == 0;
-        if (!truncated_) write_value({static_cast<uint8_t>(BsonType::document), "", take_bson_document(in)}, 1);
+        if (truncated_) break;
+        const BsonElement document{static_cast<uint8_t>(BsonType::document), "", take_bson_document(in)};
+        hides_values_ = options_.redact && refers_to_secret(document);
+        write_value(document, 1);
     }
     json_.end_array();
 }
@@ -131,14 +139,14 @@ std::string BsonJson::finish(bool truncated) {
 
 void BsonJson::write_elements(std::string_view elements, bool is_array, int depth) {
     FieldReader in(elements);
-    const bool has_secret_operands = is_array && options_.redact && has_secret_field_path(in);
     while (!truncated_) {
         const std::optional<BsonElement> element = take_bson_element(in);
         if (!element) break;
         truncated_ = element->name.size() >= room() || depth > BSON_DEPTH_MAX;
         if (truncated_) break;
         if (!is_array) json_.key(element->name);
-        if (has_secret_operands || is_secret(element->name)) {
+        if (depth == 0) hides_values_ = options_.redact && refers_to_secret(*element);
+        if ((hides_values_ && !has_elements(*element)) || is_secret(element->name)) {
             has_secrets_ = true;
             json_.string(REDACTED_VALUE);
         } else {

@@ -53,6 +53,7 @@ class BsonJson {
     JsonWriter json_;
     bool truncated_ = false;
     bool has_secrets_ = false;
+    bool hides_values_ = false;  // of the current top-level element
 };
 
 }  // namespace belfry::capture

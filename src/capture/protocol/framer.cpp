@@ -8,7 +8,7 @@ namespace {
 /// A larger buffer is released after its message, so that idle connections stay small.
 constexpr size_t IDLE_BYTES_MAX = 512;
 /// A skipped response is assumed to have ended after this much silence. A pooled connection can stay idle for hours.
-constexpr int64_t SKIPPED_IDLE_NS_MAX = 5'000'000'000;
+constexpr int64_t SKIPPED_IDLE_NS_MAX = 60'000'000'000;
 
 size_t kept_size(const FrameHeader& header) {
     return std::min<uint64_t>(header.size, std::min(header.keep_bytes, FRAME_BYTES_MAX));

@@ -126,12 +126,14 @@ TEST_CASE("mongodb: expressions and validation errors do not reveal a secret fie
         return '\2' + name + '\0' + little_endian(value.size() + 1, 4) + value + '\0';
     };
     const auto compared = [&](const std::string& field) {
-        return std::string("\4$eq\0", 5) + bson_of(text("0", "x") + text("1", field));
+        return std::string("\4$eq\0", 5) +
+               bson_of(text("0", "x") + std::string("\0031\0", 3) + bson_of(text("$toLower", field)));
     };
     ParserReplay replay(make_mongodb_parser);
     replay.client(mongo_message(1, 0, bson_of(text("find", "u") + compared("$name") + compared("$password"))));
     replay.server(mongo_message(2, 1, bson_of(text("consideredValue", "x"))));
-    CHECK(replay.rows == ReplayRows{R"(find | {"find":"u","$eq":["x","$name"],"$eq":["[token]","[token]"]} | ok: 1 | )"
+    CHECK(replay.rows == ReplayRows{R"(find | {"find":"u","$eq":["x",{"$toLower":"$name"}],)"
+                                    R"("$eq":["[token]",{"$toLower":"[token]"}]} | ok: 1 | )"
                                     R"({"consideredValue":"[token]"} (find))"});
 }
 

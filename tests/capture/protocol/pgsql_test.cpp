@@ -213,9 +213,9 @@ TEST_CASE("pgsql: a response with a gap is reported while its connection is idle
     ParserReplay replay(make_pgsql_parser);
     replay.client(pg_text('Q', "SELECT 1"));
     replay.server(pg('D', "rows"), 100'000);
-    replay.advance(1'000'000'000);
+    replay.advance(50'000'000'000);
     CHECK(replay.rows.empty());
-    replay.advance(5'000'000'000);
+    replay.advance(10'000'000'000);
     CHECK(replay.rows == ReplayRows{"Query | SELECT 1 | 0 | ... [TRUNCATED] (SELECT)"});
     CHECK(replay.server("the middle of a row") == Parser::State::parsing);
     replay.close_socket();
