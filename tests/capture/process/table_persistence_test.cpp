@@ -241,7 +241,6 @@ TEST_CASE("the golden file of captured rows is readable") {
 }
 
 TEST_CASE("a file of captured rows is readable after its table has gained and lost columns") {
-    using namespace std::string_literals;
     std::string header = "\1\14pgsql_events\3";
     std::string batch = "\2\2\4";  // two rows, at the times 1 and 2
     for (int64_t first = 1; const std::string_view name : {"time_", "obsolete", "latency"}) {
@@ -260,8 +259,8 @@ TEST_CASE("a file of captured rows is readable after its table has gained and lo
     const tests::ProcTree host;
     auto builder = kv::Builder::create(host.path("old.mdb"), {"meta", "batch"}).value();
     REQUIRE(builder.append(0, "header", checked(header)).ok());
-    REQUIRE(builder.append(0, "processes", checked("\0\0"s)).ok());
-    REQUIRE(builder.append(1, "\0\0\0\0"s, checked(batch)).ok());
+    REQUIRE(builder.append(0, "processes", checked(std::string(2, '\0'))).ok());
+    REQUIRE(builder.append(1, std::string(4, '\0'), checked(batch)).ok());
     REQUIRE(builder.finish().ok());
 
     const store::TableFile file = store::read_table_file(host.path("old.mdb")).value();
