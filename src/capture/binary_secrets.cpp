@@ -11,12 +11,6 @@ namespace {
 
 constexpr std::string_view HEX_PREFIXES[] = {"\\x", R"($binary":")"};
 
-bool begins_like_binary(std::string_view text) {
-    if (text.size() < 4) return false;
-    const auto first = static_cast<uint8_t>(text[0]);
-    return first < '\t' || text[3] == '\0' || (first >= 0x80 && text.starts_with("\uFFFD"));
-}
-
 size_t next_hex_prefix(std::string_view text, size_t at) {
     if (text.size() < sizeof(ByteVector)) return text.size();  // too short for a name and a value
     return find_byte(text, at, [](ByteVector bytes) { return (bytes == '\\') | (bytes == '$'); });
@@ -33,6 +27,12 @@ std::string bytes_of_hex(std::string_view digits) {
 }
 
 }  // namespace
+
+bool begins_like_binary(std::string_view text) {
+    if (text.size() < 4) return false;
+    const auto first = static_cast<uint8_t>(text[0]);
+    return first < '\t' || text[3] == '\0' || (first >= 0x80 && text.starts_with("\uFFFD"));
+}
 
 std::optional<std::string> redact_binary_secrets(std::string_view text,
                                                  const std::function<bool(std::string_view)>& has_secret) {

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
+#include "capture/path_secrets.h"
 #include "capture/tracker_stats.h"
 #include "capture/url_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
@@ -14,6 +15,8 @@
 
 namespace belfry::capture {
 namespace {
+
+using ingest::ByteClasses;
 
 constexpr std::string_view REDACTED_JSON = R"("[token]")";
 constexpr std::string_view TRUNCATED_LABEL = " [TRUNCATED]";  // follows "..." in the database parsers
@@ -89,19 +92,20 @@ bool is_json_literal(std::string_view word) {
 }
 
 /// The prefilter, except for the members of a JSON object that a parser has redacted, as in `{"Cookie":"[token]"}`.
-[[gnu::flatten]] bool may_need_redaction(std::string_view text) {
+[[gnu::flatten]] bool may_need_redaction(std::string_view text, ByteClasses classes) {
     constexpr std::string_view REDACTED_MEMBER_END = R"(":"[token]")";
     constexpr size_t BRACKET_AT = REDACTED_MEMBER_END.find('[');
-    if (!text.starts_with(R"({")")) return ingest::may_contain_secret(text);
+    if (!classes.may_have(ByteClasses::OPENING_BRACKET) || !text.starts_with(R"({")"))
+        return ingest::may_contain_secret(text, classes);
     for (size_t at = text.find('[', BRACKET_AT + 1); at != text.npos; at = text.find('[', BRACKET_AT + 1)) {
         const size_t name_end = at - BRACKET_AT;
         if (!text.substr(name_end).starts_with(REDACTED_MEMBER_END)) break;
         const size_t name_begin = text.rfind('"', name_end - 1);
         if (name_begin == text.npos) break;
-        if (ingest::may_contain_secret(text.substr(0, name_begin))) return true;
+        if (ingest::may_contain_secret(text.substr(0, name_begin), classes)) return true;
         text.remove_prefix(name_end + REDACTED_MEMBER_END.size());
     }
-    return ingest::may_contain_secret(text);
+    return ingest::may_contain_secret(text, classes);
 }
 
 /// A JSON member name that is a secret only in captured data. The CORS header Access-Control-Allow-Credentials is not.
@@ -300,29 +304,33 @@ Redactor::Redactor() {
     rules_ = &rules;
 }
 
-std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent) const {
-    std::optional<std::string> out;
-    if (may_need_redaction(text)) {
-        JsonPass json(*rules_, text);
-        const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
-        out = json.take();  // also if only the beginning is JSON
-        if (!is_json) {
-            if (auto clean = rules_->scrub_plain(out ? std::string_view(*out) : text)) out = std::move(clean);
-            if (auto clean = JsonPass(*rules_, out ? std::string_view(*out) : text).take_embedded())
-                out = std::move(clean);
+[[gnu::noinline]] std::optional<std::string> Redactor::apply_span_rules(std::string_view text) const {
+    JsonPass json(*rules_, text);
+    const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
+    std::optional<std::string> out = json.take();  // also if only the beginning is JSON
+    if (is_json) return out;
+    if (auto clean = rules_->scrub_plain(out ? std::string_view(*out) : text)) out = std::move(clean);
+    if (auto clean = JsonPass(*rules_, out ? std::string_view(*out) : text).take_embedded()) out = std::move(clean);
+    return out;
+}
+
+std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent, ByteClasses classes) const {
+    std::optional<std::string> out = may_need_redaction(text, classes) ? apply_span_rules(text) : std::nullopt;
+    const auto apply = [&](bool may_match, const auto& rule) {
+        if (!may_match && !out) return;  // a replacement can add other bytes
+        if (std::optional<std::string> clean = rule(out ? std::string_view(*out) : text)) {
+            capture_redactions.at({"token"}).add();
+            out = std::move(clean);
         }
-    }
-    if (auto clean = redact_url_secrets(out ? std::string_view(*out) : text)) {
-        capture_redactions.at({"token"}).add();
-        out = std::move(clean);
-    }
-    const auto has_secret = [this](std::string_view bytes) {
-        return find_and_redact(to_valid_utf8(bytes), Extent::whole).has_value();
     };
-    if (auto clean = redact_binary_secrets(out ? std::string_view(*out) : text, has_secret)) {
-        capture_redactions.at({"token"}).add();
-        out = std::move(clean);
-    }
+    apply(classes.may_have(ByteClasses::EQUALS_SIGN), redact_secret_parameters);
+    apply(classes.may_have(ByteClasses::SLASH), redact_path_secrets);
+    apply(classes.may_have(ByteClasses::BACKSLASH | ByteClasses::PERCENT_OR_DOLLAR) || begins_like_binary(text),
+          [this](std::string_view binary) {
+              return redact_binary_secrets(binary, [this](std::string_view bytes) {
+                  return find_and_redact(to_valid_utf8(bytes), Extent::whole).has_value();
+              });
+          });
     if (extent == Extent::whole) return out;
     std::optional<std::string> shorter = rules_->scrub_end(out ? std::string_view(*out) : text);
     const bool is_closed = text.ends_with('}') || text.ends_with(']');

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "ingest/traces/byte_classes.h"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -19,7 +21,12 @@ class Redactor {
     Redactor();
 
     /// The redacted text if it contains a secret. `text` must be valid UTF-8.
-    [[nodiscard]] std::optional<std::string> find_and_redact(std::string_view text, Extent extent) const;
+    [[nodiscard]] std::optional<std::string> find_and_redact(std::string_view text, Extent extent) const {
+        return find_and_redact(text, extent, ingest::ByteClasses::of(text));
+    }
+    [[nodiscard]] std::optional<std::string> find_and_redact(std::string_view text,
+                                                             Extent extent,
+                                                             ingest::ByteClasses classes) const;
     /// Whether an SQL literal hides a secret behind backslash escapes or hexadecimal digits, or in binary data.
     [[nodiscard]] bool has_encoded_secret(std::string_view literal) const;
     /// Any bytes as valid UTF-8 without secrets.
@@ -28,6 +35,9 @@ class Redactor {
   private:
     struct Rules;
     class JsonPass;
+
+    [[nodiscard]] std::optional<std::string> apply_span_rules(std::string_view text) const;
+
     const Rules* rules_;  // shared by all redactors
 };
 

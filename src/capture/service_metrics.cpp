@@ -104,14 +104,14 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
         queued.swap(queue_);
     }
     std::map<table::Uint128, Party> parties = {{table::Uint128{}, Party()}};
-    const auto party_of = [&](const table::Uint128& upid) -> const Party& {
+    const auto party_of = [&](const table::Uint128& upid) -> Party& {
         const auto [entry, is_new] = parties.try_emplace(upid);
         if (is_new) entry->second.name = service_name_of(names.process(upid).get());
         if (is_new) entry->second.service = find_service(entry->second.name, now_ms);
         return entry->second;
     };
     for (const ObservedRequest& request : queued->requests) {
-        const Party& own = party_of(request.upid);
+        Party& own = party_of(request.upid);
         if (own.service == nullptr) {
             capture_uncounted_requests.add();
             continue;
@@ -125,12 +125,21 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     }
 }
 
-std::string_view ServiceMetrics::operation_of(Service& service, const ObservedRequest& request) {
+trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest& request) {
+    const auto row_named = [&](std::string_view operation) {
+        const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
+        return row_of(spans_, {server.name, operation, trend::kind_label(model::SpanKind::server), status,
+                               operation.empty() ? "true" : "", node_});
+    };
+    Service& service = *server.service;
     operation_ = request.operation;
     if (!request.path.empty()) service.routes.add_and_append_route(request.path, operation_ += ' ');
-    if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return "";
-    service.operations[operation_] = service.active_ms;
-    return operation_;
+    if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return row_named("");
+    Operation& operation = service.operations[operation_];
+    operation.active_ms = service.active_ms;
+    trend::Row*& row = operation.rows[request.failed];
+    if (row == nullptr) row = row_named(operation_);
+    return row != nullptr ? row : row_named("");
 }
 
 trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
@@ -146,27 +155,20 @@ trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list
     return (is_overflow ? table.has_room_for_overflow() : table.has_room(key_)) ? &table.at(key_) : nullptr;
 }
 
-void ServiceMetrics::count_served(const Party& server,
-                                  const Party& client,
-                                  const ObservedRequest& request,
-                                  int64_t now_ms) {
-    const std::string_view name = server.name;
-    if (client.service == nullptr) {
-        if (trend::Row* edge = edge_row({"user", name, "virtual_node", "client"}, now_ms))
-            trend::count_call(*edge, {.failed = request.failed, .server_ns = request.duration_ns});
-    } else if (client.service->instrumented_until_ms <= now_ms) {
-        trend::Row* edge = edge_row({client.name, name, "", ""}, now_ms);
-        if (edge != nullptr && !request.remote_traced)
-            trend::count_call(*edge, {.failed = request.failed, .server_ns = request.duration_ns});
-        else if (edge != nullptr)  // the client's side counts the call
+void ServiceMetrics::count_served(Party& server, const Party& client, const ObservedRequest& request, int64_t now_ms) {
+    const bool is_captured = client.service != nullptr;
+    if (!is_captured || client.service->instrumented_until_ms <= now_ms) {
+        if (std::exchange(server.last_client, &client) != &client)
+            server.last_edge = is_captured ? edge_row({client.name, server.name, "", ""}, now_ms)
+                                           : edge_row({"user", server.name, "virtual_node", "client"}, now_ms);
+        trend::Row* edge = server.last_edge;
+        if (edge != nullptr && is_captured && request.remote_traced)  // the client's side counts the call
             trend::add_server_duration(*edge, request.duration_ns);
+        else if (edge != nullptr)
+            trend::count_call(*edge, {.failed = request.failed, .server_ns = request.duration_ns});
     }
 
-    const std::string_view operation = operation_of(*server.service, request);
-    const std::string_view kind = trend::kind_label(model::SpanKind::server);
-    const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
-    trend::Row* row = operation.empty() ? nullptr : row_of(spans_, {name, operation, kind, status, "", node_});
-    if (row == nullptr) row = row_of(spans_, {name, "", kind, status, "true", node_});
+    trend::Row* row = span_row(server, request);
     if (row == nullptr) return capture_uncounted_requests.add();
     trend::count_span(*row, request.duration_ns);
     row->changed_ms = now_ms;
@@ -238,8 +240,11 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     }
     const int64_t idle_ms = now_ms - IDLE_MS;
     std::erase_if(services_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
-    for (auto& [name, service] : services_)
-        std::erase_if(service.operations, [&](const auto& entry) { return entry.second < idle_ms; });
+    for (auto& [name, service] : services_) {
+        std::erase_if(service.operations, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
+        for (auto& [operation_name, operation] : service.operations)
+            operation.rows = {};
+    }
     std::erase_if(destinations_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
 }
 

@@ -53,9 +53,13 @@ class ServiceMetrics {
     void write(const std::vector<std::string>& instrumented, int64_t now_ms);
 
   private:
+    struct Operation {
+        int64_t active_ms = 0;
+        std::array<trend::Row*, 2> rows{};  // by failure; a cache that `write` empties
+    };
     struct Service {
         model::RouteSet routes;
-        std::unordered_map<std::string, int64_t> operations;  // those with series of their own, and their last use
+        std::unordered_map<std::string, Operation, trend::RowTable::Hash> operations;  // with series of their own
         int64_t active_ms = 0;
         int64_t instrumented_until_ms = 0;
     };
@@ -69,6 +73,8 @@ class ServiceMetrics {
     struct Party {
         std::string name;            // empty if it is not captured
         Service* service = nullptr;  // also null if there are too many
+        const Party* last_client = nullptr;
+        trend::Row* last_edge = nullptr;  // from that client
     };
     struct Queue {
         std::pmr::monotonic_buffer_resource memory;  // of the requests and their text
@@ -79,9 +85,9 @@ class ServiceMetrics {
     using DestinationKey = std::tuple<table::Uint128, uint16_t, uint64_t>;  // address, port, network namespace
 
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
-    /// Empty if the service has too many. Valid until the next call.
-    [[nodiscard]] std::string_view operation_of(Service& service, const ObservedRequest& request);
-    void count_served(const Party& server, const Party& client, const ObservedRequest& request, int64_t now_ms);
+    /// Null if there are too many.
+    [[nodiscard]] trend::Row* span_row(const Party& server, const ObservedRequest& request);
+    void count_served(Party& server, const Party& client, const ObservedRequest& request, int64_t now_ms);
     void count_call(
         const Party& client, const Party& server, const ObservedRequest& request, const Names& names, int64_t now_ms);
     /// Null if a failed connect is not part of a known call. Valid until the next call.

@@ -3,7 +3,6 @@
 #include "base/result.h"
 #include "base/utf8.h"
 #include "capture/endpoint.h"
-#include "capture/protocol/byte_search.h"
 #include "table/short_text.h"
 
 namespace belfry::capture {
@@ -16,38 +15,36 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     if (config.redact) redactor_.emplace();
     for (const table::Schema& schema : table::schemas()) {
         const auto has = [&](std::string_view name) { return table::find_field(schema.relation, name).has_value(); };
-        layouts_.push_back({.local = has("local_addr"),
-                            .encrypted = has("encrypted"),
-                            .latency = has("latency"),
-                            .remote_upid = has("remote_upid"),
-                            .last_clean = std::vector<std::string>(schema.relation.size())});
+        Layout& layout = layouts_.emplace_back(Layout{.local = has("local_addr"),
+                                                      .encrypted = has("encrypted"),
+                                                      .latency = has("latency"),
+                                                      .remote_upid = has("remote_upid"),
+                                                      .column_count = schema.relation.size()});
+        const size_t first = table::find_field(schema.relation, "trace_role").value_or(layout.column_count);
+        for (size_t index = first; index < layout.column_count; ++index) {
+            if (schema.relation[index].type != table::Type::string) continue;
+            const bool has_size =
+                index + 1 < layout.column_count && schema.relation[index + 1].semantic == table::Semantic::bytes;
+            layout.texts.push_back({.index = index, .has_size = has_size});
+        }
     }
 }
 
 [[gnu::flatten]] void ExchangeWriter::emit(const Exchange& exchange) {
     Layout& layout = layouts_[static_cast<size_t>(exchange.table)];
-    const table::Relation& relation = table::schema_of(exchange.table).relation;
-    begin_row(layout, exchange.end_ns);
-    const size_t first = row_.size();
-    row_.insert(row_.end(), exchange.cells.begin(), exchange.cells.end());
-    if (layout.latency) row_.emplace_back(std::max<int64_t>(0, exchange.end_ns - exchange.start_ns));
     const ExchangeSide side = side_of(exchange);
-    if (layout.remote_upid) {
-        row_.emplace_back(side.remote_upid);
-        row_.emplace_back(static_cast<int64_t>(side.remote_traced));
-    }
-    INVARIANT(row_.size() == relation.size(), "a parser gives one cell per column of its protocol");
     Exchange redacted = exchange;
+    redacted.cells = fill_row(layout, exchange, side);
     std::array unchecked = {&redacted.operation, &redacted.path, &redacted.host};
-    for (size_t column = first; column < row_.size(); ++column) {
-        const auto* text = std::get_if<std::string_view>(&row_[column]);
-        if (text == nullptr || text->empty() || !clean_cell(layout, relation, column)) continue;
+    for (TextColumn& column : layout.texts) {
+        auto& text = std::get<std::string_view>(row_[column.index]);
+        if (text.empty() || !clean_cell(column, text)) continue;
+#pragma GCC unroll 3
         for (std::string_view*& label : unchecked)  // the beginning of a cell without secrets has none
-            if (label != nullptr && label->data() == text->data() && label->size() <= text->size()) label = nullptr;
+            if (label != nullptr && label->data() == text.data() && label->size() <= text.size()) label = nullptr;
     }
     ++stats_.exchanges;
 
-    redacted.cells = std::span(row_).subspan(first, exchange.cells.size());
     for (std::string_view* label : unchecked)
         if (label != nullptr && callbacks_.on_exchange) *label = clean_label(*label);
     if (SocketEnd* end = connection_->end.get()) end->update(end->own.has_rows[is_plaintext()], true);
@@ -133,39 +130,46 @@ void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {
     callbacks_.on_dns_answer(address_text(address), redactor_ ? redactor_->redact(name) : to_valid_utf8(name));
 }
 
-void ExchangeWriter::begin_row(const Layout& layout, int64_t time_ns) {
-    const auto add_endpoint = [&](const NamedEndpoint& named) {
-        row_.emplace_back(std::string_view(named.address));
-        row_.emplace_back(int64_t{named.endpoint.port});
-    };
+std::span<table::Cell> ExchangeWriter::fill_row(const Layout& layout,
+                                                const Exchange& exchange,
+                                                const ExchangeSide& side) {
+    const size_t common_count = 5U + 2U * layout.local + layout.encrypted + layout.latency + 2U * layout.remote_upid;
+    INVARIANT(common_count + exchange.cells.size() == layout.column_count,
+              "a parser gives one cell per column of its protocol");
     if (!texts_.empty()) texts_.clear();
-    row_.clear();
-    row_.emplace_back(time_ns);
-    row_.emplace_back(connection_->upid);
+    row_.resize(layout.column_count);
+    table::Cell* next = row_.data();
+    const auto add = [&](auto value) { std::construct_at(next++, value); };
+    const auto add_endpoint = [&](const NamedEndpoint& named) {
+        add(std::string_view(named.address));
+        add(int64_t{named.endpoint.port});
+    };
+    add(exchange.end_ns);
+    add(side.upid);
     add_endpoint(connection_->remote);
     if (layout.local) add_endpoint(connection_->local);
-    row_.emplace_back(static_cast<int64_t>(layer_->conversation.role()));
-    if (layout.encrypted) row_.emplace_back(int64_t{is_plaintext()});
+    add(static_cast<int64_t>(side.role));
+    if (layout.encrypted) add(int64_t{is_plaintext()});
+    const std::span own(next, exchange.cells.size());
+    next = std::copy(exchange.cells.begin(), exchange.cells.end(), next);
+    if (layout.latency) add(std::max<int64_t>(0, exchange.end_ns - exchange.start_ns));
+    if (layout.remote_upid) {
+        add(side.remote_upid);
+        add(static_cast<int64_t>(side.remote_traced));
+    }
+    return own;
 }
 
-Redactor::Extent ExchangeWriter::extent_of(const table::Relation& relation, size_t column) const {
-    const std::string_view text = std::get<std::string_view>(row_[column]);
-    // A body's column is followed by that of its whole size, which also reveals truncation by a gap.
-    const bool has_size = column + 1 < row_.size() && relation[column + 1].semantic == table::Semantic::bytes;
-    const bool is_partial = has_size && std::get<int64_t>(row_[column + 1]) > static_cast<int64_t>(text.size());
-    const bool truncated = is_partial || text.size() >= body_bytes_max_ || has_truncation_marker(text);
-    return truncated ? Redactor::Extent::truncated : Redactor::Extent::whole;
-}
-
-bool ExchangeWriter::clean_cell(Layout& layout, const table::Relation& relation, size_t column) {
+bool ExchangeWriter::clean_cell(TextColumn& column, std::string_view& text) {
     constexpr size_t REMEMBERED_BYTES_MAX = 1024;
-    auto& text = std::get<std::string_view>(row_[column]);
-    const Redactor::Extent extent = extent_of(relation, column);
-    const bool is_whole = extent == Redactor::Extent::whole;
-    if (is_whole && table::same_text(text, layout.last_clean[column])) return true;
-    const std::string_view original = std::exchange(text, clean(text, extent));
+    // The size of the whole body also reveals truncation by a gap.
+    const bool is_partial = column.has_size && std::get<int64_t>(row_[column.index + 1]) > std::ssize(text);
+    const bool is_whole = !is_partial && text.size() < body_bytes_max_ && !has_truncation_marker(text);
+    if (is_whole && table::same_text(text, column.last_clean)) return true;
+    const std::string_view original =
+        std::exchange(text, clean(text, is_whole ? Redactor::Extent::whole : Redactor::Extent::truncated));
     if (text.data() != original.data()) return false;
-    if (is_whole && text.size() <= REMEMBERED_BYTES_MAX) layout.last_clean[column] = text;
+    if (is_whole && text.size() <= REMEMBERED_BYTES_MAX) column.last_clean = text;
     return true;
 }
 
@@ -177,11 +181,13 @@ std::string_view ExchangeWriter::clean_label(std::string_view text) {
 }
 
 std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {
-    const bool is_ascii = text.size() >= sizeof(ByteVector) &&
-                          find_byte(text, 0, [](ByteVector bytes) { return bytes < 0; }) == text.size();
-    if (!is_ascii && !is_utf8(text)) text = texts_.emplace_back(to_valid_utf8(text));
+    ingest::ByteClasses classes = ingest::ByteClasses::of(text);
+    if (classes.may_have(ingest::ByteClasses::NON_ASCII) && !is_utf8(text)) {
+        text = texts_.emplace_back(to_valid_utf8(text));
+        classes = ingest::ByteClasses::of(text);
+    }
     if (!redactor_) return text;
-    std::optional<std::string> redacted = redactor_->find_and_redact(text, extent);
+    std::optional<std::string> redacted = redactor_->find_and_redact(text, extent, classes);
     return redacted ? texts_.emplace_back(std::move(*redacted)) : text;
 }
 

@@ -39,13 +39,21 @@ class ExchangeWriter final : public ExchangeSink {
     [[nodiscard]] bool server_read_since(int64_t time_ns) override;
 
   private:
+    /// A string column that a parser fills.
+    struct TextColumn {
+        size_t index = 0;
+        bool has_size = false;   // the next column is the size of the whole body
+        std::string last_clean;  // the latest short text that needed no change
+    };
+
     /// Which of the common columns a table has, and what is remembered of its rows.
     struct Layout {
         bool local = false;
         bool encrypted = false;
         bool latency = false;
         bool remote_upid = false;
-        std::vector<std::string> last_clean;  // by column: the latest short text that needed no change
+        size_t column_count = 0;
+        std::vector<TextColumn> texts;
     };
 
     /// A server's row that may have overtaken its client's first event.
@@ -65,10 +73,10 @@ class ExchangeWriter final : public ExchangeSink {
     [[nodiscard]] bool is_due(const DeferredRow& row, int64_t now_ns) const;
     void write_oldest_deferred();
     void write(std::span<const table::Cell> row, const ExchangeSide& side, const Exchange& exchange);
-    void begin_row(const Layout& layout, int64_t time_ns);
-    [[nodiscard]] Redactor::Extent extent_of(const table::Relation& relation, size_t column) const;
+    /// Returns the parser's part of the row.
+    std::span<table::Cell> fill_row(const Layout& layout, const Exchange& exchange, const ExchangeSide& side);
     /// Whether the cell of the current row was left as it is.
-    bool clean_cell(Layout& layout, const table::Relation& relation, size_t column);
+    bool clean_cell(TextColumn& column, std::string_view& text);
     /// Valid until the next row begins.
     [[nodiscard]] std::string_view clean(std::string_view text, Redactor::Extent extent = Redactor::Extent::whole);
     [[nodiscard]] std::string_view clean_label(std::string_view text);

@@ -1,7 +1,6 @@
 #include "capture/url_secrets.h"
 
 #include "base/ascii.h"
-#include "capture/path_secrets.h"
 
 #include <algorithm>
 
@@ -39,7 +38,9 @@ bool ends_with_secret_parameter(std::string_view before) {
            std::ranges::any_of(AMBIGUOUS_PARAMETERS, [&](std::string_view name) { return is_name(name, false); });
 }
 
-std::optional<std::string> redact_parameters(std::string_view text) {
+}  // namespace
+
+std::optional<std::string> redact_secret_parameters(std::string_view text) {
     std::string out;
     size_t copied = 0;
     for (size_t at = text.find('='); at != text.npos; at = text.find('=', std::max(at + 1, copied))) {
@@ -54,14 +55,6 @@ std::optional<std::string> redact_parameters(std::string_view text) {
     }
     if (copied == 0) return std::nullopt;
     return out.append(text.substr(copied));
-}
-
-}  // namespace
-
-std::optional<std::string> redact_url_secrets(std::string_view text) {
-    std::optional<std::string> out = redact_parameters(text);
-    std::optional<std::string> clean = redact_path_secrets(out ? std::string_view(*out) : text);
-    return clean ? clean : out;
 }
 
 }  // namespace belfry::capture

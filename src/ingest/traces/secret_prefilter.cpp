@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cstring>
 
 #if defined(__x86_64__)
 #include <immintrin.h>
@@ -29,7 +28,7 @@ constexpr std::string_view KEYWORDS[] = {
     "options_auth",  "options.auth", "csrf",        "jwt\\",       "otp\\",       "pin\\",  "cvv\\",
     "cvc\\",         "session_id\\", "sessionid\\"};
 constexpr size_t TRIGRAM_BYTES = 3;
-constexpr size_t CARD_DIGITS_MIN = 13;
+constexpr size_t CARD_DIGITS_MIN = ByteClasses::LONG_NUMBER_BYTES_MIN;
 
 /// Five bits of each of the first three bytes, which ignores case.
 constexpr uint32_t trigram_of(uint32_t little_endian) {
@@ -87,7 +86,7 @@ bool has_keyword(std::string_view text) {
 
 constexpr auto NUMBER_BYTES = [] {
     std::array<bool, 256> table{};
-    for (const char c : std::string_view("0123456789 -+"))
+    for (const char c : ByteClasses::NUMBER_BYTES)
         table[static_cast<uint8_t>(c)] = true;
     return table;
 }();
@@ -171,53 +170,33 @@ constexpr auto PREFIX_BUCKETS = [] {
         if (begin == last) return starts_with_keyword(text.substr(text.size() - TRIGRAM_BYTES));
     }
 }
-
-/// Whether the text, of at least one window, has neither an `@`, nor an escape, nor a run of `NUMBER_BYTES` as long as a card number.
-[[gnu::target("avx2")]] bool has_only_plain_words_avx2(std::string_view text) {
-    using Bytes = signed char __attribute__((vector_size(32)));
-    constexpr size_t STEP_BYTES = sizeof(Bytes) - CARD_DIGITS_MIN + 1;  // one vector covers each run
-    const size_t last = text.size() - sizeof(Bytes);
-    uint32_t found = 0;
-    for (size_t begin = 0; found == 0; begin = std::min(begin + STEP_BYTES, last)) {
-        Bytes bytes;
-        std::memcpy(&bytes, &text[begin], sizeof bytes);
-        const Bytes special = (bytes == '@') | (bytes == '%') | (bytes == '\\');
-        const Bytes number = ((bytes >= '0') & (bytes <= '9')) | (bytes == ' ') | (bytes == '-') | (bytes == '+');
-        auto runs = static_cast<uint32_t>(_mm256_movemask_epi8(reinterpret_cast<__m256i>(number)));
-        runs &= runs >> 1;
-        runs &= runs >> 2;
-        runs &= runs >> 4;
-        runs &= runs >> (CARD_DIGITS_MIN - 8);
-        found = runs | static_cast<uint32_t>(_mm256_movemask_epi8(reinterpret_cast<__m256i>(special)));
-        if (begin == last) break;
-    }
-    return found == 0;
-}
 #endif
 
-bool has_hint(std::string_view text) {
-    if (text.find('@') != text.npos || has_card(text)) return true;
+bool has_hint(std::string_view text, ByteClasses classes) {
+    if (classes.may_have(ByteClasses::AT_SIGN) && text.find('@') != text.npos) return true;
+    if (classes.may_have(ByteClasses::LONG_NUMBER) && has_card(text)) return true;
 #if defined(__x86_64__)
     if (text.size() >= WINDOW_BYTES && __builtin_cpu_supports("avx2")) return has_keyword_avx2(text);
 #endif
     return has_keyword(text);
 }
 
-}  // namespace
-
-bool may_contain_secret(std::string_view text) {
-#if defined(__x86_64__)
-    if (text.size() >= WINDOW_BYTES && __builtin_cpu_supports("avx2") && has_only_plain_words_avx2(text))
-        return has_keyword_avx2(text);
-#endif
+[[gnu::noinline]] bool has_encoded_hint(std::string_view text) {
     std::string decoded;
-    for (int layer = 0; !has_hint(text); ++layer) {
-        const bool is_encoded = text.find('%') != text.npos || text.find("\\u00") != text.npos;
-        if (!is_encoded || layer == ENCODING_LAYERS_MAX) return false;
+    for (int layer = 0; layer < ENCODING_LAYERS_MAX; ++layer) {
+        if (text.find('%') == text.npos && text.find("\\u00") == text.npos) break;
         decoded = decode_escapes(text);
         text = decoded;
+        if (has_hint(text, ByteClasses::of(text))) return true;
     }
-    return true;
+    return false;
+}
+
+}  // namespace
+
+bool may_contain_secret(std::string_view text, ByteClasses classes) {
+    return has_hint(text, classes) ||
+           (classes.may_have(ByteClasses::PERCENT_OR_DOLLAR | ByteClasses::BACKSLASH) && has_encoded_hint(text));
 }
 
 }  // namespace belfry::ingest
