@@ -234,6 +234,14 @@ std::string_view mark_of_log_record(std::string_view bytes) {
     return mark;
 }
 
+std::string_view tenant_of_log_record(std::string_view bytes) {
+    ByteReader reader(bytes);
+    uint8_t format = 0;
+    uint8_t coding = 0;
+    std::string_view tenant;
+    return reader.le(&format) && format == FORMAT && reader.le(&coding) && reader.sized(&tenant) ? tenant : "";
+}
+
 Result<DecodedLogs> decode_log_record(std::string_view bytes) {
     if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == FIRST_FORMAT) return decode_first_format(bytes);
     ByteReader reader(bytes);

@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "model/log_lines.h"
 #include "model/pattern.h"
+#include "model/retry_groups.h"
 
 #include <memory>
 #include <optional>
@@ -49,11 +50,14 @@ struct LogDeletion {
 [[nodiscard]] std::string encode_log_lines(const model::LogLines& lines, std::string_view mark = {});
 /// "" when the record has none or is none.
 [[nodiscard]] std::string_view mark_of_log_record(std::string_view bytes);
+/// "" unless it is a record of format 2.
+[[nodiscard]] std::string_view tenant_of_log_record(std::string_view bytes);
 
 /// What stands beside a live record (queue::Record::decoded), so that its consumers need not decode it.
 struct DecodedLogs {
     std::shared_ptr<const model::LogLines> lines;  // without any for a deletion
     std::optional<LogDeletion> deletion;
+    model::RetryGroups retry_groups = {};  // not part of the record
 };
 /// From the bytes of a record of either format; `corrupt` for what is none.
 [[nodiscard]] Result<DecodedLogs> decode_log_record(std::string_view bytes);

@@ -8,7 +8,7 @@ namespace belfry::shard {
 
 void fields(auto& wire, ShardReport& v) {
     wire(v.shard, v.epoch, v.is_open, v.offset, v.checkpoint_offset, v.checkpoint_ms, v.stored_bytes, v.error,
-         v.cached_bytes);
+         v.cached_bytes, v.saved_until_ms);
 }
 
 std::string NodeReport::encode() const {
@@ -22,13 +22,13 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
 }
 
 ShardDirectory::ShardDirectory(const Clock& clock, uint32_t count)
-    : clock_(clock), checkpoints_ms_(count, clock.now_ms()) {}
+    : clock_(clock), saved_until_ms_(count, clock.now_ms()) {}
 
 void ShardDirectory::update(cluster::NodeId node, NodeReport report) {
     const int64_t now_ms = clock_.monotonic_ms();
     const std::lock_guard lock(mutex_);
     for (const ShardReport& shard : report.shards)
-        if (shard.is_open && shard.shard < checkpoints_ms_.size()) checkpoints_ms_[shard.shard] = shard.checkpoint_ms;
+        if (shard.is_open && shard.shard < saved_until_ms_.size()) saved_until_ms_[shard.shard] = shard.saved_until_ms;
     nodes_[node] = {std::move(report), now_ms};
     std::erase_if(nodes_, [&](const auto& entry) { return now_ms - entry.second.at_ms > EXPIRY_MS; });
 }
@@ -49,8 +49,8 @@ std::optional<ShardDirectory::Entry> ShardDirectory::find(uint32_t shard) const 
 
 std::pair<uint32_t, int64_t> ShardDirectory::oldest_checkpoint() const {
     const std::lock_guard lock(mutex_);
-    const auto oldest = std::ranges::min_element(checkpoints_ms_);
-    return {static_cast<uint32_t>(oldest - checkpoints_ms_.begin()), *oldest};
+    const auto oldest = std::ranges::min_element(saved_until_ms_);
+    return {static_cast<uint32_t>(oldest - saved_until_ms_.begin()), *oldest};
 }
 
 }  // namespace belfry::shard

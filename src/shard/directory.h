@@ -18,7 +18,8 @@ struct ShardReport {
     bool is_open = false;
     int64_t offset = 0;
     int64_t checkpoint_offset = 0;
-    int64_t checkpoint_ms = 0;
+    int64_t checkpoint_ms = 0;   // 0 before the first
+    int64_t saved_until_ms = 0;  // the checkpoint has the records before this time, which consumer lag makes earlier
     uint64_t stored_bytes = 0;
     std::string error;
     uint64_t cached_bytes = 0;
@@ -48,7 +49,7 @@ class ShardDirectory {
     };
     /// Of several nodes, one that has the shard open, with the highest epoch. Nothing if no running node is assigned to it.
     [[nodiscard]] std::optional<Entry> find(uint32_t shard) const;
-    /// The shard whose last known checkpoint is the oldest, and its time. A shard that nobody has reported counts from startup.
+    /// The shard with the earliest known `saved_until_ms`, and that time. A shard that nobody has reported counts from startup.
     [[nodiscard]] std::pair<uint32_t, int64_t> oldest_checkpoint() const;
 
     static constexpr int64_t REPORT_MS = 500;
@@ -62,7 +63,7 @@ class ShardDirectory {
     const Clock& clock_;
     mutable std::mutex mutex_;  // guards both below
     std::map<cluster::NodeId, Received> nodes_;
-    std::vector<int64_t> checkpoints_ms_;  // by shard
+    std::vector<int64_t> saved_until_ms_;  // by shard
 };
 
 }  // namespace belfry::shard

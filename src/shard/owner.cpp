@@ -111,13 +111,15 @@ Status ShardOwner::own() {
     if (adoption_) own_client = TRY(FetchClient::open(config_));
     const ShardConsumer::Parts source{config_, parts_.topic, own_client ? *own_client : parts_.fetcher, clock,
                                       partition_of(shard_)};
+    const int64_t saved_until_ms =
+        state.checkpoint_ms == 0 ? clock.now_ms() : std::min(state.checkpoint_ms, store->watermark_ms());
     const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset);
     log_info("shard", "opened a shard",
              {{"shard", shard_name(shard_)}, {"epoch", state.epoch}, {"offset", state.offset}});
     std::unique_lock lock(mutex_);
     consumer_ = consumer;
     lock.unlock();
-    record(state, state.checkpoint_ms == 0 ? clock.now_ms() : state.checkpoint_ms);
+    record(state, saved_until_ms);
     Status served = serve(*consumer, checkpoints);
     lock.lock();
     consumer_ = nullptr;
@@ -131,7 +133,7 @@ Status ShardOwner::own() {
 Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     const Clock& clock = parts_.store.clock;
     // The checkpoint that was restored may already be old.
-    const int64_t age_ms = std::max<int64_t>(clock.now_ms() - report().checkpoint_ms, 0);
+    const int64_t age_ms = std::max<int64_t>(clock.now_ms() - report().saved_until_ms, 0);
     int64_t due_ms = clock.monotonic_ms() + config_.checkpoint_interval_ms - age_ms;
     if (adoption_ && !adoption_->is_uploaded(checkpoints.state())) due_ms = 0;
     int64_t earliest_ms = 0;
@@ -165,7 +167,8 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
             (progress.has_failed ? progress.is_at_gap : has_topic_problem && !has_saved_during_problem);
         if (progress.has_failed && !is_urgent) continue;  // the bucket stays as it is until an operator decides
         const bool is_due = is_urgent || was_reassigned_ || now_ms >= due_ms ||
-                            progress.bytes - saved_bytes >= config_.checkpoint_bytes;
+                            progress.bytes - saved_bytes >= config_.checkpoint_bytes ||
+                            is_due_by_retention(consumer.store());
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
         if (!goes_on) consumer.store().stop_forwarding();
         Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
@@ -185,6 +188,14 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     return {};
 }
 
+// Long before the alarm at a quarter of the topic's retention.
+bool ShardOwner::is_due_by_retention(const ShardStore& store) const {
+    const Result<ShardTopic::Facts> topic = parts_.topic.facts();
+    const std::lock_guard lock(mutex_);
+    return topic.ok() && topic->retention_ms > 0 &&
+           store.watermark_ms() - report_.saved_until_ms > topic->retention_ms / 8;
+}
+
 Status ShardOwner::trim_cache(const ShardStore& store, Checkpoints& checkpoints) {
     const DiskSpace disk = TRY(parts_.store.files.space(directory_));
     const size_t shares = std::max<size_t>(parts_.owned_count(), 1);
@@ -201,13 +212,14 @@ Status ShardOwner::trim_cache(const ShardStore& store, Checkpoints& checkpoints)
 Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints) {
     const std::string snapshot = directory_ + "/snapshot";
     const int64_t now_ms = parts_.store.clock.now_ms();
+    const int64_t saved_until_ms = std::max(consumer.store().watermark_ms(), report().saved_until_ms);
     TRY(datapath::remove_tree(parts_.store.files, snapshot));
     TRY(parts_.store.files.make_dirs(snapshot));
     const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot));
     if (adoption_) TRY(write_file_atomically(parts_.store.files, snapshot + "/" + adoption_->marker_name(), ""));
     TRY(checkpoints.publish(snapshot, progress.offset, now_ms, consumer.store().cached_files()));
     consumer.store().set_checkpoint(checkpoints.state());
-    record(checkpoints.state(), now_ms);
+    record(checkpoints.state(), saved_until_ms);
     if (!pause(0)) return progress.bytes;
     const Status removed = checkpoints.remove_unreferenced();
     if (removed.ok() || removed.error().code == Code::damaged) {
@@ -220,11 +232,14 @@ Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& ch
     return progress.bytes;
 }
 
-void ShardOwner::record(const ShardState& state, int64_t snapshot_ms) {
+void ShardOwner::record(const ShardState& state, int64_t saved_until_ms) {
     {
         const std::lock_guard lock(mutex_);
-        report_ = {
-            .shard = shard_, .epoch = state.epoch, .checkpoint_offset = state.offset, .checkpoint_ms = snapshot_ms};
+        report_ = {.shard = shard_,
+                   .epoch = state.epoch,
+                   .checkpoint_offset = state.offset,
+                   .checkpoint_ms = state.checkpoint_ms,
+                   .saved_until_ms = saved_until_ms};
         for (const ShardState::File& file : state.files)
             report_.stored_bytes += file.bytes;
     }

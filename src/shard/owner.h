@@ -67,10 +67,11 @@ class ShardOwner {
     [[nodiscard]] Status serve(ShardConsumer& consumer, Checkpoints& checkpoints);
     /// Returns how many bytes the consumer had read at the snapshot.
     [[nodiscard]] Result<uint64_t> checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints);
+    [[nodiscard]] bool is_due_by_retention(const ShardStore& store) const;
     [[nodiscard]] Status trim_cache(const ShardStore& store, Checkpoints& checkpoints);
     /// False if the shard is being given up.
     bool pause(int64_t ms);
-    void record(const ShardState& state, int64_t snapshot_ms);
+    void record(const ShardState& state, int64_t saved_until_ms);
     void set_error(const Error& error);
 
     const Parts& parts_;

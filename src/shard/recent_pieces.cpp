@@ -3,6 +3,17 @@
 #include "base/bytes.h"
 
 namespace belfry::shard {
+namespace {
+
+constexpr uint64_t TENANT_BITS = UINT32_MAX;
+
+}  // namespace
+
+Hash128 RecentPieces::key_of(std::string_view tenant, std::string_view record) {
+    Hash128 key = hash128(record);
+    key.high = (key.high & ~TENANT_BITS) | (hash64(tenant) & TENANT_BITS);
+    return key;
+}
 
 void RecentPieces::add(const Hash128& key) {
     if (!keys_.insert(key).second) return;
@@ -12,9 +23,10 @@ void RecentPieces::add(const Hash128& key) {
     oldest_first_.pop_front();
 }
 
-void RecentPieces::clear() {
-    keys_.clear();
-    oldest_first_.clear();
+void RecentPieces::clear(std::string_view tenant) {
+    const auto is_own = [hash = hash64(tenant)](const Hash128& key) { return ((key.high ^ hash) & TENANT_BITS) == 0; };
+    std::erase_if(keys_, is_own);
+    std::erase_if(oldest_first_, is_own);
 }
 
 std::string RecentPieces::encode() const {

@@ -28,7 +28,7 @@ void write_shard(JsonWriter& json, const ShardNode::ShardFacts& shard, int64_t n
     if (report.epoch == 0) return;
     json.field("epoch", report.epoch).field("offset", report.offset).field("stored_bytes", report.stored_bytes);
     json.field("checkpoint_offset", report.checkpoint_offset).field("cached_bytes", report.cached_bytes);
-    json.field("checkpoint_age_ms", std::max<int64_t>(now_ms - report.checkpoint_ms, 0));
+    if (report.checkpoint_ms != 0) json.field("checkpoint_age_ms", std::max<int64_t>(now_ms - report.checkpoint_ms, 0));
     if (shard.end_offset && report.is_open)
         json.field("lag_records", std::max<int64_t>(*shard.end_offset - report.offset, 0));
 }

@@ -171,9 +171,10 @@ Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<con
 
 // Only a record with a mark can be told from another request with the same lines.
 Status ShardStore::apply_logs(std::string_view payload) {
-    if (codec::decode_if_log_deletion(payload)) recent_logs_.clear();
+    const std::string_view tenant = codec::tenant_of_log_record(payload);
+    if (codec::decode_if_log_deletion(payload)) recent_logs_.clear(tenant);
     if (codec::mark_of_log_record(payload).empty()) return append(queue::Topic::logs, payload);
-    const Hash128 key = hash128(payload);
+    const Hash128 key = RecentPieces::key_of(tenant, payload);
     if (recent_logs_.contains(key)) return {};
     TRY(append(queue::Topic::logs, payload));
     recent_logs_.add(key);

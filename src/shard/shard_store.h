@@ -42,6 +42,7 @@ class ShardStore {
     void advance_watermark(int64_t time_ms) {
         watermark_ms_ = std::min(std::max(watermark_ms_.load(), time_ms), clock_.now_ms());
     }
+    [[nodiscard]] int64_t watermark_ms() const { return watermark_ms_; }
     /// Shows whether Kafka still has the log that was applied. It is part of a snapshot, and must not change during one.
     struct LastRecord {
         int64_t offset = -1;

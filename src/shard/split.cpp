@@ -4,6 +4,7 @@
 #include "codec/log_lines_record.h"
 #include "codec/otlp_spans.h"
 #include "codec/span_record.h"
+#include "ingest/logs/recent_requests.h"
 
 #include <algorithm>
 #include <map>
@@ -150,6 +151,48 @@ void add_span_pieces(std::string_view tenant,
     add_span_pieces(tenant, shard, all, spans.subspan(spans.size() / 2), batch, out);
 }
 
+/// Consecutive lines of one stream.
+using LineRun = model::LogLines::Stream;
+
+/// With a `key`, each piece gets a mark of its own, because the pieces of one request can have equal lines.
+void add_line_pieces(const model::LogLines& lines,
+                     uint32_t shard,
+                     std::span<const LineRun> runs,
+                     std::optional<Hash128> key,
+                     Pieces& out) {
+    constexpr size_t LINE_OVERHEAD_BYTES = 16;
+    model::LogLines piece;
+    piece.tenant = lines.tenant;
+    size_t piece_bytes = 0;
+    const auto flush = [&] {
+        if (piece.lines.empty()) return;
+        const std::string mark = key ? ingest::encode_request_mark({&*key, 1}) : "";
+        if (key) ++key->high;
+        out.emplace_back(shard, RecordKind::logs, codec::encode_log_lines(piece, mark));
+        piece.clear();
+        piece_bytes = 0;
+    };
+    for (const LineRun& run : runs) {
+        for (model::LogLines::Line line : lines.lines_of(run)) {
+            const auto metadata = lines.metadata_of(line);
+            size_t bytes = line.text.size() + LINE_OVERHEAD_BYTES;
+            for (const model::Label& label : metadata)
+                bytes += label.name.size() + label.value.size() + 4;
+            if (piece_bytes + bytes + run.labels.size() > PIECE_BYTES_MAX) flush();
+            if (piece.streams.empty() || piece.streams.back().labels != run.labels) {
+                piece.streams.push_back({run.labels, static_cast<uint32_t>(piece.lines.size()), 0});
+                bytes += run.labels.size() + 8;
+            }
+            line.metadata_begin = static_cast<uint32_t>(piece.metadata.size());
+            piece.metadata.insert(piece.metadata.end(), metadata.begin(), metadata.end());
+            piece.lines.push_back(line);
+            ++piece.streams.back().line_count;
+            piece_bytes += bytes;
+        }
+    }
+    flush();
+}
+
 }  // namespace
 
 Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
@@ -207,40 +250,25 @@ Pieces split_spans(std::string_view tenant, const model::SpanBatch& all, uint32_
     return out;
 }
 
-Pieces split_lines(const model::LogLines& lines, std::string_view mark, uint32_t count) {
-    constexpr size_t LINE_OVERHEAD_BYTES = 16;
-    std::map<uint32_t, std::vector<const model::LogLines::Stream*>> by_shard;
-    for (const model::LogLines::Stream& stream : lines.streams)
-        by_shard[shard_of_key(lines.tenant, stream.labels, count)].push_back(&stream);
-    Pieces out;
-    model::LogLines piece;
-    piece.tenant = lines.tenant;
-    size_t piece_bytes = 0;
-    const auto flush = [&](uint32_t shard) {
-        if (!piece.lines.empty()) out.emplace_back(shard, RecordKind::logs, codec::encode_log_lines(piece, mark));
-        piece.clear();
-        piece_bytes = 0;
-    };
-    for (const auto& [shard, streams] : by_shard) {
-        for (const model::LogLines::Stream* stream : streams) {
-            for (model::LogLines::Line line : lines.lines_of(*stream)) {
-                const auto metadata = lines.metadata_of(line);
-                size_t bytes = line.text.size() + LINE_OVERHEAD_BYTES;
-                for (const model::Label& label : metadata)
-                    bytes += label.name.size() + label.value.size() + 4;
-                if (piece_bytes + bytes + stream->labels.size() > PIECE_BYTES_MAX) flush(shard);
-                if (piece.streams.empty() || piece.streams.back().labels != stream->labels) {
-                    piece.streams.push_back({stream->labels, static_cast<uint32_t>(piece.lines.size()), 0});
-                    bytes += stream->labels.size() + 8;
-                }
-                line.metadata_begin = static_cast<uint32_t>(piece.metadata.size());
-                piece.metadata.insert(piece.metadata.end(), metadata.begin(), metadata.end());
-                piece.lines.push_back(line);
-                ++piece.streams.back().line_count;
-                piece_bytes += bytes;
-            }
+Pieces split_lines(const model::LogLines& lines, const model::RetryGroups& groups, uint32_t count) {
+    const auto group_of = [&](uint32_t line) { return groups.of_line.empty() ? 0 : groups.of_line[line]; };
+    std::map<std::pair<uint32_t, uint32_t>, std::vector<LineRun>> by_shard_and_group;
+    for (const model::LogLines::Stream& stream : lines.streams) {
+        const uint32_t shard = shard_of_key(lines.tenant, stream.labels, count);
+        const uint32_t end = stream.line_begin + stream.line_count;
+        for (uint32_t begin = stream.line_begin, next = begin; begin < end; begin = next) {
+            while (next < end && group_of(next) == group_of(begin))
+                ++next;
+            by_shard_and_group[{shard, group_of(begin)}].push_back({stream.labels, begin, next - begin});
         }
-        flush(shard);
+    }
+    Pieces out;
+    for (auto& [place, runs] : by_shard_and_group) {
+        // The order of the streams depends on the other groups, which a retry need not have.
+        std::ranges::stable_sort(runs, {}, &LineRun::labels);
+        const auto [shard, group] = place;
+        add_line_pieces(lines, shard, runs, groups.keys.empty() ? std::nullopt : std::optional(groups.keys[group]),
+                        out);
     }
     return out;
 }

@@ -2,6 +2,7 @@
 
 #include "ingest/metric/writer.h"
 #include "model/log_lines.h"
+#include "model/retry_groups.h"
 #include "model/span.h"
 #include "shard/record.h"
 
@@ -29,7 +30,7 @@ using HasThreshold = std::function<bool(std::string_view metric)>;
                                                  const HasThreshold& has_threshold);
 /// By trace ID.
 [[nodiscard]] Pieces split_spans(std::string_view tenant, const model::SpanBatch& all, uint32_t count);
-/// By stream. Every piece carries `mark`.
-[[nodiscard]] Pieces split_lines(const model::LogLines& lines, std::string_view mark, uint32_t count);
+/// By stream and retry group. Without groups, the pieces have no mark and are never deduplicated.
+[[nodiscard]] Pieces split_lines(const model::LogLines& lines, const model::RetryGroups& groups, uint32_t count);
 
 }  // namespace belfry::shard

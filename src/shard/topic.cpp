@@ -61,7 +61,13 @@ Error message_limit_too_low() {
                       MESSAGE_BYTES_MIN);
 }
 
-Status check_message_limit(const ShardTopic::Facts& topic) {
+Status check_topic_settings(const ShardTopic::Facts& topic) {
+    if (topic.retention_bytes >= 0)
+        return make_error(Code::unavailable,
+                          "retention.bytes of the Kafka topic (shards.topic) must be -1, because it can delete records "
+                          "before their checkpoint");
+    if (topic.is_compacted)
+        return make_error(Code::unavailable, "cleanup.policy of the Kafka topic (shards.topic) must be delete");
     if (topic.message_bytes_max >= 0 && topic.message_bytes_max < MESSAGE_BYTES_MIN) return message_limit_too_low();
     return {};
 }
@@ -166,6 +172,7 @@ Status ShardTopic::create() {
         rd_kafka_NewTopic_t* topic =
             rd_kafka_NewTopic_new(config_.topic.c_str(), static_cast<int>(config_.count), -1, nullptr, 0);
         (void)rd_kafka_NewTopic_set_config(topic, "cleanup.policy", "delete");
+        (void)rd_kafka_NewTopic_set_config(topic, "retention.bytes", "-1");
         (void)rd_kafka_NewTopic_set_config(topic, "max.message.bytes", MESSAGE_BYTES_MAX);
         rd_kafka_CreateTopics(client.get(), &topic, 1, options, replies);
         rd_kafka_NewTopic_destroy(topic);
@@ -194,7 +201,10 @@ void ShardTopic::read_settings(Facts& out) {
     for (const rd_kafka_ConfigEntry_t* entry : std::span(entries, count)) {
         const std::string_view name = rd_kafka_ConfigEntry_name(entry);
         const char* const text = rd_kafka_ConfigEntry_value(entry);
-        const int64_t value = parse_int(text == nullptr ? "" : text).value_or(-1);
+        if (text == nullptr) continue;
+        const int64_t value = parse_int(text).value_or(-1);
+        if (name == "cleanup.policy") out.is_compacted = std::string_view(text).find("compact") != name.npos;
+        if (name == "retention.bytes") out.retention_bytes = value;
         if (name == "retention.ms") out.retention_ms = value;
         if (name == "min.insync.replicas") out.in_sync_min = value;
         if (name == "max.message.bytes") out.message_bytes_max = value;
@@ -302,7 +312,7 @@ std::string ShardTopic::problem() const {
 std::string ShardTopic::write_problem() const {
     const std::lock_guard lock(mutex_);
     if (facts_ && !problem_)
-        for (const Status& checked : {check_message_limit(*facts_), check_replicas(*facts_)})
+        for (const Status& checked : {check_topic_settings(*facts_), check_replicas(*facts_)})
             if (!checked.ok()) return checked.error().message;
     return clock_.monotonic_ms() < write_error_until_ms_ ? "a recent write failed: " + write_error_ : "";
 }
@@ -318,7 +328,7 @@ Error ShardTopic::not_accepted(rd_kafka_resp_err_t error) const {
 
 Status ShardTopic::check_writable() const {
     const Facts topic = TRY(facts());
-    TRY(check_message_limit(topic));
+    TRY(check_topic_settings(topic));
     if (const std::lock_guard lock(mutex_); is_missing_) return *problem_;
     if (is_foreign_ || !is_verified_)
         return make_error(

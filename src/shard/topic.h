@@ -22,8 +22,10 @@ class ShardTopic {
     ShardTopic& operator=(const ShardTopic&) = delete;
 
     struct Facts {
-        std::string id;                          // empty if the broker has no topic IDs
-        int64_t retention_ms = -1;               // negative: unlimited or unknown
+        std::string id;                // empty if the broker has no topic IDs
+        int64_t retention_ms = -1;     // negative: unlimited or unknown
+        int64_t retention_bytes = -1;  // the same
+        bool is_compacted = false;
         int64_t message_bytes_max = -1;          // negative: unknown
         int64_t in_sync_min = -1;                // negative: unknown
         std::vector<int> unwritable_partitions;  // with fewer in-sync replicas than that

@@ -31,11 +31,13 @@ bool is_empty(const ingest::WireBatch& batch) {
 
 Status ShardWriter::check_checkpoint_age(double retention_ratio) const {
     const int64_t retention_ms = TRY(parts_.topic.facts()).retention_ms;
-    const auto [shard, checkpoint_ms] = parts_.directory.oldest_checkpoint();
-    const auto age_ms = static_cast<double>(parts_.clock.now_ms() - checkpoint_ms);
+    const auto [shard, saved_until_ms] = parts_.directory.oldest_checkpoint();
+    const auto age_ms = static_cast<double>(parts_.clock.now_ms() - saved_until_ms);
     if (retention_ms < 0 || age_ms < retention_ratio * static_cast<double>(retention_ms)) return {};
-    return make_error(Code::try_again, "shard {} has no recent checkpoint, and Kafka deletes its records after {}",
-                      shard, format_duration_ms(retention_ms));
+    return make_error(
+        Code::try_again,
+        "shard {} has no checkpoint of its recent records, and Kafka deletes them after {} (retention.ms)", shard,
+        format_duration_ms(retention_ms));
 }
 
 Status ShardWriter::produce(Pieces pieces) {
@@ -82,7 +84,9 @@ Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {
     const uint32_t count = parts_.config.count;
     if (is_log_record(record)) {
         const auto& logs = *static_cast<const codec::DecodedLogs*>(record.decoded.get());
-        return split_lines(*logs.lines, codec::mark_of_log_record(record.payload), count);
+        const std::string_view mark = codec::mark_of_log_record(record.payload);
+        if (mark.empty() || !logs.retry_groups.keys.empty()) return split_lines(*logs.lines, logs.retry_groups, count);
+        return split_lines(*logs.lines, {.keys = {hash128(mark)}}, count);
     }
     if (codec::is_blob_record(record.payload)) {
         const codec::BlobRecord blob = TRY(codec::read_blob_record(record.payload));

@@ -56,6 +56,7 @@ ONE_SERVER = {
     "shards_adoption_test": "starts sharded servers itself",
     "shards_cache_test": "starts sharded servers itself",
     "shards_recovery_test": "starts sharded servers itself",
+    "shards_logs_test": "starts sharded servers itself",
     "shards_outputs_test": "starts clusters itself",
     "s3_test": "kills and backs up one process",
     "released_test": "asks the program, not a server",

@@ -114,6 +114,8 @@ def check_an_unwritable_topic_is_reported(backends, jars):
     create = functools.partial(kafka_tool, backends, jars, "TopicCommand", "--create", "--topic")
     create("small", "--partitions", "1", "--config", "max.message.bytes=500000")
     expect("max.message.bytes", "small")
+    create("bounded", "--partitions", "1", "--config", "retention.bytes=4000000")
+    expect("retention.bytes", "bounded")
     with tempfile.TemporaryDirectory() as directory:
         second = start_kafka(
             jars,

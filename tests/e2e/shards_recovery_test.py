@@ -10,9 +10,11 @@ import time
 from cluster_test import wait
 from harness import Server, check
 from logs_test import push
+from queue_test import ask
 from shards_rig import (
     Backends,
     NumberedLoad,
+    count_lines,
     get,
     make_span,
     own_backends,
@@ -33,9 +35,8 @@ def write_lines(server, count):
         wait("an accepted write", lambda: push(server, {"app": "a"}, lines)[0] == 204)
 
 
-def count_lines(server):
-    status, body = get(server, "/loki/api/v1/query", query='sum(count_over_time({app="a"}[1h]))')
-    return int(body["data"]["result"][0]["value"][1]) if status == 200 else None
+def create_topic(backends, settings):
+    ask(backends.broker, "POST", "topics", {"name": backends.topic, "partitions": 1, "settings": settings})
 
 
 def test_a_truncated_partition_neither_hides_new_records_nor_repeats_old_ones():
@@ -129,6 +130,34 @@ def test_a_stalled_consumer_is_reported_and_replaced():
             wait("it counts as failing", lambda: server.counter("belfry_shards_failing") == 1)
             properties.truncate(0)  # only a new client reads the file
             wait("the lines", lambda: count_lines(server) == 3 and not status_text(server))
+
+
+def test_writes_are_rejected_before_kafka_deletes_what_a_lagging_shard_has_not_applied():
+    with own_backends() as backends:
+        create_topic(backends, {"retention.ms": "20000"})
+        with Server(env={**backends.env(count=1), "BELFRY_QUEUE__DISK_FULL_RATIO": "0.0001"}) as server:
+            wait_for_shards(server)
+            write_lines(server, 1)
+            wait("the lag is reported", lambda: "retention.ms" in status_text(server))
+            wait("rejected writes", lambda: write_now(server) == 503)
+
+
+def test_a_short_topic_retention_shortens_the_checkpoint_interval():
+    with own_backends() as backends:
+        create_topic(backends, {"retention.ms": "20000"})
+        with Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+            wait_for_shards(server)
+            write_lines(server, 1)
+            wait("a checkpoint", lambda: shard_status(server)["shards"][0]["checkpoint_offset"] > 0)
+
+
+def test_a_topic_that_can_delete_records_early_is_rejected():
+    for name, value in (("retention.bytes", "4000000"), ("cleanup.policy", "compact")):
+        with own_backends() as backends:
+            create_topic(backends, {name: value})
+            with Server(env=backends.env(count=1)) as server:
+                wait(f"the status names {name}", lambda: name in status_text(server))
+                check(write_now(server) == 503, "writes are rejected")
 
 
 def test_a_group_client_that_cannot_join_is_replaced():

@@ -125,6 +125,12 @@ def get(node, path, **params):
     return status, json.loads(body) if body[:1] in (b"{", b"[") else body.decode()
 
 
+def count_lines(node, selector='{app="a"}'):
+    """None if the query fails."""
+    status, body = get(node, "/loki/api/v1/query", query=f"sum(count_over_time({selector}[1h]))")
+    return sum(int(series["value"][1]) for series in body["data"]["result"]) if status == 200 else None
+
+
 def send_spans(node, resources):
     return node.request("POST", "/v1/traces", json.dumps({"resourceSpans": resources}), AS_JSON)
 

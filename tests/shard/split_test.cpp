@@ -4,6 +4,7 @@
 #include "codec/log_lines_record.h"
 #include "codec/otlp_spans.h"
 #include "codec/span_record.h"
+#include "ingest/logs/line_builder.h"
 #include "shard/wire_types.h"
 #include "support/random_spans.h"
 
@@ -62,7 +63,7 @@ TEST_CASE("every span goes to the shard of its trace, and survives a read from t
     }
 }
 
-TEST_CASE("a long log stream is cut into records that keep its lines, their order and the mark") {
+TEST_CASE("a long log stream is cut into records that keep its lines and their order") {
     const model::Labels labels{{"app", "shop"}};
     model::LogLines lines;
     lines.tenant = "t";
@@ -72,12 +73,12 @@ TEST_CASE("a long log stream is cut into records that keep its lines, their orde
         lines.metadata.push_back({"line", lines.texts.emplace_back(std::to_string(line))});
     }
     lines.streams.push_back({labels.bytes(), 0, 30});
-    const shard::Pieces pieces = shard::split_lines(lines, "mark", 5);
+    const shard::Pieces pieces = shard::split_lines(lines, {}, 5);
     CHECK(pieces.size() == 4);
     int64_t next = 0;
     for (const shard::Piece& piece : pieces) {
         CHECK(piece.shard == shard::shard_of_key("t", labels.bytes(), 5));
-        CHECK(codec::mark_of_log_record(payload_of(piece)) == "mark");
+        CHECK(codec::mark_of_log_record(payload_of(piece)).empty());
         const auto decoded = codec::decode_log_record(payload_of(piece)).value().lines;
         for (const model::LogLines::Line& line : decoded->lines_of(decoded->streams.at(0))) {
             CHECK(decoded->metadata_of(line)[0].value == std::to_string(next));
@@ -85,6 +86,50 @@ TEST_CASE("a long log stream is cut into records that keep its lines, their orde
         }
     }
     CHECK(next == 30);
+}
+
+TEST_CASE("the pieces of a request differ although their lines are equal, and a retry repeats them") {
+    const model::Labels labels{{"app", "loop"}};
+    const std::string text(100'000, 'x');
+    model::LogLines lines;
+    lines.lines.assign(32, {1, text, 0, 0});
+    lines.streams.push_back({labels.bytes(), 0, 32});
+    std::set<std::string> distinct;
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        const shard::Pieces pieces = shard::split_lines(lines, {.keys = {hash128("request")}}, 5);
+        for (const shard::Piece& piece : pieces)
+            distinct.insert(piece.bytes);
+        CHECK(pieces.size() == 4);
+        CHECK(distinct.size() == 4);
+    }
+}
+
+TEST_CASE("a unique message has the same piece in any batch") {
+    const ingest::LogConfig config;
+    const auto pieces_of = [&](std::string_view batch, std::initializer_list<std::string_view> messages) {
+        ingest::LineBuilder builder("t", config, {.now_ns = 1, .newest_ns = 9});
+        builder.set_batch_key(hash128(batch));
+        for (const std::string_view message : messages) {  // each letter is a stream with one line
+            if (message.size() > 1) REQUIRE(builder.begin_unique_message(hash128(message)));
+            for (size_t at = 0; at < message.size(); ++at) {
+                builder.begin_stream({{"app", message.substr(at, 1)}});
+                builder.add(1, message);
+            }
+            builder.end_unique_message();
+        }
+        const auto lines = builder.finish();
+        std::set<std::string> out;
+        for (const shard::Piece& piece : shard::split_lines(*lines, builder.take_retry_groups(), 1))
+            out.insert(piece.bytes);
+        return out;
+    };
+    const std::set<std::string> alone = pieces_of("first", {"aba"});
+    const std::set<std::string> mixed = pieces_of("second", {"b", "cb", "aba", "a"});
+    CHECK(alone.size() == 1);
+    CHECK(mixed.size() == 3);
+    CHECK(std::ranges::includes(mixed, alone));
+    CHECK(pieces_of("first", {"a"}) == pieces_of("first", {"a"}));
+    CHECK(pieces_of("first", {"a"}) != pieces_of("second", {"a"}));
 }
 
 TEST_CASE("plain samples reach their shards in order, in one record or in several") {

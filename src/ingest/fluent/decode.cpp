@@ -320,6 +320,7 @@ Status decode(std::string_view messages, const codec::DecompressLimits& limits, 
         }
         const size_t answered = answers.size();
         Status decoded = decode_message(in, limits, partials, to, answers);
+        to.end_unique_message();
         if (decoded.ok()) continue;
         if (key && answers.size() == answered) to.abandon_unique_message(*key);
         if (first_error.ok()) first_error = std::move(decoded);

@@ -51,6 +51,15 @@ std::string_view service_of(const std::vector<model::Label>& labels) {
     return UNKNOWN_SERVICE;
 }
 
+template <typename T>
+void reorder(std::vector<T>& items, const std::vector<uint32_t>& order) {
+    std::vector<T> out;
+    out.reserve(order.size());
+    for (const uint32_t i : order)
+        out.push_back(items[i]);
+    items = std::move(out);
+}
+
 }  // namespace
 
 std::string field_name(std::string_view name) {
@@ -189,6 +198,7 @@ void LineBuilder::add(int64_t time_ns, std::string_view text) {
     line.time_ns = time_ns;
     line.text = truncated(text);
     line.metadata_begin = static_cast<uint32_t>(lines_->metadata.size());
+    if (retry_groups_.keys.size() > 1) retry_groups_.of_line.push_back(retry_group_);
     stream_of_.push_back(stream_);
     is_open_ = true;
     name_bits_ = 0;
@@ -288,7 +298,13 @@ std::optional<uint64_t> LineBuilder::retriable_part() const {
 }
 
 bool LineBuilder::begin_unique_message(const Hash128& key) {
-    return recent_ == nullptr || (!recent_->contains(lines_->tenant, key) && message_keys_.insert(key).second);
+    if (recent_ != nullptr && (recent_->contains(lines_->tenant, key) || !message_keys_.insert(key).second))
+        return false;
+    if (retry_groups_.keys.empty()) return true;
+    retry_groups_.of_line.resize(stream_of_.size());
+    retry_group_ = static_cast<uint32_t>(retry_groups_.keys.size());
+    retry_groups_.keys.push_back(key);
+    return true;
 }
 
 // The level is said by the line's labels, by those of its stream, or by its text. All ask for it by the same six words.
@@ -324,11 +340,8 @@ std::shared_ptr<model::LogLines> LineBuilder::finish() {
             order[i] = i;
         std::stable_sort(order.begin(), order.end(),
                          [&](uint32_t a, uint32_t b) { return stream_of_[a] < stream_of_[b]; });
-        std::vector<model::LogLines::Line> lines;
-        lines.reserve(order.size());
-        for (const uint32_t i : order)
-            lines.push_back(lines_->lines[i]);
-        lines_->lines = std::move(lines);
+        reorder(lines_->lines, order);
+        if (!retry_groups_.of_line.empty()) reorder(retry_groups_.of_line, order);
     }
     for (const uint32_t stream : stream_of_)
         ++lines_->streams[stream].line_count;

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "ingest/logs/log_config.h"
 #include "model/log_lines.h"
+#include "model/retry_groups.h"
 
 #include <array>
 #include <cstdint>
@@ -102,11 +103,17 @@ class LineBuilder {
     }
     /// After `finish`: the request's part if an identical request would be a retry.
     [[nodiscard]] std::optional<uint64_t> retriable_part() const;
+    /// For a receiver that retries its own writes: the same key in each attempt. Call it before the first line.
+    void set_batch_key(const Hash128& key) { retry_groups_.keys = {key}; }
     /// For a message that carries a unique ID. False if it is a retry, whose lines must not be added.
     [[nodiscard]] bool begin_unique_message(const Hash128& key);
+    /// The lines that follow belong to the batch again.
+    void end_unique_message() { retry_group_ = 0; }
     /// The message was not accepted whole, so its retry is not one to skip.
     void abandon_unique_message(const Hash128& key) { message_keys_.erase(key); }
     [[nodiscard]] const std::set<Hash128>& message_keys() const { return message_keys_; }
+    /// After `finish`.
+    [[nodiscard]] model::RetryGroups take_retry_groups() { return std::move(retry_groups_); }
 
     /// Would a line with this time be taken?
     [[nodiscard]] bool takes(int64_t time_ns) const {
@@ -169,6 +176,8 @@ class LineBuilder {
     bool has_arrival_times_ = false;
     int64_t default_ns_ = 0;  // 0: the time of arrival
     std::set<Hash128> message_keys_;
+    model::RetryGroups retry_groups_;  // the batch, then its unique messages
+    uint32_t retry_group_ = 0;
 };
 
 }  // namespace belfry::ingest

@@ -1,5 +1,6 @@
 #include "ingest/logs/line_receiver.h"
 
+#include "base/jitter.h"
 #include "ingest/http_answer.h"
 #include "ingest/logs/line_answer.h"
 
@@ -10,6 +11,7 @@ Result<std::unique_ptr<LineReceiver>> LineReceiver::open(Clock& clock,
                                                          LogSink& sink,
                                                          ReceiverStats& stats) {
     std::unique_ptr<LineReceiver> out(new LineReceiver(clock, std::move(protocol), sink, stats));
+    out->batch_key_.high = static_cast<uint64_t>(random_between(0, INT64_MAX));
     out->intake_ = TRY(SocketIntake::start(out->protocol_.section, out->protocol_.limits, stats));
     out->protocol_.open_ports(*out->intake_);
     stats.set_listens_on(out->intake_->listens_on());
@@ -75,12 +77,14 @@ void LineReceiver::decode(Piece& piece, LineBuilder& to, Refused& refused) const
 
 void LineReceiver::write() {
     Refused refused;
+    ++batch_key_.low;
     const Result<LineOutcome> written = patience_.insist([&] {
         refused = {};
         LineBuilder lines = sink_.begin(model::DEFAULT_TENANT);
         lines.tolerate_wrong_clocks();  // a retry for one timestamp would block every sender
         // After a failover, a retry is deduplicated only if its record has the same bytes.
         lines.set_arrival_time(pieces_.front().arrived_ns);
+        lines.set_batch_key(batch_key_);
         for (Piece& piece : pieces_)
             decode(piece, lines, refused);
         return sink_.write(std::move(lines));

@@ -87,6 +87,7 @@ class LineReceiver {
     Patience patience_{INT64_MAX};
     std::unique_ptr<SocketIntake> intake_;
     std::vector<Piece> pieces_;  // of the next write
+    Hash128 batch_key_;          // a random ID, and the number of the write
     std::thread thread_;
 };
 

@@ -74,6 +74,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     if (out.outcome.accepted == 0) return out;
     auto decoded = std::make_shared<codec::DecodedLogs>();
     decoded->lines = all;
+    if (!key) decoded->retry_groups = lines.take_retry_groups();
     out.record.topic = static_cast<uint32_t>(queue::Topic::logs);
     if (key) {
         lines.set_mark(encode_request_mark({&*key, 1}));

@@ -1,0 +1,67 @@
+"""Log lines in sharded mode are stored exactly once, however they are batched and retried."""
+import signal
+import socket
+import struct
+import time
+
+from cluster_test import wait
+from harness import Server, check
+from logs_test import push
+from shards_rig import count_lines, own_backends, wait_for_shards
+
+
+def fluent_chunk(chunk_id, seconds):
+    """A message in Forward mode with ten events."""
+    text = lambda value: b"\xd9" + bytes([len(value)]) + value.encode()
+    event = lambda n: b"\x92\xce" + struct.pack(">I", seconds) + b"\x81" + text("log") + text(f"{chunk_id} {n}")
+    return b"\x93" + text("a") + b"\x9a" + b"".join(map(event, range(10))) + b"\x81" + text("chunk") + text(chunk_id)
+
+
+def send_chunks(server, *chunks):
+    with socket.create_connection(("127.0.0.1", server.doors("fluent")[0][1]), timeout=60) as client:
+        client.sendall(b"".join(chunks))
+        received = b""
+        while received.count(b"ack") < len(chunks):
+            received += client.recv(1000)
+
+
+def test_equal_lines_are_kept_and_retries_are_not():
+    with own_backends() as backends:
+        with Server(env={**backends.env(count=2), "BELFRY_FLUENT__LISTEN": "127.0.0.1:0"}) as server:
+            wait_for_shards(server)
+            seconds = int(time.time()) - 2
+            lines = [[str((seconds - 1) * 10**9), "starting"]] + [[str(seconds * 10**9), "x" * 200]] * 20_000
+            wait("an accepted write", lambda: push(server, {"app": "a"}, lines)[0] == 204)
+            check(count_lines(server) == len(lines), f"{count_lines(server)} of the equal lines")
+
+            deletion = f"/loki/api/v1/delete?query=%7Bapp%3D%22z%22%7D&start={seconds}"
+            check(server.request("POST", deletion, headers={**server.admin(), "X-Scope-OrgID": "other"})[0] == 204, "")
+            check(push(server, {"app": "a"}, lines)[0] == 204, "the retry")
+            check(count_lines(server) == len(lines), "a retry after another tenant's deletion is recognized")
+
+            send_chunks(server, fluent_chunk("first", seconds))
+            send_chunks(server, fluent_chunk("second", seconds), fluent_chunk("first", seconds))
+            check(count_lines(server, '{tag="a"}') == 20, "a chunk is recognized in another batch")
+
+
+def test_syslog_lines_are_stored_once_although_their_write_timed_out():
+    with own_backends() as backends:
+        env = {**backends.env(count=1, session_timeout="60s"), "BELFRY_SYSLOG__LISTEN": "127.0.0.1:0"}
+        with Server(env=env) as server, socket.socket() as client:
+            wait_for_shards(server)
+            client.connect(("127.0.0.1", dict(server.doors("syslog"))["tcp"]))
+            prefix = f"<14>1 {time.strftime('%FT%TZ', time.gmtime(time.time() - 2))} host a - - - "
+            send = lambda text: client.sendall(f"{prefix}{text}\n".encode())
+            count = lambda text: count_lines(server, f'{{service_name="a"}} |= "{text}"')
+            for sent in (1, 2):
+                send("equal")
+                wait("a line that equals an earlier one", lambda: count("equal") == sent)
+            backends.broker.process.send_signal(signal.SIGSTOP)
+            try:
+                send("delayed")
+                wait("a failed write", lambda: server.counter("belfry_shards_failing") == 1)
+            finally:
+                backends.broker.process.send_signal(signal.SIGCONT)
+            send("last")
+            wait("the last line", lambda: count("last") == 1)
+            check(count("delayed") == 1, f"{count('delayed')} copies")
