@@ -376,9 +376,10 @@ Status ShardTopic::produce(Pieces pieces) {
         return error;
     }
     if (delivery.has_oversized_item)
-        return make_error(Code::too_large,
-                          "an item exceeds max.message.bytes of the Kafka topic {}; the others were accepted",
-                          config_.topic);
+        return make_error(
+            Code::too_large,
+            "an item exceeds max.message.bytes of the Kafka topic {}; the rest of its batch was stored too",
+            config_.topic);
     shard_produced_bytes_total.add(bytes);
     return {};
 }
