@@ -1,5 +1,6 @@
 #include "capture/redactor.h"
 
+#include "capture/protocol/http_message.h"
 #include "capture/protocol/row_text.h"
 #include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_rules.h"
@@ -159,6 +160,19 @@ TEST_CASE("redactor: short member names and headers that hold credentials") {
     rig.play(tests::from_client("GET / HTTP/1.1\r\nSec-WebSocket-Protocol: a\r\nX-Hub-Signature-256: b\r\n\r\n"));
     rig.play(tests::from_server("HTTP/1.1 204 No Content\r\n\r\n"));
     CHECK(rig.take_text({"req_headers"}) == R"({"Sec-WebSocket-Protocol":"[token]","X-Hub-Signature-256":"[token]"})");
+}
+
+TEST_CASE("redactor: a header that ends in -key is a credential, unless it is a known identifier") {
+    const auto stored_value = [](std::string_view name) {
+        capture::HttpMessage message;
+        message.add_header(name, "a", {});
+        return message.headers.substr(name.size() + 4);
+    };
+    for (const char* name :
+         {"x-amz-server-side-encryption-customer-key", "DD-APPLICATION-KEY", "X-Parse-Master-Key", "Api-Key"})
+        CHECK(stored_value(name) == R"("[token]"})");
+    for (const char* name : {"Idempotency-Key", "Sec-WebSocket-Key", "X-Cache-Key", "Monkey"})
+        CHECK(stored_value(name) == R"("a"})");
 }
 
 TEST_CASE("redactor: the credential headers of ClickHouse and Honeycomb") {

@@ -30,12 +30,26 @@ constexpr int64_t KEEP_ALIVE_IDLE_NS_MIN = 1'000'000'000;
 constexpr int64_t ROUND_TRIP_NS_MAX = 250'000'000;
 
 /// Headers whose names end with one of these carry credentials.
-constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
-    "authorization",    "authentication",    "cookie",          "token",          "secret",
-    "password",         "api-key",           "apikey",          "access-key",     "auth-key",
-    "subscription-key", "functions-key",     "-auth",           "signature",      "-jwt",
-    "assertion",        "session-id",        "credentials-bin", "clickhouse-key", "honeycomb-team",
-    "signature-256",    "websocket-protocol"};
+constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {"authorization",
+                                                       "authentication",
+                                                       "cookie",
+                                                       "token",
+                                                       "secret",
+                                                       "password",
+                                                       "-key",
+                                                       "apikey",
+                                                       "-auth",
+                                                       "signature",
+                                                       "-jwt",
+                                                       "assertion",
+                                                       "session-id",
+                                                       "credentials-bin",
+                                                       "honeycomb-team",
+                                                       "signature-256",
+                                                       "websocket-protocol"};
+/// Keys that identify something and grant no access.
+constexpr std::string_view PLAIN_HEADER_SUFFIXES[] = {"idempotency-key", "websocket-key", "surrogate-key",
+                                                      "cache-key",       "partition-key", "routing-key"};
 
 /// For the five low bits of a byte, the set of suffixes that have it `from_end` bytes before their end.
 constexpr std::array<uint32_t, 32> suffixes_by_byte(size_t from_end) {
@@ -52,10 +66,12 @@ bool is_secret_header(std::string_view name) {
     if (name.ends_with("-bin") && !name.ends_with("credentials-bin")) name.remove_suffix(4);  // binary gRPC metadata
     if (name.size() < 3) return false;
     uint32_t candidates = BY_LAST[name.back() & 0x1f] & BY_THIRD_LAST[name[name.size() - 3] & 0x1f];
-    for (; candidates != 0; candidates &= candidates - 1) {
-        const std::string_view suffix = SECRET_HEADER_SUFFIXES[std::countr_zero(candidates)];
-        if (is_header(name.substr(name.size() - std::min(name.size(), suffix.size())), suffix)) return true;
-    }
+    const auto ends_with = [name](std::string_view suffix) {
+        return is_header(name.substr(name.size() - std::min(name.size(), suffix.size())), suffix);
+    };
+    for (; candidates != 0; candidates &= candidates - 1)
+        if (ends_with(SECRET_HEADER_SUFFIXES[std::countr_zero(candidates)]))
+            return std::ranges::none_of(PLAIN_HEADER_SUFFIXES, ends_with);
     return false;
 }
 
