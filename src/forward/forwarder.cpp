@@ -60,7 +60,7 @@ class Forwarder::Destination {
           consumer_name("forward " + config.name),
           parts_(parts),
           position_(parts.files, position_path(parts.dir, config)),
-          batch_end_file_(parts.files, parts.dir + "/" + config.name + "@batch.position"),
+          batch_end_file_(parts.files, batch_end_path(parts.dir)),
           sender(config, parts.clock, parts.post),
           outgoing_(outgoing_for(config, parts, external)),
           topic_(static_cast<uint32_t>(outgoing_->topic())) {}
@@ -115,6 +115,11 @@ class Forwarder::Destination {
 
     [[nodiscard]] uint64_t offset() const { return done_; }
     [[nodiscard]] uint32_t topic() const { return topic_; }
+    /// Lets a forwarder that opens `directory` resend the pending request unchanged.
+    [[nodiscard]] Status copy_batch_end(const std::string& directory) const {
+        if (!repeats_batches()) return {};
+        return PositionFile(parts_.files, batch_end_path(directory)).save(std::max(batch_end_.load(), resend_end_));
+    }
 
     [[nodiscard]] uint64_t given_up() const { return consumer_->skipped(); }
 
@@ -124,6 +129,10 @@ class Forwarder::Destination {
     const std::string consumer_name;
 
   private:
+    [[nodiscard]] std::string batch_end_path(const std::string& directory) const {
+        return directory + "/" + config.name + "@batch.position";
+    }
+
     void run() {
         saved_at_ms_ = parts_.clock.monotonic_ms();
         while (!sender.stopped()) {
@@ -172,7 +181,7 @@ class Forwarder::Destination {
     [[nodiscard]] bool repeats_batches() const { return config.protocol == Protocol::loki && !parts_.positions_in_log; }
 
     void save_batch_end() {
-        if (!repeats_batches() || taken_ < resend_end_ || std::exchange(batch_end_, polled_) == polled_) return;
+        if (!repeats_batches() || taken_ < resend_end_ || batch_end_.exchange(polled_) == polled_) return;
         const Status saved = batch_end_file_.save(batch_end_);
         if (uint64_t more = 0; !saved.ok() && position_log.allow(&more))
             log_warn("forward", "could not save the end of a batch; a restart may send its lines twice",
@@ -238,7 +247,7 @@ class Forwarder::Destination {
         return outcome != Sender::Outcome::stopped;
     };
     uint64_t polled_ = 0;                                    // below it all records were read from the WAL
-    uint64_t batch_end_ = 0;                                 // as saved: no request has included a record from here on
+    std::atomic<uint64_t> batch_end_ = 0;                    // as saved: no request has included a record from here on
     uint64_t resend_end_ = 0;                                // `batch_end_` of the previous run
     std::atomic<int64_t> report_loss_until_ms_ = INT64_MIN;  // monotonic
     uint64_t taken_ = 0;                                     // below it all records are in `outgoing_` or sent
@@ -310,6 +319,7 @@ Result<std::map<uint32_t, uint64_t>> Forwarder::copy_offsets(const std::string& 
         const uint64_t offset = destination->offset();
         TRY(parts_.files.make_dirs(directory));
         TRY(PositionFile(parts_.files, position_path(directory, destination->config)).save(offset));
+        TRY(destination->copy_batch_end(directory));
         uint64_t& lowest = out.try_emplace(destination->topic(), offset).first->second;
         lowest = std::min(lowest, offset);
     }

@@ -35,7 +35,7 @@ Status ForwardBacklog::replay(const Chunk& chunk) const {
     for (WireReader in(bytes); !in.done();) {
         uint64_t offset = 0;
         queue::Append record{.topic = chunk.topic};
-        TRY(in.read(offset, record.record_count, record.payload));
+        TRY(in.read(offset, record.time_ms, record.record_count, record.payload));
         if (offset > wal_.end_offset(chunk.topic)) {  // the WAL skips ahead to a consumer's position
             const queue::ConsumerOptions ahead{"backlog", chunk.topic, queue::ConsumerPolicy::may_skip, offset};
             (void)TRY(wal_.add_consumer(ahead));
@@ -58,7 +58,7 @@ Status ForwardBacklog::save_from(uint32_t topic, uint64_t offset) const {
         if (records.empty()) break;
         std::string bytes;
         for (const queue::RecordPtr& record : records)
-            WireWriter{bytes}(record->offset, record->record_count, record->payload);
+            WireWriter{bytes}(record->offset, record->time_ms, record->record_count, record->payload);
         offset = records.back()->next_offset();
         TRY(write_file_atomically(files_, Chunk{topic, offset}.path_in(directory_), bytes));
     }

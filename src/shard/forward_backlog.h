@@ -11,7 +11,7 @@ namespace belfry::shard {
 /// The WAL records that a forwarding destination still needs, as files of a checkpoint. The files are write-once, so a long
 /// outage uploads each record once. One thread.
 ///
-/// A file is named `backlog-TOPIC-END_OFFSET`, and holds a list of offset, record count and payload in the format of wire.h.
+/// A file is named `backlog-TOPIC-END_OFFSET`, and holds a list of offset, time, record count and payload in the format of wire.h.
 class ForwardBacklog {
   public:
     /// The references outlive this.

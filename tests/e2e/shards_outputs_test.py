@@ -1,12 +1,17 @@
 """Data that leaves a sharded cluster as it arrives: forwarding and live tails."""
+import http.server
 import json
+import tempfile
+import threading
+import time
 import urllib.parse
 
 from cluster_test import QUIET, wait
 from harness import Server, check
+from logs_test import push
 from ports import free_port
 from releases_test import eventually
-from shards_rig import NumberedLoad, own_backends, wait_for_balance, wait_for_checkpoints
+from shards_rig import NumberedLoad, count_lines, own_backends, wait_for_balance, wait_for_checkpoints, wait_for_shards
 from shards_test import restart_without_shard_files, status_text
 from web_socket import WebSocket
 
@@ -39,6 +44,36 @@ def test_the_forwarding_backlog_survives_the_loss_of_all_disks():
             for server in (destination, node):
                 load.check_span_metrics(server)
             wait("the backlog is deleted", lambda: not has_backlog(), 120)
+
+
+def test_a_pending_forwarding_request_is_resent_unchanged_after_a_restart():
+    requests = []
+
+    class Destination(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            requests.append((self.headers["Idempotency-Key"], self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_error(504)
+
+        def log_message(self, *_):
+            pass
+
+    with own_backends() as backends, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Destination) as destination:
+        threading.Thread(target=destination.serve_forever, daemon=True).start()
+        with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+            url = f"http://127.0.0.1:{destination.server_port}"
+            print(f"belfry_logs: [{{url: '{url}', queue_config: {{batch_send_deadline: 1s}}}}]", file=file, flush=True)
+            with Server(env={**backends.env(count=1), "BELFRY_FORWARD__FILE": file.name}) as server:
+                wait_for_shards(server)
+                write = lambda: push(server, {"app": "a"}, [[str(time.time_ns()), "line"]])[0] == 204
+                wait("an accepted write", write)
+                wait("a request", lambda: requests)
+                check(write() and count_lines(server) == 2, "another line is queued")
+                server.stop(60)
+                before = len(requests)
+                server.start()
+                wait("the resend", lambda: len(requests) > before + 1)
+                check(len(set(requests)) == 1, set(requests))
+        destination.shutdown()
 
 
 def test_a_live_tail_gets_the_lines_of_all_shards_across_a_takeover():
