@@ -17,6 +17,9 @@ inline Counter capture_discarded_exchanges(
     "A gap that hides an unknown number of messages counts as one.");
 inline Counter capture_evicted_connections("belfry_capture_evicted_connections_total",
                                            "Connections evicted to stay within capture.buffer_bytes_max.");
+inline Counter capture_ignored_sockets(
+    "belfry_capture_ignored_sockets_total",
+    "Sockets whose payload is no longer copied, because it is encrypted or of no supported protocol.");
 inline Counter capture_uncounted_requests(
     "belfry_capture_uncounted_requests_total",
     "Captured requests that are missing from the service metrics, because a limit was reached.");

@@ -124,6 +124,7 @@ class Tracker::State {
         TrackerEntry& entry = touch({.socket_id = event.socket_id}, event);
         for (std::optional<uint64_t>& offset : entry.connection.wire.next_offsets)
             offset = offset.value_or(0);
+        entry.connection.wire.conversation.mark_opened();
         account(entry);
     }
 

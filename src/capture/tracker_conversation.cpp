@@ -3,6 +3,8 @@
 #include "capture/protocol/proxy_header.h"
 #include "capture/protocol/tls.h"
 
+#include <algorithm>
+
 namespace belfry::capture {
 namespace {
 
@@ -11,8 +13,11 @@ constexpr size_t PREFIX_BYTES_MAX = 4096;
 constexpr uint32_t TURNS_BEFORE_SECOND_GUESS = 4;
 /// Inference gives up after this many changes of direction with as many unmatched chunks. A message usually begins at each.
 constexpr uint32_t UNMATCHED_TURNS_MAX = 32;
-/// The same for one-way traffic. It is larger because capture may begin in the middle of a long message.
+/// The same for one-way traffic.
 constexpr uint32_t UNMATCHED_CHUNKS_MAX = 4096;
+/// Replaces that limit if the bytes may be the rest of a long message of a known protocol. It is 2 GiB in the usual writes
+/// of 8 KiB, and bounds the CPU time spent on copying an endless stream.
+constexpr uint32_t MIDSTREAM_CHUNKS_MAX = 1 << 18;
 /// Record headers that identify a TLS connection whose handshake was not captured.
 constexpr uint32_t TLS_RECORDS_MIN = 3;
 
@@ -43,8 +48,10 @@ void Conversation::expire(int64_t now_ns, const ConversationContext& context) {
 }
 
 void Conversation::close(int64_t time_ns, const ConversationContext& context) {
-    if (parser_) parser_->close(time_ns, context.sink);
+    if (!parser_) return;
+    parser_->close(time_ns, context.sink);
     parser_.reset();
+    saw_start_ = false;
 }
 
 size_t Conversation::memory_bytes() const {
@@ -94,7 +101,7 @@ void Conversation::infer(bool sent, const Chunk& chunk, const ConversationContex
         prefix.bytes.append(chunk.bytes);
     } else {
         std::string().swap(prefix.bytes);
-        count_unmatched(chunk);
+        count_unmatched(sent, chunk);
     }
 }
 
@@ -135,11 +142,13 @@ bool Conversation::parse(bool sent, const Chunk& chunk, const ConversationContex
     const bool emitted = context.stats.exchanges != exchanges_before;
     if (emitted) {
         confirmed_ = true;
-        turns_ = unmatched_chunks_ = tls_records_ = 0;
+        turns_ = tls_records_ = 0;
+        unmatched_chunks_ = {};
     }
     if (state == Parser::State::parsing) return true;
     if (state == Parser::State::switched) {
         parser_.reset();
+        saw_start_ = true;
         finished_ = protocol_ == Protocol::tls;
         return true;
     }
@@ -148,12 +157,18 @@ bool Conversation::parse(bool sent, const Chunk& chunk, const ConversationContex
     return emitted;
 }
 
-void Conversation::count_unmatched(const Chunk& chunk) {
-    if (chunk.bytes.empty()) return;
-    ++unmatched_chunks_;
+void Conversation::count_unmatched(bool sent, const Chunk& chunk) {
+    if (chunk.bytes.empty()) {
+        if (unmatched_chunks_[sent] == 0) saw_start_ = false;  // the gap hides the first message
+        return;
+    }
+    ++unmatched_chunks_[sent];
     if (starts_tls_application_data(chunk.bytes) && ++tls_records_ == TLS_RECORDS_MIN) protocol_ = Protocol::tls;
-    finished_ = tls_records_ == TLS_RECORDS_MIN || unmatched_chunks_ >= UNMATCHED_CHUNKS_MAX ||
-                std::min(turns_, unmatched_chunks_) >= UNMATCHED_TURNS_MAX;
+    const uint32_t chunks = unmatched_chunks_[0] + unmatched_chunks_[1];
+    // The window updates of HTTP/2 change the direction within a message, but are not unmatched themselves.
+    const uint32_t turns = std::min(turns_, saw_start_ ? chunks : 2 * std::ranges::min(unmatched_chunks_));
+    finished_ = tls_records_ == TLS_RECORDS_MIN || turns >= UNMATCHED_TURNS_MAX ||
+                chunks >= (saw_start_ ? UNMATCHED_CHUNKS_MAX : MIDSTREAM_CHUNKS_MAX);
 }
 
 }  // namespace belfry::capture

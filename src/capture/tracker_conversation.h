@@ -25,6 +25,8 @@ class Conversation {
   public:
     /// The role is known from `connect` or `accept`, so messages that contradict it are not used for inference.
     void fix_role(Role role) { role_ = fixed_role_ = role; }
+    /// The connection was opened during capture, so its first bytes begin a message.
+    void mark_opened() { saw_start_ = true; }
     void feed(bool sent, const Chunk& chunk, const ConversationContext& context);
     /// The observed process has closed the socket. `close` follows.
     void fail_unanswered(int64_t time_ns, const ConversationContext& context);
@@ -63,7 +65,7 @@ class Conversation {
     Outcome try_protocols(bool sent, const Chunk& chunk, const ConversationContext& context);
     /// False if the parser rejected the bytes without having emitted anything from them.
     bool parse(bool sent, const Chunk& chunk, const ConversationContext& context);
-    void count_unmatched(const Chunk& chunk);
+    void count_unmatched(bool sent, const Chunk& chunk);
 
     std::unique_ptr<Parser> parser_;
     std::array<Prefix, 2> prefixes_;  // received, sent
@@ -72,10 +74,11 @@ class Conversation {
     Role fixed_role_ = Role::unknown;
     bool confirmed_ = false;  // the parser has emitted an exchange
     bool finished_ = false;
+    bool saw_start_ = false;  // the unmatched bytes began with a message, as opposed to in the middle of one
     std::optional<bool> last_sent_;
     // Since the last exchange
-    uint32_t turns_ = 0;  // changes of direction
-    uint32_t unmatched_chunks_ = 0;
+    uint32_t turns_ = 0;                          // changes of direction
+    std::array<uint32_t, 2> unmatched_chunks_{};  // received, sent
     uint32_t tls_records_ = 0;
 };
 

@@ -133,6 +133,39 @@ TEST_CASE("tracker: an unknown protocol is ignored once, but a long download is 
     CHECK(rig.ignored == std::vector<uint64_t>{1, 3});
 }
 
+TEST_CASE("tracker: requests after a large response whose start was missed are captured") {
+    TrackerRig rig;
+    SUBCASE("because it predates capture") {}
+    SUBCASE("because its events were lost") {
+        rig.signal(Kind::open);
+        rig.lose(one_request()[0]);
+        rig.lose(one_request()[1]);
+    }
+    for (int i = 0; i < 5000; ++i)
+        rig.play(from_server(std::string(50, 'x')));
+    rig.play_all(one_request());
+    CHECK(rig.ignored.empty());
+    CHECK(rig.take().size() == 1);
+}
+
+TEST_CASE("tracker: window updates during a large HTTP/2 response do not end protocol inference") {
+    TrackerRig rig;
+    for (int i = 0; i < 100; ++i)
+        rig.play_all({from_server(std::string(50, 'x')), from_client("\0\0\4\x08\0\0\0\0\0\0\0\x80\0"s)});
+    CHECK(rig.ignored.empty());
+}
+
+TEST_CASE("tracker: a one-way stream of an unknown protocol is ignored early if its start was captured") {
+    TrackerRig rig;
+    rig.signal(Kind::open);
+    const Transfer transfer = from_server(std::string(50, 'x'));
+    int events = 0;
+    for (; events < 5000 && rig.ignored.empty(); ++events)
+        rig.play(transfer);
+    CHECK(events == 4096);
+    CHECK(rig.tracker.stats().ignored_sockets == 1);
+}
+
 TEST_CASE("tracker: an unconnected UDP socket keeps its peers apart") {
     const std::vector<Transfer> dig = web_recording("dig_udp");
     TrackerRig rig;
