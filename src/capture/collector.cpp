@@ -113,6 +113,7 @@ void Collector::publish_counters() {
     capture_exchanges.add(stats.exchanges - published_.exchanges);
     capture_discarded_exchanges.add(stats.discarded_exchanges - published_.discarded_exchanges);
     capture_evicted_connections.add(stats.evictions - published_.evictions);
+    capture_untracked_connections.add(stats.untracked_connections - published_.untracked_connections);
     capture_ignored_sockets.add(stats.ignored_sockets - published_.ignored_sockets);
     capture_connections.set(static_cast<double>(stats.connections));
     capture_buffer_bytes.set(static_cast<double>(stats.memory_bytes));

@@ -15,8 +15,12 @@ inline Counter capture_discarded_exchanges(
     "belfry_capture_discarded_exchanges_total",
     "Requests and responses that were discarded, because their counterpart was not captured or a limit was reached. "
     "A gap that hides an unknown number of messages counts as one.");
-inline Counter capture_evicted_connections("belfry_capture_evicted_connections_total",
-                                           "Connections evicted to stay within capture.buffer_bytes_max.");
+inline Counter capture_evicted_connections(
+    "belfry_capture_evicted_connections_total",
+    "Connections whose parser state was evicted to stay within capture.buffer_bytes_max.");
+inline Counter capture_untracked_connections(
+    "belfry_capture_untracked_connections_total",
+    "Open connections that conn_stats counts as closed, because they exceed capture.buffer_bytes_max.");
 inline Counter capture_ignored_sockets(
     "belfry_capture_ignored_sockets_total",
     "Sockets whose payload is no longer copied, because it is encrypted or of no supported protocol.");

@@ -19,6 +19,8 @@ constexpr int64_t DATAGRAM_IDLE_NS_MAX = 30'000'000'000;
 /// A datagram socket is ignored if none of its first datagrams, from whatever peer, is of a known protocol.
 constexpr uint32_t UNMATCHED_DATAGRAMS_MAX = 64;
 constexpr size_t CONN_STATS_BUDGET_DIVISOR = 4;
+/// Dormant connections leave this part of the budget to the others, so that requests can still be parsed.
+constexpr size_t PARSING_BUDGET_DIVISOR = 4;
 /// The nodes of the list and the index, the text of IPv6 addresses, and the socket's end.
 constexpr size_t ENTRY_OVERHEAD_BYTES = 224 + sizeof(SocketEnd);
 
@@ -48,6 +50,7 @@ struct TrackerEntry {
     int64_t used_ns = 0;
     size_t memory_bytes = 0;
     bool ignored = false;
+    bool dormant = false;                             // its parser state was released, and it has had no event since
     std::optional<uint32_t> unmatched_datagrams = 0;  // unset once a protocol has matched
 
     [[nodiscard]] bool is_connection() const {
@@ -96,13 +99,23 @@ class Tracker::State {
     void advance(int64_t now_ns) { exchanges_.write_deferred(now_ns); }
 
     void flush(int64_t now_ns) {
+        const int64_t last_drop_ns = callbacks_.last_drop_ns ? callbacks_.last_drop_ns() : 0;
+        for (auto at = dormant_.begin(); at != dormant_.end();) {
+            const auto entry = at++;
+            // Only a dropped event can hide the close of a socket.
+            if (now_ns - entry->used_ns >= STREAM_IDLE_NS_MAX && last_drop_ns >= entry->used_ns) {
+                close(entry, now_ns);
+            } else {
+                traffic_.report(entry->connection, now_ns);
+            }
+        }
         for (auto at = entries_.begin(); at != entries_.end();) {
             const auto entry = at++;
             for_each_layer(entry->connection, &Conversation::expire, now_ns);
             account(*entry);
             const bool is_peer = entry->key.peer.family != 0;
             if (now_ns - entry->used_ns >= (is_peer ? DATAGRAM_IDLE_NS_MAX : STREAM_IDLE_NS_MAX)) {
-                close(entry, now_ns);
+                retire(entry, now_ns);
             } else if (entry->is_connection()) {
                 traffic_.report(entry->connection, now_ns);
             }
@@ -242,10 +255,17 @@ class Tracker::State {
         return at->second;
     }
 
+    void make_most_recent(Entries::iterator entry) {
+        if (!entry->dormant) return entries_.splice(entries_.end(), entries_, entry);
+        entry->dormant = false;
+        dormant_bytes_ -= entry->memory_bytes;
+        entries_.splice(entries_.end(), dormant_, entry);
+    }
+
     /// Finds or creates an entry, makes it the most recently used, and updates it from the event.
     TrackerEntry& touch(const ConnectionKey& key, const SocketEvent& event) {
         const auto at = find_or_add(key, event.transport);
-        entries_.splice(entries_.end(), entries_, at);
+        make_most_recent(at);
         TrackerEntry& entry = *at;
         entry.used_ns = event.time_ns;
         if (!entry.is_connection()) return entry;
@@ -306,10 +326,27 @@ class Tracker::State {
     [[nodiscard]] size_t memory_bytes() const { return entries_bytes_ + traffic_.memory_bytes(); }
 
     void evict(int64_t now_ns) {
-        while (memory_bytes() > memory_bytes_max_ && !entries_.empty()) {
-            ++stats_.evictions;
-            close(entries_.begin(), now_ns);
+        while (memory_bytes() > memory_bytes_max_ && !index_.empty()) {
+            if (dormant_.empty() || entries_bytes_ - dormant_bytes_ > memory_bytes_max_ / PARSING_BUDGET_DIVISOR) {
+                const Connection& oldest = entries_.front().connection;
+                if (oldest.has_parser()) ++stats_.evictions;
+                if (entries_.front().key.peer.family != 0) ++stats_.untracked_connections;
+                retire(entries_.begin(), now_ns);
+            } else {
+                ++stats_.untracked_connections;
+                close(dormant_.begin(), now_ns);
+            }
         }
+    }
+
+    /// A stream becomes dormant, so that it still counts as one open connection. A datagram peer has no close to wait for.
+    void retire(Entries::iterator entry, int64_t now_ns) {
+        if (entry->connection.transport != Transport::stream) return close(entry, now_ns);
+        for_each_layer(entry->connection, &Conversation::release, now_ns);
+        account(*entry);
+        entry->dormant = true;
+        dormant_bytes_ += entry->memory_bytes;
+        dormant_.splice(dormant_.end(), entries_, entry);
     }
 
     void close(Entries::iterator entry, int64_t now_ns) {
@@ -328,7 +365,8 @@ class Tracker::State {
         entries_bytes_ -= entry->memory_bytes;
         cache_[entry->key.socket_id % cache_.size()].reset();
         index_.erase(entry->key);
-        entries_.erase(entry);
+        if (entry->dormant) dormant_bytes_ -= entry->memory_bytes;
+        (entry->dormant ? dormant_ : entries_).erase(entry);
     }
 
     table::RowSink& sink_;  // outlives this
@@ -341,9 +379,11 @@ class Tracker::State {
     TrafficWriter traffic_;
     SocketPairs pairs_;
     Entries entries_;                                           // the least recently used first
+    Entries dormant_;                                           // in the same order
     std::map<ConnectionKey, Entries::iterator> index_;          // ordered, so that the peers of a socket are adjacent
     std::array<std::optional<Entries::iterator>, 4096> cache_;  // of `index_`, for keys without a peer
-    size_t entries_bytes_ = 0;
+    size_t entries_bytes_ = 0;                                  // of both lists
+    size_t dormant_bytes_ = 0;
 };
 
 Tracker::Tracker(const CaptureConfig& config,

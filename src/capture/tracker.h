@@ -38,7 +38,7 @@ struct TrackerCallbacks {
 };
 
 /// Turns socket events into redacted rows of the protocol and connection tables. Its connections stay within
-/// `buffer_bytes_max`: the least recently used connections are evicted. One thread.
+/// `buffer_bytes_max`: the least recently used ones lose their parser state first. One thread.
 class Tracker {
   public:
     /// `sink` and `specs` must outlive the tracker.

@@ -63,6 +63,9 @@ struct Connection {
         const Protocol inner = plaintext ? plaintext->conversation.protocol() : Protocol::unknown;
         return inner != Protocol::unknown ? inner : wire.conversation.protocol();
     }
+    [[nodiscard]] bool has_parser() const {
+        return wire.conversation.has_parser() || (plaintext && plaintext->conversation.has_parser());
+    }
     [[nodiscard]] bool encrypted() const { return plaintext || wire.conversation.protocol() == Protocol::tls; }
 };
 

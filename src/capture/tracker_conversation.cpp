@@ -54,6 +54,12 @@ void Conversation::close(int64_t time_ns, const ConversationContext& context) {
     saw_start_ = false;
 }
 
+void Conversation::release(int64_t time_ns, const ConversationContext& context) {
+    close(time_ns, context);
+    for (Prefix& prefix : prefixes_)
+        std::string().swap(prefix.bytes);
+}
+
 size_t Conversation::memory_bytes() const {
     return (parser_ ? parser_->memory_bytes() : 0) + prefixes_[0].bytes.capacity() + prefixes_[1].bytes.capacity();
 }

@@ -34,12 +34,15 @@ class Conversation {
     void fail_unreachable(int64_t time_ns, const ConversationContext& context);
     void expire(int64_t now_ns, const ConversationContext& context);
     void close(int64_t time_ns, const ConversationContext& context);
+    /// Frees the parser and all buffers. The role and the protocol stay, and inference resumes with the next bytes.
+    void release(int64_t time_ns, const ConversationContext& context);
 
     [[nodiscard]] Role role() const { return role_; }
     /// The most recently inferred protocol.
     [[nodiscard]] Protocol protocol() const { return protocol_; }
     /// True once further bytes are of no use: they are encrypted, or inference has given up.
     [[nodiscard]] bool finished() const { return finished_; }
+    [[nodiscard]] bool has_parser() const { return parser_ != nullptr; }
     [[nodiscard]] size_t memory_bytes() const;
 
   private:

@@ -15,10 +15,11 @@ struct TrackerStats {
 
     // Totals
     uint64_t exchanges = 0;
-    uint64_t discarded_exchanges = 0;  // the counterpart was not captured, or a parser reached a limit
-    uint64_t evictions = 0;            // connections dropped to stay within the memory budget
-    uint64_t gaps = 0;                 // jumps in a stream offset, which mean lost events
-    uint64_t parser_resets = 0;        // the bytes stopped fitting the inferred protocol
+    uint64_t discarded_exchanges = 0;    // the counterpart was not captured, or a parser reached a limit
+    uint64_t evictions = 0;              // connections that lost their parser state to the memory budget
+    uint64_t untracked_connections = 0;  // open connections that were counted as closed for the same reason
+    uint64_t gaps = 0;                   // jumps in a stream offset, which mean lost events
+    uint64_t parser_resets = 0;          // the bytes stopped fitting the inferred protocol
     uint64_t ignored_sockets = 0;
     uint64_t dropped_conn_stats = 0;  // updates for which `conn_stats` had no memory
 };

@@ -237,7 +237,7 @@ TEST_CASE("tracker: conn_stats accumulates per peer, and tcp_stats_events is per
     CHECK(flush() == "0 2 1 1 91 38");
     CHECK(rig.take_text({"tx", "rx", "retransmits"}, TableId::tcp_stats_events) == "15 0 0");
 
-    rig.now_ns += 7'200'000'000'000;
+    rig.close();
     CHECK(flush() == "0 2 2 0 91 38");
     rig.now_ns += 7'200'000'000'000;
     CHECK(flush().empty());
@@ -301,9 +301,48 @@ TEST_CASE("tracker: a flood of connections evicts the least recently used within
     rig.play_all({from_client("\r\n"), one_request()[1]});
     CHECK(rig.take_text({"req_path"}) == "/busy");
     const capture::TrackerStats stats = rig.tracker.stats();
-    CHECK(stats.evictions + stats.connections == 999);
+    CHECK(stats.untracked_connections + stats.connections == 999);
     CHECK(stats.discarded_exchanges == stats.evictions);
     CHECK(stats.dropped_conn_stats > 0);
+}
+
+TEST_CASE("tracker: a connection whose parser state is evicted is counted once") {
+    constexpr uint64_t BUDGET_BYTES = 256 << 10;
+    TrackerRig rig({.redact = false, .buffer_bytes_max = BUDGET_BYTES});
+    const auto flush = [&] {
+        rig.tracker.flush(rig.now_ns);
+        return rig.take_text({"conn_open", "conn_close", "conn_active", "bytes_sent"}, TableId::conn_stats);
+    };
+    for (uint64_t i = 0; i < 600; ++i) {
+        rig.socket.socket_id = i % 200;
+        rig.play_all(one_request());
+        REQUIRE(rig.tracker.stats().memory_bytes <= BUDGET_BYTES);
+    }
+    CHECK(rig.tracker.stats().evictions > 0);
+    CHECK(rig.take().size() == 600);
+    CHECK(flush() == "200 0 200 11400");
+    for (rig.socket.socket_id = 0; rig.socket.socket_id < 200; rig.next_socket())
+        rig.close();
+    CHECK(flush() == "200 200 0 11400");
+    CHECK(rig.tracker.stats().connections == 0);
+}
+
+TEST_CASE("tracker: an idle connection stays open unless its close may have been dropped") {
+    TrackerRig rig;
+    const auto flush_after_hours = [&] {
+        rig.tracker.flush(rig.now_ns += 7'200'000'000'000);
+        rig.tracker.flush(rig.now_ns);
+        return rig.take_text({"conn_open", "conn_close", "conn_active"}, TableId::conn_stats);
+    };
+    for (int i = 0; i < 2; ++i) {
+        rig.play_all(one_request());
+        rig.tracker.flush(rig.now_ns);
+        rig.take(TableId::conn_stats);
+        CHECK(flush_after_hours() == "1 0 1");
+    }
+    CHECK(rig.take().size() == 2);
+    rig.last_drop_ns = rig.now_ns;
+    CHECK(flush_after_hours() == "1 1 0");
 }
 
 TEST_CASE("tracker: its memory estimate is close to the heap in use") {
