@@ -67,13 +67,13 @@ void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
     if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
     queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
                                 queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
-                                exchange.failed});
+                                exchange.failed, exchange.may_lack_route});
 }
 
 void ServiceMetrics::observe_failed_connect(const ExchangeSide& side, int error) {
     const std::lock_guard lock(mutex_);
     if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
-    queue_->requests.push_back({side, "", "", "", 0, true, error});
+    queue_->requests.push_back({side, "", "", "", 0, true, false, error});
 }
 
 std::string_view ServiceMetrics::Queue::keep(std::string_view text) {
@@ -133,7 +133,12 @@ trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest&
     };
     Service& service = *server.service;
     operation_ = request.operation;
-    if (!request.path.empty()) service.routes.add_and_append_route(request.path, operation_ += ' ');
+    if (request.may_lack_route) {  // a scanner's paths must not create routes
+        (operation_ += ' ') += service.routes.route_of(request.path);
+        if (!service.operations.contains(operation_)) operation_ = request.operation;
+    } else if (!request.path.empty()) {
+        service.routes.add_and_append_route(request.path, service.active_ms, operation_ += ' ');
+    }
     if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return row_named("");
     Operation& operation = service.operations[operation_];
     operation.active_ms = service.active_ms;

@@ -23,6 +23,7 @@ struct ObservedRequest : ExchangeSide {
     std::string_view host;
     int64_t duration_ns = 0;
     bool failed = false;
+    bool may_lack_route = false;
     int connect_error = 0;  // the client could not even connect
 };
 

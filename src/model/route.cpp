@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 namespace belfry::model {
 namespace {
@@ -10,9 +9,12 @@ namespace {
 constexpr size_t SEGMENTS_MAX = 8;
 constexpr size_t SEGMENT_BYTES_MAX = 64;
 constexpr size_t NODES_MAX = 2000;
-// The first segment names a resource, of which an API can have many.
-constexpr size_t FIRST_SEGMENT_VALUES_MAX = 64;
+// The first segment, or the one after an API prefix, names a resource, of which an API can have many.
+constexpr size_t RESOURCE_VALUES_MAX = 64;
 constexpr size_t SEGMENT_VALUES_MAX = 24;
+// A scanner's paths are not repeated, and a busy variable segment reaches its limit sooner than this.
+constexpr uint64_t ESTABLISHED_REQUESTS_MIN = 10;
+constexpr int64_t ESTABLISHED_AGE_MS_MIN = 10'000;
 // In `lines`, the segment that was found to be variable, as opposed to one that looks like an ID.
 constexpr std::string_view VARIABLE = "{}";
 
@@ -30,6 +32,12 @@ bool looks_like_id(std::string_view segment) {
     }
     const bool is_token = segment.size() >= 16 && capitals * 3 >= segment.size();
     return is_token || (digits > 0 && digits == segment.size()) || digits >= 4 || (digits >= 3 && segment.size() >= 12);
+}
+
+/// `api`, a version such as `v2` or `v1beta1`, or a gRPC service such as `shop.CartService`.
+bool is_api_prefix(std::string_view segment) {
+    const bool is_version = segment.size() >= 2 && segment[0] == 'v' && segment[1] >= '0' && segment[1] <= '9';
+    return segment == "api" || is_version || segment.find('.') != std::string_view::npos;
 }
 
 /// The non-empty segments of a path or URL.
@@ -87,41 +95,56 @@ bool matches_route(std::string_view path, std::string_view route) {
         [](std::string_view segment, std::string_view pattern) { return pattern == "*" || segment == pattern; });
 }
 
-RouteSet::Node& RouteSet::child_of(Node& parent, std::string_view segment, bool is_first) {
-    if (parent.variable) return parent.children.begin()->second;
+RouteSet::Node& RouteSet::child_of(Node& parent, std::string_view segment) {
+    if (parent.variable && parent.children.size() == 1) return parent.children.begin()->second;
     if (const auto found = parent.children.find(segment); found != parent.children.end()) return found->second;
-    const bool has_too_many = parent.children.size() >= (is_first ? FIRST_SEGMENT_VALUES_MAX : SEGMENT_VALUES_MAX);
-    if (segment != VARIABLE && !has_too_many && node_count_ < NODES_MAX) {
-        ++node_count_;
-        return parent.children[std::string(segment)];
-    }
-    const auto values = std::exchange(parent.children, {});
+    if (parent.variable) return parent.children["*"];
+    const size_t values_max = &parent == &root_ || parent.precedes_resource ? RESOURCE_VALUES_MAX : SEGMENT_VALUES_MAX;
+    if (segment == VARIABLE || parent.children.size() >= values_max || node_count_ >= NODES_MAX)
+        return make_variable(parent);
+    ++node_count_;
+    Node& child = parent.children[std::string(segment)];
+    child.created_ms = now_ms_;
+    child.precedes_resource = is_api_prefix(segment);
+    return child;
+}
+
+/// Merges the values that are not established into `*`, and returns that.
+RouteSet::Node& RouteSet::make_variable(Node& parent) {
     parent.variable = true;
     Node& any = parent.children["*"];
-    for (const auto& [name, value] : values)
-        merge(any, value);
+    any.is_wildcard = true;
+    for (auto at = parent.children.begin(); at != parent.children.end();) {
+        const Node& value = at->second;
+        const bool stays = value.is_wildcard || (value.requests >= ESTABLISHED_REQUESTS_MIN &&
+                                                 now_ms_ - value.created_ms >= ESTABLISHED_AGE_MS_MIN);
+        if (!stays) merge(any, value);
+        at = stays ? std::next(at) : parent.children.erase(at);
+    }
     return any;
 }
 
 void RouteSet::merge(Node& into, const Node& from) {
     into.ends_route |= from.ends_route;
     for (const auto& [name, child] : from.children)
-        merge(child_of(into, from.variable ? VARIABLE : name, false), child);
+        merge(child_of(into, child.is_wildcard ? VARIABLE : name), child);
 }
 
 void RouteSet::add(std::string_view path) {
     Node* node = &root_;
     for (const std::string_view segment : template_segments(path))
-        node = &child_of(*node, segment, node == &root_);
+        node = &child_of(*node, segment);
     node->ends_route = true;
 }
 
-void RouteSet::add_and_append_route(std::string_view path, std::string& out) {
+void RouteSet::add_and_append_route(std::string_view path, int64_t now_ms, std::string& out) {
+    now_ms_ = now_ms;
     Segments segments = template_segments(path);
     Node* node = &root_;
     for (std::string_view& segment : segments) {
-        Node* const parent = std::exchange(node, &child_of(*node, segment, node == &root_));
-        if (parent->variable) segment = "*";
+        node = &child_of(*node, segment);
+        ++node->requests;
+        if (node->is_wildcard) segment = "*";
     }
     node->ends_route = true;
     segments.append_to(out);
@@ -131,7 +154,7 @@ std::string RouteSet::route_of(std::string_view path) const {
     Segments segments = template_segments(path);
     const Node* node = &root_;
     for (std::string_view& segment : segments) {
-        if (node->variable) segment = "*";
+        if (node->variable && !node->children.contains(segment)) segment = "*";
         const auto found = node->children.find(segment);
         if (found == node->children.end()) break;
         node = &found->second;
@@ -142,7 +165,7 @@ std::string RouteSet::route_of(std::string_view path) const {
 void RouteSet::write(const Node& node, const std::string& prefix, std::string& out) {
     if (node.ends_route) out += (prefix.empty() ? "/" : prefix) + "\n";
     for (const auto& [name, child] : node.children)
-        write(child, prefix + "/" + (node.variable ? std::string(VARIABLE) : name), out);
+        write(child, prefix + "/" + (child.is_wildcard ? std::string(VARIABLE) : name), out);
 }
 
 std::string RouteSet::lines() const {
@@ -155,7 +178,7 @@ void RouteSet::add_lines(std::string_view text) {
     for (size_t end = 0; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
         Node* node = &root_;
         for (const std::string_view segment : Segments(text.substr(0, end)))
-            node = &child_of(*node, segment.substr(0, SEGMENT_BYTES_MAX), node == &root_);
+            node = &child_of(*node, segment.substr(0, SEGMENT_BYTES_MAX));
         node->ends_route = true;
     }
 }

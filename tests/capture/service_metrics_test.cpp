@@ -89,6 +89,23 @@ TEST_CASE("routes past the limit of a service are counted together") {
     CHECK(rig.total(CALLS, {R"(metric_overflow="true")"}) == 2);
 }
 
+TEST_CASE("a request answered with 404 or 405 uses a known route but creates none") {
+    Rig rig;
+    const auto reject = [&](const std::string& path) {
+        rig.metrics.observe({SHOP, Role::server, Protocol::http, OUTSIDE},
+                            {.operation = "GET", .path = path, .may_lack_route = true});
+    };
+    rig.serve("/items/1");
+    for (int index = 0; index < 300; ++index)
+        reject(fmt::format("/x{}", index));
+    reject("/items/2");
+    rig.serve("/login");
+    rig.write();
+    CHECK(rig.total(CALLS, {R"(span_name="GET /items/*")"}) == 2);
+    CHECK(rig.total(CALLS, {R"(span_name="GET /login")"}) == 1);
+    CHECK(rig.total(CALLS, {R"(span_name="GET")"}) == 300);
+}
+
 TEST_CASE("routes that a busy service no longer serves make room for new ones") {
     Rig rig;
     for (const char* path : {"/a", "/b", "/c"})

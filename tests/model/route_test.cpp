@@ -64,7 +64,43 @@ TEST_CASE("adding a path and finding its route in one pass equals the two steps"
             path += "/" + (random() % 5 == 0 ? "42" : word(random).substr(0, 1 + random() % 2));
         stepwise.add(path);
         std::string operation = "GET ";
-        combined.add_and_append_route(path, operation);
+        combined.add_and_append_route(path, 0, operation);
         REQUIRE(operation == "GET " + stepwise.route_of(path));
+    }
+}
+
+TEST_CASE("established routes survive a flood of new values") {
+    std::mt19937 random(4);
+    RouteSet routes;
+    const auto serve = [&](const std::string& path, int64_t now_ms) {
+        std::string route;
+        routes.add_and_append_route(path, now_ms, route);
+        return route;
+    };
+    for (int index = 0; index < 10; ++index)
+        for (const char* path : {"/checkout", "/api/users", "/api/orders/7/pay"})
+            serve(path, 0);
+    serve("/rare", 0);
+    for (int index = 0; index < 10; ++index)
+        serve("/recent", 60'000);
+    for (int index = 0; index < 100; ++index)
+        for (const char* prefix : {"/", "/api/", "/api/orders/"})
+            serve(prefix + word(random) + "/" + word(random), 60'000);
+    CHECK(serve("/checkout", 60'000) == "/checkout");
+    CHECK(serve("/api/users", 60'000) == "/api/users");
+    CHECK(serve("/api/orders/8/pay", 60'000) == "/api/orders/*/pay");
+    CHECK(routes.route_of("/api/users") == "/api/users");
+    CHECK(routes.route_of("/api/other") == "/api/*");
+    CHECK(serve("/rare", 60'000) == "/*");
+    CHECK(serve("/recent", 60'000) == "/*");
+}
+
+TEST_CASE("an API prefix can be followed by many resources") {
+    for (const std::string prefix : {"/api/", "/api/v1/", "/shop.CartService/"}) {
+        std::mt19937 random(5);
+        RouteSet routes;
+        for (int index = 0; index < 60; ++index)
+            routes.add(prefix + word(random));
+        CHECK(routes.route_of(prefix + "users") == prefix + "users");
     }
 }

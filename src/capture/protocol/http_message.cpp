@@ -271,7 +271,8 @@ void emit_http_exchange(const HttpMessage& request, const HttpMessage& response,
                .host = request.host,
                .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE,
                .status_unknown = request.major_version == 2 && response.reason == HTTP_UNKNOWN_FIELD,
-               .is_span_export = is_span_export(request, response)});
+               .is_span_export = is_span_export(request, response),
+               .may_lack_route = response.status == 404 || response.status == 405});
 }
 
 bool fails_at_close(const HttpMessage& request,

@@ -52,6 +52,7 @@ struct Exchange {
     bool failed = false;
     bool status_unknown = false;  // it may have failed
     bool is_span_export = false;
+    bool may_lack_route = false;  // HTTP 404 or 405
 };
 
 class ExchangeSink {
