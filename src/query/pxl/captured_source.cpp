@@ -28,18 +28,26 @@ class CapturedSource : public TableSource {
         return tables_.statistics(schema_.id).complete_since_ns;
     }
     [[nodiscard]] bool can_pause() const override { return true; }
+    [[nodiscard]] bool can_repeat() const override { return true; }
 
   private:
-    [[nodiscard]] Result<uint64_t> read(const ScanRequest& request,
-                                        bool lazily,
-                                        query::Context& context,
-                                        const LazyBatchConsumer& consume) const {
+    [[nodiscard]] store::TableScan begin_scan(const ScanRequest& request, bool lazily) const {
+        if (const auto* first = std::any_cast<store::TableScan>(request.snapshot)) return *first;
         store::TableScan rows = tables_.scan(schema_.id, {.columns = request.columns,
                                                           .from_ns = request.from_ns,
                                                           .to_ns = request.to_ns,
                                                           .cursor = request.cursor,
                                                           .time_floor_ns = request.time_floor_ns.get(),
                                                           .defer_large_columns = lazily});
+        if (request.snapshot != nullptr) *request.snapshot = rows;
+        return rows;
+    }
+
+    [[nodiscard]] Result<uint64_t> read(const ScanRequest& request,
+                                        bool lazily,
+                                        query::Context& context,
+                                        const LazyBatchConsumer& consume) const {
+        store::TableScan rows = begin_scan(request, lazily);
         warn_if_evicted(request, context);
         if (context.warnings() && is_filled_from_events() && request.from_ns < tables_.last_drop_ns())
             (void)context.warnings()->add(

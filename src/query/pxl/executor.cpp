@@ -4,6 +4,8 @@
 #include "query/pxl/schedule.h"
 
 #include <algorithm>
+#include <any>
+#include <map>
 #include <utility>
 
 namespace belfry::pxl {
@@ -48,6 +50,7 @@ class PlanRunner {
         std::vector<PhysicalOperatorPtr> operators;
         for (size_t index = 0; index < schedule_.nodes.size(); ++index) {
             operators.push_back(make_operator(index, context));
+            if (!schedule_.nodes[index].needed) continue;
             for (const size_t input : schedule_.nodes[index].inputs)
                 operators[input]->connect(*operators.back());
         }
@@ -83,8 +86,7 @@ class PlanRunner {
     Status read(size_t index, PhysicalOperator& source, RunContext& context, const ResultSink& sink) {
         TRY(context.query.check());
         const Node& node = *schedule_.nodes[index].node;
-        if (const auto* scan = std::get_if<ScanOp>(&node.op))
-            return read_table(*scan, progress_[index], source, context, sink);
+        if (const auto* scan = std::get_if<ScanOp>(&node.op)) return read_table(*scan, index, source, context, sink);
         if (std::exchange(progress_[index].exhausted, true)) return {};
         const TableFunction& function = *std::get<TableFunctionOp>(node.op).function;
         table::BatchBuilder rows(function.relation);
@@ -93,9 +95,11 @@ class PlanRunner {
     }
 
     Status read_table(
-        const ScanOp& scan, Progress& progress, PhysicalOperator& source, RunContext& context, const ResultSink& sink) {
+        const ScanOp& scan, size_t index, PhysicalOperator& source, RunContext& context, const ResultSink& sink) {
+        Progress& progress = progress_[index];
         ScanRequest request = scan.request;
         request.cursor = progress.cursor;
+        if (schedule_.nodes[index].repeated) request.snapshot = &snapshots_[&scan];
         const bool can_pause = plan_.outputs[schedule_.outputs.front().output].streaming && scan.source->can_pause();
         const auto consume = [&](table::Batch batch, const ColumnLoader& load) -> Result<bool> {
             TRY(scan.source->holds_results() ? source.push(0, batch)
@@ -148,8 +152,9 @@ class PlanRunner {
 
     const Plan& plan_;  // outlives this
     Schedule schedule_;
-    ExecutionStats& stats_;           // outlives this
-    std::vector<Progress> progress_;  // by node
+    ExecutionStats& stats_;                        // outlives this
+    std::vector<Progress> progress_;               // by node
+    std::map<const ScanOp*, std::any> snapshots_;  // a stream has none, because it has no joins
 };
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace belfry::pxl {
 namespace {
 
 /// A hash join. The build side is retained. The probe side streams, except for the rows that arrive before the build side
-/// ends, as they do when both sides come from one scan.
+/// ends, as they do when both sides come from one scan that cannot be repeated.
 class JoinOperator final : public PhysicalOperator {
   public:
     JoinOperator(const Node& node, size_t build_input, RunContext& context)

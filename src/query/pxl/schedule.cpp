@@ -8,6 +8,8 @@ namespace {
 
 // A batch travels through the operators by nested calls, so their depth bounds the stack.
 constexpr size_t OPERATOR_DEPTH_MAX = 1000;
+// Bounds the operators and scans that joins add to a plan. Past it, they buffer their probe side.
+constexpr size_t COPIED_NODES_MAX = 256;
 
 class PlanScheduler {
   public:
@@ -21,7 +23,7 @@ class PlanScheduler {
 
     Schedule finish() && {
         for (size_t index = schedule_.nodes.size(); index-- > 0;)
-            require_of_inputs(schedule_.nodes[index]);
+            if (schedule_.nodes[index].needed) require_of_inputs(schedule_.nodes[index]);
         return std::move(schedule_);
     }
 
@@ -41,6 +43,11 @@ class PlanScheduler {
         return std::holds_alternative<AggregateOp>(node.op) || std::holds_alternative<LimitOp>(node.op);
     }
 
+    static bool streams(const Node& node) {
+        return std::holds_alternative<MapOp>(node.op) || std::holds_alternative<FilterOp>(node.op) ||
+               std::holds_alternative<JoinOp>(node.op);
+    }
+
     Result<size_t> add_node(const Node& node, size_t depth) {
         if (const auto found = indexes_.find(&node); found != indexes_.end()) return found->second;
         if (depth > OPERATOR_DEPTH_MAX) return too_deep();
@@ -58,9 +65,58 @@ class PlanScheduler {
             !facts_[scheduled.inputs[1]].reduced) {
             scheduled.build_input = 0;
         }
+        if (std::holds_alternative<JoinOp>(node.op)) separate_probe_side(scheduled);
+        return indexes_[&node] = append(std::move(scheduled), facts);
+    }
+
+    size_t append(ScheduledNode scheduled, Facts facts) {
         schedule_.nodes.push_back(std::move(scheduled));
         facts_.push_back(facts);
-        return indexes_[&node] = facts_.size() - 1;
+        return facts_.size() - 1;
+    }
+
+    /// The input whose rows stream through a map, a filter or a join.
+    static size_t& streamed_input(ScheduledNode& scheduled) {
+        return scheduled.inputs[std::holds_alternative<JoinOp>(scheduled.node->op) ? 1 - scheduled.build_input : 0];
+    }
+
+    /// A join buffers the probe rows that arrive before its build side ends. If they come from a scan that is read by
+    /// then, the join gets its own copy of that scan and of the operators in between.
+    void separate_probe_side(ScheduledNode& join) {
+        const size_t build = join.inputs[join.build_input];
+        std::vector<size_t> path = {streamed_input(join)};
+        if (!facts_[build].reduced || facts_[path.back()].reduced) return;
+        while (streams(*schedule_.nodes[path.back()].node))
+            path.push_back(streamed_input(schedule_.nodes[path.back()]));
+        const size_t source = path.back();
+        const auto* scan = std::get_if<ScanOp>(&schedule_.nodes[source].node->op);
+        if (scan == nullptr || !scan->source->can_repeat() || copied_nodes_ + path.size() > COPIED_NODES_MAX) return;
+        if (!facts_[source].sources_added && !depends_on(build, source)) return;
+
+        copied_nodes_ += path.size();
+        schedule_.nodes[source].repeated = true;
+        size_t copy = 0;
+        for (auto at = path.rbegin(); at != path.rend(); ++at) {
+            const ScheduledNode& original = schedule_.nodes[*at];
+            ScheduledNode scheduled{.node = original.node,
+                                    .inputs = original.inputs,
+                                    .build_input = original.build_input,
+                                    .repeated = original.repeated};
+            if (*at != source) streamed_input(scheduled) = copy;
+            copy = append(std::move(scheduled), {.height = facts_[*at].height, .reduced = facts_[*at].reduced});
+        }
+        streamed_input(join) = copy;
+    }
+
+    [[nodiscard]] bool depends_on(size_t consumer, size_t source) const {
+        std::vector<bool> reached(schedule_.nodes.size());
+        reached[consumer] = true;
+        for (size_t index = consumer; index > source; --index) {
+            if (!reached[index]) continue;
+            for (const size_t input : schedule_.nodes[index].inputs)
+                reached[input] = true;
+        }
+        return reached[source];
     }
 
     void add_sources(size_t index) {
@@ -74,6 +130,7 @@ class PlanScheduler {
 
     void require(size_t index, bool order, uint64_t rows) {
         ScheduledNode& scheduled = schedule_.nodes[index];
+        scheduled.needed = true;
         scheduled.order_needed = scheduled.order_needed || order;
         scheduled.rows_needed = std::max(scheduled.rows_needed, rows);
     }
@@ -92,6 +149,7 @@ class PlanScheduler {
     Schedule schedule_;
     std::vector<Facts> facts_;  // parallel to `schedule_.nodes`
     std::unordered_map<const Node*, size_t> indexes_;
+    size_t copied_nodes_ = 0;
 };
 
 }  // namespace

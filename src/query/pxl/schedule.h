@@ -15,6 +15,8 @@ struct ScheduledNode {
     size_t build_input = 1;      // of a join
     bool order_needed = false;   // some consumer depends on the order of the rows
     uint64_t rows_needed = 0;    // no consumer reads more rows than this
+    bool needed = false;         // false if all of its consumers read a copy instead
+    bool repeated = false;       // a scan that occurs several times
 };
 
 struct ScheduledOutput {
@@ -24,7 +26,7 @@ struct ScheduledOutput {
 
 /// How to run some outputs of a plan, which outlives this.
 struct Schedule {
-    std::vector<ScheduledNode> nodes;  // each node once, after its inputs
+    std::vector<ScheduledNode> nodes;  // after their inputs; each once, except for copies on the probe side of a join
     std::vector<size_t> sources;       // in the order to read them: the build side of a join before its probe side
     std::vector<ScheduledOutput> outputs;
 };

@@ -4,6 +4,7 @@
 #include "query/context.h"
 #include "table/column.h"
 
+#include <any>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -29,6 +30,9 @@ struct ScanRequest {
     /// Set when only the newest rows are needed. The source may then read from newest to oldest, and skip the rows before
     /// this time, which the consumer raises during the scan.
     std::shared_ptr<const int64_t> time_floor_ns;
+    /// Shared by repeated scans with this request, and valid during each. The first stores in it what the others need to
+    /// read the same rows.
+    std::any* snapshot = nullptr;
 };
 
 /// Receives a batch, and returns false when it needs no more.
@@ -61,6 +65,8 @@ class TableSource {
     [[nodiscard]] virtual std::optional<int64_t> complete_since_ns() const { return std::nullopt; }
     /// If the consumer stops a scan, its cursor continues after the last consumed batch.
     [[nodiscard]] virtual bool can_pause() const { return false; }
+    /// Scanning again is cheaper than buffering the rows, and `ScanRequest::snapshot` is supported.
+    [[nodiscard]] virtual bool can_repeat() const { return false; }
     /// Its rows come from scans on other nodes, so they do not count as scanned again.
     [[nodiscard]] virtual bool holds_results() const { return false; }
 };

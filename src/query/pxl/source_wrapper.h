@@ -16,6 +16,7 @@ class SourceWrapper : public TableSource {
     [[nodiscard]] const table::Relation& relation() const override { return source_->relation(); }
     [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return source_->complete_since_ns(); }
     [[nodiscard]] bool can_pause() const override { return source_->can_pause(); }
+    [[nodiscard]] bool can_repeat() const override { return source_->can_repeat(); }
 
   protected:
     [[nodiscard]] const TableSource& wrapped() const { return *source_; }

@@ -203,6 +203,44 @@ TEST_CASE_FIXTURE(RequestsWithBodies, "bodies are not decoded in batches that a 
     }
 }
 
+TEST_CASE("a join with an aggregate of its own input streams the rows that the aggregate has seen") {
+    constexpr int64_t ROWS = 60'000;
+    struct GrowingSink final : executor_test::TextSink {
+        std::function<void()> on_end;
+        Status end(size_t /*output*/, bool /*truncated*/) override {
+            on_end();
+            return {};
+        }
+    };
+    store::TableStore tables;
+    const auto append = [&](int64_t row) {
+        tables.append(table::TableId::proc_stat,
+                      std::array<table::Cell, 4>{row, static_cast<double>(row % 2), 0.0, 0.0});
+    };
+    for (int64_t row = 0; row < ROWS; ++row) {
+        append(row);
+        if (row % 1000 == 999) tables.seal_all();
+    }
+    const ManualClock clock(0);
+    const Environment environment{.tables = captured_sources(tables), .metadata = std::make_shared<table::Metadata>()};
+    const Script script{.text = R"(import px
+df = px.DataFrame('proc_stat')
+px.display(df.agg(n=('time_', px.count)), 'before')
+df.key = df.system_percent
+df = df.merge(df.groupby('key').agg(last=('time_', px.max)), how='inner', left_on='key', right_on='key', suffixes=['', '_x'])
+df = df.merge(df.groupby('last').agg(n=('time_', px.count)), how='inner', left_on='last', right_on='last', suffixes=['', '_y'])
+px.display(df.agg(rows=('time_', px.count), first=('time_', px.min), n=('n', px.max), last=('last', px.max)), 'joined')
+)"};
+    query::Context compilation("", {}, clock);
+    SourcePosition position;
+    Execution execution(compile(script, environment, compilation, position).value());
+    query::Context context("", {.memory_bytes_max = ROWS * sizeof(int64_t)}, clock);
+    GrowingSink sink;
+    sink.on_end = [&] { append(ROWS); };
+    REQUIRE(execution.run(environment, context, sink).ok());
+    CHECK(sink.outputs[1].rows == executor_test::TextRows{"60000,0,30000,59999"});
+}
+
 TEST_CASE("a scan warns when rows of its time range were evicted") {
     store::TableStore tables({.bytes_max = 1});
     for (const int64_t time_ns : {10, 20, 30}) {
