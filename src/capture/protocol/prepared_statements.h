@@ -10,8 +10,9 @@
 
 namespace belfry::capture {
 
-/// The prepared statements of a connection use at most this much.
-inline constexpr size_t PREPARED_BYTES_MAX = 32 << 10;
+/// The prepared statements of a connection use at most this much: a driver's cache of 256 statements of 500 bytes, or 150 of
+/// 1 KiB. With PENDING_BYTES_MAX, it leaves 64 KiB of PARSER_BYTES_MAX for the messages being read.
+inline constexpr size_t PREPARED_BYTES_MAX = 192 << 10;
 
 struct PreparedStatement {
     SqlStatement sql;

@@ -48,6 +48,19 @@ TEST_CASE("pgsql: a statement that was prepared before capture says so and hides
     }
 }
 
+TEST_CASE("pgsql: the statement cache of an ORM keeps its SQL text") {
+    for (const auto& [count, bytes] : {std::pair<int, size_t>{256, 500}, {100, 2000}}) {
+        ParserReplay replay(make_pgsql_parser);
+        for (int index = 0; index < count; ++index) {
+            replay.client(pg_parse("s" + std::to_string(index), "SELECT " + std::string(bytes, 'a')) + pg('S'));
+            replay.server(pg('1') + pg('Z', "I"));
+        }
+        replay.client(pg_execute("s0", "1") + pg('S'));
+        replay.server(pg('2') + pg_done("SELECT 0"));
+        CHECK(replay.rows.back().starts_with("Execute | query=[SELECT aaa"));
+    }
+}
+
 TEST_CASE("pgsql: a statement that fails at its implicit commit has one row") {
     ParserReplay replay(make_pgsql_parser);
     const std::string batch = pg_execute("", "1") + pg('S');

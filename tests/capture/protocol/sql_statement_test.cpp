@@ -155,13 +155,13 @@ TEST_CASE("SQL: the operation comes from a bounded set") {
 
 TEST_CASE("prepared statements: the least recently used one is evicted") {
     PreparedStatements statements;
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 200; ++i) {
         statements.put(std::to_string(i), {{std::string(1000, 'a')}});
         CHECK(statements.find("0") != nullptr);
         CHECK(statements.memory_bytes() <= PREPARED_BYTES_MAX);
     }
     CHECK(statements.find("1") == nullptr);
-    CHECK(statements.find("99") != nullptr);
+    CHECK(statements.find("199") != nullptr);
 }
 
 TEST_CASE("row text: truncation keeps whole characters, and binary values are hexadecimal") {
