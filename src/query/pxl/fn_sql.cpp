@@ -101,6 +101,56 @@ std::string normalize(string_view text, SqlDialect dialect) {
         .take();
 }
 
+/// Removes a parenthesized list of values, with their signs and casts, from the front of `sql`. The list may be truncated.
+bool skip_value_list(string_view& sql, SqlDialect dialect) {
+    string_view rest = sql;
+    SqlToken previous = next_sql_token(rest, dialect);
+    if (!previous.is('(')) return false;
+    for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != SqlToken::Kind::end; previous = token) {
+        if (token.is(')')) break;
+        if (token.is('[') && rest == "TRUNCATED]")
+            rest = {};
+        else if (!is_value(token) && !previous.is(':') && token.text.find_first_not_of(",-:.") != string_view::npos)
+            return false;
+    }
+    sql = rest;
+    return true;
+}
+
+/// Whether a minus after this token is a sign, as opposed to a subtraction.
+bool precedes_operand(const SqlToken& token) {
+    constexpr string_view KEYWORDS[] = {"AND", "BETWEEN", "ELSE", "LIMIT", "OR", "SELECT", "THEN", "WHEN"};
+    if (token.kind == SqlToken::Kind::symbol) return !token.is(')') && !token.is(']');
+    return std::ranges::any_of(KEYWORDS, [&](string_view word) { return equals_ignoring_case(token.text, word); });
+}
+
+/// The query of `normalize`, but independent of the signs of numbers and the lengths of IN lists.
+template <SqlDialect DIALECT>
+std::string fingerprint(string_view text) {
+    string_view sql = split_execution(text, DIALECT).sql;
+    std::string out;
+    size_t value_count = 0;
+    GeneratedNames names;
+    SqlToken previous;
+    const char* previous_end = sql.data();
+    for (SqlToken token; (token = next_sql_token(sql, DIALECT)).kind != SqlToken::Kind::end;) {
+        if (token.kind == SqlToken::Kind::comment) continue;
+        if (previous_end != token.text.data() && !out.empty()) out += ' ';
+        if (string_view rest = sql;
+            token.is('-') && precedes_operand(previous) && next_sql_token(rest, DIALECT).kind == SqlToken::Kind::number)
+            token = next_sql_token(sql, DIALECT);
+        if (names.matches(token.text) || is_value(token)) {
+            out += DIALECT == SqlDialect::mysql ? "?" : fmt::format("${}", ++value_count);
+        } else {
+            out += token.text;
+            if (equals_ignoring_case(token.text, "IN") && skip_value_list(sql, DIALECT)) out += " (...)";
+        }
+        previous = token;
+        previous_end = sql.data();
+    }
+    return out;
+}
+
 constexpr string_view NO_STATEMENT = R"({"query":"","params":[],"error":"the command has no SQL statement"})";
 
 std::string normalize_pgsql(string_view statement, string_view command) {
@@ -120,8 +170,12 @@ std::string normalize_mysql(string_view statement, int64_t command) {
 std::vector<Function> sql_functions() {
     constexpr string_view DESCRIPTION =
         "Replaces the literals of a statement with placeholders. Returns JSON with query, params and error.";
+    constexpr string_view FINGERPRINT =
+        "A statement with placeholders for its literals and (...) for its IN lists, for grouping.";
     return {row_function<normalize_pgsql>("normalize_pgsql", DESCRIPTION),
-            row_function<normalize_mysql>("normalize_mysql", DESCRIPTION)};
+            row_function<normalize_mysql>("normalize_mysql", DESCRIPTION),
+            row_function<fingerprint<SqlDialect::pgsql>>("fingerprint_pgsql", FINGERPRINT),
+            row_function<fingerprint<SqlDialect::mysql>>("fingerprint_mysql", FINGERPRINT)};
 }
 
 }  // namespace belfry::pxl

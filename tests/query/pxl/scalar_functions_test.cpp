@@ -159,6 +159,17 @@ TEST_CASE("SQL normalization replaces literals and keeps identifiers") {
     CHECK(call("normalize_mysql", {"", n(0x0e)}).starts_with(R"({"query":"",)"));
 }
 
+TEST_CASE("a SQL fingerprint does not depend on signs or on the length of an IN list") {
+    for (const char* statement :
+         {"SELECT a-1 FROM t WHERE b IN (1) AND id = 1", "SELECT a-1 FROM t WHERE b IN(-1, 'x', 3) AND id = -1",
+          "query=[SELECT a-$1 FROM t WHERE b IN ($2::int, $3::int) AND id = $4] params=[1, 2, 3, 4]"})
+        CHECK(call("fingerprint_pgsql", {statement}) == "SELECT a-$1 FROM t WHERE b IN (...) AND id = $2");
+    CHECK(call("fingerprint_mysql", {"DELETE FROM t WHERE a in (?, 2, ... [TRUNCATED]"}) ==
+          "DELETE FROM t WHERE a in (...)");
+    CHECK(call("fingerprint_mysql", {"SELECT f(a) - 1, a IN (1, b), a IN (SELECT -2)"}) ==
+          "SELECT f(a) - ?, a IN (?, b), a IN (SELECT ?)");
+}
+
 TEST_CASE("metadata functions find a workload by any of its keys") {
     CHECK(call("upid_to_service_name", {NGINX}) == "system/web");
     CHECK(call("upid_to_cmdline", {NGINX}) == "nginx -g");
