@@ -83,14 +83,18 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
         read_socket_events(input, {.transport = options.transport, .remote = {.family = AF_INET}});
 
     CheckedRows rows;
-    capture::Tracker tracker({.buffer_bytes_max = FUZZ_BUDGET_BYTES, .body_bytes_max = options.body_bytes_max}, rows);
+    int64_t last_drop_ns = 0;
+    capture::Tracker tracker({.buffer_bytes_max = FUZZ_BUDGET_BYTES, .body_bytes_max = options.body_bytes_max}, rows,
+                             {.last_drop_ns = [&] { return last_drop_ns; }});
     for (const SocketEvent& event : events) {
         tracker.on_event(event);
         if (event.bytes.empty()) tracker.flush(event.time_ns);
         INVARIANT(tracker.stats().memory_bytes <= FUZZ_BUDGET_BYTES, "the tracker stays within its budget");
     }
     tracker.flush(INT64_MAX);
-    INVARIANT(tracker.stats().connections == 0, "idle connections expire");
+    last_drop_ns = INT64_MAX;
+    tracker.flush(INT64_MAX);
+    INVARIANT(tracker.stats().connections == 0, "idle connections expire once their close may have been dropped");
 
     for (const capture::ProtocolSpec& spec : capture::protocols())
         run_parser(spec, options, events);
