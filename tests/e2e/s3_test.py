@@ -206,6 +206,20 @@ def test_a_killed_backup_leaves_earlier_ones_intact_and_the_next_one_reuses_its_
             check(count_lines(copy) == lines, "all lines are restored")
 
 
+def test_a_prune_keeps_a_restorable_backup_when_the_newest_has_lost_a_chunk():
+    with FakeBucket() as bucket, Server(env=QUIET) as server:
+        ids, chunks = [], []
+        for text in ("first", "second", "third"):
+            push_texts(server, [text])
+            ids.append(back_up(bucket, server)["id"])
+            chunks.append(set(bucket.keys(f"{PREFIX}/chunks/")))
+        del bucket.objects[min(chunks[2] - chunks[1])]
+        belfry(bucket, "backups", "prune", URL, "--keep", "1")
+        check(backup_ids(bucket) == ids[1:], backup_ids(bucket))
+        with restored(bucket, "--backup", ids[1]) as copy:
+            check(count_lines(copy) == 2, "the second backup is restored")
+
+
 def test_a_backup_continues_after_the_server_has_closed_the_stalled_stream():
     with FakeBucket() as bucket, Server("--set", "http.write_timeout=1s", env=QUIET) as server:
         lines = push_noise(server, 24)

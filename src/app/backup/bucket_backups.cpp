@@ -194,7 +194,11 @@ Result<PrunedBackups> prune_backups(s3::Client& bucket, Clock& clock, const Prun
     std::vector<std::string> ids = TRY(list_backups(bucket));
     // The prefix may be mistyped, and its chunks may belong to another program.
     if (ids.empty()) return no_backups(bucket);
-    ChunkSizes unused = TRY(list_chunks(bucket, options.dry_run ? nullptr : &lock));
+    const ChunkSizes stored = TRY(list_chunks(bucket, options.dry_run ? nullptr : &lock));
+    const auto has_all_chunks = [&](const BucketManifest::FileEntry& file) {
+        return std::ranges::all_of(file.chunks, [&](const std::string& name) { return stored.contains(name); });
+    };
+    ChunkSizes unused = stored;
 
     PrunedBackups out;
     bool keeps_intact_backup = false;
@@ -207,12 +211,13 @@ Result<PrunedBackups> prune_backups(s3::Client& bucket, Clock& clock, const Prun
         }
         if (!options.dry_run) TRY(lock.keep());
         const BucketManifest manifest = TRY(read_bucket_manifest(bucket, id).context("nothing was pruned"));
-        if (is_old && manifest.has_corrupt_files()) {
+        const bool is_intact = !manifest.has_corrupt_files() && std::ranges::all_of(manifest.files, has_all_chunks);
+        if (is_old && !is_intact) {
             out.removed.push_back(id);
             continue;
         }
         ++out.kept;
-        keeps_intact_backup = keeps_intact_backup || !manifest.has_corrupt_files();
+        keeps_intact_backup = keeps_intact_backup || is_intact;
         for (const BucketManifest::FileEntry& file : manifest.files)
             for (const std::string& name : file.chunks)
                 unused.erase(name);
