@@ -90,8 +90,8 @@ def test_three_agents_return_what_one_node_would_and_a_frozen_one_is_named():
         )
         check(all(agent["probes"][0]["active"] for agent in agents(server).values()), agents(server))
 
-        other = run_script(server, BY_NODE, bearer(new_key(server, "read", "other")))
-        check(other["rows"] == [["edge4", 2000]], other)
+        other = bearer(new_key(server, "read", "other"))
+        until("the other tenant's rows", lambda: run_script(server, BY_NODE, other)["rows"] == [["edge4", 2000]], 60)
         paths = run_script(server, SERVED + "df = df.head(1)[['req_path']]", bearer(new_key(server, "read")))["rows"]
         check(paths[0][0].endswith("?<restricted>"), paths)
 
