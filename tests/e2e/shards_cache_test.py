@@ -4,6 +4,7 @@ import os
 import random
 import re
 import shutil
+import threading
 
 from cluster_test import wait
 from harness import Server, check
@@ -153,6 +154,29 @@ def test_a_deletion_that_waits_for_the_bucket_does_not_block_other_signals():
         backends.bucket.fault = lambda method, key: None
         wait("the deletion", lambda: not status_text(server))
         check(not server.query("wide", NOW_S), "the series are deleted")
+
+
+def test_late_spans_of_evicted_traces_do_not_wait_for_the_bucket():
+    with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
+
+        def send(span_id):
+            start_ns = (NOW_S - 2 * 86_400 - span_id) * 10**9
+            noise = lambda: [attribute("text", random.randbytes(400).hex())]
+            spans = [make_span(1 + n, span_id, 0, "work", start_ns, 1, attributes=noise()) for n in range(1_000)]
+            check(send_spans(server, [resource("late", spans)])[0] == 200, "the spans")
+
+        wait_for_shards(server)
+        send(1)
+        wait("eviction", lambda: server.counter("belfry_shard_cache_evictions_total") > 0)
+        recovered = threading.Event()
+        backends.bucket.fault = lambda method, key: recovered.wait() and None if method == "GET" else None
+        try:
+            send(2)
+            wait_for_checkpoints(server)
+            push(server, {"app": "a"}, [[str(NOW_S * 10**9), "line"]])
+            check(len(lines_of(server, '{app="a"}')) == 1, "a new line")
+        finally:
+            recovered.set()
 
 
 def test_a_takeover_serves_the_last_hour_without_the_older_files():

@@ -13,8 +13,17 @@ constexpr uint64_t READ_AHEAD_PAGES_MIN = 16;
 constexpr uint64_t READ_AHEAD_PAGES_MAX = 1024;  // at 100 MB/s, twice the latency of a request to S3
 
 std::atomic<uint64_t> use_counter{0};
+thread_local int cached_only_scopes = 0;
 
 }  // namespace
+
+CachedPagesOnly::CachedPagesOnly() {
+    ++cached_only_scopes;
+}
+
+CachedPagesOnly::~CachedPagesOnly() {
+    --cached_only_scopes;
+}
 
 Result<std::shared_ptr<CachedFile>> CachedFile::open(const std::string& path, Origin& origin) {
     std::shared_ptr<CachedFile> out(new CachedFile(path, origin));
@@ -39,10 +48,11 @@ Result<std::shared_ptr<CachedFile>> CachedFile::open(const std::string& path, Or
 bool CachedFile::check_page(uint64_t page) {
     if (is_present_[page]) return true;
     std::array<char, PAGE_BYTES> bytes{};
-    is_present_[page] =
+    const bool is_intact =
         read_exactly(*file_, bytes.data(), bytes.size(), page * PAGE_BYTES).ok() &&
         crc32c({bytes.data(), bytes.size()}) == get_le<uint32_t>(page_crcs_.data() + page * sizeof(uint32_t));
-    return is_present_[page];
+    if (is_intact) is_present_[page] = true;
+    return is_intact;
 }
 
 // The read-ahead grows with what was fetched, so a lookup stays small and a scan in either direction needs few requests.
@@ -69,10 +79,11 @@ Status CachedFile::load(uint64_t offset, uint64_t bytes) {
     const uint64_t end = std::min((offset + bytes + PAGE_BYTES - 1) / PAGE_BYTES, page_count());
     for (uint64_t page = offset / PAGE_BYTES; page < end; ++page) {
         if (is_opening_) is_in_stub_[page] = true;
-        if (is_present_[page]) continue;
+        if (check_page(page)) continue;
+        if (cached_only_scopes > 0) return make_error(Code::try_again, "the data is not cached");
         const std::lock_guard lock(fetch_mutex_);
         is_stub_ = false;
-        if (!check_page(page)) TRY(fetch_pages(page, end));
+        if (!is_present_[page]) TRY(fetch_pages(page, end));
     }
     return {};
 }

@@ -28,6 +28,15 @@ class Origin {
     [[nodiscard]] virtual Status fetch_stub(const std::string& path) = 0;
 };
 
+/// While this exists, its thread's reads of missing pages fail with `try_again` instead of waiting for the origin.
+class CachedPagesOnly {
+  public:
+    CachedPagesOnly();
+    ~CachedPagesOnly();
+    CachedPagesOnly(const CachedPagesOnly&) = delete;
+    CachedPagesOnly& operator=(const CachedPagesOnly&) = delete;
+};
+
 /// The local copy of a write-once file, sparse or complete. A page is present if it matches its checksum in the footer, so holes
 /// and corrupt pages are both fetched from the origin, and nothing needs to be synced. Pages are never removed, because readers
 /// keep views of them; eviction replaces the whole file with its stub. Any thread.
@@ -61,8 +70,8 @@ class CachedFile {
 
     CachedFile(std::string path, Origin& origin) : path_(std::move(path)), origin_(origin) {}
     [[nodiscard]] uint64_t page_count() const { return page_crcs_.size() / sizeof(uint32_t); }
-    /// Both under `fetch_mutex_`.
     [[nodiscard]] bool check_page(uint64_t page);
+    /// Under `fetch_mutex_`.
     [[nodiscard]] Status fetch_pages(uint64_t first, uint64_t end);
     [[nodiscard]] Status read_stub(const VisitRange& visit) const;
 

@@ -1,5 +1,7 @@
 #include "store/trace/retried_spans.h"
 
+#include "store/kv/cached_file.h"
+
 namespace belfry::store {
 namespace {
 
@@ -45,6 +47,7 @@ std::vector<uint32_t> retried_spans(const SpanEpoch& head,
                                     std::string_view tenant,
                                     size_t first,
                                     TraceMerge::Sources older) {
+    const kv::CachedPagesOnly no_downloads;  // a flush holds up ingestion, and must succeed while the origin is down
     std::vector<uint32_t> out;
     const std::vector<Candidate> candidates = candidates_of(head, tenant, first, latest_start_ns(older, tenant));
     TraceMerge stored(std::move(older), tenant, nullptr, ReadContext::strict());
