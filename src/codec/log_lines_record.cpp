@@ -35,6 +35,31 @@ void begin_record(std::string& out, uint8_t coding, std::string_view tenant) {
     put_sized(out, tenant);
 }
 
+struct Header {
+    uint8_t coding = 0;  // without MARKED
+    std::string_view tenant;
+    std::string_view mark;
+};
+
+/// Of format 2.
+Result<Header> read_header(ByteReader& reader) {
+    uint8_t format = 0;
+    Header out;
+    if (!reader.le(&format) || !reader.le(&out.coding) || !reader.sized(&out.tenant)) return bad("too short");
+    if (format == FORMAT && (out.coding == (PLAIN | MARKED) || out.coding == (SNAPPY | MARKED))) {
+        if (!reader.sized(&out.mark)) return bad("too short");
+        out.coding -= MARKED;
+    }
+    if (format != FORMAT || out.coding > FILTERED_DELETION) return bad("unknown format");
+    return out;
+}
+
+Header header_or_empty(std::string_view bytes) {
+    ByteReader reader(bytes);
+    const Result<Header> header = read_header(reader);
+    return header.ok() ? *header : Header();
+}
+
 /// Reads the lines of format 2 into `out`, whose first text they are.
 class LineReader {
   public:
@@ -224,37 +249,17 @@ std::string encode_log_lines(const model::LogLines& lines, std::string_view mark
 }
 
 std::string_view mark_of_log_record(std::string_view bytes) {
-    ByteReader reader(bytes);
-    uint8_t format = 0;
-    uint8_t coding = 0;
-    std::string_view tenant;
-    std::string_view mark;
-    if (!reader.le(&format) || !reader.le(&coding) || !reader.sized(&tenant)) return {};
-    if (format != FORMAT || (coding & MARKED) == 0 || !reader.sized(&mark)) return {};
-    return mark;
+    return header_or_empty(bytes).mark;
 }
 
 std::string_view tenant_of_log_record(std::string_view bytes) {
-    ByteReader reader(bytes);
-    uint8_t format = 0;
-    uint8_t coding = 0;
-    std::string_view tenant;
-    return reader.le(&format) && format == FORMAT && reader.le(&coding) && reader.sized(&tenant) ? tenant : "";
+    return header_or_empty(bytes).tenant;
 }
 
 Result<DecodedLogs> decode_log_record(std::string_view bytes) {
     if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == FIRST_FORMAT) return decode_first_format(bytes);
     ByteReader reader(bytes);
-    uint8_t format = 0;
-    uint8_t coding = 0;
-    std::string_view tenant;
-    std::string_view mark;
-    if (!reader.le(&format) || !reader.le(&coding) || !reader.sized(&tenant)) return bad("too short");
-    if (format == FORMAT && (coding == (PLAIN | MARKED) || coding == (SNAPPY | MARKED))) {
-        if (!reader.sized(&mark)) return bad("too short");
-        coding -= MARKED;
-    }
-    if (format != FORMAT || coding > FILTERED_DELETION) return bad("unknown format");
+    const auto [coding, tenant, mark] = TRY(read_header(reader));
     auto lines = std::make_shared<model::LogLines>();
     lines->tenant = tenant;
     if (coding >= DELETION) {

@@ -9,8 +9,8 @@ constexpr uint64_t TENANT_BITS = UINT32_MAX;
 
 }  // namespace
 
-Hash128 RecentPieces::key_of(std::string_view tenant, std::string_view record) {
-    Hash128 key = hash128(record);
+Hash128 RecentPieces::key_of(std::string_view tenant, std::string_view mark) {
+    Hash128 key = hash128(mark);
     key.high = (key.high & ~TENANT_BITS) | (hash64(tenant) & TENANT_BITS);
     return key;
 }

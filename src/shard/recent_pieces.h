@@ -13,8 +13,8 @@ namespace belfry::shard {
 /// repeats them. Stores and span metrics deduplicate samples and spans themselves.
 class RecentPieces {
   public:
-    /// The hash of the record, with 32 of its bits replaced by a hash of the tenant.
-    [[nodiscard]] static Hash128 key_of(std::string_view tenant, std::string_view record);
+    /// The hash of a record's mark, with 32 of its bits replaced by a hash of the tenant.
+    [[nodiscard]] static Hash128 key_of(std::string_view tenant, std::string_view mark);
     [[nodiscard]] bool contains(const Hash128& key) const { return keys_.contains(key); }
     void add(const Hash128& key);
     /// After a deletion, lines that the tenant sends again are new.

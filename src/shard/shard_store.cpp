@@ -173,8 +173,9 @@ Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<con
 Status ShardStore::apply_logs(std::string_view payload) {
     const std::string_view tenant = codec::tenant_of_log_record(payload);
     if (codec::decode_if_log_deletion(payload)) recent_logs_.clear(tenant);
-    if (codec::mark_of_log_record(payload).empty()) return append(queue::Topic::logs, payload);
-    const Hash128 key = RecentPieces::key_of(tenant, payload);
+    const std::string_view mark = codec::mark_of_log_record(payload);
+    if (mark.empty()) return append(queue::Topic::logs, payload);
+    const Hash128 key = RecentPieces::key_of(tenant, mark);
     if (recent_logs_.contains(key)) return {};
     TRY(append(queue::Topic::logs, payload));
     recent_logs_.add(key);

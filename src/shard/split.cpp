@@ -154,6 +154,18 @@ void add_span_pieces(std::string_view tenant,
 /// Consecutive lines of one stream.
 using LineRun = model::LogLines::Stream;
 
+/// Omits the timestamps, because a retry gives new ones to lines without their own. The rest counts, because another node may move
+/// lines to other streams and so to other pieces.
+std::string mark_of(const model::LogLines& piece, Hash128 key) {
+    for (const model::LogLines::Stream& stream : piece.streams)
+        key.low = hash64(stream.labels, key.low + stream.line_count);
+    for (const model::LogLines::Line& line : piece.lines)
+        key.low = hash64(line.text, key.low + line.metadata_count);
+    for (const model::Label& label : piece.metadata)
+        key.low = hash64(label.value, hash64(label.name, key.low));
+    return ingest::encode_request_mark({&key, 1});
+}
+
 /// With a `key`, each piece gets a mark of its own, because the pieces of one request can have equal lines.
 void add_line_pieces(const model::LogLines& lines,
                      uint32_t shard,
@@ -166,7 +178,7 @@ void add_line_pieces(const model::LogLines& lines,
     size_t piece_bytes = 0;
     const auto flush = [&] {
         if (piece.lines.empty()) return;
-        const std::string mark = key ? ingest::encode_request_mark({&*key, 1}) : "";
+        const std::string mark = key ? mark_of(piece, *key) : "";
         if (key) ++key->high;
         out.emplace_back(shard, RecordKind::logs, codec::encode_log_lines(piece, mark));
         piece.clear();

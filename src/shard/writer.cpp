@@ -86,7 +86,9 @@ Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {
         const auto& logs = *static_cast<const codec::DecodedLogs*>(record.decoded.get());
         const std::string_view mark = codec::mark_of_log_record(record.payload);
         if (mark.empty() || !logs.retry_groups.keys.empty()) return split_lines(*logs.lines, logs.retry_groups, count);
-        return split_lines(*logs.lines, {.keys = {hash128(mark)}}, count);
+        // A file that is rewritten with the same lines has the same position again, so only the timestamps differ.
+        const Hash128 key = hash128(ingest::is_request_mark(mark) ? mark : std::string_view(record.payload));
+        return split_lines(*logs.lines, {.keys = {key}}, count);
     }
     if (codec::is_blob_record(record.payload)) {
         const codec::BlobRecord blob = TRY(codec::read_blob_record(record.payload));

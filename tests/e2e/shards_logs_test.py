@@ -11,9 +11,9 @@ from shards_rig import count_lines, own_backends, wait_for_shards
 
 
 def fluent_chunk(chunk_id, seconds):
-    """A message in Forward mode with ten events."""
+    """A message in Forward mode with ten events, the first without a timestamp."""
     text = lambda value: b"\xd9" + bytes([len(value)]) + value.encode()
-    event = lambda n: b"\x92\xce" + struct.pack(">I", seconds) + b"\x81" + text("log") + text(f"{chunk_id} {n}")
+    event = lambda n: b"\x92\xce" + struct.pack(">I", n and seconds) + b"\x81" + text("log") + text(f"{chunk_id} {n}")
     return b"\x93" + text("a") + b"\x9a" + b"".join(map(event, range(10))) + b"\x81" + text("chunk") + text(chunk_id)
 
 
