@@ -184,6 +184,27 @@ TEST_CASE_FIXTURE(Backups, "a prune keeps the newest backup without corrupt file
     CHECK(verify(intact).ok());
 }
 
+TEST_CASE_FIXTURE(Backups, "a prune keeps a restorable backup if the newest manifest is valid but wrong") {
+    const std::string intact = back_up(monday)->id;
+    const std::string newest = back_up(tuesday)->id;
+    BucketManifest manifest = read_bucket_manifest(client, newest).value();
+    SUBCASE("a name") {
+        manifest.files[1].name = "metrics/7.mdb";
+    }
+    SUBCASE("a size") {
+        --manifest.files[2].bytes;
+    }
+    SUBCASE("a missing entry") {
+        manifest.files.erase(manifest.files.begin());
+    }
+    SUBCASE("the checksum list") {
+        bucket.objects.at("chunks/" + manifest.files.back().chunks[0]).content[0] = '!';
+    }
+    bucket.objects.at("backups/" + newest + ".json").content = encode_bucket_manifest(manifest);
+    CHECK(prune(1)->removed.empty());
+    CHECK(list_backups(client)->front() == intact);
+}
+
 TEST_CASE_FIXTURE(Backups, "a prune deletes nothing if a manifest that stays is unreadable") {
     REQUIRE(back_up(monday).ok());
     bucket.objects.at("backups/" + back_up(tuesday)->id + ".json").content = "{";

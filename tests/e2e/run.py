@@ -54,6 +54,7 @@ ONE_SERVER = {
     "pxl_api_test": "a script runs on one node, which counts its own streams",
     "shards_test": "starts clusters itself",
     "shards_adoption_test": "starts sharded servers itself",
+    "shards_backup_test": "starts sharded servers itself",
     "shards_cache_test": "starts sharded servers itself",
     "shards_recovery_test": "starts sharded servers itself",
     "shards_logs_test": "starts sharded servers itself",

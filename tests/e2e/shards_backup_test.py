@@ -2,6 +2,8 @@
 import os
 import shutil
 import subprocess
+import threading
+import time
 
 from cluster_test import wait
 from fleet_rig import new_key
@@ -42,3 +44,18 @@ def test_a_lost_server_is_restored_from_its_scheduled_backup():
             status = server.request("GET", "/api/v1/belfry/keys", headers={"Authorization": "Bearer " + key})[0]
             check(status == 200, "the key was restored")
             check(stored_lines(server) == ["sharded"], stored_lines(server))
+
+
+def test_a_shutdown_during_a_prune_releases_the_lock():
+    with own_backends() as backends, Server(env=backends.env(count=1, backup_interval="2s", backups_kept=1)) as server:
+        pruning = threading.Event()
+
+        def delay_the_prune(method, key):
+            if method == "DELETE" and "cluster-backups/backups/" in key:
+                pruning.set()
+                time.sleep(5)
+
+        backends.bucket.fault = delay_the_prune
+        check(pruning.wait(60), "no prune has started")
+        server.stop()
+        check(not [key for key in backends.bucket.objects if "/locks/" in key], "the lock is left")

@@ -109,6 +109,29 @@ Result<std::string> read_chunk(s3::Client& bucket, const std::string& name, uint
                       bucket.options().url_of(chunk_key(name)));
 }
 
+/// Whether the manifest agrees with the backup's checksum list and with the bucket's listing. Downloads only that list.
+Result<bool> is_complete(s3::Client& bucket, const BucketManifest& manifest, const ChunkSizes& stored) {
+    std::map<std::string, uint64_t> sizes;
+    for (const BucketManifest::FileEntry& file : manifest.files) {
+        uint64_t bytes = 0;
+        for (const std::string& name : file.chunks)
+            if (const auto found = stored.find(name); found != stored.end()) bytes += found->second;
+        if (bytes != file.bytes || !sizes.emplace(file.name, bytes).second) return false;
+    }
+    if (sizes.extract(manifest.files.back().name).mapped() > datapath::CHECKSUMS_BYTES_MAX) return false;
+    std::string text;
+    for (const std::string& name : manifest.files.back().chunks) {
+        Result<std::string> chunk = read_chunk(bucket, name, manifest.chunk_bytes);
+        if (!chunk.ok() && chunk.error().code == Code::corrupt) return false;
+        text += TRY(std::move(chunk));
+    }
+    if (!text.starts_with(datapath::CHECKSUMS_HEADER)) return false;
+    std::map<std::string, uint64_t> listed;
+    for (const datapath::FileChecksum& file : TRY(datapath::parse_checksums(text)))
+        listed.emplace(file.name, file.bytes);
+    return listed == sizes;
+}
+
 Error no_backups(const s3::Client& bucket) {
     return make_error(Code::not_found, "there are no backups in {}", bucket.options().url_of(""));
 }
@@ -195,9 +218,6 @@ Result<PrunedBackups> prune_backups(s3::Client& bucket, Clock& clock, const Prun
     // The prefix may be mistyped, and its chunks may belong to another program.
     if (ids.empty()) return no_backups(bucket);
     const ChunkSizes stored = TRY(list_chunks(bucket, options.dry_run ? nullptr : &lock));
-    const auto has_all_chunks = [&](const BucketManifest::FileEntry& file) {
-        return std::ranges::all_of(file.chunks, [&](const std::string& name) { return stored.contains(name); });
-    };
     ChunkSizes unused = stored;
 
     PrunedBackups out;
@@ -211,13 +231,13 @@ Result<PrunedBackups> prune_backups(s3::Client& bucket, Clock& clock, const Prun
         }
         if (!options.dry_run) TRY(lock.keep());
         const BucketManifest manifest = TRY(read_bucket_manifest(bucket, id).context("nothing was pruned"));
-        const bool is_intact = !manifest.has_corrupt_files() && std::ranges::all_of(manifest.files, has_all_chunks);
-        if (is_old && !is_intact) {
+        if (!keeps_intact_backup && !manifest.has_corrupt_files())
+            keeps_intact_backup = TRY(is_complete(bucket, manifest, stored).context("nothing was pruned"));
+        if (is_old && !keeps_intact_backup) {
             out.removed.push_back(id);
             continue;
         }
         ++out.kept;
-        keeps_intact_backup = keeps_intact_backup || is_intact;
         for (const BucketManifest::FileEntry& file : manifest.files)
             for (const std::string& name : file.chunks)
                 unused.erase(name);

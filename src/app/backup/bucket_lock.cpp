@@ -9,6 +9,7 @@ namespace {
 constexpr std::string_view LOCKS = "locks/";
 constexpr std::string_view BACKUP_LOCK = "locks/backup-";
 constexpr std::string_view PRUNE_LOCK = "locks/prune-";
+constexpr int64_t RELEASE_TIMEOUT_MS = 3'000;
 
 }  // namespace
 
@@ -63,6 +64,17 @@ Status BucketLock::keep() {
     written_wall_ms_ = wall_ms;
     written_monotonic_ms_ = monotonic_ms;
     return {};
+}
+
+s3::Transport connect_for_locks(const s3::Options& options, Clock& clock, int cancel_fd) {
+    s3::Transport out = s3::connect_to(options, clock, cancel_fd);
+    out.send = [cancelable = out.send, plain = s3::connect_to(options, clock).send](const http::FetchRequest& request) {
+        if (request.method != "DELETE" || request.target.find(LOCKS) == std::string::npos) return cancelable(request);
+        http::FetchRequest release = request;
+        release.timeout_ms = RELEASE_TIMEOUT_MS;
+        return plain(release);
+    };
+    return out;
 }
 
 }  // namespace belfry::app

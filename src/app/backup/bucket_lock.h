@@ -48,4 +48,7 @@ class BucketLock {
     int64_t written_monotonic_ms_ = 0;
 };
 
+/// Like `s3::connect_to`, but a lock is still released after the cancellation, if the bucket responds quickly.
+[[nodiscard]] s3::Transport connect_for_locks(const s3::Options& options, Clock& clock, int cancel_fd);
+
 }  // namespace belfry::app

@@ -1,6 +1,7 @@
 #include "app/components/shard_backups.h"
 
 #include "app/backup/bucket_backups.h"
+#include "app/backup/bucket_lock.h"
 #include "base/log.h"
 #include "shard/shard_node.h"
 #include "shard/stats.h"
@@ -32,7 +33,7 @@ Status ShardBackupComponent::back_up_if_due() {
     s3::Options options = node_->bucket();
     options.prefix += "cluster-backups/";
     options.attempts_max = 3;
-    s3::Client bucket(options, clock, s3::connect_to(options, clock, aborted_->fd()));
+    s3::Client bucket(options, clock, connect_for_locks(options, clock, aborted_->fd()));
     const std::string from = new_backup_id(clock.now_ms() - config.backup_interval_ms);
     const std::string to = new_backup_id(clock.now_ms() + config.backup_interval_ms);  // later: from a wrong clock
     const std::vector<std::string> ids = TRY(list_backups(bucket));
