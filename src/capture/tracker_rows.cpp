@@ -20,8 +20,9 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
                                                       .latency = has("latency"),
                                                       .remote_upid = has("remote_upid"),
                                                       .column_count = schema.relation.size()});
-        const size_t first = table::find_field(schema.relation, "trace_role").value_or(layout.column_count);
-        for (size_t index = first; index < layout.column_count; ++index) {
+        // time_, upid, remote_addr, remote_port and trace_role are always there
+        layout.first_own = 5U + 2U * layout.local + layout.encrypted;
+        for (size_t index = layout.first_own; index < layout.column_count; ++index) {
             if (schema.relation[index].type != table::Type::string) continue;
             const bool has_size =
                 index + 1 < layout.column_count && schema.relation[index + 1].semantic == table::Semantic::bytes;
@@ -133,7 +134,7 @@ void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {
 std::span<table::Cell> ExchangeWriter::fill_row(const Layout& layout,
                                                 const Exchange& exchange,
                                                 const ExchangeSide& side) {
-    const size_t common_count = 5U + 2U * layout.local + layout.encrypted + layout.latency + 2U * layout.remote_upid;
+    const size_t common_count = layout.first_own + layout.latency + 2U * layout.remote_upid;
     INVARIANT(common_count + exchange.cells.size() == layout.column_count,
               "a parser gives one cell per column of its protocol");
     if (!texts_.empty()) texts_.clear();

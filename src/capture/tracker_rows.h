@@ -53,6 +53,7 @@ class ExchangeWriter final : public ExchangeSink {
         bool latency = false;
         bool remote_upid = false;
         size_t column_count = 0;
+        size_t first_own = 0;  // the first column that the parser fills
         std::vector<TextColumn> texts;
     };
 
