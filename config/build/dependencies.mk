@@ -86,7 +86,7 @@ $(RDKAFKA_SOURCE): | build/deps.stamp
 	  echo "$(RDKAFKA_SHA256)  $$archive" | sha256sum --check --quiet && tar xzf $$archive package/deps/librdkafka
 	@cp $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_mock}.h $(TP)/npm/package/deps/librdkafka/
 	@sed -i 's|="$$PWD/|="./|' $(TP)/npm/package/deps/librdkafka/mklove/modules/configure.base
-	@sed -i -f $(RDKAFKA_PATCH) $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_admin,_coord,_request}.c
+	@sed -i -f $(RDKAFKA_PATCH) $(TP)/npm/package/deps/librdkafka/src/rdkafka{,_admin,_broker,_coord,_request}.c
 	@mv $(TP)/npm/package/deps/librdkafka $(@D) && rm -rf $(TP)/npm && touch $@
 # The code that runs for every batch. The rest is compiled with -Og, which is faster to build.
 RDKAFKA_HOT := crc32c.o rdbuf.o $(patsubst %,rdkafka_%.o,broker buf fetcher msg msgset_reader msgset_writer op queue transport)

@@ -26,3 +26,7 @@ void rd_kafka_coord_reqs_scan(rd_kafka_t *rk) {\
 
 # If the coordinator is found after an admin request has timed out, returning an error releases the request a second time.
 /^rd_kafka_admin_coord_request(/,/^}/s/return RD_KAFKA_RESP_ERR__DESTROY;/{ rd_kafka_replyq_destroy(\&replyq); return RD_KAFKA_RESP_ERR_NO_ERROR; }/
+
+# An admin request that waits for a stopped broker asks for a connection after each failure, which cancels the backoff and
+# takes a whole core. Keep up to 100 ms of the backoff.
+s/^\( *rkb->rkb_ts_reconnect = \)0;$/\1RD_MIN(rkb->rkb_ts_reconnect, rd_clock() + 100 * 1000);/
