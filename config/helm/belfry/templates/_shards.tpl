@@ -7,6 +7,9 @@
 {{- end -}}
 - {name: BELFRY_SHARDS__BROKERS, value: {{ join "," .brokers | quote }}}
 - {name: BELFRY_SHARDS__BUCKET, value: {{ .bucket | quote }}}
+{{- if lt (int .count) 1 }}
+{{- fail "shards.count must be at least 1" }}
+{{- end }}
 - {name: BELFRY_SHARDS__COUNT, value: {{ .count | quote }}}
 - {name: BELFRY_SHARDS__ENDPOINT, value: {{ .endpoint | quote }}}
 - {name: BELFRY_SHARDS__REGION, value: {{ .region | quote }}}
