@@ -29,6 +29,8 @@ Result<std::unique_ptr<DataPath>> DataPath::open(const Environment& with,
     for (StoreComponent* store : path->stores_)
         TRY(store->open());
     TRY(path->open_span_metrics(with));
+    constexpr int64_t DELETION_DELAY_MS_MAX = 2'000;  // short, because a deletion may have to free a full disk
+    path->metrics_.before_erase([&self = *path] { self.settle_derived_metrics(DELETION_DELAY_MS_MAX); });
     return path;
 }
 
@@ -55,6 +57,12 @@ void DataPath::start() {
     metrics_.seed_dictionary();
     span_metrics_->start();
     is_started_ = true;
+}
+
+void DataPath::settle_derived_metrics(int64_t timeout_ms) {
+    logs_.topic_consumer().settle(timeout_ms);
+    logs_.write_counts();
+    span_metrics_->settle(timeout_ms);
 }
 
 void DataPath::add_status(api::StatusFacts& out) const {

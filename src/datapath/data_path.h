@@ -35,6 +35,8 @@ class DataPath {
     /// Once the stores have replayed the WAL. Writes may follow.
     void start();
     void add_status(api::StatusFacts& out) const;
+    /// Before a deletion of samples: a replay would otherwise write the span metrics and log counts again after it.
+    void settle_derived_metrics(int64_t timeout_ms);
     /// Of the stores and the span metrics. Without `with_head`, it has only what is in files. Any thread.
     [[nodiscard]] Status snapshot(const Layout& target, bool with_head);
     /// Flushes the stores and closes the WAL. No thread may be maintaining a store.

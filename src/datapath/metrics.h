@@ -42,6 +42,8 @@ class Metrics final : public StoreComponent {
     };
     /// Sends samples to the shards instead. Before the first sample.
     void redirect(Redirect to) { redirect_ = std::move(to); }
+    /// Before the first call of `erase`.
+    void before_erase(std::function<void()> prepare) { before_erase_ = std::move(prepare); }
     /// Gives the dictionary every series of the store. After the replay, and before the first sample.
     void seed_dictionary();
 
@@ -70,6 +72,7 @@ class Metrics final : public StoreComponent {
     std::shared_ptr<const ingest::LineSecrets> secrets_;  // null: redaction is disabled
     Forward forward_;
     Redirect redirect_;
+    std::function<void()> before_erase_;
 };
 
 }  // namespace belfry::datapath

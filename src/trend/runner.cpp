@@ -100,6 +100,31 @@ Status TrendRunner::copy_to(const std::string& path) {
     return write_file_atomically(parts_.files, path, TRY(read_file(parts_.files, parts_.path, FILE_BYTES_MAX)));
 }
 
+void TrendRunner::settle(int64_t timeout_ms) {
+    if (!running_) return;
+    std::unique_lock lock(mutex_);
+    settle_offset_ = parts_.queue.end_offset(TOPIC);
+    const uint64_t wanted = ++settles_wanted_;
+    lock.unlock();
+    consumer_->wake();
+    lock.lock();
+    checkpoint_written_.wait_for(lock, std::chrono::milliseconds(timeout_ms),
+                                 [&] { return settles_done_ >= wanted || stopping_; });
+}
+
+void TrendRunner::settle_when_wanted() {
+    std::unique_lock lock(mutex_);
+    const uint64_t wanted = settles_wanted_;
+    if (wanted == settles_done_ || !caught_up_ || position_ < settle_offset_) return;
+    lock.unlock();
+    if (parts_.watermark_ms != nullptr && *parts_.watermark_ms > time_ms_)
+        engine_.advance(time_ms_ = *parts_.watermark_ms);
+    save_when_due(0, true);
+    lock.lock();
+    settles_done_ = wanted;
+    checkpoint_written_.notify_all();
+}
+
 void TrendRunner::start() {
     running_ = true;
     thread_ = std::thread([this] {
@@ -152,6 +177,7 @@ void TrendRunner::run() {
                 engine_.advance(time_ms_ = asked_ms);
         }
         consumer_->applied_up_to(position_);
+        settle_when_wanted();
         const uint64_t wanted = copy_wanted_;
         if (saved_.counted < wanted && position_ >= wanted) save_when_due(0);
         save_when_due(consumer_->flush_wanted() ? SAVE_MS_MIN : parts_.config.save_ms);
@@ -180,14 +206,14 @@ void TrendRunner::take(const queue::Record& record) {
     marks_.add(record.time_ms, record.offset, position_);
 }
 
-void TrendRunner::save_when_due(int64_t pause_ms) {
+void TrendRunner::save_when_due(int64_t pause_ms, bool even_if_unmoved) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     if (abandoned_ || !caught_up_ || now_ms - saved_at_ms_ < pause_ms) return;
     const bool with_waiting_spans = parts_.watermark_ms != nullptr;
     const uint64_t waiting_from = std::max(marks_.after(time_ms_ - engine_.reach_ms()), saved_.read_from);
     const TrendEngine::Position position{.counted = position_,
                                          .read_from = with_waiting_spans ? position_ : waiting_from};
-    if (position == saved_) return;
+    if (position == saved_ && !even_if_unmoved) return;
     saved_at_ms_ = now_ms;
     if (Status saved = write_file_atomically(parts_.files, parts_.path, engine_.save(position, with_waiting_spans));
         saved.ok()) {

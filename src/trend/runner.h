@@ -44,6 +44,8 @@ class TrendRunner {
     void stop();
     /// Writes a checkpoint that includes all spans accepted so far to `path`, for a backup or a new node. Any thread.
     [[nodiscard]] Status copy_to(const std::string& path);
+    /// Waits for a checkpoint after which a replay repeats none of the samples so far. Any thread.
+    void settle(int64_t timeout_ms);
 
   private:
     explicit TrendRunner(Parts parts);
@@ -51,7 +53,8 @@ class TrendRunner {
     void run();
     void take(const queue::Record& record);
     void check_caught_up();
-    void save_when_due(int64_t pause_ms);
+    void settle_when_wanted();
+    void save_when_due(int64_t pause_ms, bool even_if_unmoved = false);
 
     const Parts parts_;
     TrendEngine engine_;
@@ -67,7 +70,10 @@ class TrendRunner {
     std::atomic<bool> stopping_{false};
     std::atomic<bool> abandoned_{false};    // samples were discarded, so the counts must not be saved
     std::atomic<uint64_t> copy_wanted_{0};  // a checkpoint is due as soon as the records below are counted
-    std::mutex mutex_;                      // guards checkpointed_ and stop_deadline_ms_
+    std::mutex mutex_;                      // guards the next five
+    uint64_t settle_offset_ = 0;
+    uint64_t settles_wanted_ = 0;
+    uint64_t settles_done_ = 0;
     int64_t stop_deadline_ms_ = INT64_MAX;
     uint64_t checkpointed_ = 0;  // `saved_.counted`, for other threads
     std::condition_variable checkpoint_written_;

@@ -67,6 +67,26 @@ def test_spans_are_counted_once_over_kill_9():
         check(float(buckets[0]["value"][1]) == sent, "all took 5 ms")
 
 
+def check_deleted_span_metrics_do_not_return(server, ready=lambda server: None):
+    def count(service, trace):
+        send(server, service, [span("GET /", trace=trace)])
+        wait_for(server, f'sum(traces_spanmetrics_calls_total{{service="{service}"}})', 1)
+
+    count("deleted", 1)
+    deletion = "/api/v1/admin/tsdb/delete_series?match[]=%7Bservice%3D%22deleted%22%7D"
+    check(server.request("POST", deletion, headers=server.admin())[0] == 204, "the deletion")
+    deleted_s = time.time()
+    server.kill()
+    ready(server.start())
+    count("kept", 2)
+    check(not server.query('traces_spanmetrics_calls_total{service="deleted"}[1h]', deleted_s), "the samples are back")
+
+
+def test_deleted_span_metrics_do_not_return_after_kill_9():
+    with Server(env=ENV) as server:
+        check_deleted_span_metrics_do_not_return(server)
+
+
 def test_a_call_is_paired_over_kill_9_and_shown_by_the_api():
     with Server(env=ENV) as s:
         began = time.time()
