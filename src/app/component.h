@@ -46,10 +46,11 @@ struct Shared {
     api::ServerFacts& server;                       // its addresses are known once the front door listens
     cluster::Leadership& leadership;                // whether this node leads its cluster; alone it always does
     const cluster::ClusterNode* cluster = nullptr;  // null: this server is alone
-    std::shared_ptr<ingest::kubernetes::NodePods> node_pods;  // see `node_pod_source`
-    const shard::ShardedMetrics* sharded_metrics = nullptr;   // null without shards
-    std::function<cluster::ShardHealth()> shard_health;       // empty without shards
-    std::set<const http::Route*> unproxied_routes;            // write routes that any node of a cluster serves
+    std::shared_ptr<ingest::kubernetes::NodePods> node_pods;            // see `node_pod_source`
+    const shard::ShardedMetrics* sharded_metrics = nullptr;             // null without shards
+    std::function<cluster::ShardHealth()> shard_health;                 // empty without shards
+    std::function<bool(std::string_view metric)> is_metric_incomplete;  // empty without shards
+    std::set<const http::Route*> unproxied_routes;  // write routes that any node of a cluster serves
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

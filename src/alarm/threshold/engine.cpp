@@ -256,10 +256,20 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
     return rings ? AlarmState::alarm : AlarmState::ok;
 }
 
+bool ThresholdEngine::lacks_samples_for(const AlarmRow& row, AlarmState state) const {
+    if (!parts_.is_incomplete) return false;
+    return std::ranges::any_of(definitions_[row.definition]->plans, [&](const std::unique_ptr<SubPlan>& plan) {
+        const bool is_final =
+            state == AlarmState::alarm ? plan->alarms_at_once : state == AlarmState::ok && plan->ok_at_once;
+        return !is_final && parts_.is_incomplete(plan->sub.metric);
+    });
+}
+
 void ThresholdEngine::combine(uint32_t alarm) {
     AlarmRow& row = alarms_[alarm];
     const auto state = combined(row);
     if (!state || *state == row.state) return;
+    if (lacks_samples_for(row, *state)) return announce_again(row);
     const AlarmState old = std::exchange(row.state, *state);
     row.told_ms = row.state_updated_ms = now_ms_;
     if (row.state == AlarmState::ok) row.acknowledged.reset();  // it was for this time

@@ -28,9 +28,12 @@ class ThresholdEngine {
   public:
     using LabelsOf =
         std::function<void(std::span<const model::HeadId>, const std::function<void(size_t, std::string_view)>&)>;
+    /// Whether samples of a metric are known to be missing for now. Its alarms then change only if more samples could not undo it.
+    using IsIncomplete = std::function<bool(std::string_view metric)>;
     struct Parts {
         ThresholdConfig config;
         std::function<std::string()> make_id;  // for alarms and events
+        IsIncomplete is_incomplete = nullptr;
     };
     explicit ThresholdEngine(Parts parts);
     ~ThresholdEngine();
@@ -146,6 +149,7 @@ class ThresholdEngine {
     void combine_marked();
     void combine(uint32_t alarm);
     [[nodiscard]] std::optional<model::AlarmState> combined(const AlarmRow& row) const;
+    [[nodiscard]] bool lacks_samples_for(const AlarmRow& row, model::AlarmState state) const;
     void schedule(uint32_t window);
     void judge_due(int64_t due_s, const std::vector<uint32_t>& due);
     void announce_again(const AlarmRow& row);

@@ -41,6 +41,7 @@ class ThresholdRunner {
         std::function<void(uint64_t offset)> wait_applied;
         /// False: a node of a cluster. It decides between `lead` and `follow` only.
         bool alone = true;
+        ThresholdEngine::IsIncomplete is_incomplete = nullptr;
     };
 
     /// Reads the windows' file and takes its place in the queue; decides nothing yet. Before `Queue::start_retention`.

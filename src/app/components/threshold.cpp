@@ -18,7 +18,11 @@ Status ThresholdComponent::open() {
                  .covered = [this] { return alarms_.store().covered(); },
                  .labels_of = [this](auto ids, const auto& visit) { metrics_.store().head_labels(ids, visit); },
                  .wait_applied = [this](uint64_t offset) { metrics_.wait_applied(offset); },
-                 .alone = shared_.leadership.alone()})
+                 .alone = shared_.leadership.alone(),
+                 .is_incomplete =
+                     [this](std::string_view metric) {
+                         return shared_.is_metric_incomplete && shared_.is_metric_incomplete(metric);
+                     }})
                 .context("open the threshold engine"));
     alarms_.listen_to_changes([this](const model::AlarmBatch& batch) { runner_->tell(batch); });
     return {};

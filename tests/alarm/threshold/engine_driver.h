@@ -18,8 +18,10 @@ struct EngineDriver {
         model::AlarmEvent event;
     };
 
-    explicit EngineDriver(ThresholdConfig config = {})
-        : engine({.config = config, .make_id = [this] { return fmt::format("id-{:03}", ++ids); }}) {
+    explicit EngineDriver(ThresholdConfig config = {}, ThresholdEngine::IsIncomplete is_incomplete = nullptr)
+        : engine({.config = config,
+                  .make_id = [this] { return fmt::format("id-{:03}", ++ids); },
+                  .is_incomplete = std::move(is_incomplete)}) {
         engine.advance(BASE_MS);
     }
 

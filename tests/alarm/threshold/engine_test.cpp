@@ -46,6 +46,19 @@ TEST_CASE("the first sample of an alarm counts if it arrives just after its minu
     CHECK(states("count(errors) < 5", 61) == "U");
 }
 
+TEST_CASE("an incomplete metric changes an alarm only if more samples could not undo it") {
+    bool is_incomplete = true;
+    EngineDriver driver({}, [&](std::string_view metric) { return is_incomplete && metric == "errors"; });
+    driver.define(EngineDriver::definition("count(errors, deterministic) > 1"));
+    driver.sample(1, "errors", 1);
+    driver.sample(2, "errors", 1);
+    driver.until(400);
+    CHECK(driver.states() == "O A@2");
+    is_incomplete = false;
+    driver.until(460);
+    CHECK(driver.states() == "O A@2 O@451");
+}
+
 TEST_CASE("an alarm is made once, says what it is for and names its metrics") {
     EngineDriver driver;
     auto definition = EngineDriver::definition("max(cpu) > 5 or max(mem) > 5", {"host"});
