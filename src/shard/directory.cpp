@@ -8,7 +8,7 @@ namespace belfry::shard {
 
 void fields(auto& wire, ShardReport& v) {
     wire(v.shard, v.epoch, v.is_open, v.offset, v.checkpoint_offset, v.checkpoint_ms, v.stored_bytes, v.error,
-         v.cached_bytes, v.saved_until_ms);
+         v.cached_bytes, v.saved_until_ms, v.lag_ms);
 }
 
 std::string NodeReport::encode() const {

@@ -23,6 +23,7 @@ struct ShardReport {
     uint64_t stored_bytes = 0;
     std::string error;
     uint64_t cached_bytes = 0;
+    int64_t lag_ms = 0;  // the age of the last applied record, while there are more
 };
 
 struct NodeReport {

@@ -88,10 +88,11 @@ Status ShardOwner::own() {
     const ShardTopic::Facts topic = TRY(parts_.topic.facts());
     s3::Options options = parts_.bucket;
     options.attempts_max = 3;  // the callers retry, and show the error meanwhile
+    s3::Client bucket(options, clock, s3::connect_to(options, clock, aborted_->fd()));
+    options.timeout_ms = BucketOrigin::TIMEOUT_MS;
     const auto connect = [options, &clock, aborted = aborted_] {
         return s3::Client(options, clock, s3::connect_to(options, clock, aborted->fd()));
     };
-    s3::Client bucket = connect();
     Checkpoints checkpoints({bucket, files, shard_, fmt::format("{}/{}", directory_, LOCAL_CHECKPOINT)});
     TRY(checkpoints.claim({parts_.node_name, topic.id, config_.count, config_.accept_data_loss})
             .context("shards.bucket"));
@@ -268,9 +269,12 @@ ShardReport ShardOwner::report() const {
     out.is_open = !progress.has_failed;
     out.offset = progress.offset;
     out.cached_bytes = cached_bytes_;
+    out.lag_ms = parts_.store.clock.now_ms() - consumer_->store().watermark_ms();
     if (!progress.error.empty()) out.error = progress.error;
     if (out.error.empty()) out.error = missing_object_;
     if (out.error.empty()) out.error = storage_error_;
+    if (out.error.empty() && consumer_->store().origin().is_unresponsive())
+        out.error = "downloads from shards.bucket time out; see the server log";
     if (out.error.empty()) out.error = consumer_->store().forwarding_error();
     return out;
 }

@@ -36,6 +36,12 @@ void PartitionReader::stop() {
     rd_kafka_topic_destroy(handle_);
 }
 
+void PartitionReader::seek(int64_t offset) {
+    stop();
+    offset_ = offset;
+    start();
+}
+
 // After repeated broker failures, librdkafka can stop fetching without an error.
 bool PartitionReader::has_stalled() {
     constexpr int64_t CHECK_INTERVAL_MS = 5'000;

@@ -23,6 +23,8 @@ class PartitionReader {
     /// `timeout`: Kafka has records that the client does not fetch, so the client is being replaced.
     /// A call with a timeout above 0 may close the client, so earlier messages must be destroyed first.
     [[nodiscard]] Result<kafka::ExternalMessage> poll(int timeout_ms);
+    /// Earlier messages must be destroyed first.
+    void seek(int64_t offset);
     /// Whether it has returned all records, as of the last fetch.
     [[nodiscard]] bool is_at_end() const { return is_at_end_; }
 

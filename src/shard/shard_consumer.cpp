@@ -23,14 +23,17 @@ std::string_view payload_of(const rd_kafka_message_t& message) {
 }  // namespace
 
 ShardConsumer::ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset)
-    : parts_(parts),
-      store_(std::move(store)),
-      // The last record is read again and compared.
-      progress_{.offset = offset > 0 && store_->last_record().offset == offset - 1 ? offset - 1 : offset},
-      thread_([this] { run(); }) {}
+    : parts_(parts), store_(std::move(store)), progress_{.offset = first_offset_to_read(offset)}, thread_([this] {
+          run();
+      }) {}
 
 ShardConsumer::~ShardConsumer() {
     stop();
+}
+
+// The last record is read again and compared.
+int64_t ShardConsumer::first_offset_to_read(int64_t next) const {
+    return next > 0 && store_->last_record().offset == next - 1 ? next - 1 : next;
 }
 
 void ShardConsumer::stop() {
@@ -70,7 +73,7 @@ Status ShardConsumer::seek_past_gap() {
     const int64_t offset = progress().offset;
     ShardStore::LastRecord& last = store_->last_record();
     int64_t next = TRY(parts_.topic.start_offset(parts_.shard));
-    const bool has_only_last_expired = offset == last.offset && next == offset + 1;
+    const bool has_only_last_expired = last.offset >= 0 && last.offset >= offset - 1 && next == last.offset + 1;
     if (!has_only_last_expired) {
         if (!parts_.config.accept_data_loss) return make_error(Code::not_found, "records are lost");
         // Kafka has lost the end of the partition and reuses its offsets. The records before that were applied.
@@ -88,16 +91,29 @@ Status ShardConsumer::seek_past_gap() {
 
 Status ShardConsumer::consume() {
     PartitionReader reader(parts_.topic, parts_.fetcher, parts_.clock, parts_.config.topic, parts_.shard,
-                           progress().offset);
+                           first_offset_to_read(progress().offset));
+    std::optional<int32_t> leader_epoch;  // the newest so far
     while (!is_stopping_) {
         std::vector<kafka::ExternalMessage> messages;
         size_t bytes = 0;
+        bool has_new_leader = false;
         Result<kafka::ExternalMessage> next = reader.poll(CONSUME_POLL_MS);
         for (; next.ok() && *next; next = reader.poll(0)) {
+            const int32_t epoch = rd_kafka_message_leader_epoch(next->get());
+            has_new_leader = leader_epoch && epoch > *leader_epoch;
+            if (has_new_leader || !leader_epoch) leader_epoch = epoch;
+            if (has_new_leader) break;
             bytes += messages.emplace_back(std::exchange(*next, nullptr))->len;
             if (bytes >= CONSUME_BATCH_BYTES) break;
         }
         TRY(apply_all(messages));
+        if (has_new_leader) {
+            // After an unclean election, the new leader has other records at the offsets that were applied.
+            next->reset();
+            messages.clear();
+            reader.seek(first_offset_to_read(progress().offset));
+            continue;
+        }
         if (!next.ok() && next.error().code == Code::not_found) return next.take_error();
         if (!next.ok() && next.error().code == Code::timeout) set_error(next.error().message);
         if (!next.ok())  // librdkafka retries

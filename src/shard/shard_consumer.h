@@ -45,6 +45,7 @@ class ShardConsumer {
     [[nodiscard]] const ShardStore& store() const { return *store_; }
 
   private:
+    [[nodiscard]] int64_t first_offset_to_read(int64_t next) const;
     void run();
     /// `not_found`: Kafka has deleted the next record, or has lost records that were applied.
     [[nodiscard]] Status consume();

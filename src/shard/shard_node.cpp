@@ -16,6 +16,8 @@ namespace {
 constexpr int64_t TOPIC_CHECK_INTERVAL_MS = 5'000;
 constexpr int64_t JOIN_GRACE_MS = 20'000;    // a rebalance can wait for a session timeout and for handovers
 constexpr int64_t CATCH_UP_WAIT_MS = 2'000;  // of a query, for a shard to apply what was acknowledged
+// Below the default of alarms.delay, and long enough for a shard to write the metrics of the records that it has replayed.
+constexpr int64_t DERIVED_LAG_MS_MAX = 20'000;
 
 LogLimiter local_deletion_log;
 
@@ -100,7 +102,7 @@ ShardNode::ShardNode(Parts parts,
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
       writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
       owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
-                             [this](const ingest::WireBatch& batch) { writer_.replicate_derived(batch); }},
+                             std::bind_front(&ShardWriter::replicate_derived, &writer_)},
                    .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
                    .local = parts_.local,
                    .catalog = parts_.catalog,
@@ -360,11 +362,24 @@ void ShardNode::tick_report() {
     }
     directory_.update(self_, std::move(report));
     std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
+    const bool is_behind = std::ranges::any_of(shards, [this](uint32_t shard) {
+        const auto owner = directory_.find(shard);
+        return !owner || !owner->report.is_open || owner->report.lag_ms > DERIVED_LAG_MS_MAX;
+    });
+    if (is_behind)
+        complete_from_ms_ = INT64_MAX;
+    else if (complete_from_ms_ == INT64_MAX)
+        complete_from_ms_ = parts_.clock.monotonic_ms() + DERIVED_LAG_MS_MAX;
     if (reader_.earlier_data() == ADOPTED_SHARD) shards.push_back(ADOPTED_SHARD);
     shards_unavailable.set(static_cast<double>(std::ranges::count_if(shards, [this](uint32_t shard) {
         const auto owner = directory_.find(shard);
         return !owner || !owner->report.is_open;
     })));
+}
+
+bool ShardNode::is_incomplete(std::string_view metric) const {
+    const bool is_derived = metric == "log.error" || metric == "log.warn" || metric.starts_with("traces_");
+    return is_derived && parts_.clock.monotonic_ms() < complete_from_ms_;
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {

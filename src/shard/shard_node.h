@@ -80,6 +80,9 @@ class ShardNode {
     /// Stays true in an outage of Kafka or the bucket, which affects all nodes alike.
     [[nodiscard]] bool is_writable() const { return topic_->check_writable().ok(); }
 
+    /// Whether the metric is one that the shards derive from spans or lines, and a shard is unavailable or behind.
+    [[nodiscard]] bool is_incomplete(std::string_view metric) const;
+
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;
 
@@ -113,6 +116,8 @@ class ShardNode {
     const ShardOwner::Parts owner_parts_;
     int64_t next_topic_check_ms_ = 0;  // of `tick_topic`; monotonic
     int64_t join_deadline_ms_ = 0;     // likewise
+
+    std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
 
     std::mutex adopt_mutex_;       // keeps the stages in order
     std::mutex assignment_mutex_;  // held while an assignment is applied; guards the next

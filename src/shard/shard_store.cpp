@@ -90,10 +90,11 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     auto wal = TRY(queue::Queue::open(std::move(log), parts.clock, parts.config.queue));
     TRY(ForwardBacklog(parts.files, *wal, out->layout_.forward()).replay());
     // Several shards count the same service, so each needs series of its own.
-    const auto label_derived = [shard, observe = parts.on_derived_samples](const ingest::MetricSink& sink) {
-        const auto write = [sink, observe](const ingest::WireBatch& batch) {
+    const auto label_derived = [shard, observe = parts.on_derived_samples,
+                                opened_ms = parts.clock.now_ms()](const ingest::MetricSink& sink) {
+        const auto write = [sink, observe, opened_ms](const ingest::WireBatch& batch) {
             Result<ingest::WriteOutcome> outcome = sink(batch);
-            if (outcome.ok() && observe) observe(batch);
+            if (outcome.ok() && observe) observe(batch, opened_ms);
             return outcome;
         };
         return cluster::with_label(write, SHARD_LABEL, shard_name(shard));
@@ -197,6 +198,7 @@ Result<size_t> ShardStore::apply(std::span<const std::string_view> records) {
 Status ShardStore::apply_sample_deletion(std::string_view payload) {
     model::MetricDeletion deletion;
     TRY(WireReader(payload).read(deletion));
+    path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
     TRY(path_->metrics().writer().erase(deletion.tenant, deletion.matchers, deletion.range));
     return {};
 }

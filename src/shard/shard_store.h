@@ -22,8 +22,8 @@ class ShardStore {
         Clock& clock;
         const config::Config& config;  // with this shard's share of the limits
         const store::MetricStoreConfig& metric_store;
-        /// Also receives the span metrics and log counts, which carry `SHARD_LABEL`.
-        std::function<void(const ingest::WireBatch&)> on_derived_samples;
+        /// Also receives the span metrics and log counts, which carry `SHARD_LABEL`, and the time at which the shard was opened.
+        std::function<void(const ingest::WireBatch&, int64_t opened_ms)> on_derived_samples;
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
@@ -65,6 +65,7 @@ class ShardStore {
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
     /// Empty unless a store has corrupt files, its maintenance keeps failing, or it has just dropped samples.
     [[nodiscard]] std::string storage_error() const;
+    [[nodiscard]] const BucketOrigin& origin() const { return *origin_; }
     /// Empty if all destinations accept their data.
     [[nodiscard]] std::string forwarding_error() const;
 

@@ -267,6 +267,7 @@ bool ShardTopic::refresh() {
     const std::optional<Facts> known = facts_;
     const bool was_usable = !problem_;
     lock.unlock();
+    const auto client = producer();
     Result<Facts> found = describe();
     // The request may have gone to the one broker that is stopping.
     if (was_usable && !found.ok() && found.error().code == Code::try_again) found = describe();
@@ -283,6 +284,10 @@ bool ShardTopic::refresh() {
                            found.error().message);
     lock.lock();
     is_missing_ = is_missing;
+    // A client that has missed a change of brokers keeps sending its requests to one that is gone.
+    constexpr uint64_t TIMEOUTS_PER_CLIENT = 2;
+    refresh_timeouts_ = !found.ok() && found.error().code == Code::try_again ? refresh_timeouts_ + 1 : 0;
+    if (refresh_timeouts_ > 0 && refresh_timeouts_ % TIMEOUTS_PER_CLIENT == 0) timed_out_producer_ = client.get();
     if (found.ok()) {
         facts_ = *std::move(found);
         problem_.reset();

@@ -81,6 +81,7 @@ class ShardTopic {
     std::optional<Error> problem_ = Error(Code::unavailable, "connecting to Kafka (shards.brokers)");
     bool has_changed_ = false;
     bool is_missing_ = false;
+    uint64_t refresh_timeouts_ = 0;  // in a row
     kafka::HandshakeError handshake_error_;
     std::string write_error_;
     int64_t write_error_until_ms_ = INT64_MIN;  // monotonic

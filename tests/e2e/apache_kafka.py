@@ -43,7 +43,12 @@ def start_kafka(jars, data, port, scram=None, **more):
     quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
     format_it = ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", file, *users]
     subprocess.run([*java, *format_it], check=True, **quiet)
-    return subprocess.Popen([*java, "kafka.Kafka", file], **quiet)
+    return restart_kafka(jars, data)
+
+
+def restart_kafka(jars, data):
+    command = ["java", "-Xmx1g", "-cp", jars + "/*", "kafka.Kafka", data + "/server.properties"]
+    return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 def wait_for(port, server):

@@ -1,4 +1,5 @@
 """The local disk as a cache of the bucket. shards_kafka.py runs the `check_` function against real servers."""
+import concurrent.futures
 import glob
 import os
 import random
@@ -177,6 +178,29 @@ def test_late_spans_of_evicted_traces_do_not_wait_for_the_bucket():
             check(len(lines_of(server, '{app="a"}')) == 1, "a new line")
         finally:
             recovered.set()
+
+
+def test_queries_that_wait_for_a_hanging_bucket_do_not_block_the_others():
+    with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
+        wait_for_shards(server)
+        old_ns = (NOW_S - 2 * 86_400) * 10**9
+        push(server, {"app": "old"}, [[str(old_ns + n), random.randbytes(500).hex()] for n in range(1_000)])
+        wait("eviction", lambda: server.counter("belfry_shard_cache_evictions_total") > 0)
+        server.write([({"__name__": "recent"}, [(NOW_S * 1000, 1)])])
+        recovered = threading.Event()
+        backends.bucket.fault = lambda method, key: recovered.wait() and None if method == "GET" else None
+        params = {"query": '{app="old"}', "start": NOW_S - 3 * 86_400}
+        read_old = lambda *_: get(server, "/loki/api/v1/query_range", **params)[0]
+        with concurrent.futures.ThreadPoolExecutor(12) as threads:
+            try:
+                check(set(threads.map(read_old, range(12))) == {503}, "uncached data is unavailable")
+                wait("the cause is reported", lambda: "time out" in status_text(server))
+                waiting = [threads.submit(read_old) for _ in range(12)]
+                wait("all but one fail without a request", lambda: sum(not one.done() for one in waiting) <= 1)
+                check(server.query("recent", NOW_S), "cached data is available")
+            finally:
+                recovered.set()
+        wait("the recovery", lambda: read_old() == 200 and not status_text(server))
 
 
 def test_a_takeover_serves_the_last_hour_without_the_older_files():

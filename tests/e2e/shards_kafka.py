@@ -20,6 +20,7 @@ import shards_adoption_test
 import shards_cache_test
 import shards_capacity
 import shards_checkpoint_faults
+import shards_election
 import shards_golden
 import shards_outages
 import shards_test
@@ -225,6 +226,7 @@ def main(weed, jars, rounds=20, only=""):
         "TLS and SCRAM": check_a_large_request_over_tls_and_scram,
         "topic changes": lambda backends: check_changes_of_the_topic_are_reported(backends, jars),
         "unwritable topic": lambda backends: check_an_unwritable_topic_is_reported(backends, jars),
+        "unclean election": lambda backends: shards_election.check_reused_offsets_are_reported(backends, jars),
         "empty broker": lambda backends: check_recovery_from_an_empty_broker(backends, jars),  # must be last
     }
     checks = {name: run for name, run in checks.items() if re.search(only, name)}

@@ -4,10 +4,12 @@ import socket
 import struct
 import time
 
+from alarms_test import call
 from cluster_test import wait
 from harness import Server, check
 from logs_test import push
 from shards_rig import count_lines, own_backends, wait_for_shards
+from trends_test import check_deleted_span_metrics_do_not_return
 
 
 def fluent_chunk(chunk_id, seconds):
@@ -65,3 +67,53 @@ def test_syslog_lines_are_stored_once_although_their_write_timed_out():
             send("last")
             wait("the last line", lambda: count("last") == 1)
             check(count("delayed") == 1, f"{count('delayed')} copies")
+
+
+def test_deleted_log_counts_do_not_return_in_a_replay():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+        counted = lambda: {series["metric"]["component"] for series in server.query('{"log.error"}[1h]')}
+
+        def log_error(service):
+            line = [[str(time.time_ns() - 10**9), "failed"]]
+            wait("an accepted write", lambda: push(server, {"service_name": service, "level": "error"}, line)[0] == 204)
+            wait("the count", lambda: service in counted())
+
+        wait_for_shards(server)
+        log_error("deleted")
+        deletion = "/api/v1/admin/tsdb/delete_series?match[]=%7Bcomponent%3D%22deleted%22%7D"
+        check(server.request("POST", deletion, headers=server.admin())[0] == 204 and not counted(), "the deletion")
+        server.kill()
+        wait_for_shards(server.start())
+        log_error("kept")
+        check(counted() == {"kept"}, counted())
+
+
+def test_deleted_span_metrics_do_not_return_in_a_replay():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+        wait_for_shards(server)
+        check_deleted_span_metrics_do_not_return(server, wait_for_shards)
+
+
+def test_a_threshold_alarm_does_not_count_replayed_lines_again():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+
+        def log_errors(count):
+            lines = [[str(time.time_ns() - n * 10**6), "failed"] for n in range(count)]
+            wait("an accepted write", lambda: push(server, {"app": "a", "level": "error"}, lines)[0] == 204)
+
+        states = lambda: {one["name"]: one["state"] for one in call(server, "GET", "/api/v1/belfry/alarms")["alarms"]}
+        wait_for_shards(server)
+        for limit in (10, 11, 12):
+            expression = f"count(log.error, deterministic, 3600) >= {limit}"
+            call(
+                server, "POST", "/api/v1/belfry/alarm-definitions", {"name": str(limit), "expression": expression}, 201
+            )
+        time.sleep(2)  # until the definitions are active
+        wait("a time at which no window begins", lambda: 1 < time.time() % 60 < 45)
+        log_errors(10)
+        wait("the first alarm", lambda: states().get("10") == "ALARM")
+        server.kill()
+        wait_for_shards(server.start())
+        log_errors(1)
+        wait("the second alarm", lambda: states()["11"] == "ALARM")
+        check(states()["12"] == "OK", states())

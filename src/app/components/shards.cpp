@@ -45,6 +45,7 @@ Status ShardComponent::open() {
                                         .changes = catalog_.changes(),
                                         .links = is_clustered ? &node_context(shared_).links() : nullptr}));
     shared_.sharded_metrics = &node_->metrics();
+    shared_.is_metric_incomplete = [this](std::string_view metric) { return node_->is_incomplete(metric); };
     shared_.shard_health = [this] {
         return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value())};
     };

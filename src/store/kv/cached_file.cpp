@@ -81,7 +81,11 @@ Status CachedFile::load(uint64_t offset, uint64_t bytes) {
         if (is_opening_) is_in_stub_[page] = true;
         if (check_page(page)) continue;
         if (cached_only_scopes > 0) return make_error(Code::try_again, "the data is not cached");
-        const std::lock_guard lock(fetch_mutex_);
+        std::unique_lock lock(fetch_mutex_, std::try_to_lock);
+        if (!lock) {
+            TRY(origin_.check_available());
+            lock.lock();
+        }
         is_stub_ = false;
         if (!is_present_[page]) TRY(fetch_pages(page, end));
     }

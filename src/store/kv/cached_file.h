@@ -22,6 +22,8 @@ class Origin {
     /// A range of the file that is at `path` locally; empty if the origin has no copy yet. Errors have transient codes, so that
     /// no reader takes them for corruption.
     [[nodiscard]] virtual Result<std::string> read(const std::string& path, uint64_t offset, uint64_t bytes) = 0;
+    /// Fails if a read would fail at once, so that a reader does not first wait for another one's request.
+    [[nodiscard]] virtual Status check_available() const = 0;
     /// Whether the local file has only its size, and not even its stub.
     [[nodiscard]] virtual bool is_placeholder(const std::string& path) const = 0;
     /// Replaces a placeholder with a file that can be opened. Errors are as for `read`.
