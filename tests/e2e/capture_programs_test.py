@@ -1,10 +1,12 @@
 """Capture of real clients and servers: each request appears once per side. capture_clients.py has the heavier ones."""
 import concurrent.futures
 import contextlib
+import ctypes
 import http.client
 import json
 import os
 import select
+import shutil
 import socket
 import ssl
 import sys
@@ -279,6 +281,23 @@ def test_openssl_plaintext_on_both_sides():
             list(threads.map(lambda _: get(*PATHS), range(4)))
         for side in check_http(server, f"{on_port(8080)} and df.req_path != '/warmup'", ECHOES * 4):
             check(all(row["encrypted"] for row in side), side)
+
+
+@in_namespace
+def test_openssl_plaintext_of_a_process_that_loads_a_second_copy():
+    def get(path):
+        connection = http.client.HTTPSConnection("127.0.0.1", 8080, context=ssl._create_unverified_context())
+        return connection.request("GET", path) or connection.getresponse().read()
+
+    with open("/proc/self/comm") as own_name, open("/proc/self/maps") as maps:
+        selected = f"capture.tls_processes={own_name.read().strip()}"
+        library = next(line.split()[-1] for line in maps if "/libssl" in line)
+    with certificate_directory() as directory, node_server("https", directory):
+        ctypes.CDLL(shutil.copy(library, f"{directory}/libssl-copy.so"))
+        with CaptureServer(selected) as server:
+            wait_for_uprobes(server, lambda: get("/warmup"))
+            get("/ok")
+            server.exactly(1, "http_events", "df.req_path == '/ok'")
 
 
 @in_namespace

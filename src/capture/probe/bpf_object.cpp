@@ -162,9 +162,8 @@ Result<UprobeLink> BpfObject::attach_uprobe(const char* program, const UprobeTar
     bpf_uprobe_opts options{};
     options.sz = sizeof(options);
     options.retprobe = target.on_return;
-    options.func_name = target.function.empty() ? nullptr : target.function.c_str();
-    bpf_link* link =
-        bpf_program__attach_uprobe_opts(find_program(program), pid, target.path.c_str(), target.offset, &options);
+    const uint64_t offset = TRY(uprobe_file_offset(target));  // libbpf can take an imported function for a defined one
+    bpf_link* link = bpf_program__attach_uprobe_opts(find_program(program), pid, target.path.c_str(), offset, &options);
     return UprobeLink{.perf_event = TRY(checked_link(link, program))};
 }
 

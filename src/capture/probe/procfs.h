@@ -13,7 +13,7 @@ namespace belfry::capture {
 [[nodiscard]] std::string_view procfs_value(std::string_view text, std::string_view prefix);
 /// 0 if `text` does not start with a hexadecimal number.
 [[nodiscard]] uint64_t procfs_hex(std::string_view text);
-/// Follows symbolic links; 0 if the file is missing or inaccessible.
+/// Follows symbolic links; 0, with `errno` set, if the file is missing or inaccessible.
 [[nodiscard]] uint64_t inode_of_path(const std::string& path);
 /// In clock ticks since boot; 0 if the process has exited.
 [[nodiscard]] uint64_t start_ticks_of(uint32_t pid);

@@ -65,6 +65,7 @@ Result<Scope> Scope::resolve(const std::vector<std::string>& entries) {
         } else if (entry == "netns") {
             scope.netns_inode_ = inode_of_path("/proc/thread-self/ns/net");
             if (scope.netns_inode_ == 0) return errno_error("capture.scope: read /proc/thread-self/ns/net", errno);
+            scope.netns_file_inode_ = inode_of_path("/proc/thread-self/net/dev");
         } else {
             scope.cgroups_.push_back(TRY(resolve_cgroup(entry)));
         }
@@ -77,8 +78,14 @@ Result<Scope> Scope::resolve(const std::vector<std::string>& entries) {
 bool Scope::contains(uint32_t pid) const {
     if (pid == 0 || pid == static_cast<uint32_t>(::getpid())) return false;
     if (host_) return true;
-    if (netns_inode_ != 0 && inode_of_path(fmt::format("/proc/{}/ns/net", pid)) == netns_inode_) return true;
-    return !cgroups_.empty() && cgroups_contain(pid);
+    return (netns_inode_ != 0 && netns_contains(pid)) || (!cgroups_.empty() && cgroups_contain(pid));
+}
+
+bool Scope::netns_contains(uint32_t pid) const {
+    const uint64_t inode = inode_of_path(fmt::format("/proc/{}/ns/net", pid));
+    if (inode != 0 || errno != EACCES) return inode == netns_inode_;
+    // For another user's process, that link needs CAP_SYS_PTRACE. Each namespace also has files of its own, which do not.
+    return netns_file_inode_ != 0 && inode_of_path(fmt::format("/proc/{}/net/dev", pid)) == netns_file_inode_;
 }
 
 bool Scope::cgroups_contain(uint32_t pid) const {

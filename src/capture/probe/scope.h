@@ -37,10 +37,12 @@ class Scope {
     static constexpr size_t CGROUPS_MAX = 256;
 
   private:
+    [[nodiscard]] bool netns_contains(uint32_t pid) const;
     [[nodiscard]] bool cgroups_contain(uint32_t pid) const;
 
     bool host_ = false;
     uint64_t netns_inode_ = 0;
+    uint64_t netns_file_inode_ = 0;
     std::vector<Cgroup> cgroups_;
 };
 

@@ -28,22 +28,25 @@ constexpr std::array<OpenSslHook, 5> OPENSSL_HOOKS = {{
     {"SSL_write_ex", "ssl_write_ex", true, false},
 }};
 
-/// The process's libssl, or else its executable, which may link OpenSSL statically. These paths also reach files in
-/// containers and files that an upgrade has replaced.
-std::string openssl_path_of(uint32_t pid) {
+/// The executable, which may link OpenSSL statically, and each libssl, by device and inode. A Python package can bring its own
+/// copy. These paths also reach files in containers and files that an upgrade has replaced.
+std::map<std::string, std::string> openssl_candidates_of(uint32_t pid) {
+    std::map<std::string, std::string> out = {{"", fmt::format("/proc/{}/exe", pid)}};
     const std::string maps = ingest::host::read_small_file(fmt::format("/proc/{}/maps", pid));
     for (const std::string_view line : split_nonempty(maps, '\n')) {
         const std::string_view file = line.substr(line.rfind('/') + 1);
         if (!file.starts_with("libssl.so") && !file.starts_with("libssl-")) continue;
-        return fmt::format("/proc/{}/map_files/{:x}-{:x}", pid, procfs_hex(line),
-                           procfs_hex(line.substr(line.find('-') + 1)));
+        const std::vector<std::string_view> fields = split_nonempty(line, ' ');
+        if (fields.size() < 5) continue;
+        out.emplace(fmt::format("{} {}", fields[3], fields[4]),
+                    fmt::format("/proc/{}/map_files/{:x}-{:x}", pid, procfs_hex(line),
+                                procfs_hex(line.substr(line.find('-') + 1))));
     }
-    return fmt::format("/proc/{}/exe", pid);
+    return out;
 }
 
-std::string tls_process_identity(uint32_t pid, const std::string& openssl_path) {
-    return fmt::format("{} {} {}", start_ticks_of(pid), inode_of_path(fmt::format("/proc/{}/exe", pid)),
-                       inode_of_path(openssl_path));
+std::string tls_process_identity(uint32_t pid) {
+    return fmt::format("{} {}", start_ticks_of(pid), inode_of_path(fmt::format("/proc/{}/exe", pid)));
 }
 
 }  // namespace
@@ -86,10 +89,7 @@ Result<std::vector<UprobeLink>> TlsProbes::attach(uint32_t pid, const std::strin
         // The return probe comes first, so that no call is entered without being left.
         UprobeTarget target{.pid = pid, .path = path, .function = hook.function, .on_return = hook.needs_return};
         auto link = object_.attach_uprobe(hook.needs_return ? RETURN_PROGRAM : hook.program, target);
-        if (!link && link.error().code == Code::not_found) {
-            if (!hook.required) continue;
-            return make_error(Code::not_found, "it has not loaded OpenSSL: {} was not found", hook.function);
-        }
+        if (!link && link.error().code == Code::not_found && !hook.required) continue;
         links.push_back(TRY(std::move(link)));
         target.on_return = false;
         if (hook.needs_return) links.push_back(TRY(object_.attach_uprobe(hook.program, target)));
@@ -103,31 +103,44 @@ void TlsProbes::update() {
     release_all_except(pids);
     const auto is_attached = [](const auto& entry) { return !entry.second.links.empty(); };
     for (const uint32_t pid : pids) {
-        const std::string path = openssl_path_of(pid);
-        std::string identity = tls_process_identity(pid, path);
+        std::string identity = tls_process_identity(pid);
         Process& process = processes_[pid];
-        if (process.identity == identity) continue;
-        process = {};
-        if (static_cast<size_t>(std::count_if(processes_.begin(), processes_.end(), is_attached)) >= PROCESSES_MAX) {
-            process.problem = fmt::format("the limit of {} processes is reached", PROCESSES_MAX);
-            continue;
+        if (process.identity != identity) {
+            process = {};
+            if (std::ranges::count_if(processes_, is_attached) >= static_cast<ptrdiff_t>(PROCESSES_MAX)) {
+                process.problem = fmt::format("the limit of {} processes is reached", PROCESSES_MAX);
+                continue;
+            }
+            process.identity = std::move(identity);
         }
-        process.identity = std::move(identity);
-        if (auto links = attach(pid, path))
-            process.links = std::move(*links);
-        else
+        attach_new_files(pid, process);
+    }
+}
+
+void TlsProbes::attach_new_files(uint32_t pid, Process& process) const {
+    for (const auto& [file, path] : openssl_candidates_of(pid)) {
+        if (!process.files.insert(file).second) continue;
+        Result<std::vector<UprobeLink>> links = attach(pid, path);
+        if (links.ok())
+            std::ranges::move(*links, std::back_inserter(process.links));
+        else if (!file.empty() && inode_of_path(path) == 0 && errno == ENOENT)
+            process.files.erase(file);  // the loader was still changing its mappings
+        else if (links.error().code != Code::not_found)
             process.problem = links.error().message;
     }
 }
 
 std::string TlsProbes::problem() const {
     if (processes_.empty()) return "no process in the scope matches capture.tls_processes";
-    const auto has_problem = [](const auto& entry) { return !entry.second.problem.empty(); };
+    const auto has_problem = [](const auto& entry) {
+        return !entry.second.problem.empty() || entry.second.links.empty();
+    };
     const auto first = std::find_if(processes_.begin(), processes_.end(), has_problem);
     if (first == processes_.end()) return "";
     return fmt::format("{} of {} matching processes are not traced; PID {}: {}",
                        std::count_if(processes_.begin(), processes_.end(), has_problem), processes_.size(),
-                       first->first, first->second.problem);
+                       first->first,
+                       first->second.problem.empty() ? "it has not loaded OpenSSL" : first->second.problem);
 }
 
 }  // namespace belfry::capture

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,17 +29,20 @@ class TlsProbes {
     /// The BPF programs that only this class attaches.
     [[nodiscard]] static std::vector<std::string> programs();
     static constexpr const char* RETURN_PROGRAM = "ssl_return";
-    static constexpr size_t PROCESSES_MAX = 64;  // each holds 18 file descriptors
+    static constexpr size_t PROCESSES_MAX = 64;  // each holds 18 file descriptors per copy of OpenSSL
 
   private:
     struct Process {
-        std::string identity;  // changes on exec, when libssl is loaded, and when the PID is reused
+        std::string identity;         // changes on exec, and when the PID is reused
+        std::set<std::string> files;  // those that were searched for OpenSSL
         std::vector<UprobeLink> links;
         std::string problem;
     };
 
     void release_all_except(const std::vector<uint32_t>& pids);
     [[nodiscard]] bool is_selected(uint32_t pid) const;
+    void attach_new_files(uint32_t pid, Process& process) const;
+    /// `not_found` if the file has no OpenSSL.
     [[nodiscard]] Result<std::vector<UprobeLink>> attach(uint32_t pid, const std::string& path) const;
 
     const BpfObject& object_;
