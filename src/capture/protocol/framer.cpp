@@ -90,6 +90,13 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
     end_skipping(sink);
     Framer& framer = sender == Sender::client ? client_ : server_;
     Chunk rest = chunk;
+    bool& is_searching = is_searching_[static_cast<size_t>(sender)];
+    if (is_searching) {
+        const size_t begin = find_frame(sender, rest.bytes);
+        if (begin == std::string_view::npos) return state_;
+        rest.bytes.remove_prefix(begin);
+        is_searching = false;
+    }
     Frame frame;
     Framer::Step step = Framer::Step::frame;
     while ((step = framer.next(*this, rest, frame)) == Framer::Step::frame) {
@@ -97,6 +104,11 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
         has_frames_ = true;
     }
     if (step == Framer::Step::need_more) return state_;
+    if (step == Framer::Step::gap && has_frames_ && can_search_frames()) {
+        sink.count_discarded();
+        is_searching = true;
+        return state_;
+    }
     if (step == Framer::Step::invalid || sender == Sender::client || !can_skip_responses()) {
         // How many messages are lost is unknown. An invalid first header only means that the protocol is another one.
         if (step == Framer::Step::gap || has_frames_) sink.count_discarded();

@@ -2,6 +2,7 @@
 
 #include "capture/protocol/parser.h"
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -88,6 +89,10 @@ class FramedParser : public Parser, protected FrameFormat {
     /// Asked after a gap over a message boundary in the server's direction. If true, the server's bytes are skipped
     /// until the client sends again, and the parser keeps its state. Otherwise it is lost.
     [[nodiscard]] virtual bool can_skip_responses() const { return false; }
+    /// Asked after a gap over a message boundary in either direction. If true, that direction resumes at `find_frame`.
+    [[nodiscard]] virtual bool can_search_frames() const { return false; }
+    /// Where a message begins; `npos` if none does.
+    [[nodiscard]] virtual size_t find_frame(Sender /*sender*/, std::string_view /*bytes*/) const { return 0; }
     /// The responses to the pending requests were skipped, and ended at `end_ns`.
     virtual void on_responses_skipped(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
     /// The socket was closed at `end_ns`: reports the pending requests as failed. `on_end` follows.
@@ -106,6 +111,7 @@ class FramedParser : public Parser, protected FrameFormat {
     Framer server_{Sender::server};
     bool has_frames_ = false;
     bool skipping_ = false;
+    std::array<bool, 2> is_searching_{};  // by Sender
     int64_t skipped_ns_ = 0;
 };
 

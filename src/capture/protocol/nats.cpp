@@ -83,6 +83,16 @@ std::optional<NatsLine> parse_nats_line(std::string_view text) {
     return line;
 }
 
+/// Whether the subject, or the one in the headers of a response, ends with a secret name, as the key `$KV.app.db_password` does.
+bool has_secret_subject(std::string_view subject, std::string_view headers) {
+    constexpr std::string_view HEADER = "\nNats-Subject:";
+    const auto is_secret = [](std::string_view text) { return is_secret_name(text.substr(text.rfind('.') + 1)); };
+    const size_t at = headers.find(HEADER);
+    if (at == std::string_view::npos) return is_secret(subject);
+    headers.remove_prefix(at + HEADER.size());
+    return is_secret(subject) || is_secret(trim_blanks(headers.substr(0, headers.find('\r'))));
+}
+
 /// Pending operations have their index in NATS_OPERATIONS as `code`.
 class NatsParser final : public FramedParser {
   public:
@@ -124,6 +134,17 @@ class NatsParser final : public FramedParser {
         return State::parsing;
     }
 
+    // Without acknowledgments, the two directions are independent.
+    [[nodiscard]] bool can_search_frames() const override { return !verbose_; }
+
+    [[nodiscard]] size_t find_frame(Sender sender, std::string_view bytes) const override {
+        for (size_t begin = 0, end = 0; (end = bytes.find('\n', begin)) != std::string_view::npos; begin = end + 1) {
+            const auto line = parse_nats_line(bytes.substr(begin, end - begin));
+            if (line && line->operation->sizes > 0 && line->operation->sender == sender) return begin;
+        }
+        return std::string_view::npos;
+    }
+
     void on_acknowledgment(std::string_view name, int64_t end_ns, ExchangeSink& sink) {
         verbose_ = true;
         if (!pending_.empty())
@@ -147,7 +168,11 @@ class NatsParser final : public FramedParser {
             json.field(name, limit_value(part, pending_.text_limit(limit_), part.size() < size));
         };
         if (operation.sizes > 1) add_part("headers", line.header_bytes);
-        if (operation.sizes > 0) add_part("payload", line.total_bytes - line.header_bytes);
+        const uint64_t payload_bytes = line.total_bytes - line.header_bytes;
+        if (redact_ && payload_bytes > 0 && has_secret_subject(line.words[0], payload.substr(0, line.header_bytes)))
+            json.field("payload", REDACTED_VALUE);
+        else if (operation.sizes > 0)
+            add_part("payload", payload_bytes);
         return json.end_object().take();
     }
 

@@ -114,9 +114,9 @@ class SqlSecretFinder {
         after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
         const bool secret_name = is_name(token) && is_secret_name(token.text);
-        // `lower(password) = ...` compares the secret too.
+        // `lower(password) = ...` and `settings['password'] = ...` name the secret too.
         after_secret_name_ =
-            secret_name || (after_secret_name_ && token.is(')')) || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
+            secret_name || (after_secret_name_ && is_one_of(token, ")]")) || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
         follow_select_list(token, secret_name);
         follow_brackets(token, secret_name);
         return secret;

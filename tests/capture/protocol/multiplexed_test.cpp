@@ -153,6 +153,27 @@ TEST_CASE("amqp: a rejected login or publication counts as a failure") {
     }
 }
 
+TEST_CASE("nats: a gap in one direction costs only its own messages") {
+    ParserReplay replay(make_nats_parser);
+    replay.client("PUB a 1\r\nx\r\n", 2'000'000);
+    replay.server("MSG a 1 5\r\nxx");
+    replay.client("of a payload\r\nMSG a 1 0\r\nPUB b 1\r\ny\r\n");
+    replay.server("xxx\r\n");
+    CHECK(replay.rows.size() == 3);
+    CHECK(replay.discarded == 1);
+}
+
+TEST_CASE("nats: the value of a key with a secret name is redacted") {
+    ParserReplay replay(make_nats_parser);
+    replay.client("PUB $KV.app.db_password 3\r\nzzz\r\nPUB password.changed 3\r\nann\r\n");
+    const std::string headers = "NATS/1.0\r\nNats-Subject: $KV.app.db_password\r\n\r\n";
+    replay.server(fmt::format("HMSG inbox 1 {} {}\r\n{}zzz\r\n", headers.size(), headers.size() + 3, headers));
+    REQUIRE(replay.rows.size() == 3);
+    CHECK(replay.rows[1].find("ann") != std::string::npos);
+    for (const std::string& row : replay.rows)
+        CHECK(row.find("zzz") == std::string::npos);
+}
+
 TEST_CASE("nats: a rejected operation counts as one failure, with and without verbose mode") {
     for (const std::string verbose : {"true", "false"}) {
         for (const std::string operation : {"PUB a 0\r\n\r\n", "SUB a 1\r\n"}) {
