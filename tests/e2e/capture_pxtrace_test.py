@@ -201,6 +201,9 @@ def test_a_flood_is_bounded_and_every_event_is_accounted_for():
         eventually(lambda: sum(map(server.counter, names)) == calls, "each event is received or counted as dropped")
         status = statuses(server)["t"]["status"]
         check("events dropped" in status and f"{calls - 2048} map updates dropped" in status, status)
+        script = json.dumps({"script": "import px\npx.display(px.DataFrame('t').agg(n=('s0', px.count)))"})
+        response = server.request("POST", "/api/v1/pxl", script, server.admin())[1]
+        check("the kernel has dropped events" in str(json.loads(response).get("warnings")), response)
 
 
 @in_namespace

@@ -68,7 +68,14 @@ Result<uint64_t> EventTable::scan(const pxl::ScanRequest& request,
     std::vector<table::Batch> batches(sealed_.begin(), sealed_.end());
     batches.push_back(table::BatchBuilder(hot_).take());
     uint64_t next_row = evicted_rows_;
+    const bool has_evicted = request.cursor < next_row && request.from_ns < complete_since_ns_;
     lock.unlock();
+    if (context.warnings() && has_evicted)
+        (void)context.warnings()->add(
+            fmt::format("{} does not cover the whole time range: older rows were evicted", name_));
+    if (context.warnings() && request.from_ns < last_drop_ns_)
+        (void)context.warnings()->add(fmt::format(
+            "{} is incomplete: the kernel has dropped events or map updates; see px.GetTracepointStatus()", name_));
     for (const table::Batch& batch : batches) {
         TRY(context.check());
         table::Batch selected = select(batch, std::max(request.cursor, next_row) - next_row, request);

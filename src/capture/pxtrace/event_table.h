@@ -2,6 +2,7 @@
 
 #include "query/pxl/source.h"
 
+#include <atomic>
 #include <deque>
 #include <mutex>
 
@@ -14,6 +15,8 @@ class EventTable final : public pxl::TableSource {
     EventTable(std::string name, table::Relation relation, size_t bytes_max);
 
     void append(std::span<const table::Cell> row);
+    /// Scans of earlier times then get a warning.
+    void set_last_drop(int64_t time_ns) { last_drop_ns_ = time_ns; }
     [[nodiscard]] uint64_t evicted_rows() const;
 
     [[nodiscard]] std::string_view name() const override { return name_; }
@@ -33,6 +36,7 @@ class EventTable final : public pxl::TableSource {
     const table::Relation relation_;
     const size_t time_column_;
     const size_t bytes_max_;
+    std::atomic<int64_t> last_drop_ns_{INT64_MIN};
 
     mutable std::mutex mutex_;  // guards everything below
     table::BatchBuilder hot_;

@@ -159,6 +159,8 @@ void Registry::read_events(const std::stop_token& stop) const {
             });
             const Drops drops = tracepoint->deployment->drops();
             const std::lock_guard lock(mutex_);
+            if (drops.events + drops.map_updates > tracepoint->drops.events + tracepoint->drops.map_updates)
+                tracepoint->rows->set_last_drop(clock_.now_ns());
             tracepoint_dropped_events.add(drops.events - tracepoint->drops.events);
             tracepoint_dropped_map_updates.add(drops.map_updates - tracepoint->drops.map_updates);
             tracepoint->drops = drops;
