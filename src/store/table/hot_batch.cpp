@@ -15,6 +15,15 @@ constexpr uint32_t SLOT_CODE_BITS = 16;
 constexpr uint32_t SLOT_CODE_MASK = (1U << SLOT_CODE_BITS) - 1;
 static_assert(SealedBatch::ROWS_MAX * 4 <= SLOT_CODE_MASK, "16 bits of the hash address every slot");
 
+constexpr size_t CACHE_LINE_BYTES = 64;
+constexpr size_t PREFETCH_BYTES_MAX = 1024;
+
+/// A batch is larger than the CPU's own cache, and a row appends to more buffers than the hardware prefetcher follows.
+void prefetch_for_append(const void* end, size_t bytes) {
+    for (size_t at = 0; at < std::min(bytes, PREFETCH_BYTES_MAX); at += CACHE_LINE_BYTES)
+        __builtin_prefetch(static_cast<const char*>(end) + CACHE_LINE_BYTES + at, 1);
+}
+
 std::string_view entry_bytes_of(const table::Cell& cell, table::Type type) {
     if (type == table::Type::string) return std::get<std::string_view>(cell);
     return {reinterpret_cast<const char*>(&std::get<table::Uint128>(cell)), sizeof(table::Uint128)};
@@ -41,6 +50,7 @@ int64_t HotBatch::HotColumn::code_of(std::string_view text) {
         if (slots[index] >> SLOT_CODE_BITS == hash && entry(code) == text) return code;
     }
     entries.bytes.append(text);
+    prefetch_for_append(entries.bytes.data() + entries.bytes.size(), text.size());
     entries.ends.push_back(narrow<uint32_t>(entries.bytes.size()));
     const auto count = static_cast<uint32_t>(entries.ends.size());
     slots[index] = (hash << SLOT_CODE_BITS) | count;
@@ -91,6 +101,7 @@ void HotBatch::put(HotColumn& column, int64_t value) {
     while (values.size() < extent_.rows)
         values.push_back(column.last_value);
     values.push_back(column.last_value = value);
+    prefetch_for_append(values.data() + values.size(), CACHE_LINE_BYTES);
 }
 
 [[gnu::flatten]] void HotBatch::append(std::span<const table::Cell> row) {
