@@ -84,7 +84,7 @@ void Collector::stop() {
     if (thread_.joinable()) {
         thread_.join();
         tracker_.advance(INT64_MAX);
-        tracker_.flush(parts_.clock.now_ns());
+        tracker_.finish(parts_.clock.now_ns());
         profiler_->collect();
         update_service_metrics(true);
     }

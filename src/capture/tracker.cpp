@@ -124,6 +124,11 @@ class Tracker::State {
         evict(now_ns);
     }
 
+    void finish(int64_t now_ns) {
+        flush(now_ns);
+        traffic_.finish(now_ns);
+    }
+
     [[nodiscard]] TrackerStats stats() const {
         TrackerStats out = stats_;
         out.memory_bytes = memory_bytes();
@@ -408,6 +413,10 @@ void Tracker::advance(int64_t now_ns) {
 
 void Tracker::flush(int64_t now_ns) {
     state_->flush(now_ns);
+}
+
+void Tracker::finish(int64_t now_ns) {
+    state_->finish(now_ns);
 }
 
 TrackerStats Tracker::stats() const {

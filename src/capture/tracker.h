@@ -57,6 +57,8 @@ class Tracker {
     void advance(int64_t now_ns);
     /// Writes `conn_stats` and `tcp_stats_events` for the time since the last call, and expires idle state.
     void flush(int64_t now_ns);
+    /// The last `flush`, after which no connection counts as active.
+    void finish(int64_t now_ns);
     [[nodiscard]] TrackerStats stats() const;
 
   private:

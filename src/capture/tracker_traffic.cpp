@@ -8,7 +8,7 @@
 namespace belfry::capture {
 namespace {
 
-/// Idle connections get a row at this interval, so that they appear in every query window.
+/// Idle connections get a row at this interval, so that they appear in every query window. pxviews.peer_totals relies on it.
 constexpr int64_t IDLE_ROW_INTERVAL_NS = 30'000'000'000;
 /// The counters of a peer without connections restart from zero after this time.
 constexpr int64_t PEER_RETENTION_NS = 600'000'000'000;
@@ -44,7 +44,7 @@ void TrafficWriter::report(Connection& connection, int64_t now_ns) {
         ++stats_.dropped_conn_stats;
         return;
     }
-    Peer& peer = peers_[key];
+    Peer& peer = peers_.try_emplace(key, Peer{.since_ns = now_ns}).first->second;
     if (!connection.counted_as) {
         connection.counted_as = key;
         ++peer.opened;
@@ -90,6 +90,12 @@ void TrafficWriter::flush(int64_t now_ns) {
     }
 }
 
+void TrafficWriter::finish(int64_t now_ns) {
+    constexpr int64_t AFTER_LAST_ROW_NS = 1'000'000;  // scripts order the rows by their millisecond
+    for (auto [key, peer] : peers_)
+        if (std::exchange(peer.active, 0) > 0) write_peer_row(key, peer, now_ns + AFTER_LAST_ROW_NS);
+}
+
 size_t TrafficWriter::memory_bytes() const {
     return peers_.size() * PEER_BYTES;
 }
@@ -121,7 +127,8 @@ void TrafficWriter::write_peer_row(const PeerKey& key, const Peer& peer, int64_t
                                peer.closed,
                                peer.active,
                                static_cast<int64_t>(peer.sent_bytes),
-                               static_cast<int64_t>(peer.received_bytes)};
+                               static_cast<int64_t>(peer.received_bytes),
+                               peer.since_ns};
     sink_.append(table::TableId::conn_stats, row);
 }
 

@@ -18,11 +18,14 @@ class TrafficWriter {
     void report_closed(Connection& connection, int64_t now_ns);
     /// Writes the counters that have changed, and expires those of peers without connections.
     void flush(int64_t now_ns);
+    /// Writes that no connection is active any more, as far as these counters go.
+    void finish(int64_t now_ns);
     [[nodiscard]] size_t memory_bytes() const;
 
   private:
     struct Peer {
         bool changed = false;
+        int64_t since_ns = 0;
         int64_t written_ns = 0;
         int64_t opened = 0;
         int64_t closed = 0;

@@ -8,9 +8,13 @@ import tempfile
 import time
 
 from capture_rig import CaptureServer, Unavailable, eventually, in_namespace, output_of
-from harness import Server, check
+from harness import BINARY, Server, check
 
 HZ = 199
+SAMPLED_PIDS = """import px
+df = px.DataFrame('process_stats', start_time='-1s')
+df.pid = px.upid_to_pid(df.upid)
+px.display(df[['pid']])"""
 # For each line of input, a new thread uses that many milliseconds of CPU time. Then the program prints a line.
 BURNER = r"""
 #include <pthread.h>
@@ -133,6 +137,32 @@ def test_a_busy_process_of_another_namespace_is_not_sampled():
             burn(inside, 200)
             eventually(lambda: samples(stacks_of(server, inside), "hot_loop"), "the process in scope is sampled")
             check(samples(stacks_of(server, outside)) < 10, "more samples than unshare itself can cause")
+
+
+@in_namespace
+def test_cpu_time_is_kept_when_the_frequency_changes():
+    with burner() as path, CaptureServer(f"capture.profile_hz={HZ}", "capture.persist=true") as server:
+        with running(path) as process:
+            burn(process, 300)
+            eventually(lambda: samples(stacks_of(server, process)), "the process is sampled")
+        server.stop()
+        server.flags = [flag.replace(f"={HZ}", "=0") for flag in server.flags]
+        rows = stacks_of(server.start(), process)
+        check({row["period"] for row in rows} == {10**9 // HZ}, rows)
+        period = bytes([(10**9 // HZ >> shift) & 0x7F | (0x80 if shift < 21 else 0) for shift in (0, 7, 14, 21)])
+        check(b"\x60" + period in gzip.decompress(download(server)), "the profile has another period")
+
+
+@in_namespace
+def test_processes_of_other_users_are_sampled_without_cap_sys_ptrace():
+    server = CaptureServer()
+    server.launcher = ["setpriv", "--bounding-set=-sys_ptrace", BINARY]
+    as_nobody = ("setpriv", "--reuid=65534", "sh", "-c", "while :; do :; done")
+    with server, running(*as_nobody) as inside, running("unshare", "-n", *as_nobody) as outside:
+        pids = lambda: {row["pid"] for row in server.pxl(script=SAMPLED_PIDS)["output"]}
+        eventually(lambda: inside.pid in pids() and samples(stacks_of(server, inside)), "the process is observed")
+        time.sleep(1.5)
+        check(outside.pid not in pids(), "a process of another namespace is observed")
 
 
 @in_namespace

@@ -1,6 +1,8 @@
 """`belfry serve --capture` with real programs, from the kernel to scripts and service metrics."""
+import glob
 import json
 import os
+import socket
 import subprocess
 import sys
 
@@ -135,3 +137,41 @@ def test_persisted_rows_keep_their_metadata_after_a_restart():
         server.stop()
         server.start()
         check(eventually(lambda: server.rows("http_events", TO_SHOP), "rows are restored") == before, "other rows")
+
+
+@in_namespace
+def test_connection_totals_continue_after_a_restart():
+    def total(column):
+        rows = server.pxl(name="connections")["connections"]
+        return sum(row[column] for row in rows if row["side"] == "server")
+
+    with shop(), CaptureServer("capture.persist=true") as server:
+        for expected in (3, 6):
+            with socket.create_connection(("127.0.0.1", 8080)):
+                curl(f"{URL}/first")
+                curl(f"{URL}/second")
+                eventually(lambda: (total("opened"), total("active")) == (expected, 1), "the connections are counted")
+                server.stop()
+            server.start()
+            check(total("active") == 0, "a connection that was closed meanwhile is active")
+
+
+@in_namespace
+def test_persisted_rows_expire_while_capture_is_off():
+    with CaptureServer("capture.persist=true") as server:
+        server.stop()
+        oldest, *others = glob.glob(f"{server.data}/capture/*")
+        os.utime(oldest, (0, 0))
+        with Server(data=server.data):
+            check(others and set(glob.glob(f"{server.data}/capture/*")) == set(others), "only the old file is deleted")
+
+
+@in_namespace
+def test_a_process_title_and_path_parameters_need_the_permission_too():
+    titled = "open('/proc/self/comm', 'w').write('shop -p hunter')\n" + SHOP
+    with CaptureServer() as server, program(8080, sys.executable, "-c", titled):
+        curl(f"{URL}/cart;user=hunter")
+        server.exactly(2, "http_events", TO_SHOP)
+        key = output_of(BINARY, "keys", "create", "reader", "--scope", "read", "--data", server.data).strip()
+        rows = server.rows("http_events", TO_SHOP, {"Authorization": f"Bearer {key}"})
+        check("hunter" not in json.dumps(rows) and "shop" in [row["program"] for row in rows], rows)

@@ -64,8 +64,10 @@ Status PprofBuilder::add(const Sample& sample) {
         is_frame_[id] = true;
         put_varint(locations, id);
     }
-    const auto [entry, added] = counts_.try_emplace({locations, intern(sample.service), sample.pid}, 0);
-    entry->second += sample.count;
+    const auto [entry, added] = totals_.try_emplace({locations, intern(sample.service), sample.pid});
+    entry->second.count += sample.count;
+    entry->second.cpu_ns += sample.count * sample.period_ns;
+    period_ns_ = std::max(period_ns_, sample.period_ns);
     if (added) uncharged_bytes_ += PPROF_ENTRY_BYTES + 2 * locations.size();
     return uncharged_bytes_ == 0 ? Status() : budget_.charge_memory(std::exchange(uncharged_bytes_, 0));
 }
@@ -76,13 +78,13 @@ std::string PprofBuilder::encode(const Timing& timing) const {
     const std::string cpu_time = varint_message({{1, text_cpu}, {2, text_nanoseconds}});  // type, unit
     profile.bytes(pprof_sample_type, varint_message({{1, text_samples}, {2, text_count}}));
     profile.bytes(pprof_sample_type, cpu_time);
-    for (const auto& [key, count] : counts_) {
+    for (const auto& [key, totals] : totals_) {
         const auto& [locations, service, pid] = key;
         std::string message;
         codec::ProtoWriter sample(message);
         sample.bytes(1, locations);
-        sample.int64(2, count);  // one value per sample type
-        sample.int64(2, count * timing.period_ns);
+        sample.int64(2, totals.count);  // one value per sample type
+        sample.int64(2, totals.cpu_ns);
         if (service != 0) sample.bytes(3, varint_message({{1, text_service}, {2, service}}));  // label: key, text
         sample.bytes(3, varint_message({{1, text_pid}, {3, pid}}));                            // label: key, number
         profile.bytes(pprof_sample, message);
@@ -100,7 +102,7 @@ std::string PprofBuilder::encode(const Timing& timing) const {
     profile.int64(pprof_time_nanos, timing.from_ns);
     profile.int64(pprof_duration_nanos, timing.to_ns - timing.from_ns);
     profile.bytes(pprof_period_type, cpu_time);
-    profile.int64(pprof_period, timing.period_ns);
+    profile.int64(pprof_period, period_ns_);
     for (const uint64_t comment : comments_)
         profile.varint(pprof_comment, comment);
     return out;

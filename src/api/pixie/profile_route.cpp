@@ -16,11 +16,6 @@
 namespace belfry::pixie {
 namespace {
 
-struct ProfileParts {
-    PxlParts pxl;
-    int64_t period_ns = 0;
-};
-
 struct ProfileSelection {
     int64_t from_ns = 0;
     int64_t to_ns = 0;
@@ -55,7 +50,7 @@ def samples(first_ns: int, last_ns: int, service: str):
     df = px.DataFrame('stack_traces.beta', start_time=first_ns, end_time=last_ns)
     df.service = df.ctx['service']
     df = df[px.contains(df.service, service)]
-    return df.groupby(['upid', 'service', 'stack_trace']).agg(count=('count', px.sum))
+    return df.groupby(['upid', 'service', 'stack_trace', 'period']).agg(count=('count', px.sum))
 )";
 
 /// Receives the result of `PROFILE_SCRIPT`.
@@ -68,7 +63,8 @@ class ProfileSink final : public pxl::ResultSink {
             const PprofBuilder::Sample sample{.stack = batch.columns[2]->string_at(row),
                                               .service = batch.columns[1]->string_at(row),
                                               .pid = table::pid_of(batch.columns[0]->uint128_at(row)),
-                                              .count = batch.columns[3]->integers[row]};
+                                              .period_ns = batch.columns[3]->integers[row],
+                                              .count = batch.columns[4]->integers[row]};
             if (pid_.value_or(sample.pid) == sample.pid) TRY(profile_.add(sample));
         }
         return {};
@@ -105,27 +101,25 @@ Status add_profile_samples(const PxlParts& parts,
     return pxl::Execution(std::move(plan)).run(visible, context, sink);
 }
 
-Result<http::Response> get_profile(const ProfileParts& parts, const http::Request& request) {
+Result<http::Response> get_profile(const PxlParts& parts, const http::Request& request) {
     if (auto rejected = http::require_credential(request)) return *std::move(rejected);
-    const ProfileSelection selection = TRY(read_profile_selection(request, parts.pxl.clock.now_ms()));
-    query::Context context = api::query_context(request, parts.pxl.limits, parts.pxl.clock);
+    const ProfileSelection selection = TRY(read_profile_selection(request, parts.clock.now_ms()));
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
     PprofBuilder profile(context);
-    TRY(add_profile_samples(parts.pxl, request.identity, selection, context, profile));
+    TRY(add_profile_samples(parts, request.identity, selection, context, profile));
     http::Response response;
     response.content_type = "application/octet-stream";
     response.set_header("Content-Disposition", "attachment; filename=\"cpu.pb.gz\"");
     response.set_header("Cache-Control", "no-store");
-    response.body = codec::compress(
-        codec::Coding::gzip,
-        profile.encode({.from_ns = selection.from_ns, .to_ns = selection.to_ns, .period_ns = parts.period_ns}));
+    response.body =
+        codec::compress(codec::Coding::gzip, profile.encode({.from_ns = selection.from_ns, .to_ns = selection.to_ns}));
     return response;
 }
 
 }  // namespace
 
-void add_profile_route(http::Router& router, const PxlParts& parts, uint64_t profile_hz) {
-    const ProfileParts with{parts, profile_hz == 0 ? 0 : static_cast<int64_t>(1'000'000'000 / profile_hz)};
-    http::add_routes<ProfileParts>(router, with, {{"GET", "/api/v1/capture/profile", http::Access::read, get_profile}});
+void add_profile_route(http::Router& router, const PxlParts& parts) {
+    http::add_routes<PxlParts>(router, parts, {{"GET", "/api/v1/capture/profile", http::Access::read, get_profile}});
 }
 
 }  // namespace belfry::pixie

@@ -4,7 +4,7 @@
 
 namespace belfry::pixie {
 
-/// GET /api/v1/capture/profile. `profile_hz` converts samples to CPU time.
-void add_profile_route(http::Router& router, const PxlParts& parts, uint64_t profile_hz);
+/// GET /api/v1/capture/profile.
+void add_profile_route(http::Router& router, const PxlParts& parts);
 
 }  // namespace belfry::pixie

@@ -48,14 +48,14 @@ bool has_query_strings(const table::Field& field) {
     return field.name == "req_path";
 }
 
-/// Replaces what follows the `?` of each path. A dictionary column is rewritten once per entry.
+/// Replaces the query, fragment or parameters of each path. A dictionary column is rewritten once per entry.
 table::ColumnPtr without_query_strings(const table::ColumnPtr& paths) {
     const table::StringPool& strings = paths->dictionary ? paths->dictionary->strings : paths->strings;
     auto plain = std::make_shared<table::Column>();
     plain->type = table::Type::string;
     for (size_t index = 0; index < strings.size(); ++index) {
         const std::string_view path = strings[index];
-        const size_t mark = path.find('?');
+        const size_t mark = path.find_first_of("?#;");
         if (mark == path.npos)
             plain->strings.push_back(path);
         else

@@ -15,6 +15,7 @@ namespace belfry::app {
 namespace {
 
 constexpr int64_t MAINTENANCE_MS = 500;
+constexpr int64_t EXPIRY_MS = 60'000;
 constexpr int64_t RECENT_SPANS_NS = 300'000'000'000;
 // Evicted batches and closed connections leave free pages in the heap, which count against the memory budget.
 constexpr uint64_t HEAP_TRIM_GROWTH_BYTES = 8ULL << 20;
@@ -61,8 +62,11 @@ Status CaptureComponent::open() {
 }
 
 void CaptureComponent::start() {
+    if (collector_ && config_.persist)
+        restore();
+    else if (expire_files())
+        expiry_.emplace("capture-expiry", EXPIRY_MS, [this] { expire_files(); });
     if (!collector_) return;
-    if (config_.persist) restore();
     collector_->start();
     for (const capture::FacilityStatus& facility : collector_->status())
         if (!facility.active && !facility.remedy.empty())
@@ -88,6 +92,11 @@ void CaptureComponent::restore() {
     persistence_->load(shared_.clock.now_ns());
 }
 
+bool CaptureComponent::expire_files() {
+    return store::expire_table_files(shared_.files, shared_.data.captured_tables(),
+                                     shared_.clock.now_ms() - config_.retention_ms);
+}
+
 void CaptureComponent::maintain() {
     collector_->maintain();
     tracepoints_->maintain();
@@ -97,6 +106,7 @@ void CaptureComponent::maintain() {
 }
 
 void CaptureComponent::stop() {
+    expiry_.reset();
     maintenance_.reset();
     if (collector_) collector_->stop();
     if (!persistence_) return;

@@ -46,6 +46,7 @@ class CaptureComponent final : public Component {
 
   private:
     void restore();
+    bool expire_files();
     void maintain();
     [[nodiscard]] std::vector<std::string> instrumented_services() const;
 
@@ -58,6 +59,7 @@ class CaptureComponent final : public Component {
     std::unique_ptr<pxtrace::Registry> tracepoints_;  // null while capture is off
     std::optional<store::TablePersistence> persistence_;
     std::optional<Periodic> maintenance_;
+    std::optional<Periodic> expiry_;  // only for the files of an earlier run with persistence
 };
 
 }  // namespace belfry::app

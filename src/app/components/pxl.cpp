@@ -107,7 +107,7 @@ Status PxlComponent::open() {
 void PxlComponent::add_routes(http::Router& router) {
     pixie::add_pxl_routes(router, parts_);
     pixie::add_vizier_methods(router, parts_);
-    pixie::add_profile_route(router, parts_, shared_.config.capture.profile_hz);
+    pixie::add_profile_route(router, parts_);
     fleet::add_channel_route(router, hub_);
 }
 

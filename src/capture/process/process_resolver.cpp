@@ -97,7 +97,8 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
     if (redact_) command_line = redact_(words.empty() ? command_line : join_without_secrets(words));
     std::string_view program = interpreted_program(words);
     // The value of an unknown option looks like a script, and must not become a name if it is a secret.
-    if (program.empty() || command_line.find(program) == std::string::npos) program = stat->name;
+    const std::string_view name = without_arguments(stat->name);
+    if (program.empty() || command_line.find(program) == std::string::npos) program = name;
 
     const std::string_view cgroup_path = cgroup_path_of(cgroup_file);
     cgroups_.remember(cgroup_id, cgroup_path);
@@ -106,12 +107,13 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
         owner = {.slice = "kernel"};
         program = program.substr(0, program.find('/'));  // "kworker/0:1"
     }
-    return ProcessIdentity{.name = printable_process_text(stat->name, WORKLOAD_NAME_BYTES_MAX),
+    return ProcessIdentity{.name = printable_process_text(name, WORKLOAD_NAME_BYTES_MAX),
                            .command_line = printable_process_text(command_line, COMMAND_LINE_BYTES_MAX),
                            .workload = workload_of(upid, owner, program)};
 }
 
 ProcessIdentity ProcessResolver::infer(const table::Uint128& upid, uint64_t cgroup_id, std::string_view name) {
+    name = without_arguments(name);
     const std::string printable = printable_process_text(name, WORKLOAD_NAME_BYTES_MAX);
     const CgroupOwner owner = parse_cgroup_path(cgroups_.find(cgroup_id, clock_.monotonic_ns()));
     return {.name = printable, .command_line = printable, .workload = workload_of(upid, owner, name)};

@@ -65,6 +65,10 @@ std::string_view first_operand(const Interpreter& interpreter, std::span<const s
 
 }  // namespace
 
+std::string_view without_arguments(std::string_view title) {
+    return title.substr(0, std::min(title.find(" -", 1), title.find('=', 1)));
+}
+
 std::string_view interpreted_program(std::span<const std::string_view> arguments) {
     if (arguments.empty()) return {};
     std::string_view name = last_path_component(arguments[0]);

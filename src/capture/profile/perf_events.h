@@ -21,6 +21,7 @@ class PerfEvents {
     [[nodiscard]] Status update();
     /// What the last `update` skipped; empty if nothing.
     [[nodiscard]] const std::string& problem() const { return problem_; }
+    [[nodiscard]] int64_t period_ns() const { return period_ns_; }
 
     /// An event takes two descriptors. Events of threads also take at most a quarter of RLIMIT_NOFILE.
     static constexpr size_t THREADS_MAX = 2048;

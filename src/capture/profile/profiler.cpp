@@ -33,7 +33,8 @@ std::vector<uint64_t> sampled_frames(std::span<const __u64> padded) {
 /// Merges the samples whose addresses differ but whose names are the same.
 class StackRows {
   public:
-    StackRows(table::RowSink& rows, int64_t time_ns) : rows_(rows), time_ns_(time_ns) {}
+    StackRows(table::RowSink& rows, int64_t time_ns, int64_t period_ns)
+        : rows_(rows), time_ns_(time_ns), period_ns_(period_ns) {}
 
     void add(const table::Uint128& upid, std::string folded, uint64_t count) {
         bytes_ += folded.size();
@@ -45,7 +46,7 @@ class StackRows {
         for (const auto& [key, count] : counts_) {
             const auto& [upid, folded] = key;
             const auto id = static_cast<int64_t>(hash64(folded, upid.high ^ (upid.low << 24)) & STACK_ID_MASK);
-            const table::Cell row[] = {time_ns_, upid, id, folded, count};
+            const table::Cell row[] = {time_ns_, upid, id, folded, count, period_ns_};
             rows_.append(table::TableId::stack_traces, row);
         }
         counts_.clear();
@@ -55,6 +56,7 @@ class StackRows {
   private:
     table::RowSink& rows_;
     const int64_t time_ns_;
+    const int64_t period_ns_;
     std::map<std::pair<table::Uint128, std::string>, int64_t> counts_;
     size_t bytes_ = 0;
 };
@@ -107,7 +109,7 @@ void Profiler::drain() {
         keys.push_back(key);
 
     symbolizer_.begin_batch();
-    StackRows rows(rows_, clock_.now_ns());
+    StackRows rows(rows_, clock_.now_ns(), events_->period_ns());
     ebpf::SampledStack stack{};
     for (const uint64_t key : keys) {
         // Linux 5.13 cannot do both at once. A sample of this stack in the microsecond between them is not counted.

@@ -220,4 +220,20 @@ void TablePersistence::delete_file(const std::string& name) {
         log_warn("capture", "could not delete an obsolete file", {{"file", name}, {"error", removed.error().message}});
 }
 
+bool expire_table_files(FileSystem& files, const std::string& directory, int64_t before_ms) {
+    const Result<std::vector<std::string>> names = files.list(directory);
+    if (!names.ok()) return false;
+    bool has_files = false;
+    for (const std::string& name : *names) {
+        const std::string path = fmt::format("{}/{}", directory, name);
+        struct stat found {};
+        if (!is_store_file(name) || ::stat(path.c_str(), &found) != 0) continue;
+        if (found.st_mtim.tv_sec * 1'000 < before_ms && files.remove(path).ok())
+            forget_corruption(path);
+        else
+            has_files = true;
+    }
+    return has_files;
+}
+
 }  // namespace belfry::store

@@ -78,4 +78,8 @@ class TablePersistence {
     int64_t flushed_ns_ = 0;
 };
 
+/// For the files of an earlier run while persistence is off: deletes those that were last written before this time. Returns whether
+/// any are left.
+bool expire_table_files(FileSystem& files, const std::string& directory, int64_t before_ms);
+
 }  // namespace belfry::store

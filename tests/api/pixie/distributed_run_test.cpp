@@ -379,7 +379,7 @@ TEST_CASE("a pprof export has the samples of the agents, and names a missing one
     TestFleet fleet(11, 0);
     fleet.add_rows(table::schema_of(table::TableId::stack_traces), 1, 50);
     fleet.nodes[2].fault = [](fleet::NodeResponse& response) { response.body = Error(Code::timeout, "frozen"); };
-    pixie::add_profile_route(fleet.distributed, fleet.nodes[0].parts, 49);
+    pixie::add_profile_route(fleet.distributed, fleet.nodes[0].parts);
     const http::Response response =
         fleet.distributed.find("GET", "/api/v1/capture/profile").route->handler({.identity = fleet.base.identity});
     REQUIRE_MESSAGE(response.status == 200, response.body);

@@ -42,7 +42,8 @@ struct PersistentRun {
         std::string stack;
         while (stack.size() < 20'000)
             stack += std::to_string(random());
-        const std::array<table::Cell, 5> row = {host.clock.now_ns(), table::Uint128(), int64_t{1}, stack, int64_t{1}};
+        const std::array<table::Cell, 6> row = {host.clock.now_ns(), table::Uint128(), int64_t{1}, stack,
+                                                int64_t{1},          int64_t{1}};
         tables.append(TableId::stack_traces, row);
     }
     Status flush() {
