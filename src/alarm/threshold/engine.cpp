@@ -248,28 +248,34 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
     const Definition& definition = *definitions_[row.definition];
     for (size_t i = 0; i < definition.plans.size(); ++i)
         if (!windows_.at(row.first_window + static_cast<uint32_t>(i)).decided) return {};
-    for (size_t i = 0; i < definition.plans.size(); ++i)
-        if (windows_.at(row.first_window + static_cast<uint32_t>(i)).state == AlarmState::undetermined)
+    for (uint32_t i = 0; i < definition.plans.size(); ++i)
+        if (const Window& w = windows_.at(row.first_window + i);
+            w.state == AlarmState::undetermined && !is_uncertain(w))
             return AlarmState::undetermined;
-    const bool rings = definition.expression.evaluate(
-        [&](uint32_t sub) { return windows_.at(row.first_window + definition.place[sub]).state == AlarmState::alarm; });
-    return rings ? AlarmState::alarm : AlarmState::ok;
+    // An expression has only `and` and `or`, so the two extremes bound it.
+    const auto rings = [&](bool if_uncertain) {
+        return definition.expression.evaluate([&](uint32_t sub) {
+            const Window& w = windows_.at(row.first_window + definition.place[sub]);
+            return is_uncertain(w) ? if_uncertain : w.state == AlarmState::alarm;
+        });
+    };
+    if (rings(false)) return AlarmState::alarm;
+    return rings(true) ? std::nullopt : std::optional(AlarmState::ok);
 }
 
-bool ThresholdEngine::lacks_samples_for(const AlarmRow& row, AlarmState state) const {
-    if (!parts_.is_incomplete) return false;
-    return std::ranges::any_of(definitions_[row.definition]->plans, [&](const std::unique_ptr<SubPlan>& plan) {
-        const bool is_final =
-            state == AlarmState::alarm ? plan->alarms_at_once : state == AlarmState::ok && plan->ok_at_once;
-        return !is_final && parts_.is_incomplete(plan->sub.metric);
-    });
+bool ThresholdEngine::is_uncertain(const Window& w) const {
+    const bool is_final =
+        w.state == AlarmState::alarm ? w.plan->alarms_at_once : w.state == AlarmState::ok && w.plan->ok_at_once;
+    return parts_.is_incomplete && !is_final && parts_.is_incomplete(w.plan->sub.metric);
 }
 
 void ThresholdEngine::combine(uint32_t alarm) {
     AlarmRow& row = alarms_[alarm];
     const auto state = combined(row);
+    // Its next result must be looked at, even if it is the same.
+    for (uint32_t i = 0; i < definitions_[row.definition]->plans.size(); ++i)
+        if (Window& w = windows_.at(row.first_window + i); is_uncertain(w)) w.announce = true;
     if (!state || *state == row.state) return;
-    if (lacks_samples_for(row, *state)) return announce_again(row);
     const AlarmState old = std::exchange(row.state, *state);
     row.told_ms = row.state_updated_ms = now_ms_;
     if (row.state == AlarmState::ok) row.acknowledged.reset();  // it was for this time

@@ -149,7 +149,7 @@ class ThresholdEngine {
     void combine_marked();
     void combine(uint32_t alarm);
     [[nodiscard]] std::optional<model::AlarmState> combined(const AlarmRow& row) const;
-    [[nodiscard]] bool lacks_samples_for(const AlarmRow& row, model::AlarmState state) const;
+    [[nodiscard]] bool is_uncertain(const Window& w) const;
     void schedule(uint32_t window);
     void judge_due(int64_t due_s, const std::vector<uint32_t>& due);
     void announce_again(const AlarmRow& row);

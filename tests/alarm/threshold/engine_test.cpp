@@ -59,6 +59,20 @@ TEST_CASE("an incomplete metric changes an alarm only if more samples could not 
     CHECK(driver.states() == "O A@2 O@451");
 }
 
+TEST_CASE("complete metrics decide an alarm if its incomplete ones cannot") {
+    const auto states = [](const std::string& expression) {
+        EngineDriver driver({}, [](std::string_view metric) { return metric == "errors"; });
+        driver.define(EngineDriver::definition(expression));
+        driver.sample(1, "errors", 1);
+        driver.sample(2, "temp", 100);
+        driver.until(100);
+        return driver.states();
+    };
+    CHECK(states("max(temp) > 90 or avg(errors) > 5") == "U A@91");
+    CHECK(states("max(temp) > 90 and avg(errors) > 5") == "U");
+    CHECK(states("max(temp) > 200 and avg(errors) > 0") == "U O@91");
+}
+
 TEST_CASE("an alarm is made once, says what it is for and names its metrics") {
     EngineDriver driver;
     auto definition = EngineDriver::definition("max(cpu) > 5 or max(mem) > 5", {"host"});
