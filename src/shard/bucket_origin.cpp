@@ -9,9 +9,6 @@ namespace {
 
 constexpr size_t IDLE_CLIENTS_MAX = 4;
 
-constexpr int64_t PROBE_PAUSE_MS = 2'000;  // in which the readers that have queued up fail
-constexpr int64_t UNRESPONSIVE_REPORT_MS = 60'000;
-
 LogLimiter origin_error_log;
 
 // The cause names the bucket, which not every tenant may know.
@@ -35,15 +32,8 @@ std::optional<ShardState::File> BucketOrigin::find(const std::string& path) cons
 }
 
 Status BucketOrigin::check_available() const {
-    const int64_t since_ms = timed_out_ms_;
-    if (since_ms != 0 && (is_probing_ || system_clock().monotonic_ms() - since_ms < PROBE_PAUSE_MS))
-        return not_downloaded();
+    if (!parts_.breaker->admits()) return not_downloaded();
     return {};
-}
-
-bool BucketOrigin::is_unresponsive() const {
-    const int64_t since_ms = timed_out_ms_;
-    return since_ms != 0 && system_clock().monotonic_ms() - since_ms < UNRESPONSIVE_REPORT_MS;
 }
 
 Status BucketOrigin::fetch(const std::string& path, const Download& download) {
@@ -52,24 +42,18 @@ Status BucketOrigin::fetch(const std::string& path, const Download& download) {
     if (TRY(parts_.files.space(parts_.directory)).used_ratio() >= parts_.disk_used_ratio_max)
         return make_error(Code::try_again,
                           "its node's disk has no space for more data from shards.bucket; query a shorter range");
-    TRY(check_available());
-    const bool is_probe = timed_out_ms_ != 0;
-    if (is_probe && is_probing_.exchange(true)) return not_downloaded();
     shard_cache_misses_total.add();
     std::unique_lock lock(mutex_);
     if (idle_clients_.empty()) idle_clients_.push_back(std::make_unique<s3::Client>(parts_.connect()));
     std::unique_ptr<s3::Client> client = std::move(idle_clients_.back());
     idle_clients_.pop_back();
     lock.unlock();
-    const int64_t began_ms = system_clock().monotonic_ms();
-    const Status downloaded = download(*client, *file);
-    const int64_t ended_ms = system_clock().monotonic_ms();
-    timed_out_ms_ = !downloaded.ok() && ended_ms - began_ms >= TIMEOUT_MS ? ended_ms : 0;
-    if (is_probe) is_probing_ = false;
-    if (!downloaded.ok()) {
+    const std::optional<Status> downloaded = parts_.breaker->run([&] { return download(*client, *file); });
+    if (!downloaded) return not_downloaded();
+    if (!downloaded->ok()) {
         if (uint64_t more = 0; origin_error_log.allow(&more))
             log_warn("shard", "cannot read from shards.bucket",
-                     {{"shard", parts_.shard}, {"error", downloaded.error().message}, {"more", more}});
+                     {{"shard", parts_.shard}, {"error", downloaded->error().message}, {"more", more}});
         return not_downloaded();
     }
     lock.lock();

@@ -1,18 +1,17 @@
 #pragma once
 
 #include "s3/client.h"
+#include "shard/download_breaker.h"
 #include "shard/shard_state.h"
 #include "store/kv/cached_file.h"
 
-#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
 
 namespace belfry::shard {
 
-/// Reads the missing pages of a shard's files from the bucket. After a request has timed out, only one at a time is sent until one
-/// gets a response, so that a bucket that hangs cannot occupy all query threads. Any thread.
+/// Reads the missing pages of a shard's files from the bucket. Any thread.
 class BucketOrigin final : public kv::Origin {
   public:
     struct Parts {
@@ -21,6 +20,7 @@ class BucketOrigin final : public kv::Origin {
         uint32_t shard = 0;
         std::string directory;           // of the shard's stores
         double disk_used_ratio_max = 1;  // from here on, nothing is downloaded
+        std::shared_ptr<DownloadBreaker> breaker = std::make_shared<DownloadBreaker>(system_clock());
     };
     explicit BucketOrigin(Parts parts) : parts_(std::move(parts)) {}
 
@@ -29,13 +29,8 @@ class BucketOrigin final : public kv::Origin {
     [[nodiscard]] bool has(const std::string& path) const { return find(path).has_value(); }
     [[nodiscard]] Result<std::string> read(const std::string& path, uint64_t offset, uint64_t bytes) override;
     [[nodiscard]] Status check_available() const override;
-    /// A request has timed out within the last minute, and none has had a response since.
-    [[nodiscard]] bool is_unresponsive() const;
     [[nodiscard]] bool is_placeholder(const std::string& path) const override;
     [[nodiscard]] Status fetch_stub(const std::string& path) override;
-
-    /// For the clients of `connect`: without progress, per attempt.
-    static constexpr int64_t TIMEOUT_MS = 4'000;
 
   private:
     [[nodiscard]] std::optional<ShardState::File> find(const std::string& path) const;
@@ -43,8 +38,6 @@ class BucketOrigin final : public kv::Origin {
     [[nodiscard]] Status fetch(const std::string& path, const Download& download);
 
     const Parts parts_;
-    std::atomic<int64_t> timed_out_ms_{0};  // monotonic; 0 while the bucket responds
-    std::atomic<bool> is_probing_{false};
     mutable std::mutex mutex_;                            // guards both below
     std::map<std::string, ShardState::File> checkpoint_;  // by local path
     std::vector<std::unique_ptr<s3::Client>> idle_clients_;

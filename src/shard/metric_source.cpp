@@ -2,6 +2,7 @@
 
 #include "query/metric_store_exemplars.h"
 #include "query/metric_store_source.h"
+#include "shard/shard_store.h"
 #include "shard/wire_types.h"
 #include "store/metric/records.h"
 
@@ -184,9 +185,14 @@ Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
     model::SelectHints hints;
     TRY(call.arguments.read(matchers, range, hints));
     const auto selected = TRY(source.select_for(call.context, matchers, range, hints));
+    const bool has_earlier_data = call.shard == LOCAL_STORES || call.shard == ADOPTED_SHARD;
     model::SampleRecords records;
     model::SampleColumns samples;
     for (size_t i = 0; i < selected->series().size(); ++i) {
+        // The threshold engine's copy, whose timestamps can differ from those that a replay has given the shard.
+        if (const model::LabelsView labels = selected->series()[i].labels;
+            has_earlier_data && is_derived_metric(labels.metric_name()) && !labels.get(SHARD_LABEL).empty())
+            continue;
         // The engine looks one span further for downsampled data.
         const int64_t span_ms = selected->coarse(i).span_ms;
         const model::TimeRange wider{std::max(range.from_ms, INT64_MIN + span_ms) - span_ms, range.to_ms};

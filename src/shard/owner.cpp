@@ -89,7 +89,7 @@ Status ShardOwner::own() {
     s3::Options options = parts_.bucket;
     options.attempts_max = 3;  // the callers retry, and show the error meanwhile
     s3::Client bucket(options, clock, s3::connect_to(options, clock, aborted_->fd()));
-    options.timeout_ms = BucketOrigin::TIMEOUT_MS;
+    options.timeout_ms = DownloadBreaker::TIMEOUT_MS;
     const auto connect = [options, &clock, aborted = aborted_] {
         return s3::Client(options, clock, s3::connect_to(options, clock, aborted->fd()));
     };
@@ -104,7 +104,8 @@ Status ShardOwner::own() {
     const ShardState state = TRY(std::move(restored));
     // Downloads stop before the WAL would reject writes.
     const double used_ratio_max = parts_.store.config.queue.disk_full_ratio - 0.02;
-    auto origin = std::make_unique<BucketOrigin>(BucketOrigin::Parts{files, connect, shard_, data, used_ratio_max});
+    auto origin = std::make_unique<BucketOrigin>(
+        BucketOrigin::Parts{files, connect, shard_, data, used_ratio_max, parts_.breaker});
     origin->set_checkpoint(state);
     auto store =
         TRY(ShardStore::open(adoption_ ? parts_.adopted_store : parts_.store, shard_, data, std::move(origin)));
@@ -114,7 +115,10 @@ Status ShardOwner::own() {
                                       partition_of(shard_)};
     const int64_t saved_until_ms =
         state.checkpoint_ms == 0 ? clock.now_ms() : std::min(state.checkpoint_ms, store->watermark_ms());
-    const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset);
+    // Without it, the threshold engine may count some replayed lines again, which is no reason to stay closed.
+    const Result<std::vector<int64_t>> committed = parts_.topic.committed_offsets();
+    const int64_t derived_offset = std::max(state.offset, committed.ok() ? (*committed)[partition_of(shard_)] : 0);
+    const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset, derived_offset);
     log_info("shard", "opened a shard",
              {{"shard", shard_name(shard_)}, {"epoch", state.epoch}, {"offset", state.offset}});
     std::unique_lock lock(mutex_);
@@ -244,7 +248,7 @@ void ShardOwner::record(const ShardState& state, int64_t saved_until_ms) {
         for (const ShardState::File& file : state.files)
             report_.stored_bytes += file.bytes;
     }
-    parts_.on_checkpoint(shard_, state.offset);
+    parts_.on_checkpoint(shard_, std::max(state.offset, consumer()->derived_offset()));
 }
 
 void ShardOwner::set_error(const Error& error) {
@@ -273,7 +277,7 @@ ShardReport ShardOwner::report() const {
     if (!progress.error.empty()) out.error = progress.error;
     if (out.error.empty()) out.error = missing_object_;
     if (out.error.empty()) out.error = storage_error_;
-    if (out.error.empty() && consumer_->store().origin().is_unresponsive())
+    if (out.error.empty() && parts_.breaker->is_open())
         out.error = "downloads from shards.bucket time out; see the server log";
     if (out.error.empty()) out.error = consumer_->store().forwarding_error();
     return out;

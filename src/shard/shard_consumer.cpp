@@ -22,10 +22,12 @@ std::string_view payload_of(const rd_kafka_message_t& message) {
 
 }  // namespace
 
-ShardConsumer::ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset)
-    : parts_(parts), store_(std::move(store)), progress_{.offset = first_offset_to_read(offset)}, thread_([this] {
-          run();
-      }) {}
+ShardConsumer::ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset, int64_t derived_offset)
+    : parts_(parts),
+      store_(std::move(store)),
+      derived_offset_(derived_offset),
+      progress_{.offset = first_offset_to_read(offset)},
+      thread_([this] { run(); }) {}
 
 ShardConsumer::~ShardConsumer() {
     stop();
@@ -84,7 +86,7 @@ Status ShardConsumer::seek_past_gap() {
     const std::lock_guard applying(apply_mutex_);
     const std::lock_guard lock(mutex_);
     last.offset = -1;
-    progress_.offset = wanted_offset_ = next;
+    progress_.offset = wanted_offset_ = derived_offset_ = next;
     advanced_.notify_all();
     return {};
 }
@@ -121,6 +123,7 @@ Status ShardConsumer::consume() {
         if (bytes > 0 && bytes < CONSUME_BATCH_BYTES) linger();
         if (messages.empty() && reader.is_at_end()) {
             const std::lock_guard applying(apply_mutex_);
+            if (store_->is_replaying()) store_->end_replay();
             store_->advance_watermark(INT64_MAX);
         }
     }
@@ -158,6 +161,7 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     is_pause_wanted_.wait(true);  // a mutex alone is not fair to a snapshot
     const std::lock_guard applying(apply_mutex_);
     ShardStore::LastRecord& last = store_->last_record();
+    if (store_->is_replaying() && messages[0]->offset >= derived_offset_) store_->end_replay();
     store_->advance_watermark(rd_kafka_message_timestamp(messages[0].get(), nullptr));
     Result<size_t> applied = messages[0]->offset == last.offset ? Result<size_t>(size_t{1}) : store_->apply(payloads);
     if (!applied.ok()) {
@@ -178,6 +182,13 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     progress_ = {.offset = last.offset + 1, .bytes = progress_.bytes + bytes};
     advanced_.notify_all();
     return count;
+}
+
+void ShardConsumer::write_log_counts() {
+    const bool is_replaying = store_->is_replaying();
+    const int64_t offset = progress().offset;
+    store_->path().logs().write_counts();
+    if (!is_replaying) derived_offset_ = offset;
 }
 
 void ShardConsumer::set_error(std::string error) {

@@ -21,8 +21,8 @@ class ShardConsumer {
         const Clock& clock;
         uint32_t shard = 0;
     };
-    /// `store` holds the records below `offset`.
-    ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset);
+    /// `store` holds the records below `offset`. `derived_offset` is the previous owner's.
+    ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset, int64_t derived_offset);
     ~ShardConsumer();
     ShardConsumer(const ShardConsumer&) = delete;
     ShardConsumer& operator=(const ShardConsumer&) = delete;
@@ -40,6 +40,11 @@ class ShardConsumer {
     [[nodiscard]] Progress progress() const;
     /// Waits until all records below `offset` are applied. `try_again` if that takes too long.
     [[nodiscard]] Status wait_for(int64_t offset, int64_t timeout_ms) const;
+    [[nodiscard]] uint32_t partition() const { return parts_.shard; }
+    /// Writes the log counts of the records so far, and advances `derived_offset`. One thread.
+    void write_log_counts();
+    /// The threshold engine has got the samples that were derived from the records below.
+    [[nodiscard]] int64_t derived_offset() const { return derived_offset_; }
     /// Pauses between two records, and returns where.
     [[nodiscard]] Result<Progress> snapshot(const std::string& target);
     [[nodiscard]] const ShardStore& store() const { return *store_; }
@@ -61,6 +66,7 @@ class ShardConsumer {
 
     const Parts parts_;
     const std::unique_ptr<ShardStore> store_;
+    std::atomic<int64_t> derived_offset_;
     std::mutex apply_mutex_;  // held while a record is applied, and during a snapshot
 
     mutable std::mutex mutex_;  // guards progress_ and wanted_offset_

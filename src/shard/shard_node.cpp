@@ -378,8 +378,7 @@ void ShardNode::tick_report() {
 }
 
 bool ShardNode::is_incomplete(std::string_view metric) const {
-    const bool is_derived = metric == "log.error" || metric == "log.warn" || metric.starts_with("traces_");
-    return is_derived && parts_.clock.monotonic_ms() < complete_from_ms_;
+    return is_derived_metric(metric) && parts_.clock.monotonic_ms() < complete_from_ms_;
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {
@@ -453,9 +452,17 @@ Status ShardNode::adopt(bool deletes_local_copies) {
                       "the adopted shard is not healthy, so the local copies were kept; see `belfry shards status`");
 }
 
+// The group's offsets tell the next owner where its replay ends.
 void ShardNode::tick_log_counts() {
-    for (const auto& consumer : consumers())
-        consumer->store().path().logs().write_counts();
+    for (const auto& consumer : consumers()) {
+        const int64_t before = consumer->derived_offset();
+        consumer->write_log_counts();
+        const std::lock_guard lock(mutex_);
+        const auto owner = owners_.find(consumer->partition());
+        if (group_ && owner != owners_.end() && owner->second->consumer() == consumer &&
+            consumer->derived_offset() != before)
+            group_->commit(consumer->partition(), consumer->derived_offset());
+    }
 }
 
 Result<std::shared_ptr<datapath::DataPath>> ShardNode::find_data_path(uint32_t shard, int64_t offset) const {

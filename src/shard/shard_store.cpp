@@ -21,6 +21,7 @@ constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
 constexpr const char* LAST_RECORD_FILE = "last_record";
 constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 constexpr int64_t DROP_REPORT_MS = 300'000;
+constexpr int64_t REPEAT_WINDOW_MS = 60'000;  // several steps of the span metrics
 
 constexpr size_t RESERVED_ROWS_MAX = 16'384;
 
@@ -90,11 +91,12 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     auto wal = TRY(queue::Queue::open(std::move(log), parts.clock, parts.config.queue));
     TRY(ForwardBacklog(parts.files, *wal, out->layout_.forward()).replay());
     // Several shards count the same service, so each needs series of its own.
-    const auto label_derived = [shard, observe = parts.on_derived_samples,
-                                opened_ms = parts.clock.now_ms()](const ingest::MetricSink& sink) {
-        const auto write = [sink, observe, opened_ms](const ingest::WireBatch& batch) {
+    const auto label_derived = [shard, &self = *out,
+                                observe = parts.on_derived_samples](const ingest::MetricSink& sink) {
+        const auto write = [sink, &self, observe](const ingest::WireBatch& batch) {
             Result<ingest::WriteOutcome> outcome = sink(batch);
-            if (outcome.ok() && observe) observe(batch, opened_ms);
+            if (outcome.ok() && observe && !self.is_replaying())
+                observe(batch, self.clock_.monotonic_ms() - self.replay_ended_ms_ < REPEAT_WINDOW_MS);
             return outcome;
         };
         return cluster::with_label(write, SHARD_LABEL, shard_name(shard));
@@ -185,6 +187,7 @@ Status ShardStore::apply_logs(std::string_view payload) {
 
 Result<size_t> ShardStore::apply(std::span<const std::string_view> records) {
     const RecordView view = TRY(parse_record(records.front()));
+    has_applied_ = true;
     if (applies_only_deletions_ && !deletes_data(view)) return size_t{1};
     switch (view.kind) {
         case RecordKind::samples: return apply_samples(view.payload, records.subspan(1));
@@ -201,6 +204,11 @@ Status ShardStore::apply_sample_deletion(std::string_view payload) {
     path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
     TRY(path_->metrics().writer().erase(deletion.tenant, deletion.matchers, deletion.range));
     return {};
+}
+
+void ShardStore::end_replay() {
+    if (has_applied_) path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
+    replay_ended_ms_ = clock_.monotonic_ms();
 }
 
 Status ShardStore::snapshot(const std::string& target) {

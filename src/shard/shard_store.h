@@ -13,6 +13,11 @@ namespace belfry::shard {
 
 inline constexpr std::string_view SHARD_LABEL = "belfry_shard";
 
+/// Whether shards derive the metric from their spans or lines.
+[[nodiscard]] inline bool is_derived_metric(std::string_view name) {
+    return name == "log.error" || name == "log.warn" || name.starts_with("traces_");
+}
+
 /// The data path of one shard, in a directory that is deleted with it. Its WAL is never synced, because Kafka has the records.
 class ShardStore {
   public:
@@ -22,8 +27,9 @@ class ShardStore {
         Clock& clock;
         const config::Config& config;  // with this shard's share of the limits
         const store::MetricStoreConfig& metric_store;
-        /// Also receives the span metrics and log counts, which carry `SHARD_LABEL`, and the time at which the shard was opened.
-        std::function<void(const ingest::WireBatch&, int64_t opened_ms)> on_derived_samples;
+        /// Also receives the span metrics and log counts, which carry `SHARD_LABEL`, once the replay has ended.
+        /// `may_repeat`: the previous owner may have produced some of them just before it stopped.
+        std::function<void(const ingest::WireBatch&, bool may_repeat)> on_derived_samples;
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
@@ -50,6 +56,9 @@ class ShardStore {
         int64_t newest_ms = 0;  // of all records so far
     };
     [[nodiscard]] LastRecord& last_record() { return last_record_; }
+    /// The records so far are those whose derived samples a previous owner has passed on. Not concurrently with `apply`.
+    void end_replay();
+    [[nodiscard]] bool is_replaying() const { return replay_ended_ms_ == INT64_MAX; }
     /// Of everything that was applied. Not concurrently with `apply`.
     [[nodiscard]] Status snapshot(const std::string& target);
 
@@ -65,7 +74,6 @@ class ShardStore {
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
     /// Empty unless a store has corrupt files, its maintenance keeps failing, or it has just dropped samples.
     [[nodiscard]] std::string storage_error() const;
-    [[nodiscard]] const BucketOrigin& origin() const { return *origin_; }
     /// Empty if all destinations accept their data.
     [[nodiscard]] std::string forwarding_error() const;
 
@@ -84,8 +92,10 @@ class ShardStore {
     const datapath::Layout layout_;
     const cluster::Leadership leadership_;  // a shard has one writer, like a single node
     bool applies_only_deletions_ = false;
+    bool has_applied_ = false;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     std::atomic<int64_t> watermark_ms_{0};
+    std::atomic<int64_t> replay_ended_ms_{INT64_MAX};  // monotonic
     RecentPieces recent_logs_;
     LastRecord last_record_;
     std::unique_ptr<BucketOrigin> origin_;

@@ -232,6 +232,11 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
 }
 
 Result<bool> ShardTopic::has_committed_offsets() const {
+    const std::vector<int64_t> offsets = TRY(committed_offsets());
+    return std::ranges::any_of(offsets, [](int64_t offset) { return offset >= 0; });
+}
+
+Result<std::vector<int64_t>> ShardTopic::committed_offsets() const {
     const auto client = producer();
     const kafka::PartitionList wanted(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add_range(wanted.get(), config_.topic.c_str(), 0,
@@ -245,8 +250,11 @@ Result<bool> ShardTopic::has_committed_offsets() const {
     const auto** groups = rd_kafka_ListConsumerGroupOffsets_result_groups(
         rd_kafka_event_ListConsumerGroupOffsets_result(reply.get()), &count);
     const rd_kafka_topic_partition_list_t* found = count == 1 ? rd_kafka_group_result_partitions(groups[0]) : nullptr;
-    return found != nullptr &&
-           std::any_of(found->elems, found->elems + found->cnt, [](const auto& one) { return one.offset >= 0; });
+    std::vector<int64_t> out(config_.count, -1);
+    for (int i = 0; found != nullptr && i < found->cnt; ++i)
+        if (const auto shard = static_cast<size_t>(found->elems[i].partition); shard < out.size())
+            out[shard] = found->elems[i].offset;
+    return out;
 }
 
 Result<ShardTopic::Facts> ShardTopic::describe() {

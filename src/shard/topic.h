@@ -56,6 +56,8 @@ class ShardTopic {
     [[nodiscard]] Status check_group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
     [[nodiscard]] Result<bool> has_committed_offsets() const;
+    /// By shard; negative where the group has none.
+    [[nodiscard]] Result<std::vector<int64_t>> committed_offsets() const;
 
     static constexpr int64_t PRODUCE_TIMEOUT_MS = 10'000;
 

@@ -6,7 +6,6 @@
 #include "codec/log_deletion_record.h"
 #include "codec/log_lines_record.h"
 #include "codec/span_record.h"
-#include "ingest/logs/line_counts.h"
 #include "shard/split.h"
 #include "shard/stored_samples.h"
 #include "shard/wire_types.h"
@@ -59,7 +58,7 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
     return valid.outcome;
 }
 
-void ShardWriter::replicate_derived(const ingest::WireBatch& batch, int64_t opened_ms) {
+void ShardWriter::replicate_derived(const ingest::WireBatch& batch, bool may_repeat) {
     const auto replicate = [&]() -> Status {
         const auto names = parts_.thresholds.of(batch.tenant);
         const auto has_threshold = [&](std::string_view metric) { return names->contains(metric); };
@@ -69,9 +68,7 @@ void ShardWriter::replicate_derived(const ingest::WireBatch& batch, int64_t open
         if (batch.metadata.empty() && std::ranges::none_of(batch.series, is_wanted)) return {};
         const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
         SplitSamples split = TRY(split_samples(batch, valid, "", 1, has_threshold));
-        const int64_t replayed_until_ms = opened_ms + ingest::LineCounts::SPREAD_MS;
-        if (std::ranges::any_of(split.replicated.samples,
-                                [&](const auto& one) { return one.time_ms <= replayed_until_ms; })) {
+        if (may_repeat) {
             parts_.local_metrics.settle();
             split.replicated =
                 TRY(without_stored_samples(split.replicated, parts_.local_metrics.store(), parts_.clock));

@@ -27,9 +27,9 @@ class ShardWriter {
     /// A record of the WAL topic `spans` or `logs`. Deletions and the read positions of tailed files also go to the cluster's own
     /// WAL through `append_locally`, whose offset is returned; otherwise 0.
     [[nodiscard]] Result<uint64_t> write(queue::Append record, const ingest::RecordWriter::Appender& append_locally);
-    /// Gives the threshold engine the samples that a shard has derived from spans or logs, except those that its previous owner had
-    /// given before `opened_ms`.
-    void replicate_derived(const ingest::WireBatch& batch, int64_t opened_ms);
+    /// Gives the threshold engine the samples that a shard has derived from spans or logs. With `may_repeat`, it first looks up
+    /// which of them the engine already has.
+    void replicate_derived(const ingest::WireBatch& batch, bool may_repeat);
 
     /// An error while a shard has gone without a checkpoint for this fraction of the topic's retention.
     [[nodiscard]] Status check_checkpoint_age(double retention_ratio) const;

@@ -79,13 +79,36 @@ def test_deleted_log_counts_do_not_return_in_a_replay():
             wait("the count", lambda: service in counted())
 
         wait_for_shards(server)
+        # Its samples are also replicated to the node's own store.
+        call(
+            server, "POST", "/api/v1/belfry/alarm-definitions", {"name": "a", "expression": "count(log.error) > 0"}, 201
+        )
         log_error("deleted")
         deletion = "/api/v1/admin/tsdb/delete_series?match[]=%7Bcomponent%3D%22deleted%22%7D"
         check(server.request("POST", deletion, headers=server.admin())[0] == 204 and not counted(), "the deletion")
+        log_error("earlier")
         server.kill()
         wait_for_shards(server.start())
         log_error("kept")
-        check(counted() == {"kept"}, counted())
+        check(counted() == {"earlier", "kept"}, counted())
+
+
+def test_a_burst_of_errors_keeps_its_count_in_a_replay():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
+        total = lambda: [series["value"][1] for series in server.query('sum(sum_over_time({"log.error"}[1h]))')]
+        wait_for_shards(server)
+        call(
+            server, "POST", "/api/v1/belfry/alarm-definitions", {"name": "a", "expression": "count(log.error) > 0"}, 201
+        )
+        time_ns = str(time.time_ns() - 10**10)
+        for sent in (600, 1200, 1800, 2400):
+            lines = [[time_ns, f"failed {sent} {n}"] for n in range(600)]
+            wait("an accepted write", lambda: push(server, {"app": "a", "level": "error"}, lines)[0] == 204)
+            wait("the count", lambda: total() == [str(sent)])
+        server.kill()
+        wait_for_shards(server.start())
+        push(server, {"app": "b", "level": "error"}, [[time_ns, "failed"]])
+        wait("the same count, and one more", lambda: total() == ["2401"])
 
 
 def test_deleted_span_metrics_do_not_return_in_a_replay():
