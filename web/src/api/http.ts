@@ -39,6 +39,8 @@ export interface Asked {
   timeoutMs?: number;
   /** The response is text instead of JSON. */
   plain?: boolean;
+  /** Rewrites the response before it is parsed. */
+  prepare?: (json: string) => string;
 }
 export interface Answer<T> {
   body: T;
@@ -107,7 +109,7 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
   const text = await r.text();
   let json: ErrorBody | undefined;
   try {
-    json = JSON.parse(text) as typeof json;
+    json = JSON.parse(a.prepare?.(text) ?? text) as typeof json;
   } catch {
     /* handled below */
   }

@@ -1,4 +1,5 @@
 // PxL scripts and the state of capture.
+import { quoteLargeIntegers } from '../lib/pxl/json.ts';
 import type { Schema } from '../lib/pxl/language.ts';
 import type { Table } from '../lib/pxl/table.ts';
 import type { Arguments, Source } from '../lib/pxl/vis.ts';
@@ -54,7 +55,9 @@ export async function runScript(
   signal?: AbortSignal,
 ): Promise<ScriptResult> {
   const body = { script, vis: vis ?? undefined, args, export: mayExport };
-  return (await ask<ScriptResult>(PXL, { method: 'POST', body, signal })).body;
+  return (
+    await ask<ScriptResult>(PXL, { method: 'POST', body, signal, prepare: quoteLargeIntegers })
+  ).body;
 }
 
 export const getCaptureStatus = (signal?: AbortSignal): Promise<CaptureStatus> =>

@@ -9,6 +9,7 @@ import {
 } from '../../src/lib/dash/model.ts';
 import { barsOf, histogramOf, timeSeriesOf } from '../../src/lib/pxl/charts.ts';
 import { graphOf } from '../../src/lib/pxl/graph.ts';
+import { quoteLargeIntegers } from '../../src/lib/pxl/json.ts';
 import { complete, offsetOf, tokenize, type Schema } from '../../src/lib/pxl/language.ts';
 import { profileOf } from '../../src/lib/pxl/stacks.ts';
 import {
@@ -316,4 +317,20 @@ test('a PxL panel keeps its query when a dashboard is saved and loaded', () => {
   const pxl = { script: 'service', widget: 'Latency', args: { service: '$service' } },
     saved = writeDashboard(newDashboard('d', { panels: [newPanel('pxl', 1, { pxl })] }));
   assert.deepEqual((readDashboard(saved) as Dashboard).panels[0]!.pxl, pxl);
+});
+
+test('64-bit integers keep all their digits', () => {
+  const json = String.raw`[9007199254740993,-9223372036854775808,9007199254740991,0.12345678901234567,"a\\",",9007199254740993"]`;
+  assert.deepEqual(JSON.parse(quoteLargeIntegers(json)), [
+    '9007199254740993',
+    '-9223372036854775808',
+    9007199254740991,
+    0.12345678901234567,
+    'a\\',
+    ',9007199254740993',
+  ]);
+  const id: Column = { name: 'id', type: 'INT64', semantic: 'ST_NONE' },
+    bytes = { ...id, semantic: 'ST_BYTES' };
+  assert.equal(cellOf(id, '9007199254740993', 0).text, '9007199254740993');
+  assert.deepEqual(cellOf(bytes, String(2 ** 54), 0), cellOf(bytes, 2 ** 54, 0));
 });

@@ -93,7 +93,8 @@ export function cellOf(c: Column, value: Value | undefined, nowMs: number): Cell
     const ms = millisecondsOf(value);
     return { text: ms > 0 ? clock(ms, nowMs, true) + fraction(ms) : '' };
   }
-  if (typeof value === 'number') return numberCell(c, value);
+  if (typeof value === 'number' || (c.type === 'INT64' && MEASURES.has(c.semantic)))
+    return numberCell(c, Number(value));
   const object = /^ST_.*(QUANTILES|REFERENCE|STATUS)$/.test(c.semantic) && objectIn(value);
   if (!object) return { text: inert(String(value)), link: entityLink(c, String(value)) };
   if (c.semantic === 'ST_SCRIPT_REFERENCE') return referenceCell(object);
