@@ -37,6 +37,7 @@ int main(void) {
     }
 }
 """
+EXITING_MAIN = "long ms = 60000; int main(void) { pthread_t t; pthread_create(&t, 0, burn_cpu, &ms); pthread_exit(0); }"
 GO_BURNER = """package main
 var sink int
 //go:noinline
@@ -163,6 +164,15 @@ def test_processes_of_other_users_are_sampled_without_cap_sys_ptrace():
         eventually(lambda: inside.pid in pids() and samples(stacks_of(server, inside)), "the process is observed")
         time.sleep(1.5)
         check(outside.pid not in pids(), "a process of another namespace is observed")
+
+
+@in_namespace
+def test_a_process_whose_main_thread_has_exited_is_sampled_with_names():
+    source = BURNER[: BURNER.index("int main")] + EXITING_MAIN
+    with compiled("burner.c", source, "cc", "-O0", "-pthread") as path, running(path) as process:
+        with CaptureServer() as server:
+            eventually(lambda: samples(stacks_of(server, process), "hot_loop"), "the function is sampled")
+            eventually(lambda: server.rows("process_stats", f"px.upid_to_pid(df.upid) == {process.pid}"), "statistics")
 
 
 @in_namespace

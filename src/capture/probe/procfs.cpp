@@ -1,5 +1,7 @@
 #include "capture/probe/procfs.h"
 
+#include "base/file.h"
+#include "base/number.h"
 #include "ingest/host/decode.h"
 #include "ingest/host/proc_file.h"
 
@@ -44,6 +46,14 @@ uint64_t start_ticks_of(uint32_t pid) {
     const std::string text = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
     const auto stat = ingest::host::parse_process_stat(text);
     return stat ? stat->start_ticks : 0;
+}
+
+uint32_t other_thread_of(uint32_t pid, const std::string& proc) {
+    const auto names = real_file_system().list(fmt::format("{}/{}/task", proc, pid));
+    if (!names.ok()) return pid;
+    for (const std::string& name : *names)
+        if (const uint64_t thread = parse_uint(name).value_or(pid); thread != pid) return static_cast<uint32_t>(thread);
+    return pid;
 }
 
 }  // namespace belfry::capture

@@ -82,10 +82,12 @@ bool Scope::contains(uint32_t pid) const {
 }
 
 bool Scope::netns_contains(uint32_t pid) const {
-    const uint64_t inode = inode_of_path(fmt::format("/proc/{}/ns/net", pid));
-    if (inode != 0 || errno != EACCES) return inode == netns_inode_;
-    // For another user's process, that link needs CAP_SYS_PTRACE. Each namespace also has files of its own, which do not.
-    return netns_file_inode_ != 0 && inode_of_path(fmt::format("/proc/{}/net/dev", pid)) == netns_file_inode_;
+    if (const uint64_t inode = inode_of_path(fmt::format("/proc/{}/ns/net", pid))) return inode == netns_inode_;
+    // That link needs a running main thread, and CAP_SYS_PTRACE for another user's. Each namespace also has files of its own.
+    const auto file_inode = [](uint32_t thread) { return inode_of_path(fmt::format("/proc/{}/net/dev", thread)); };
+    uint64_t inode = file_inode(pid);
+    if (inode == 0) inode = file_inode(other_thread_of(pid));
+    return inode != 0 && inode == netns_file_inode_;
 }
 
 bool Scope::cgroups_contain(uint32_t pid) const {

@@ -105,6 +105,11 @@ void TlsProbes::update() {
     for (const uint32_t pid : pids) {
         std::string identity = tls_process_identity(pid);
         Process& process = processes_[pid];
+        // The kernel inserts a uprobe through the main thread. Those that are attached keep working.
+        if (inode_of_path(fmt::format("/proc/{}/exe", pid)) == 0 && errno == ENOENT && other_thread_of(pid) != pid) {
+            if (process.links.empty()) process.problem = "its main thread has exited";
+            continue;
+        }
         if (process.identity != identity) {
             process = {};
             if (std::ranges::count_if(processes_, is_attached) >= static_cast<ptrdiff_t>(PROCESSES_MAX)) {

@@ -3,6 +3,7 @@
 #include "base/number.h"
 #include "base/time_units.h"
 #include "capture/process/node_identity.h"
+#include "capture/process/program_name.h"
 #include "capture/process/stats.h"
 
 #include <algorithm>
@@ -58,7 +59,7 @@ void ProcessRegistry::record_exit(const ProcessEvent& event) {
     if (failed) {
         if (!find(event.upid)) add_seen(event);
         const std::array<table::Cell, 5> row = {event.time_ns, event.upid, int64_t{event.exit_code},
-                                                int64_t{event.signal}, event.name};
+                                                int64_t{event.signal}, without_arguments(event.name)};
         sink_.append(table::TableId::proc_exit_events, row);
     }
     const std::lock_guard lock(mutex_);

@@ -66,7 +66,8 @@ std::string_view first_operand(const Interpreter& interpreter, std::span<const s
 }  // namespace
 
 std::string_view without_arguments(std::string_view title) {
-    return title.substr(0, std::min(title.find(" -", 1), title.find('=', 1)));
+    const size_t symbol = title.find_first_of("-=:@/", title.find(' '));
+    return title.substr(0, std::min(symbol == title.npos ? symbol : title.rfind(' ', symbol), title.find('=', 1)));
 }
 
 std::string_view interpreted_program(std::span<const std::string_view> arguments) {

@@ -1,5 +1,6 @@
 #include "capture/profile/symbolizer.h"
 
+#include "capture/probe/procfs.h"
 #include "capture/profile/elf_symbols.h"
 #include "capture/profile/frame_name.h"
 #include "ingest/host/decode.h"
@@ -67,6 +68,7 @@ void Symbolizer::read_maps(Process& process) {
     const uint32_t pid = table::pid_of(process.upid);
     const auto stat = ingest::host::parse_process_stat(paths_.read_process_file(pid, "stat"));
     process.running = stat && stat->start_ticks == process.upid.low;
+    process.thread = process.running && stat->state == 'Z' ? other_thread_of(pid, paths_.proc) : pid;
     std::vector<Region> regions;
     size_t bytes = sizeof(Process) + CACHE_NODE_BYTES;
     const auto add = [&](std::string_view line, uint64_t) {
@@ -80,7 +82,7 @@ void Symbolizer::read_maps(Process& process) {
         regions.push_back({.mapping = std::move(*mapping)});
     };
     if (process.running)
-        if (const auto maps = ForeignFile::open(paths_.process_file(pid, "maps")))
+        if (const auto maps = ForeignFile::open(paths_.process_file(process.thread, "maps")))
             for_each_line(maps->reader(), 0, UINT64_MAX, add);
     if (regions.empty() && !process.regions.empty()) return;
     process.regions = std::move(regions);
@@ -171,12 +173,11 @@ std::string Symbolizer::name_in(const Source& source, uint64_t address, const Op
 
 std::optional<ForeignFile> Symbolizer::open_mapped_file(const Process& process, const CodeMapping& mapping) const {
     if (!process.running) return std::nullopt;
-    const uint32_t pid = table::pid_of(process.upid);
     // This also finds a deleted library, but needs CAP_SYS_ADMIN or CAP_CHECKPOINT_RESTORE.
     const std::string link = fmt::format("map_files/{:x}-{:x}", mapping.start, mapping.end);
-    if (auto file = ForeignFile::open(paths_.process_file(pid, link))) return file;
+    if (auto file = ForeignFile::open(paths_.process_file(process.thread, link))) return file;
     for (const std::string& name : {"root" + mapping.path, std::string("exe")}) {
-        auto file = ForeignFile::open(paths_.process_file(pid, name));
+        auto file = ForeignFile::open(paths_.process_file(process.thread, name));
         if (file && file->status().st_ino == mapping.inode) return file;
     }
     return std::nullopt;
@@ -188,7 +189,7 @@ std::optional<ForeignFile> Symbolizer::open_perf_map(const Process& process) con
     const uint32_t pid = table::pid_of(process.upid);
     const std::string status = paths_.read_process_file(pid, "status");
     const uint64_t inner_pid = proc_field(status, "NSpid:");
-    auto file = ForeignFile::open_in(paths_.process_file(pid, "root/tmp"),
+    auto file = ForeignFile::open_in(paths_.process_file(process.thread, "root/tmp"),
                                      fmt::format("perf-{}.map", inner_pid != 0 ? inner_pid : pid));
     if (!file || (file->status().st_uid != 0 && file->status().st_uid != proc_field(status, "Uid:")))
         return std::nullopt;

@@ -63,6 +63,7 @@ class Symbolizer {
         table::Uint128 upid;
         uint64_t batch = 0;  // in which the maps were read
         bool running = false;
+        uint32_t thread = 0;          // whose directory in /proc has its maps
         std::vector<Region> regions;  // ascending
         Source perf_map;
     };

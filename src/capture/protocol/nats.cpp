@@ -140,7 +140,8 @@ class NatsParser final : public FramedParser {
     [[nodiscard]] size_t find_frame(Sender sender, std::string_view bytes) const override {
         for (size_t begin = 0, end = 0; (end = bytes.find('\n', begin)) != std::string_view::npos; begin = end + 1) {
             const auto line = parse_nats_line(bytes.substr(begin, end - begin));
-            if (line && line->operation->sizes > 0 && line->operation->sender == sender) return begin;
+            const bool is_distinctive = line && (line->operation->field_count() > 0 || line->operation->name == "-ERR");
+            if (is_distinctive && line->operation->sender == sender) return begin;
         }
         return std::string_view::npos;
     }

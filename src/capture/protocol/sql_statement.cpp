@@ -107,16 +107,15 @@ class SqlSecretFinder {
             *this = {};
             return false;
         }
-        follow_named_value(token);
+        const bool extends_name = after_secret_name_ && extends_secret_name(token);
+        if (!extends_name) follow_named_value(token);
         follow_columns(token);
         if (is_sql_keyword(token, "IDENTIFIED") || (after_set_ && is_sql_keyword(token, "PASSWORD")))
             rest_is_secret_ = true;
         after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
         const bool secret_name = is_name(token) && is_secret_name(token.text);
-        // `lower(password) = ...` and `settings['password'] = ...` name the secret too.
-        after_secret_name_ =
-            secret_name || (after_secret_name_ && is_one_of(token, ")]")) || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
+        after_secret_name_ = secret_name || extends_name || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
         follow_select_list(token, secret_name);
         follow_brackets(token, secret_name);
         return secret;
@@ -136,6 +135,19 @@ class SqlSecretFinder {
     /// A string counts as a name in a map literal and with MySQL's ANSI_QUOTES.
     static bool is_name(const SqlToken& token) {
         return token.kind == Kind::word || token.kind == Kind::quoted_name || token.kind == Kind::string;
+    }
+
+    /// `lower(password) = ...`, `settings['password'][1] = ...` and `CAST(password AS text) = ...` compare the secret too.
+    bool extends_secret_name(const SqlToken& token) {
+        if (value_depth_ >= 0) return false;
+        if (token.is('[')) ++subscript_depth_;
+        if (subscript_depth_ > 0) {
+            if (token.is(']')) --subscript_depth_;
+            return true;
+        }
+        const bool is_qualifier = is_sql_keyword(token, "AS") || is_sql_keyword(token, "COLLATE");
+        return (std::exchange(after_qualifier_, is_qualifier) && is_sql_identifier(token)) || is_qualifier ||
+               is_one_of(token, ")]");
     }
 
     /// `PASSWORD 'x'`, `token = lower($1)`
@@ -192,6 +204,8 @@ class SqlSecretFinder {
     bool at_start_ = true;
     bool after_set_ = false;  // a statement that begins with SET, unlike the clause of UPDATE
     bool after_secret_name_ = false;
+    bool after_qualifier_ = false;  // AS or COLLATE after a secret name
+    int subscript_depth_ = 0;       // after a secret name
     bool after_distinct_ = false;
     bool in_select_list_ = false;
     bool selects_secret_ = false;

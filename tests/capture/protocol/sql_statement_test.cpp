@@ -26,6 +26,8 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "CREATE USER MAPPING FOR ann SERVER s OPTIONS (user 'ann', password 'zzz')"},
     {SqlDialect::pgsql, R"(INSERT INTO t ("a", "api_key") VALUES (ARRAY[1, 2], 'zzz'), (f(1, 2), crypt('zzz', s())))"},
     {SqlDialect::pgsql, "UPDATE t SET settings['db']['password'] = 'zzz'"},
+    {SqlDialect::pgsql, "UPDATE t SET settings['password']['v'] = 'zzz', password[1] = 'zzz'"},
+    {SqlDialect::pgsql, R"(SELECT 1 FROM t WHERE CAST(password AS text) = 'zzz' OR pwd COLLATE "C" = 'zzz')"},
     {SqlDialect::pgsql, "INSERT INTO t (a, pwd) SELECT 1, 'zzz'"},
     {SqlDialect::pgsql, "INSERT INTO t (a, pwd) OVERRIDING SYSTEM VALUE VALUES (1, 'zzz')"},
     {SqlDialect::pgsql, "UPDATE t SET (a, secret) = (1, 'zzz')"},
