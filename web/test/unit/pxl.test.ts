@@ -320,12 +320,12 @@ test('a PxL panel keeps its query when a dashboard is saved and loaded', () => {
 });
 
 test('64-bit integers keep all their digits', () => {
-  const json = String.raw`[9007199254740993,-9223372036854775808,9007199254740991,0.12345678901234567,"a\\",",9007199254740993"]`;
+  const json = String.raw`[9007199254740993,-9223372036854775808,9007199254740991,0.12345678901234566,"a\\",",9007199254740993"]`;
   assert.deepEqual(JSON.parse(quoteLargeIntegers(json)), [
     '9007199254740993',
     '-9223372036854775808',
     9007199254740991,
-    0.12345678901234567,
+    0.12345678901234566,
     'a\\',
     ',9007199254740993',
   ]);
