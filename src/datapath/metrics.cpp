@@ -70,7 +70,11 @@ Result<ingest::WriteOutcome> Metrics::write(const ingest::WireBatch& batch, std:
 }
 
 Result<ingest::WriteOutcome> Metrics::write_replicated(const ingest::WireBatch& batch, std::string_view receiver) {
-    return !forward_ || environment().leadership.leads() ? writer_->write(batch, receiver) : forward_(batch, receiver);
+    return !forward_ || environment().leadership.leads() ? write_as_leader(batch, receiver) : forward_(batch, receiver);
+}
+
+Result<ingest::WriteOutcome> Metrics::write_as_leader(const ingest::WireBatch& batch, std::string_view receiver) {
+    return redirect_.write_as_leader ? redirect_.write_as_leader(batch, receiver) : writer_->write(batch, receiver);
 }
 
 ingest::MetricSink Metrics::sink(std::string_view receiver) {

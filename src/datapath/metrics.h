@@ -36,9 +36,13 @@ class Metrics final : public StoreComponent {
     /// Writes to this cluster's WAL, whichever node leads and despite a redirect. Does not redact exemplars.
     [[nodiscard]] Result<ingest::WriteOutcome> write_replicated(const ingest::WireBatch& batch,
                                                                 std::string_view receiver);
+    /// The leader's part of `write_replicated`.
+    [[nodiscard]] Result<ingest::WriteOutcome> write_as_leader(const ingest::WireBatch& batch,
+                                                               std::string_view receiver);
     struct Redirect {
         Forward write;
         std::function<Status(const model::MetricDeletion&)> erase;  // in addition to this store's
+        Forward write_as_leader;
     };
     /// Sends samples to the shards instead. Before the first sample.
     void redirect(Redirect to) { redirect_ = std::move(to); }

@@ -32,7 +32,7 @@ std::optional<ShardState::File> BucketOrigin::find(const std::string& path) cons
 }
 
 Status BucketOrigin::check_available() const {
-    if (!parts_.breaker->admits()) return not_downloaded();
+    if (!parts_.breaker->admits(parts_.shard)) return not_downloaded();
     return {};
 }
 
@@ -48,7 +48,8 @@ Status BucketOrigin::fetch(const std::string& path, const Download& download) {
     std::unique_ptr<s3::Client> client = std::move(idle_clients_.back());
     idle_clients_.pop_back();
     lock.unlock();
-    const std::optional<Status> downloaded = parts_.breaker->run([&] { return download(*client, *file); });
+    const std::optional<Status> downloaded =
+        parts_.breaker->run(parts_.shard, [&] { return download(*client, *file); });
     if (!downloaded) return not_downloaded();
     if (!downloaded->ok()) {
         if (uint64_t more = 0; origin_error_log.allow(&more))

@@ -118,6 +118,7 @@ Status ShardOwner::own() {
     // Without it, the threshold engine may count some replayed lines again, which is no reason to stay closed.
     const Result<std::vector<int64_t>> committed = parts_.topic.committed_offsets();
     const int64_t derived_offset = std::max(state.offset, committed.ok() ? (*committed)[partition_of(shard_)] : 0);
+    if (derived_offset > state.offset) store->derived_backlog().clear();  // it was sent after the checkpoint
     const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset, derived_offset);
     log_info("shard", "opened a shard",
              {{"shard", shard_name(shard_)}, {"epoch", state.epoch}, {"offset", state.offset}});
@@ -277,7 +278,7 @@ ShardReport ShardOwner::report() const {
     if (!progress.error.empty()) out.error = progress.error;
     if (out.error.empty()) out.error = missing_object_;
     if (out.error.empty()) out.error = storage_error_;
-    if (out.error.empty() && parts_.breaker->is_open())
+    if (out.error.empty() && parts_.breaker->has_timed_out(shard_))
         out.error = "downloads from shards.bucket time out; see the server log";
     if (out.error.empty()) out.error = consumer_->store().forwarding_error();
     return out;

@@ -184,11 +184,12 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     return count;
 }
 
-void ShardConsumer::write_log_counts() {
+void ShardConsumer::pass_on_derived(const std::function<Status(std::string_view batch)>& send) {
     const bool is_replaying = store_->is_replaying();
     const int64_t offset = progress().offset;
+    const bool has_all_lines = store_->path().logs().topic_consumer().catch_up(CONSUME_LINGER_MS);
     store_->path().logs().write_counts();
-    if (!is_replaying) derived_offset_ = offset;
+    if (store_->derived_backlog().flush(send) && has_all_lines && !is_replaying) derived_offset_ = offset;
 }
 
 void ShardConsumer::set_error(std::string error) {

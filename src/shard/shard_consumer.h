@@ -41,8 +41,8 @@ class ShardConsumer {
     /// Waits until all records below `offset` are applied. `try_again` if that takes too long.
     [[nodiscard]] Status wait_for(int64_t offset, int64_t timeout_ms) const;
     [[nodiscard]] uint32_t partition() const { return parts_.shard; }
-    /// Writes the log counts of the records so far, and advances `derived_offset`. One thread.
-    void write_log_counts();
+    /// Writes the log counts of the records so far, sends the backlog of derived samples, and advances `derived_offset`. One thread.
+    void pass_on_derived(const std::function<Status(std::string_view batch)>& send);
     /// The threshold engine has got the samples that were derived from the records below.
     [[nodiscard]] int64_t derived_offset() const { return derived_offset_; }
     /// Pauses between two records, and returns where.

@@ -102,7 +102,7 @@ ShardNode::ShardNode(Parts parts,
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
       writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
       owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
-                             std::bind_front(&ShardWriter::replicate_derived, &writer_)},
+                             std::bind_front(&ShardWriter::select_derived, &writer_)},
                    .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
                    .local = parts_.local,
                    .catalog = parts_.catalog,
@@ -166,7 +166,8 @@ void ShardNode::redirect_data_path() {
     local.metrics().redirect(
         {.write = [this](const ingest::WireBatch& batch,
                          std::string_view receiver) { return writer_.write(batch, receiver); },
-         .erase = [this](const model::MetricDeletion& deletion) { return writer_.erase(deletion); }});
+         .erase = [this](const model::MetricDeletion& deletion) { return writer_.erase(deletion); },
+         .write_as_leader = std::bind_front(&ShardWriter::write_as_leader, &writer_)});
     const auto route = [this](queue::Append record, const ingest::RecordWriter::Appender& append_locally) {
         return writer_.write(std::move(record), append_locally);
     };
@@ -456,7 +457,7 @@ Status ShardNode::adopt(bool deletes_local_copies) {
 void ShardNode::tick_log_counts() {
     for (const auto& consumer : consumers()) {
         const int64_t before = consumer->derived_offset();
-        consumer->write_log_counts();
+        consumer->pass_on_derived(std::bind_front(&ShardWriter::send_derived, &writer_));
         const std::lock_guard lock(mutex_);
         const auto owner = owners_.find(consumer->partition());
         if (group_ && owner != owners_.end() && owner->second->consumer() == consumer &&

@@ -19,9 +19,9 @@ namespace {
 
 constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
 constexpr const char* LAST_RECORD_FILE = "last_record";
+constexpr const char* DERIVED_BACKLOG_FILE = "derived_backlog";
 constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 constexpr int64_t DROP_REPORT_MS = 300'000;
-constexpr int64_t REPEAT_WINDOW_MS = 60'000;  // several steps of the span metrics
 
 constexpr size_t RESERVED_ROWS_MAX = 16'384;
 
@@ -85,18 +85,20 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         if (!in.done()) TRY(in.read(watermark_ms));
         out->advance_watermark(watermark_ms);
     }
+    if (const std::string path = out->layout_.file(DERIVED_BACKLOG_FILE); parts.files.exists(path))
+        TRY(out->derived_backlog_.restore(TRY(read_file(parts.files, path, UINT32_MAX))));
     journal::JournalConfig journal = parts.config.journal;
     journal.directory = out->layout_.wal();
     auto log = TRY(journal::SegmentLog::open(parts.files, parts.clock, std::move(journal)));
     auto wal = TRY(queue::Queue::open(std::move(log), parts.clock, parts.config.queue));
     TRY(ForwardBacklog(parts.files, *wal, out->layout_.forward()).replay());
     // Several shards count the same service, so each needs series of its own.
-    const auto label_derived = [shard, &self = *out,
-                                observe = parts.on_derived_samples](const ingest::MetricSink& sink) {
-        const auto write = [sink, &self, observe](const ingest::WireBatch& batch) {
+    const auto label_derived = [shard, &self = *out, select = parts.select_derived](const ingest::MetricSink& sink) {
+        const auto write = [sink, &self, select](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
+            std::string selected;
+            if (select && !self.is_replaying()) selected = TRY(select(batch));
             Result<ingest::WriteOutcome> outcome = sink(batch);
-            if (outcome.ok() && observe && !self.is_replaying())
-                observe(batch, self.clock_.monotonic_ms() - self.replay_ended_ms_ < REPEAT_WINDOW_MS);
+            if (outcome.ok() && !selected.empty()) self.derived_backlog_.add(std::move(selected));
             return outcome;
         };
         return cluster::with_label(write, SHARD_LABEL, shard_name(shard));
@@ -208,7 +210,7 @@ Status ShardStore::apply_sample_deletion(std::string_view payload) {
 
 void ShardStore::end_replay() {
     if (has_applied_) path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
-    replay_ended_ms_ = clock_.monotonic_ms();
+    is_replaying_ = false;
 }
 
 Status ShardStore::snapshot(const std::string& target) {
@@ -223,6 +225,8 @@ Status ShardStore::snapshot(const std::string& target) {
     TRY(write_file_atomically(
         files_, copy.file(LAST_RECORD_FILE),
         to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, watermark_ms_.load())));
+    if (const std::string backlog = derived_backlog_.encode(); !backlog.empty())
+        TRY(write_file_atomically(files_, copy.file(DERIVED_BACKLOG_FILE), backlog));
     return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
 }
 

@@ -3,6 +3,7 @@
 #include "datapath/data_path.h"
 #include "forward/forwarder.h"
 #include "shard/checkpoints.h"
+#include "shard/derived_backlog.h"
 #include "shard/file_cache.h"
 #include "shard/recent_pieces.h"
 
@@ -27,9 +28,9 @@ class ShardStore {
         Clock& clock;
         const config::Config& config;  // with this shard's share of the limits
         const store::MetricStoreConfig& metric_store;
-        /// Also receives the span metrics and log counts, which carry `SHARD_LABEL`, once the replay has ended.
-        /// `may_repeat`: the previous owner may have produced some of them just before it stopped.
-        std::function<void(const ingest::WireBatch&, bool may_repeat)> on_derived_samples;
+        /// Encodes those span metrics and log counts that belong in `derived_backlog`; empty if there are none. They carry
+        /// `SHARD_LABEL`.
+        std::function<Result<std::string>(const ingest::WireBatch&)> select_derived;
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
@@ -58,7 +59,8 @@ class ShardStore {
     [[nodiscard]] LastRecord& last_record() { return last_record_; }
     /// The records so far are those whose derived samples a previous owner has passed on. Not concurrently with `apply`.
     void end_replay();
-    [[nodiscard]] bool is_replaying() const { return replay_ended_ms_ == INT64_MAX; }
+    [[nodiscard]] bool is_replaying() const { return is_replaying_; }
+    [[nodiscard]] DerivedBacklog& derived_backlog() { return derived_backlog_; }
     /// Of everything that was applied. Not concurrently with `apply`.
     [[nodiscard]] Status snapshot(const std::string& target);
 
@@ -95,7 +97,8 @@ class ShardStore {
     bool has_applied_ = false;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     std::atomic<int64_t> watermark_ms_{0};
-    std::atomic<int64_t> replay_ended_ms_{INT64_MAX};  // monotonic
+    std::atomic<bool> is_replaying_{true};
+    DerivedBacklog derived_backlog_;
     RecentPieces recent_logs_;
     LastRecord last_record_;
     std::unique_ptr<BucketOrigin> origin_;

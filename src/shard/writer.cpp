@@ -1,7 +1,7 @@
 #include "shard/writer.h"
 
 #include "base/duration.h"
-#include "base/log.h"
+#include "cluster/forwarding/forwarded_samples.h"
 #include "codec/blob_record.h"
 #include "codec/log_deletion_record.h"
 #include "codec/log_lines_record.h"
@@ -13,7 +13,7 @@
 namespace belfry::shard {
 namespace {
 
-LogLimiter derived_samples_log;
+constexpr std::string_view DERIVED_RECEIVER = "shards";
 
 bool is_log_record(const queue::Append& record) {
     return record.topic == static_cast<uint32_t>(queue::Topic::logs);
@@ -58,28 +58,32 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
     return valid.outcome;
 }
 
-void ShardWriter::replicate_derived(const ingest::WireBatch& batch, bool may_repeat) {
-    const auto replicate = [&]() -> Status {
-        const auto names = parts_.thresholds.of(batch.tenant);
-        const auto has_threshold = [&](std::string_view metric) { return names->contains(metric); };
-        const auto is_wanted = [&](const ingest::WireBatch::Series& series) {
-            return has_threshold(model::LabelsView(series.wire).metric_name());  // labeling has made them canonical
-        };
-        if (batch.metadata.empty() && std::ranges::none_of(batch.series, is_wanted)) return {};
-        const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
-        SplitSamples split = TRY(split_samples(batch, valid, "", 1, has_threshold));
-        if (may_repeat) {
-            parts_.local_metrics.settle();
-            split.replicated =
-                TRY(without_stored_samples(split.replicated, parts_.local_metrics.store(), parts_.clock));
-        }
-        TRY(parts_.local_metrics.write_replicated(split.replicated, "shards"));
-        return {};
+Result<std::string> ShardWriter::select_derived(const ingest::WireBatch& batch) {
+    const auto names = parts_.thresholds.of(batch.tenant);
+    const auto has_threshold = [&](std::string_view metric) { return names->contains(metric); };
+    const auto is_wanted = [&](const ingest::WireBatch::Series& series) {
+        return has_threshold(model::LabelsView(series.wire).metric_name());  // labeling has made them canonical
     };
-    uint64_t more = 0;
-    if (const Status replicated = replicate(); !replicated.ok() && derived_samples_log.allow(&more))
-        log_warn("shard", "threshold alarms have missed span metrics or log counts",
-                 {{"error", replicated.error().message}, {"more", more}});
+    if (batch.metadata.empty() && std::ranges::none_of(batch.series, is_wanted)) return std::string();
+    const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
+    const SplitSamples split = TRY(split_samples(batch, valid, "", 1, has_threshold));
+    return cluster::encode_samples(split.replicated, DERIVED_RECEIVER);
+}
+
+Status ShardWriter::send_derived(std::string_view encoded) {
+    cluster::ForwardedSamples samples = TRY(cluster::decode_samples(encoded));
+    samples.batch.tenant = samples.tenant;
+    TRY(parts_.local_metrics.write_replicated(samples.batch, DERIVED_RECEIVER));
+    return {};
+}
+
+// They repeat after a timeout or a takeover, and while a frozen owner has not yet learned that it has lost its shard.
+Result<ingest::WriteOutcome> ShardWriter::write_as_leader(const ingest::WireBatch& batch, std::string_view receiver) {
+    datapath::Metrics& metrics = parts_.local_metrics;
+    if (receiver != DERIVED_RECEIVER) return metrics.writer().write(batch, receiver);
+    const std::lock_guard lock(derived_mutex_);
+    metrics.settle();
+    return metrics.writer().write(TRY(without_stored_samples(batch, metrics.store(), parts_.clock)), receiver);
 }
 
 Status ShardWriter::erase(const model::MetricDeletion& deletion) {

@@ -27,9 +27,13 @@ class ShardWriter {
     /// A record of the WAL topic `spans` or `logs`. Deletions and the read positions of tailed files also go to the cluster's own
     /// WAL through `append_locally`, whose offset is returned; otherwise 0.
     [[nodiscard]] Result<uint64_t> write(queue::Append record, const ingest::RecordWriter::Appender& append_locally);
-    /// Gives the threshold engine the samples that a shard has derived from spans or logs. With `may_repeat`, it first looks up
-    /// which of them the engine already has.
-    void replicate_derived(const ingest::WireBatch& batch, bool may_repeat);
+    /// Encodes those of a shard's span metrics or log counts that the threshold engine needs. Empty if there are none.
+    [[nodiscard]] Result<std::string> select_derived(const ingest::WireBatch& batch);
+    /// Sends them to the leader. It can be repeated.
+    [[nodiscard]] Status send_derived(std::string_view encoded);
+    /// Writes to the cluster's own WAL, without the derived samples that are already there.
+    [[nodiscard]] Result<ingest::WriteOutcome> write_as_leader(const ingest::WireBatch& batch,
+                                                               std::string_view receiver);
 
     /// An error while a shard has gone without a checkpoint for this fraction of the topic's retention.
     [[nodiscard]] Status check_checkpoint_age(double retention_ratio) const;
@@ -39,6 +43,7 @@ class ShardWriter {
     [[nodiscard]] Result<Pieces> pieces_of(const queue::Append& record) const;
 
     const Parts parts_;
+    std::mutex derived_mutex_;  // held from the lookup of derived samples until they are written
 };
 
 }  // namespace belfry::shard

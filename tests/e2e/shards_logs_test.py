@@ -8,7 +8,7 @@ from alarms_test import call
 from cluster_test import wait
 from harness import Server, check
 from logs_test import push
-from shards_rig import count_lines, own_backends, wait_for_shards
+from shards_rig import count_lines, own_backends, start_all, wait_for_shards
 from trends_test import check_deleted_span_metrics_do_not_return
 
 
@@ -115,6 +115,38 @@ def test_deleted_span_metrics_do_not_return_in_a_replay():
     with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
         wait_for_shards(server)
         check_deleted_span_metrics_do_not_return(server, wait_for_shards)
+
+
+def test_a_threshold_alarm_gets_each_line_once_across_leader_failovers():
+    with own_backends() as backends, backends.cluster(checkpoint_interval="1h") as cluster:
+        leader = cluster.leader()
+        follower, server = (node for node in cluster.nodes if node is not leader)
+        for limit in (1, 2):
+            expression = f"count(log.error, deterministic, 3600) >= {limit}"
+            definition = {"name": str(limit), "expression": expression, "match_by": ["n"]}
+            call(leader, "POST", "/api/v1/belfry/alarm-definitions", definition, 201)
+        time.sleep(2)  # until the definitions are active
+
+        def log_errors(numbers):
+            for n in numbers:
+                stream, lines = {"n": str(n), "level": "error"}, [[str(time.time_ns()), "failed"]]
+                wait("an accepted write", lambda: push(server, stream, lines)[0] == 204)
+
+        def firing(name):
+            alarms = call(server, "GET", "/api/v1/belfry/alarms")["alarms"]
+            return sorted(int(one["labels"]["n"]) for one in alarms if (one["name"], one["state"]) == (name, "ALARM"))
+
+        log_errors(range(20))
+        leader.kill()
+        follower.kill()
+        log_errors(range(20, 40))
+        time.sleep(3)  # in which the counts find no leader
+        server.stop()
+        start_all(cluster)
+        wait_for_shards(server)
+        log_errors([40])
+        wait("an alarm per line", lambda: firing("1") == list(range(41)), 60)
+        check(firing("2") == [], firing("2"))
 
 
 def test_a_threshold_alarm_does_not_count_replayed_lines_again():

@@ -28,7 +28,7 @@ WriteForwarder::WriteForwarder(const NodeContext& context, const LocalServer& se
 }
 
 Result<ingest::WriteOutcome> WriteForwarder::forward(const ingest::WireBatch& batch, std::string_view receiver) const {
-    if (context_.leadership.leads()) return server_.data_path.metrics().writer().write(batch, receiver);
+    if (context_.leadership.leads()) return server_.data_path.metrics().write_as_leader(batch, receiver);
     const auto send = [&](SampleParts parts) -> Result<ingest::WriteOutcome> {
         const NodeId leader = TRY(context_.other_leader());
         const std::string samples = TRY(encode_samples(batch, receiver, parts));
@@ -61,7 +61,7 @@ void WriteForwarder::hook_samples() {
             ForwardedSamples samples = TRY(decode_samples(bytes));
             samples.batch.tenant = samples.tenant;
             const ingest::WriteOutcome outcome =
-                TRY(server_.data_path.metrics().writer().write(samples.batch, samples.receiver));
+                TRY(server_.data_path.metrics().write_as_leader(samples.batch, samples.receiver));
             return encode_outcome(outcome);
         });
 }
