@@ -87,7 +87,7 @@ std::shared_ptr<ScriptTable> owners_table() {
 /// A number is the row number times a factor that depends on the column's name, so each counter has its own rate.
 Cell generated_cell(const table::Field& field, int64_t row) {
     if (field.name == "trace_role") return int64_t{2};
-    if (field.name == "remote_port" || field.name == "protocol") return int64_t{1};
+    if (field.name == "remote_port" || field.name == "protocol" || field.name == "counted_since") return int64_t{1};
     if (field.name == "resp_status" && field.type == Type::int64) return row * 200;
     if (field.name == "remote_addr") return "10.0.0.2";
     if (field.name == "pod_id") return "id-web";

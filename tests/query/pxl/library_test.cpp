@@ -69,6 +69,7 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
                                 {"remote_port", side.remote_port},
                                 {"protocol", int64_t{1}},
                                 {"ssl", int64_t{0}},
+                                {"counted_since", int64_t{0}},
                                 {"conn_active", ROWS_PER_SIDE + 2 - i},
                                 {"cpu_utime_ns", i * SECOND_NS},
                                 {"cpu_ktime_ns", i * SECOND_NS / 4}};
