@@ -34,6 +34,8 @@ class Logs final : public StoreComponent {
     [[nodiscard]] loki::Tails& tails() { return *tails_; }
     /// Writes the counts of new lines as samples. Call it about once a second.
     void write_counts();
+    /// Null if `monasca.log_metrics` is off.
+    [[nodiscard]] ingest::LineCounts* counts() { return counts_ ? &*counts_ : nullptr; }
     void close_tails();
     /// Returns when no query sees the lines any more.
     [[nodiscard]] Status erase(std::string_view tenant, const codec::LogDeletion& deletion);

@@ -20,6 +20,7 @@ namespace {
 constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
 constexpr const char* LAST_RECORD_FILE = "last_record";
 constexpr const char* DERIVED_BACKLOG_FILE = "derived_backlog";
+constexpr const char* LOG_COUNT_TIMES_FILE = "log_count_times";
 constexpr int64_t SNAPSHOT_CATCH_UP_MS = 30'000;
 constexpr int64_t DROP_REPORT_MS = 300'000;
 
@@ -108,6 +109,9 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
                                               std::move(wal), parts.metric_store));
     for (const datapath::StoreComponent* store : out->path_->stores())
         store->base_store().use_clock_for_retention();
+    ingest::LineCounts* const counts = out->path_->logs().counts();
+    if (const std::string path = out->layout_.file(LOG_COUNT_TIMES_FILE); counts != nullptr && parts.files.exists(path))
+        TRY(counts->restore_used_times(TRY(read_file(parts.files, path, UINT32_MAX))));
     TRY(out->open_forwarder(parts, shard));
     TRY(catch_up(out->path_->metrics()));  // the backlog may end with span metrics that the snapshot lacks
     out->path_->wal().start_retention();
@@ -225,6 +229,9 @@ Status ShardStore::snapshot(const std::string& target) {
     TRY(write_file_atomically(
         files_, copy.file(LAST_RECORD_FILE),
         to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, watermark_ms_.load())));
+    ingest::LineCounts* const counts = path_->logs().counts();
+    if (const std::string times = counts != nullptr ? counts->encode_used_times() : ""; !times.empty())
+        TRY(write_file_atomically(files_, copy.file(LOG_COUNT_TIMES_FILE), times));
     if (const std::string backlog = derived_backlog_.encode(); !backlog.empty())
         TRY(write_file_atomically(files_, copy.file(DERIVED_BACKLOG_FILE), backlog));
     return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());

@@ -109,6 +109,10 @@ def test_a_burst_of_errors_keeps_its_count_in_a_replay():
         wait_for_shards(server.start())
         push(server, {"app": "b", "level": "error"}, [[time_ns, "failed"]])
         wait("the same count, and one more", lambda: total() == ["2401"])
+        server.stop()
+        wait_for_shards(server.start())
+        push(server, {"app": "b", "level": "error"}, [[time_ns, "failed again"]])
+        wait("a line with a timestamp from before the checkpoint", lambda: total() == ["2402"])
 
 
 def test_deleted_span_metrics_do_not_return_in_a_replay():

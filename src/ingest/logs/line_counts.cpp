@@ -1,5 +1,6 @@
 #include "ingest/logs/line_counts.h"
 
+#include "base/bytes.h"
 #include "base/log.h"
 #include "ingest/logs/stats.h"
 
@@ -133,6 +134,45 @@ void LineCounts::write(bool is_leader) {
         if (written > counted_ && save_offset(written).ok()) counted_ = written;  // else the next write saves it
     }
     stalled_writes_ = counted_ > before || counted_ >= end_offset ? 0 : stalled_writes_ + 1;
+}
+
+// Per series: sized tenant | sized labels | count | count x (zigzag distance from the previous range | zigzag length)
+std::string LineCounts::encode_used_times() {
+    const std::lock_guard one_at_a_time(write_mutex_);
+    std::string out;
+    for (const auto& [key, used] : used_) {
+        put_sized(out, key.first);
+        put_sized(out, key.second);
+        put_varint(out, used.ranges.size());
+        int64_t previous_ms = 0;
+        for (const auto& [from_ms, to_ms] : used.ranges) {
+            put_zigzag(out, from_ms - std::exchange(previous_ms, to_ms));
+            put_zigzag(out, to_ms - from_ms);
+        }
+    }
+    return out;
+}
+
+Status LineCounts::restore_used_times(std::string_view bytes) {
+    const Error invalid(Code::corrupt, "invalid timestamps of log counts");
+    const std::lock_guard one_at_a_time(write_mutex_);
+    for (ByteReader reader(bytes); !reader.done();) {
+        std::string_view tenant;
+        std::string_view labels;
+        uint64_t count = 0;
+        if (!reader.sized(&tenant) || !reader.sized(&labels) || !reader.varint(&count)) return invalid;
+        UsedTimes& used = used_[{std::string(tenant), std::string(labels)}];
+        for (int64_t from_ms = 0, to_ms = 0; count > 0; --count) {
+            int64_t distance_ms = 0;
+            int64_t length_ms = 0;
+            if (!reader.zigzag64(&distance_ms) || !reader.zigzag64(&length_ms) ||
+                __builtin_add_overflow(to_ms, distance_ms, &from_ms) ||
+                __builtin_add_overflow(from_ms, length_ms, &to_ms))
+                return invalid;
+            used.ranges.emplace(from_ms, to_ms);
+        }
+    }
+    return {};
 }
 
 void LineCounts::write_below(uint64_t end_offset, bool sends) {

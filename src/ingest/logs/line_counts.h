@@ -32,6 +32,9 @@ class LineCounts {
     void add(const model::LogLines& lines, const queue::Record& record);
     /// The leader writes what was added since the last call; a follower drops what the leader has written. Any thread.
     void write(bool is_leader);
+    /// The milliseconds that have a sample, for a snapshot without a WAL to replay. Any thread.
+    [[nodiscard]] std::string encode_used_times();
+    [[nodiscard]] Status restore_used_times(std::string_view bytes);
     /// The WAL must keep, and a restart must replay, the records from here on. Any thread.
     [[nodiscard]] uint64_t needed_offset() const {
         return stalled_writes_ < HOLD_WRITES ? counted_.load() : UINT64_MAX;
