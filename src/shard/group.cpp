@@ -48,13 +48,17 @@ ShardGroup::~ShardGroup() {
 
 void ShardGroup::run() {
     ::pthread_setname_np(::pthread_self(), "shard-group");
-    while (!is_stopping_) {
+    for (bool is_subscribed = true; !is_stopping_;) {
         const kafka::ExternalMessage message(rd_kafka_consumer_poll(client_.get(), 250));
         if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) set_problem(rd_kafka_message_errstr(message.get()));
-        if (!wants_rebalance_.exchange(false) || !std::exchange(has_empty_assignment_, false)) continue;
-        log_warn("shard", "no shard has an owner; rejoining the consumer group", {{"group", topic_}});
+        const bool is_suspended = is_suspended_;
+        const bool rejoins =
+            wants_rebalance_.exchange(false) && !is_suspended && std::exchange(has_empty_assignment_, false);
+        if (rejoins) log_warn("shard", "no shard has an owner; rejoining the consumer group", {{"group", topic_}});
+        if ((rejoins || is_suspended) && std::exchange(is_subscribed, false))
+            (void)rd_kafka_unsubscribe(client_.get());  // unlike a shutdown, this ends a static membership
+        if (is_suspended || std::exchange(is_subscribed, true)) continue;
         is_joining_ = true;
-        (void)rd_kafka_unsubscribe(client_.get());  // unlike a shutdown, this ends a static membership
         if (const Status subscribed = subscribe(); !subscribed.ok()) set_problem(subscribed.error().message);
     }
 }

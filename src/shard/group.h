@@ -30,14 +30,17 @@ class ShardGroup {
     ShardGroup(const ShardGroup&) = delete;
     ShardGroup& operator=(const ShardGroup&) = delete;
 
-    /// For Kafka's lag displays only: shards resume at the offset in their checkpoint. Does not block. Any thread.
+    /// Shards resume at the offset in their checkpoint; this one only ends their replay. Does not block. Any thread.
     void commit(uint32_t shard, int64_t offset);
     /// Leaves and joins again, if the last rebalance has ended without new shards. Does not block. Any thread.
     void request_rebalance() { wants_rebalance_ = true; }
+    /// A suspended member hands its shards over and stays out of the group. Does not block. Any thread.
+    void set_suspended(bool is_suspended) { is_suspended_ = is_suspended; }
+    [[nodiscard]] bool is_suspended() const { return is_suspended_; }
     /// The last error of the group; empty after a rebalance. Any thread.
     [[nodiscard]] std::string problem() const;
     /// It waits for an assignment. Any thread.
-    [[nodiscard]] bool is_joining() const { return is_joining_; }
+    [[nodiscard]] bool is_joining() const { return is_joining_ && !is_suspended_; }
     /// The membership has ended for good, for example because another process has used its instance ID.
     [[nodiscard]] bool has_failed() const {
         return rd_kafka_fatal_error(client_.get(), nullptr, 0) != RD_KAFKA_RESP_ERR_NO_ERROR;
@@ -57,6 +60,7 @@ class ShardGroup {
     std::atomic<bool> is_stopping_{false};
     std::atomic<bool> wants_rebalance_{false};
     std::atomic<bool> is_joining_{true};
+    std::atomic<bool> is_suspended_{false};
     bool has_empty_assignment_ = false;
     kafka::ExternalClient client_;
     std::thread thread_;

@@ -73,15 +73,17 @@ Result<kafka::ExternalMessage> PartitionReader::poll(int timeout_ms) {
         offset_ = message->offset + 1;
         checked_ms_ = clock_.monotonic_ms();
         was_behind_ = is_at_end_ = false;
+        last_error_.clear();
     }
     if (!message && timeout_ms > 0 && has_stalled()) {
         ++replacements_;
         is_at_end_ = false;
         const Status replaced = fetcher_.replace(client_);
-        return make_error(Code::timeout, "fetching from Kafka has stalled at offset {}; {}", offset_,
+        return make_error(Code::timeout, "fetching from Kafka has stalled at offset {}{}; {}", offset_, last_error_,
                           replaced.ok() ? "reconnecting" : replaced.error().message);
     }
     if (!message || message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return message;
+    last_error_ = fmt::format(" ({})", rd_kafka_message_errstr(message.get()));
     const bool is_gap =
         message->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || message->err == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE;
     return make_error(is_gap ? Code::not_found : Code::unavailable, "{}", rd_kafka_message_errstr(message.get()));

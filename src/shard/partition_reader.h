@@ -45,6 +45,7 @@ class PartitionReader {
     int replacements_ = 0;     // since it last reached the end
     bool was_behind_ = false;  // at the last check, without a record since
     bool is_at_end_ = false;
+    std::string last_error_;  // since the last record, in parentheses
 };
 
 }  // namespace belfry::shard

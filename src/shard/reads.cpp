@@ -135,7 +135,7 @@ void ShardStream::start() {
 Result<std::optional<std::string>> ShardStream::receive_page() {
     if (read_) return read_->next([this] { return context_.check(); });
     const auto owner = reader_.directory.find(shard_);
-    if (!owner) return make_error(Code::unavailable, "no running node owns it (see `belfry shards status`)");
+    if (!owner) return make_error(Code::unavailable, "no reachable node owns it (see `belfry shards status`)");
     if (owner->report.error.empty()) return make_error(Code::unavailable, "{} is opening it", owner->node_name);
     // The error itself can name brokers and buckets, which not every tenant may know.
     return make_error(Code::unavailable, "{} cannot serve it; see `belfry shards status`", owner->node_name);

@@ -237,12 +237,11 @@ void ShardNode::tick_topic() {
                          std::ranges::none_of(all_shards(shard_config_.shards.count),
                                               [this](uint32_t shard) { return directory_.find(shard).has_value(); });
     if (std::exchange(was_idle_, is_idle) && is_idle) group_->request_rebalance();
-    if (group_) return;
+    const std::shared_ptr<ShardGroup> group = group_;
     lock.unlock();
-    // The host name tells a single node from its restored backup.
-    const std::string prefix =
-        fmt::format("belfry-{}-{:x}-", parts_.installation, parts_.links != nullptr ? 0 : hash64(parts_.name));
-    Status may_join = topic_->check_group_members(prefix);
+    if (group) return suspend_while_partitioned(*group, is_usable);
+    const Result<size_t> members = topic_->count_group_members(instance_prefix());
+    Status may_join = members.ok() ? Status() : members.error();
     if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
     if (may_join.ok()) topic_->set_verified();
@@ -251,10 +250,39 @@ void ShardNode::tick_topic() {
         join_error_ = may_join.error().message;
         return;
     }
-    auto joined = ShardGroup::join(shard_config_.shards, prefix + std::to_string(self_),
+    auto joined = ShardGroup::join(shard_config_.shards, instance_prefix() + std::to_string(self_),
                                    std::bind_front(&ShardNode::on_assignment, this));
     join_error_ = joined.ok() ? "" : joined.error().message;
     if (joined.ok()) group_ = *std::move(joined);
+}
+
+// The host name tells a single node from its restored backup.
+std::string ShardNode::instance_prefix() const {
+    return fmt::format("belfry-{}-{:x}-", parts_.installation, parts_.links != nullptr ? 0 : hash64(parts_.name));
+}
+
+// Kafka's heartbeats alone would leave shards on a node that the majority cannot query. A minority whose peers are down keeps serving.
+void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usable) {
+    if (parts_.links == nullptr) return;
+    const std::vector<cluster::LinkState> peers = parts_.links->states();
+    const auto reachable = static_cast<size_t>(std::ranges::count(peers, true, &cluster::LinkState::open));
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    bool is_partitioned = false;
+    if (2 * (reachable + 1) <= peers.size() + 1) {
+        const Result<size_t> members =
+            is_topic_usable ? topic_->count_group_members(instance_prefix()) : Result<size_t>(size_t{0});
+        is_partitioned = members.ok() && *members > reachable + (group.is_suspended() ? 0 : 1);
+    }
+    if (!is_partitioned)
+        partitioned_since_ms_.reset();
+    else if (!partitioned_since_ms_)
+        partitioned_since_ms_ = now_ms;
+    // A peer that is down remains a member for this long.
+    const bool suspends = is_partitioned && now_ms - *partitioned_since_ms_ > shard_config_.shards.session_timeout_ms;
+    if (suspends && !group.is_suspended())
+        log_warn("shard", "leaving the consumer group until the other nodes are reachable",
+                 {{"reachable", reachable}, {"peers", peers.size()}});
+    group.set_suspended(suspends);
 }
 
 // Lost shards stay open until the next assignment, so that queries work while Kafka is down. The bucket fences them.
@@ -488,6 +516,8 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         const std::lock_guard lock(mutex_);
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
             out.problems.push_back({false, (group_ ? "consumer group: " : "this node takes no shards: ") + problem});
+        if (group_ && group_->is_suspended())
+            out.problems.push_back({false, "this node takes no shards: it cannot reach a majority of the nodes"});
     }
     if (const Status fresh = writer_.check_checkpoint_age(0.25); topic.ok() && !fresh.ok())
         out.problems.push_back({true, fresh.error().message});

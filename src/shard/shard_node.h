@@ -94,6 +94,8 @@ class ShardNode {
     [[nodiscard]] s3::Client connect_to_bucket() const;
     /// Before the node joins the group.
     [[nodiscard]] Status check_bucket() const;
+    [[nodiscard]] std::string instance_prefix() const;
+    void suspend_while_partitioned(ShardGroup& group, bool is_topic_usable);
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();
@@ -114,8 +116,9 @@ class ShardNode {
     ThresholdMetrics thresholds_;
     ShardWriter writer_;
     const ShardOwner::Parts owner_parts_;
-    int64_t next_topic_check_ms_ = 0;  // of `tick_topic`; monotonic
-    int64_t join_deadline_ms_ = 0;     // likewise
+    int64_t next_topic_check_ms_ = 0;              // of `tick_topic`; monotonic
+    int64_t join_deadline_ms_ = 0;                 // likewise
+    std::optional<int64_t> partitioned_since_ms_;  // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
 

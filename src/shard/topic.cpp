@@ -62,6 +62,11 @@ Error message_limit_too_low() {
 }
 
 Status check_topic_settings(const ShardTopic::Facts& topic) {
+    if (topic.are_settings_denied)
+        return make_error(
+            Code::unavailable,
+            "grant DescribeConfigs on the Kafka topic (shards.topic), because checkpoints must follow its "
+            "retention");
     if (topic.retention_bytes >= 0)
         return make_error(Code::unavailable,
                           "retention.bytes of the Kafka topic (shards.topic) must be -1, because it can delete records "
@@ -90,8 +95,9 @@ Result<AdminReply> admin_request(rd_kafka_t* client,
     rd_kafka_AdminOptions_destroy(options);
     AdminReply reply(rd_kafka_queue_poll(replies.get(), 2 * ADMIN_TIMEOUT_MS), rd_kafka_event_destroy);
     if (!reply) return make_error(Code::unavailable, "no response");
-    if (rd_kafka_event_error(reply.get()) != RD_KAFKA_RESP_ERR_NO_ERROR)
-        return make_error(Code::unavailable, "{}", rd_kafka_event_error_string(reply.get()));
+    if (const auto error = rd_kafka_event_error(reply.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(error == RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE ? Code::invalid : Code::unavailable, "{}",
+                          rd_kafka_event_error_string(reply.get()));
     return reply;
 }
 
@@ -184,19 +190,21 @@ Status ShardTopic::create() {
     return make_error(Code::unavailable, "cannot create the topic: {}", rd_kafka_err2str(error));
 }
 
-// A client without the right to read them still works.
-void ShardTopic::read_settings(Facts& out) {
+Status ShardTopic::read_settings(Facts& out) {
     const auto client = producer();
     const Result<AdminReply> reply = admin_request(client.get(), [&](auto* options, auto* replies) {
         rd_kafka_ConfigResource_t* topic = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, config_.topic.c_str());
         rd_kafka_DescribeConfigs(client.get(), &topic, 1, options, replies);
         rd_kafka_ConfigResource_destroy(topic);
     });
-    if (!reply.ok()) return;
+    if (!reply.ok()) return reply.error();
     size_t count = 0;
     const auto** topics =
         rd_kafka_DescribeConfigs_result_resources(rd_kafka_event_DescribeConfigs_result(reply->get()), &count);
-    if (count != 1) return;
+    const auto error = count == 1 ? rd_kafka_ConfigResource_error(topics[0]) : RD_KAFKA_RESP_ERR__BAD_MSG;
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR && error != RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
+        return make_error(Code::unavailable, "{}", rd_kafka_err2str(error));
+    out.are_settings_denied = error != RD_KAFKA_RESP_ERR_NO_ERROR;
     const auto** entries = rd_kafka_ConfigResource_configs(topics[0], &count);
     for (const rd_kafka_ConfigEntry_t* entry : std::span(entries, count)) {
         const std::string_view name = rd_kafka_ConfigEntry_name(entry);
@@ -209,9 +217,10 @@ void ShardTopic::read_settings(Facts& out) {
         if (name == "min.insync.replicas") out.in_sync_min = value;
         if (name == "max.message.bytes") out.message_bytes_max = value;
     }
+    return {};
 }
 
-Status ShardTopic::check_group_members(std::string_view prefix) const {
+Result<size_t> ShardTopic::count_group_members(std::string_view prefix) const {
     const auto client = producer();
     const AdminReply reply = TRY(admin_request(client.get(), [&](auto* options, auto* replies) {
         const char* name = config_.topic.c_str();
@@ -220,7 +229,8 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
     size_t count = 0;
     const auto** groups = rd_kafka_DescribeConsumerGroups_result_groups(
         rd_kafka_event_DescribeConsumerGroups_result(reply.get()), &count);
-    for (size_t i = 0; count == 1 && i < rd_kafka_ConsumerGroupDescription_member_count(groups[0]); ++i) {
+    const size_t members = count == 1 ? rd_kafka_ConsumerGroupDescription_member_count(groups[0]) : 0;
+    for (size_t i = 0; i < members; ++i) {
         const rd_kafka_MemberDescription_t* member = rd_kafka_ConsumerGroupDescription_member(groups[0], i);
         const char* const instance = rd_kafka_MemberDescription_group_instance_id(member);
         const std::string_view host = rd_kafka_MemberDescription_host(member);  // Kafka sends "/192.0.2.1"
@@ -228,7 +238,7 @@ Status ShardTopic::check_group_members(std::string_view prefix) const {
             return make_error(Code::conflict, "a server outside this cluster, at {}, uses shards.topic",
                               host.substr(host.find('/') + 1));
     }
-    return {};
+    return members;
 }
 
 Result<bool> ShardTopic::has_committed_offsets() const {
@@ -257,14 +267,20 @@ Result<std::vector<int64_t>> ShardTopic::committed_offsets() const {
     return out;
 }
 
-Result<ShardTopic::Facts> ShardTopic::describe() {
+Result<ShardTopic::Facts> ShardTopic::describe(const std::optional<Facts>& known) {
     const auto client = producer();
     const kafka::TopicDescription found = TRY(kafka::describe_topic(client.get(), config_.topic.c_str()));
     if (found.partition_count != config_.count)
         return make_error(Code::conflict, "the topic has {} partitions, but shards.count is {}", found.partition_count,
                           config_.count);
-    Facts out{.id = found.id};
-    read_settings(out);
+    Facts out = known.value_or(Facts());  // its settings stay in force if this request for them fails
+    out.id = found.id;
+    out.unwritable_partitions.clear();
+    if (Status read = read_settings(out); !read.ok() && !known) {
+        if (read.error().code != Code::invalid) return read.take_error().context("read its settings");
+        log_warn("shard", "cannot read the topic's retention; keep it far above shards.checkpoint_interval",
+                 {{"error", read.error().message}});
+    }
     for (const auto& [partition, in_sync] : found.under_replicated)
         if (std::cmp_less(in_sync, out.in_sync_min)) out.unwritable_partitions.push_back(partition);
     return out;
@@ -276,12 +292,12 @@ bool ShardTopic::refresh() {
     const bool was_usable = !problem_;
     lock.unlock();
     const auto client = producer();
-    Result<Facts> found = describe();
+    Result<Facts> found = describe(known);
     // The request may have gone to the one broker that is stopping.
-    if (was_usable && !found.ok() && found.error().code == Code::try_again) found = describe();
+    if (was_usable && !found.ok() && found.error().code == Code::try_again) found = describe(known);
     if (!found.ok() && found.error().code == Code::not_found && !known) {
         const Status created = create();
-        found = created.ok() ? describe() : created.error();
+        found = created.ok() ? describe(known) : created.error();
     }
     if (found.ok() && known && found->id != known->id)
         found = make_error(Code::conflict,

@@ -26,6 +26,7 @@ class ShardTopic {
         int64_t retention_ms = -1;     // negative: unlimited or unknown
         int64_t retention_bytes = -1;  // the same
         bool is_compacted = false;
+        bool are_settings_denied = false;
         int64_t message_bytes_max = -1;          // negative: unknown
         int64_t in_sync_min = -1;                // negative: unknown
         std::vector<int> unwritable_partitions;  // with fewer in-sync replicas than that
@@ -53,7 +54,7 @@ class ShardTopic {
     void set_verified() { is_verified_ = true; }
     [[nodiscard]] Status check_writable() const;
     /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
-    [[nodiscard]] Status check_group_members(std::string_view prefix) const;
+    [[nodiscard]] Result<size_t> count_group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
     [[nodiscard]] Result<bool> has_committed_offsets() const;
     /// By shard; negative where the group has none.
@@ -69,9 +70,9 @@ class ShardTopic {
     [[nodiscard]] std::shared_ptr<rd_kafka_t> producer() const;
     void poll();
     [[nodiscard]] bool is_likely_to_time_out(const Pieces& pieces) const;
-    [[nodiscard]] Result<Facts> describe();
+    [[nodiscard]] Result<Facts> describe(const std::optional<Facts>& known);
     [[nodiscard]] Status create();
-    void read_settings(Facts& out);
+    [[nodiscard]] Status read_settings(Facts& out);
     [[nodiscard]] Result<std::vector<int64_t>> fetch_end_offsets(int timeout_ms);
     [[nodiscard]] Error not_accepted(rd_kafka_resp_err_t error) const;
 

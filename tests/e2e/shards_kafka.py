@@ -23,6 +23,7 @@ import shards_checkpoint_faults
 import shards_election
 import shards_golden
 import shards_outages
+import shards_partition
 import shards_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
@@ -63,6 +64,8 @@ def real_backends(weed, jars):
             (TLS_PORT, USER, PASSWORD),
             group_initial_rebalance_delay_ms=0,
             offsets_topic_num_partitions=1,
+            authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            allow_everyone_if_no_acl_found="true",
             ssl_keystore_type="PEM",
             ssl_keystore_location=directory / "both.pem",
         )
@@ -117,6 +120,10 @@ def check_an_unwritable_topic_is_reported(backends, jars):
     expect("max.message.bytes", "small")
     create("bounded", "--partitions", "1", "--config", "retention.bytes=4000000")
     expect("retention.bytes", "bounded")
+    create("restricted", "--partitions", "1")
+    acl = "--add --force --allow-principal User:ANONYMOUS --producer --consumer --topic restricted --group restricted"
+    kafka_tool(backends, jars, "AclCommand", *acl.split())
+    expect("DescribeConfigs", "restricted")
     with tempfile.TemporaryDirectory() as directory:
         second = start_kafka(
             jars,
@@ -216,6 +223,7 @@ def main(weed, jars, rounds=20, only=""):
         "lost responses": shards_checkpoint_faults.check_a_lost_response_damages_nothing,
         "ignored conditions": shards_checkpoint_faults.check_a_bucket_that_ignores_conditions_is_refused,
         "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
+        "partition": shards_partition.check_an_isolated_node_hands_its_shards_to_the_majority,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "Kafka outage": shards_outages.check_a_minute_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,

@@ -1,0 +1,43 @@
+"""A network partition between sharded nodes that still reach Kafka. shards_kafka.py runs it in its own network namespace."""
+import contextlib
+import subprocess
+
+from cluster_test import Cluster, wait
+from harness import BINARY
+from shards_rig import NumberedLoad, shard_status, wait_for_balance
+from shards_test import status_text
+
+FIRST_GROUP_ID = 20_000  # the firewall tells the nodes apart by their group
+
+
+@contextlib.contextmanager
+def isolated(victim, others):
+    pairs = [pair for other in others for pair in ((victim, other), (other, victim))]
+    rules = "".join(f"meta skgid {source.group_id} tcp dport {target.port} drop; " for source, target in pairs)
+    table = f"table ip partition {{ chain out {{ type filter hook output priority 0; {rules} }}; }}\n"
+    subprocess.run(["nft", "-f", "-"], input=table, text=True, check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["nft", "delete", "table", "ip", "partition"], check=True)
+
+
+def check_an_isolated_node_hands_its_shards_to_the_majority(backends):
+    cluster = Cluster(3, env=backends.env())
+    for group_id, node in enumerate(cluster.nodes, FIRST_GROUP_ID):
+        node.group_id, node.launcher = group_id, ["setpriv", f"--regid={group_id}", "--clear-groups", BINARY]
+    with cluster:
+        wait_for_balance(cluster)
+        victim, *majority = cluster.nodes
+        load = NumberedLoad(cluster)
+        load.advance()
+        load.stop()
+        with isolated(victim, majority):
+            wait("the cause is reported", lambda: "cannot reach a majority" in status_text(victim), 60)
+            states = lambda node: {shard["state"] for shard in shard_status(node)["shards"]}
+            wait("the majority serves all shards", lambda: all(states(node) == {"serving"} for node in majority), 60)
+            load.check_stored_once(majority[0])
+        wait_for_balance(cluster)
+        for node in majority:
+            node.kill()
+        wait("a minority without peers serves all shards", lambda: states(victim) == {"serving"}, 60)
