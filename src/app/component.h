@@ -25,6 +25,10 @@ struct ClusterNode;
 struct ShardHealth;
 }  // namespace belfry::cluster
 
+namespace belfry::forward {
+struct Destinations;
+}
+
 namespace belfry::ingest::kubernetes {
 class NodePods;
 }
@@ -50,6 +54,7 @@ struct Shared {
     const shard::ShardedMetrics* sharded_metrics = nullptr;             // null without shards
     std::function<cluster::ShardHealth()> shard_health;                 // empty without shards
     std::function<bool(std::string_view metric)> is_metric_incomplete;  // empty without shards
+    std::shared_ptr<const forward::Destinations> startup_destinations;  // null unless forward.file was valid then
     std::set<const http::Route*> unproxied_routes;  // write routes that any node of a cluster serves
 };
 

@@ -42,8 +42,8 @@ Result<ConfigFiles> decode_config_files(std::string_view json) {
     return out;
 }
 
-Result<ConfigFiles> ReplicatedConfigFiles::shared(const std::string& key) const {
-    const auto snapshot = parts_.catalog.snapshot();
+Result<ConfigFiles> replicated_config_files(const catalog::Catalog& catalog, const std::string& key) {
+    const auto snapshot = catalog.snapshot();
     const catalog::Document* found = snapshot->document(KIND, key, model::DEFAULT_TENANT);
     if (found == nullptr) return make_error(Code::not_found, "no node has replicated a file for {}", key);
     return decode_config_files(found->json);
@@ -76,7 +76,7 @@ std::string ReplicatedConfigFiles::path(const std::string& key, const std::strin
         values_[key] = value;
     }
     if (!value.empty() && parts_.files.exists(value)) return value;
-    const Result<ConfigFiles> other = shared(key);
+    const Result<ConfigFiles> other = replicated_config_files(parts_.catalog, key);
     if (!other.ok() || other->node == parts_.node) return value;
     Result<std::string> copy = write_copy(key, *other);
     if (!copy.ok()) {
@@ -102,7 +102,7 @@ Result<std::string> ReplicatedConfigFiles::write_copy(const std::string& key, co
 Status ReplicatedConfigFiles::share() {
     const std::lock_guard lock(mutex_);
     for (const auto& [key, value] : values_) {
-        const Result<ConfigFiles> known = shared(key);
+        const Result<ConfigFiles> known = replicated_config_files(parts_.catalog, key);
         if (value.empty() || !parts_.files.exists(value)) {
             if (known.ok() && known->node == parts_.node)
                 TRY(parts_.changes.remove_document(KIND, key, model::DEFAULT_TENANT, "leader"));

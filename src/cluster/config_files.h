@@ -24,6 +24,8 @@ struct ConfigFiles {
 };
 [[nodiscard]] std::string encode_config_files(const ConfigFiles& files);
 [[nodiscard]] Result<ConfigFiles> decode_config_files(std::string_view json);
+/// `not_found` if no leader has replicated a file for the key.
+[[nodiscard]] Result<ConfigFiles> replicated_config_files(const catalog::Catalog& catalog, const std::string& key);
 
 /// Files of the configuration that only the node that leads reads. It reads its own disk, and shares what is there; the next
 /// leader goes on with that when it has no such file itself. One object a leadership. Any thread.
@@ -47,7 +49,6 @@ class ReplicatedConfigFiles {
     static constexpr size_t FILES_MAX = 1'000;
 
   private:
-    [[nodiscard]] Result<ConfigFiles> shared(const std::string& key) const;
     [[nodiscard]] Result<ConfigFiles> read(const std::string& path) const;
     [[nodiscard]] Result<std::string> write_copy(const std::string& key, const ConfigFiles& files) const;
 

@@ -460,7 +460,10 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
 }
 
 Result<Destinations> load_destinations(FileSystem& files, const std::string& path) {
-    std::string bytes = TRY(read_file(files, path, FILE_BYTES_MAX).context("forward.file"));
+    return decode_destinations(TRY(read_file(files, path, FILE_BYTES_MAX).context("forward.file")), path);
+}
+
+Result<Destinations> decode_destinations(std::string bytes, const std::string& path) {
     const std::string text = TRY(decode_text(std::move(bytes), "", OddBytes::refuse).context("forward.file: {}", path));
     return parse_destinations(text, parent_dir(path)).context("forward.file: {}", path);
 }

@@ -79,6 +79,8 @@ struct Destinations {
 
 /// The same of forward.file; messages name the key and the path.
 [[nodiscard]] Result<Destinations> load_destinations(FileSystem& files, const std::string& path);
+/// The same, given the file's bytes.
+[[nodiscard]] Result<Destinations> decode_destinations(std::string bytes, const std::string& path);
 
 /// Another Belfry: samples, spans, lines and blobs go there. The key may be empty. Tenants other than the default have
 /// destinations of their own, so that a key that cannot write to them does not block the default tenant.

@@ -265,8 +265,9 @@ Forwarder::Forwarder(Parts parts) : parts_(std::move(parts)) {}
 Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
     std::unique_ptr<Forwarder> out(new Forwarder(std::move(parts)));
     const ForwardConfig& config = out->parts_.config;
-    Destinations read;
-    if (!config.file.empty()) read = TRY(load_destinations(out->parts_.files, config.file));
+    Destinations read = out->parts_.destinations.value_or(Destinations());
+    if (!out->parts_.destinations && !config.file.empty())
+        read = TRY(load_destinations(out->parts_.files, config.file));
     for (const std::string& warning : read.warnings)
         log_warn("forward", "the file has unsupported settings", {{"file", config.file}, {"what", warning}});
     if (!config.to.empty()) {

@@ -44,6 +44,8 @@ class Forwarder {
         bool positions_in_log = false;
         /// In place of HTTP; for tests.
         MakePost post = post_to;
+        /// In place of reading `config.file`.
+        std::optional<Destinations> destinations;
     };
 
     /// Takes its places in the queue; nothing is sent yet. Before `Queue::start_retention`. The parts outlive this.

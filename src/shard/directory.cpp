@@ -47,6 +47,12 @@ std::optional<ShardDirectory::Entry> ShardDirectory::find(uint32_t shard) const 
     return out;
 }
 
+bool ShardDirectory::has_report_of(cluster::NodeId node) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = nodes_.find(node);
+    return found != nodes_.end() && clock_.monotonic_ms() - found->second.at_ms <= EXPIRY_MS;
+}
+
 std::pair<uint32_t, int64_t> ShardDirectory::oldest_checkpoint() const {
     const std::lock_guard lock(mutex_);
     const auto oldest = std::ranges::min_element(saved_until_ms_);

@@ -50,6 +50,8 @@ class ShardDirectory {
     };
     /// Of several nodes, one that has the shard open, with the highest epoch. Nothing if no running node is assigned to it.
     [[nodiscard]] std::optional<Entry> find(uint32_t shard) const;
+    /// One that has not expired.
+    [[nodiscard]] bool has_report_of(cluster::NodeId node) const;
     /// The shard with the earliest known `saved_until_ms`, and that time. A shard that nobody has reported counts from startup.
     [[nodiscard]] std::pair<uint32_t, int64_t> oldest_checkpoint() const;
 

@@ -46,6 +46,10 @@ Status ForwardBacklog::replay(const Chunk& chunk) const {
     return {};
 }
 
+Result<bool> ForwardBacklog::is_empty() const {
+    return TRY(chunks()).empty();
+}
+
 Status ForwardBacklog::replay() const {
     for (const Chunk& chunk : TRY(chunks()))
         TRY(replay(chunk).context("{}", chunk.path_in(directory_)));

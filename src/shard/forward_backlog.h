@@ -20,6 +20,7 @@ class ForwardBacklog {
 
     /// Appends the restored records to the empty WAL, at their original offsets.
     [[nodiscard]] Status replay() const;
+    [[nodiscard]] Result<bool> is_empty() const;
     /// Links files with the records from these offsets on, by topic, into a snapshot's directory.
     [[nodiscard]] Status snapshot(const std::map<uint32_t, uint64_t>& first_offsets, const std::string& target) const;
 

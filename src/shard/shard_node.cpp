@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "cluster/config_files.h"
 #include "datapath/snapshot_files.h"
 #include "http/url.h"
 #include "shard/bucket_markers.h"
@@ -27,11 +28,9 @@ constexpr s3::SettingNames SHARD_BUCKET_KEYS{.endpoint = "shards.endpoint",
                                              .credentials_file = "shards.credentials_file",
                                              .ca_file = "shards.ca_file"};
 
-Status check_shard_config(FileSystem& files, const config::Config& config) {
+Status check_shard_config(const config::Config& config) {
     if (config.shards.brokers.empty() || config.shards.bucket.empty())
         return make_error(Code::invalid, "sharded mode needs both shards.brokers and shards.bucket");
-    if (!config.forward.file.empty())
-        (void)TRY(forward::load_destinations(files, config.forward.file).context("forward.file"));
     if (!config.forward.to.empty()) (void)TRY(http::parse_url(config.forward.to).context("forward.to"));
     for (const kafka::TopicOutlet& outlet : config.kafka.send)
         if (outlet.from == "belfry.metrics" || outlet.from == "belfry.spans" || outlet.from == "belfry.logs")
@@ -72,7 +71,10 @@ Status remove_scratch_files(FileSystem& files, const std::string& directory) {
 
 Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
     const ShardConfig& config = parts.config.shards;
-    TRY(check_shard_config(parts.files, parts.config));
+    TRY(check_shard_config(parts.config));
+    std::optional<forward::Destinations> destinations;
+    if (!parts.config.forward.file.empty())
+        destinations = TRY(forward::load_destinations(parts.files, parts.config.forward.file));
     const s3::Settings settings{.url = config.bucket,
                                 .endpoint = config.endpoint,
                                 .region = config.region,
@@ -83,8 +85,22 @@ Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
     TRY(remove_scratch_files(parts.files, parts.directory));
     auto topic = TRY(ShardTopic::open(config, parts.clock).context("shards.properties"));
     auto fetcher = TRY(FetchClient::open(config).context("shards.properties"));
-    return std::unique_ptr<ShardNode>(
+    std::unique_ptr<ShardNode> out(
         new ShardNode(std::move(parts), std::move(bucket), std::move(topic), std::move(fetcher)));
+    out->own_destinations_ = std::move(destinations);
+    return out;
+}
+
+// A shard that opened without them would discard its backlog.
+Result<forward::Destinations> ShardNode::destinations() {
+    if (own_destinations_) return *own_destinations_;
+    const Result<cluster::ConfigFiles> replicated = cluster::replicated_config_files(parts_.catalog, "forward.file");
+    if (!replicated.ok() || replicated->is_directory || replicated->node == self_) return forward::Destinations();
+    Result<forward::Destinations> read =
+        forward::decode_destinations(replicated->files.front().second, replicated->path);
+    const std::lock_guard lock(mutex_);
+    if (read.ok()) replicated_destinations_ = *read;
+    return replicated_destinations_ ? *replicated_destinations_ : read;
 }
 
 ShardNode::ShardNode(Parts parts,
@@ -101,27 +117,28 @@ ShardNode::ShardNode(Parts parts,
       directory_(parts_.clock, shard_config_.shards.count),
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
       writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
-      owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
-                             std::bind_front(&ShardWriter::select_derived, &writer_)},
-                   .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
-                   .local = parts_.local,
-                   .catalog = parts_.catalog,
-                   .topic = *topic_,
-                   .fetcher = *fetcher_,
-                   .bucket = bucket_,
-                   .node_name = parts_.name,
-                   .directory = parts_.directory,
-                   .on_checkpoint =
-                       [this](uint32_t shard, int64_t offset) {
-                           tick_report();
-                           const std::lock_guard lock(mutex_);
-                           if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
-                       },
-                   .owned_count =
-                       [this] {
-                           const std::lock_guard lock(mutex_);
-                           return owners_.size();
-                       }},
+      owner_parts_{
+          .store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
+                    std::bind_front(&ShardWriter::select_derived, &writer_), [this] { return destinations(); }},
+          .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
+          .local = parts_.local,
+          .catalog = parts_.catalog,
+          .topic = *topic_,
+          .fetcher = *fetcher_,
+          .bucket = bucket_,
+          .node_name = parts_.name,
+          .directory = parts_.directory,
+          .on_checkpoint =
+              [this](uint32_t shard, int64_t offset) {
+                  tick_report();
+                  const std::lock_guard lock(mutex_);
+                  if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
+              },
+          .owned_count =
+              [this] {
+                  const std::lock_guard lock(mutex_);
+                  return owners_.size();
+              }},
       exchange_({.clock = parts_.clock,
                  .self = self_,
                  .send =
@@ -240,7 +257,7 @@ void ShardNode::tick_topic() {
     const std::shared_ptr<ShardGroup> group = group_;
     lock.unlock();
     if (group) return suspend_while_partitioned(*group, is_usable);
-    const Result<size_t> members = topic_->count_group_members(instance_prefix());
+    const auto members = topic_->group_members(instance_prefix());
     Status may_join = members.ok() ? Status() : members.error();
     if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
@@ -261,18 +278,21 @@ std::string ShardNode::instance_prefix() const {
     return fmt::format("belfry-{}-{:x}-", parts_.installation, parts_.links != nullptr ? 0 : hash64(parts_.name));
 }
 
-// Kafka's heartbeats alone would leave shards on a node that the majority cannot query. A minority whose peers are down keeps serving.
+// Kafka's heartbeats alone would leave shards on a node that the leader's side cannot query. A node whose peers are down keeps serving.
 void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usable) {
     if (parts_.links == nullptr) return;
     const std::vector<cluster::LinkState> peers = parts_.links->states();
-    const auto reachable = static_cast<size_t>(std::ranges::count(peers, true, &cluster::LinkState::open));
-    const int64_t now_ms = parts_.clock.monotonic_ms();
+    // Each direction has a connection of its own.
+    const auto is_reachable = [&](uint64_t node) {
+        const auto peer = std::ranges::find(peers, node, &cluster::LinkState::node);
+        return node == self_ || (peer != peers.end() && peer->open && directory_.has_report_of(peer->node));
+    };
     bool is_partitioned = false;
-    if (2 * (reachable + 1) <= peers.size() + 1) {
-        const Result<size_t> members =
-            is_topic_usable ? topic_->count_group_members(instance_prefix()) : Result<size_t>(size_t{0});
-        is_partitioned = members.ok() && *members > reachable + (group.is_suspended() ? 0 : 1);
+    if (is_topic_usable && !is_reachable(parts_.leader())) {
+        const auto members = topic_->group_members(instance_prefix());
+        is_partitioned = members.ok() && !std::ranges::all_of(*members, is_reachable);
     }
+    const int64_t now_ms = parts_.clock.monotonic_ms();
     if (!is_partitioned)
         partitioned_since_ms_.reset();
     else if (!partitioned_since_ms_)
@@ -280,8 +300,7 @@ void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usabl
     // A peer that is down remains a member for this long.
     const bool suspends = is_partitioned && now_ms - *partitioned_since_ms_ > shard_config_.shards.session_timeout_ms;
     if (suspends && !group.is_suspended())
-        log_warn("shard", "leaving the consumer group until the other nodes are reachable",
-                 {{"reachable", reachable}, {"peers", peers.size()}});
+        log_warn("shard", "leaving the consumer group until the leader is reachable", {{"node", parts_.name}});
     group.set_suspended(suspends);
 }
 
@@ -517,7 +536,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
             out.problems.push_back({false, (group_ ? "consumer group: " : "this node takes no shards: ") + problem});
         if (group_ && group_->is_suspended())
-            out.problems.push_back({false, "this node takes no shards: it cannot reach a majority of the nodes"});
+            out.problems.push_back({false, "this node takes no shards: it cannot reach the leader"});
     }
     if (const Status fresh = writer_.check_checkpoint_age(0.25); topic.ok() && !fresh.ok())
         out.problems.push_back({true, fresh.error().message});

@@ -33,6 +33,8 @@ class ShardNode {
         const catalog::Catalog& catalog;
         catalog::Changes& changes;
         cluster::Links* links = nullptr;  // null on a single node
+        /// The cluster's leader as this node knows it, or 0. Used only with `links`.
+        std::function<cluster::NodeId()> leader;
     };
     /// Checks the configuration. Kafka and the bucket may be down; the status then says so.
     [[nodiscard]] static Result<std::unique_ptr<ShardNode>> open(Parts parts);
@@ -91,6 +93,7 @@ class ShardNode {
 
     ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic, std::unique_ptr<FetchClient> fetcher);
     void redirect_data_path();
+    [[nodiscard]] Result<forward::Destinations> destinations();
     [[nodiscard]] s3::Client connect_to_bucket() const;
     /// Before the node joins the group.
     [[nodiscard]] Status check_bucket() const;
@@ -116,9 +119,10 @@ class ShardNode {
     ThresholdMetrics thresholds_;
     ShardWriter writer_;
     const ShardOwner::Parts owner_parts_;
-    int64_t next_topic_check_ms_ = 0;              // of `tick_topic`; monotonic
-    int64_t join_deadline_ms_ = 0;                 // likewise
-    std::optional<int64_t> partitioned_since_ms_;  // likewise
+    std::optional<forward::Destinations> own_destinations_;  // of forward.file at startup
+    int64_t next_topic_check_ms_ = 0;                        // of `tick_topic`; monotonic
+    int64_t join_deadline_ms_ = 0;                           // likewise
+    std::optional<int64_t> partitioned_since_ms_;            // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
 
@@ -128,7 +132,8 @@ class ShardNode {
     bool was_idle_ = false;     // no shard had an owner at the last check of the topic
     std::mutex release_mutex_;  // held while owners are given up; only its holder removes them
     std::mutex report_mutex_;   // keeps reports in order
-    mutable std::mutex mutex_;  // guards the next four; taken last
+    mutable std::mutex mutex_;  // guards the next five; taken last
+    std::optional<forward::Destinations> replicated_destinations_;  // the last valid ones
     Owners owners_;
     std::shared_ptr<ShardGroup> group_;
     std::string join_error_;

@@ -127,6 +127,8 @@ Status ShardStore::open_forwarder(const Parts& parts, uint32_t shard) {
         return forward::post_to(to, clock, cancel_fd);
     };
     model::Labels external = TRY(api::parse_external_labels(parts.config.bulk.external_labels));
+    forward::Destinations destinations;
+    if (parts.destinations) destinations = TRY(parts.destinations());
     forwarder_ = TRY(forward::Forwarder::open(
         {.queue = path_->wal(),
          .files = files_,
@@ -136,7 +138,11 @@ Status ShardStore::open_forwarder(const Parts& parts, uint32_t shard) {
          .external_labels = std::move(external),
          .names = {.labels_of = [&metrics](auto ids, const auto& visit) { metrics.store().head_labels(ids, visit); },
                    .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }},
-         .post = post}));
+         .post = post,
+         .destinations = std::move(destinations)}));
+    if (forwarder_->status().empty() && !TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).is_empty()))
+        log_error("shard", "discarding a forwarding backlog, because this node has no destinations",
+                  {{"shard", shard_name(shard)}});
     return {};
 }
 

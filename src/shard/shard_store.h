@@ -31,6 +31,8 @@ class ShardStore {
         /// Encodes those span metrics and log counts that belong in `derived_backlog`; empty if there are none. They carry
         /// `SHARD_LABEL`.
         std::function<Result<std::string>(const ingest::WireBatch&)> select_derived;
+        /// Those of `forward.file`; null for none.
+        std::function<Result<forward::Destinations>()> destinations;
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,

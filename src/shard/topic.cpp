@@ -220,7 +220,7 @@ Status ShardTopic::read_settings(Facts& out) {
     return {};
 }
 
-Result<size_t> ShardTopic::count_group_members(std::string_view prefix) const {
+Result<std::vector<uint64_t>> ShardTopic::group_members(std::string_view prefix) const {
     const auto client = producer();
     const AdminReply reply = TRY(admin_request(client.get(), [&](auto* options, auto* replies) {
         const char* name = config_.topic.c_str();
@@ -229,14 +229,16 @@ Result<size_t> ShardTopic::count_group_members(std::string_view prefix) const {
     size_t count = 0;
     const auto** groups = rd_kafka_DescribeConsumerGroups_result_groups(
         rd_kafka_event_DescribeConsumerGroups_result(reply.get()), &count);
-    const size_t members = count == 1 ? rd_kafka_ConsumerGroupDescription_member_count(groups[0]) : 0;
-    for (size_t i = 0; i < members; ++i) {
+    std::vector<uint64_t> members;
+    for (size_t i = 0; count == 1 && i < rd_kafka_ConsumerGroupDescription_member_count(groups[0]); ++i) {
         const rd_kafka_MemberDescription_t* member = rd_kafka_ConsumerGroupDescription_member(groups[0], i);
         const char* const instance = rd_kafka_MemberDescription_group_instance_id(member);
         const std::string_view host = rd_kafka_MemberDescription_host(member);  // Kafka sends "/192.0.2.1"
-        if (instance != nullptr && !std::string_view(instance).starts_with(prefix))
+        if (instance == nullptr) continue;
+        if (!std::string_view(instance).starts_with(prefix))
             return make_error(Code::conflict, "a server outside this cluster, at {}, uses shards.topic",
                               host.substr(host.find('/') + 1));
+        members.push_back(parse_uint(instance + prefix.size()).value_or(0));
     }
     return members;
 }

@@ -53,8 +53,9 @@ class ShardTopic {
     /// It also fails until a node of this cluster has verified the topic and the bucket.
     void set_verified() { is_verified_ = true; }
     [[nodiscard]] Status check_writable() const;
-    /// Fails if the consumer group has a member whose instance ID lacks this prefix. Joining would take shards from it.
-    [[nodiscard]] Result<size_t> count_group_members(std::string_view prefix) const;
+    /// The numbers after this prefix in the instance IDs of the consumer group. Fails if a member lacks the prefix, because joining
+    /// would take shards from it.
+    [[nodiscard]] Result<std::vector<uint64_t>> group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
     [[nodiscard]] Result<bool> has_committed_offsets() const;
     /// By shard; negative where the group has none.

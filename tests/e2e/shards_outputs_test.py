@@ -1,12 +1,13 @@
 """Data that leaves a sharded cluster as it arrives: forwarding and live tails."""
 import http.server
 import json
+import pathlib
 import tempfile
 import threading
 import time
 import urllib.parse
 
-from cluster_test import QUIET, wait
+from cluster_test import QUIET, Cluster, wait
 from harness import Server, check
 from logs_test import push
 from ports import free_port
@@ -93,3 +94,27 @@ def test_a_live_tail_gets_the_lines_of_all_shards_across_a_takeover():
                 check("dropped_entries" not in frame, frame)
                 found += [int(value[1]) for stream in frame["streams"] for value in stream["values"]]
             check(sorted(found) == expected, found)
+
+
+def test_forwarding_continues_on_a_node_without_the_file_and_after_the_file_gets_an_error():
+    with own_backends() as backends, Server(env=QUIET) as destination, tempfile.NamedTemporaryFile("w") as file:
+        url = f"http://127.0.0.1:{destination.port}"
+        valid = f"belfry_logs: [{{url: '{url}', queue_config: {{batch_send_deadline: 1s}}}}]"
+        sent = 0
+        for env in (backends.env(), QUIET):
+            pathlib.Path(file.name).write_text(valid)
+            cluster = Cluster(3, env=env)
+            for node in cluster.nodes[: 3 if env is QUIET else 2]:
+                node.env["BELFRY_FORWARD__FILE"] = file.name
+            with cluster:
+                if env is not QUIET:
+                    wait_for_balance(cluster)
+                    cluster.nodes[2].stop(60)  # it may have opened its shards before the file was replicated
+                    cluster.nodes[2].start()
+                    wait_for_balance(cluster)
+                pathlib.Path(file.name).write_text("belfry_logs: [{url: ")
+                cluster.leader().kill()
+                for sent in range(sent + 1, sent + 31):
+                    stream, lines = {"app": "a", "n": str(sent)}, [[str(time.time_ns()), "line"]]
+                    wait("an accepted write", lambda: push(cluster.alive()[0], stream, lines)[0] == 204)
+                wait("all lines are forwarded", lambda: count_lines(destination) == sent, 60)

@@ -11,8 +11,7 @@ FIRST_GROUP_ID = 20_000  # the firewall tells the nodes apart by their group
 
 
 @contextlib.contextmanager
-def isolated(victim, others):
-    pairs = [pair for other in others for pair in ((victim, other), (other, victim))]
+def blocked(pairs):
     rules = "".join(f"meta skgid {source.group_id} tcp dport {target.port} drop; " for source, target in pairs)
     table = f"table ip partition {{ chain out {{ type filter hook output priority 0; {rules} }}; }}\n"
     subprocess.run(["nft", "-f", "-"], input=table, text=True, check=True)
@@ -32,12 +31,20 @@ def check_an_isolated_node_hands_its_shards_to_the_majority(backends):
         load = NumberedLoad(cluster)
         load.advance()
         load.stop()
-        with isolated(victim, majority):
-            wait("the cause is reported", lambda: "cannot reach a majority" in status_text(victim), 60)
-            states = lambda node: {shard["state"] for shard in shard_status(node)["shards"]}
-            wait("the majority serves all shards", lambda: all(states(node) == {"serving"} for node in majority), 60)
-            load.check_stored_once(majority[0])
-        wait_for_balance(cluster)
+        inbound, outbound = [(node, victim) for node in majority], [(victim, node) for node in majority]
+        states = lambda node: {shard["state"] for shard in shard_status(node)["shards"]}
+        owners = lambda node: {shard.get("node") for shard in shard_status(node)["shards"]}
+        for pairs in (inbound + outbound, inbound, outbound):
+            with blocked(pairs):
+                wait("the cause is reported", lambda: "cannot reach the leader" in status_text(victim), 60)
+                for node in majority:
+                    wait(
+                        "the majority has all shards",
+                        lambda: states(node) == {"serving"} and len(owners(node)) == 2,
+                        60,
+                    )
+                load.check_stored_once(majority[0])
+            wait_for_balance(cluster)
         for node in majority:
             node.kill()
         wait("a minority without peers serves all shards", lambda: states(victim) == {"serving"}, 60)

@@ -61,6 +61,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& threshold = *TRY(all.open<ThresholdComponent>(shared, wal, metrics, catalog, alarms));
     auto& notified = *TRY(all.open<NotifyStoreComponent>(shared, wal));
     auto& notifications = *TRY(all.open_at_leader<NotifyComponent>(shared, wal, catalog, alarms, notified));
+    ForwardComponent::remember_destinations(shared);
     auto& forwarding = *TRY(all.open_at_leader<ForwardComponent>(shared, wal, metrics, files));
 
     // queries, and engines that run them periodically

@@ -1,6 +1,7 @@
 #include "app/components/forwarding.h"
 
 #include "api/prometheus/bulk_api.h"
+#include "base/log.h"
 
 namespace belfry::app {
 namespace {
@@ -40,11 +41,25 @@ forward::Post ForwardComponent::post_while_leading(const forward::DestinationCon
     };
 }
 
+void ForwardComponent::remember_destinations(Shared& shared) {
+    if (shared.config.forward.file.empty()) return;
+    Result<forward::Destinations> read = forward::load_destinations(shared.files, shared.config.forward.file);
+    if (read.ok()) shared.startup_destinations = std::make_shared<const forward::Destinations>(*std::move(read));
+}
+
 Status ForwardComponent::open() {
     model::Labels external = TRY(api::parse_external_labels(shared_.config.bulk.external_labels));
     forward::ForwardConfig config = shared_.config.forward;
     config.file = files_.path("forward.file", config.file);
     if (shared_.config.shards.is_enabled()) config = {};  // each shard forwards its own data
+    Result<forward::Destinations> read =
+        config.file.empty() ? forward::Destinations() : forward::load_destinations(shared_.files, config.file);
+    if (!read.ok() && shared_.startup_destinations) {
+        log_error("forward", "using the destinations that this node read at startup",
+                  {{"error", read.error().message}});
+        read = *shared_.startup_destinations;
+    }
+    forward::Destinations destinations = TRY(std::move(read));
     forwarder_ = TRY(forward::Forwarder::open(
         {.queue = wal_,
          .files = shared_.files,
@@ -55,9 +70,9 @@ Status ForwardComponent::open() {
          .names = {.labels_of = [this](auto ids, const auto& visit) { metrics_.store().head_labels(ids, visit); },
                    .wait_applied = [this](uint64_t offset) { metrics_.wait_applied(offset); }},
          .positions_in_log = !shared_.leadership.alone(),
-         .post = [this](const auto& to, Clock& clock, int cancel_fd) {
-             return post_while_leading(to, clock, cancel_fd);
-         }}));
+         .post = [this](const auto& to, Clock& clock,
+                        int cancel_fd) { return post_while_leading(to, clock, cancel_fd); },
+         .destinations = std::move(destinations)}));
     return {};
 }
 

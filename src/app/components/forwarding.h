@@ -15,6 +15,9 @@ class ForwardComponent final : public Component {
     ForwardComponent(Shared& shared, queue::Queue& wal, datapath::Metrics& metrics, ConfigFileComponent& files)
         : shared_(shared), wal_(wal), metrics_(metrics), files_(files) {}
 
+    /// On every node, so that a later error in the file does not keep it from taking over as the leader.
+    static void remember_destinations(Shared& shared);
+
     [[nodiscard]] Status open() override;
     void start() override { forwarder_->start(); }
     void add_status(api::StatusFacts& out) const override;

@@ -43,7 +43,8 @@ Status ShardComponent::open() {
                                         .local = local_,
                                         .catalog = catalog_.catalog(),
                                         .changes = catalog_.changes(),
-                                        .links = is_clustered ? &node_context(shared_).links() : nullptr}));
+                                        .links = is_clustered ? &node_context(shared_).links() : nullptr,
+                                        .leader = [this] { return node_context(shared_).wal().leadership().leader; }}));
     shared_.sharded_metrics = &node_->metrics();
     shared_.is_metric_incomplete = [this](std::string_view metric) { return node_->is_incomplete(metric); };
     shared_.shard_health = [this] {
