@@ -173,6 +173,14 @@ Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, con
     return Outcome::dropped;
 }
 
+bool Sender::may_split_rejected(const PostAnswer& answer) {
+    if (config_.protocol != Protocol::remote_write || !rejects_all_for_one_sample(answer.body)) return false;
+    const int64_t now_ms = clock_.monotonic_ms();
+    if (splits_refilled_ms_ - now_ms >= SPLITS_MAX * SPLIT_REFILL_MS) return false;
+    splits_refilled_ms_ = std::max(splits_refilled_ms_, now_ms) + SPLIT_REFILL_MS;
+    return true;
+}
+
 Sender::Outcome Sender::send(const std::string& message,
                              uint64_t items,
                              std::string_view tenant,
@@ -205,7 +213,9 @@ Sender::Outcome Sender::send(const std::string& message,
                     set_trouble("");
                     return Outcome::taken;
                 }
-                case Verdict::dropped: return drop("refused", items, answer->status, said);
+                case Verdict::dropped:
+                    if (items <= 1 || !may_split_rejected(*answer)) return drop("refused", items, answer->status, said);
+                    [[fallthrough]];
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);
                     if (!halves) return drop("too_large", items, answer->status, said);

@@ -37,7 +37,7 @@ using MakePost = std::function<Post(const DestinationConfig& config, Clock& cloc
 [[nodiscard]] std::optional<int64_t> retry_after_ms(std::string_view header, int64_t now_ms);
 
 /// Sends requests in order, retrying each until it is accepted or permanently rejected, or `stop` is called. A request
-/// that is too large for the destination is sent in halves.
+/// that is too large for the destination, or that it rejects because of one sample, is sent in halves.
 class Sender {
   public:
     Sender(const DestinationConfig& config, Clock& clock, const MakePost& make_post);
@@ -62,8 +62,12 @@ class Sender {
     void pause(int64_t ms);
 
     static constexpr int64_t RETRY_AFTER_MS_MAX = 300'000;  // a destination must not silence us for a day
+    /// The token bucket for splitting requests with rejected samples, which takes up to one split per sample.
+    static constexpr int64_t SPLITS_MAX = 10'000;
+    static constexpr int64_t SPLIT_REFILL_MS = 20;
 
   private:
+    [[nodiscard]] bool may_split_rejected(const PostAnswer& answer);
     [[nodiscard]] Outcome drop(const char* reason, uint64_t items, int status, const std::string& response);
     void set_trouble(std::string text, int status = 0);
     [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant,
@@ -73,7 +77,8 @@ class Sender {
     Clock& clock_;                     // outlives this
     const int cancel_fd_;
     const Post post_;
-    mutable std::mutex mutex_;  // guards what follows
+    int64_t splits_refilled_ms_ = 0;  // when the token bucket is full again; monotonic; of `send`
+    mutable std::mutex mutex_;        // guards what follows
     std::condition_variable changed_;
     bool stopped_ = false;
     std::string trouble_;

@@ -21,6 +21,12 @@ enum class Verdict : uint8_t { taken, dropped, split, again };
            body.starts_with("Client sent an HTTP request to an HTTPS server");
 }
 
+/// How Prometheus rejects a whole remote write request, with status 400, because of one sample's timestamp.
+[[nodiscard]] constexpr bool rejects_all_for_one_sample(std::string_view body) {
+    return body.starts_with("out of order sample") || body.starts_with("out of bounds") ||
+           body.starts_with("duplicate sample for timestamp") || body.starts_with("too old sample");
+}
+
 /// Only a response about the content justifies dropping it. Authentication and routing errors, including redirects, end
 /// when an operator corrects the key, the URL or the proxy, so the data waits.
 [[nodiscard]] constexpr Verdict judge(int status, std::string_view body = {}) {
