@@ -173,11 +173,12 @@ Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, con
     return Outcome::dropped;
 }
 
-bool Sender::may_split_rejected(const PostAnswer& answer) {
+bool Sender::may_split_rejected(const PostAnswer& answer, int64_t began_ms) {
     if (config_.protocol != Protocol::remote_write || !rejects_all_for_one_sample(answer.body)) return false;
     const int64_t now_ms = clock_.monotonic_ms();
-    if (splits_refilled_ms_ - now_ms >= SPLITS_MAX * SPLIT_REFILL_MS) return false;
-    splits_refilled_ms_ = std::max(splits_refilled_ms_, now_ms) + SPLIT_REFILL_MS;
+    if (splits_refilled_ms_ - now_ms >= SPLIT_BURST_MS * 100 / SPLIT_TIME_PERCENT) return false;
+    const int64_t halves_ms = 2 * std::max<int64_t>(now_ms - began_ms, 1);
+    splits_refilled_ms_ = std::max(splits_refilled_ms_, now_ms) + halves_ms * 100 / SPLIT_TIME_PERCENT;
     return true;
 }
 
@@ -193,6 +194,7 @@ Sender::Outcome Sender::send(const std::string& message,
     while (!stopped()) {
         // read for each attempt, so that a replaced key file takes effect
         const auto with = headers(tenant, key);
+        const int64_t began_ms = clock_.monotonic_ms();
         const Result<PostAnswer> answer = with.ok() ? post_(*with, body) : Result<PostAnswer>(with.error());
         uint64_t more = 0;
         if (answer.ok()) {
@@ -214,7 +216,8 @@ Sender::Outcome Sender::send(const std::string& message,
                     return Outcome::taken;
                 }
                 case Verdict::dropped:
-                    if (items <= 1 || !may_split_rejected(*answer)) return drop("refused", items, answer->status, said);
+                    if (items <= 1 || !may_split_rejected(*answer, began_ms))
+                        return drop("refused", items, answer->status, said);
                     [[fallthrough]];
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);

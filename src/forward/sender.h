@@ -62,12 +62,12 @@ class Sender {
     void pause(int64_t ms);
 
     static constexpr int64_t RETRY_AFTER_MS_MAX = 300'000;  // a destination must not silence us for a day
-    /// The token bucket for splitting requests with rejected samples, which takes up to one split per sample.
-    static constexpr int64_t SPLITS_MAX = 10'000;
-    static constexpr int64_t SPLIT_REFILL_MS = 20;
+    /// Splitting requests with rejected samples can take two requests per sample, so it gets a share of the time, and a burst.
+    static constexpr int64_t SPLIT_BURST_MS = 10'000;
+    static constexpr int64_t SPLIT_TIME_PERCENT = 10;
 
   private:
-    [[nodiscard]] bool may_split_rejected(const PostAnswer& answer);
+    [[nodiscard]] bool may_split_rejected(const PostAnswer& answer, int64_t began_ms);
     [[nodiscard]] Outcome drop(const char* reason, uint64_t items, int status, const std::string& response);
     void set_trouble(std::string text, int status = 0);
     [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant,
@@ -77,7 +77,7 @@ class Sender {
     Clock& clock_;                     // outlives this
     const int cancel_fd_;
     const Post post_;
-    int64_t splits_refilled_ms_ = 0;  // when the token bucket is full again; monotonic; of `send`
+    int64_t splits_refilled_ms_ = 0;  // when the whole burst is available again; monotonic; of `send`
     mutable std::mutex mutex_;        // guards what follows
     std::condition_variable changed_;
     bool stopped_ = false;

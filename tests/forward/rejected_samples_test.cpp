@@ -12,10 +12,12 @@ namespace {
 struct OrderedReceiver {
     std::vector<int64_t> times = {100};
     int64_t requests = 0;
+    ManualClock clock{0};
     std::string error = "out of order sample\n";
 
     PostAnswer receive(const std::string& body) {
         ++requests;
+        clock.advance_ms(15);
         const std::string message = codec::decompress(codec::Coding::snappy, body).value();
         std::vector<int64_t> appended = times;
         for (codec::ProtoReader request(message); request.next();)
@@ -34,7 +36,6 @@ struct OrderedReceiver {
         std::string message;
         codec::ProtoWriter(message).bytes(1, series);
         const DestinationConfig config{.name = "ordered"};
-        ManualClock clock(1'000'000);
         Sender sender(config, clock, [this](const auto&, Clock&, int) -> Post {
             return [this](const auto&, const std::string& body) -> Result<PostAnswer> { return receive(body); };
         });
@@ -48,10 +49,11 @@ TEST_CASE("out-of-order samples do not cost the others of their remote write req
     CHECK(receiver.times == std::vector<int64_t>{100, 101, 102, 103, 104});
 }
 
-TEST_CASE("a rejected remote write request is split within a budget, and not for other errors") {
+TEST_CASE("a rejected remote write request is split within a time budget, and not for other errors") {
     OrderedReceiver receiver;
-    CHECK(receiver.send(std::vector<int64_t>(2 * Sender::SPLITS_MAX, 1)) == Sender::Outcome::dropped);
-    CHECK(receiver.requests == 2 * Sender::SPLITS_MAX + 1);
+    CHECK(receiver.send(std::vector<int64_t>(20'000, 1)) == Sender::Outcome::dropped);
+    CHECK(receiver.clock.now_ms() >= Sender::SPLIT_BURST_MS);
+    CHECK(receiver.clock.now_ms() < 2 * Sender::SPLIT_BURST_MS);
     OrderedReceiver other{.error = "invalid label"};
     CHECK(other.send({1, 101}) == Sender::Outcome::dropped);
     CHECK(other.requests == 1);
