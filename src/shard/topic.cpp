@@ -17,6 +17,7 @@ constexpr int64_t END_OFFSETS_BACKOFF_MS = 2'000;
 constexpr const char* MESSAGE_BYTES_MAX = "33554432";
 constexpr int64_t MESSAGE_BYTES_MIN = 1'000'000;
 constexpr size_t PRODUCE_BATCH_BYTES = 950'000;  // between PIECE_BYTES_MAX and that
+constexpr uint64_t PRODUCER_QUEUE_BYTES = 128 << 20;
 constexpr int64_t WRITE_ERROR_REPORT_MS = 30'000;
 constexpr int64_t LEADER_RETRY_MS = 100;
 
@@ -39,7 +40,9 @@ struct PendingRecord {
     void report(rd_kafka_resp_err_t result) {
         const std::lock_guard lock(delivery->mutex);
         if (std::exchange(outcome, result)) return;
-        if (result == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE && bytes > PRODUCE_BATCH_BYTES)
+        const bool is_too_large =
+            result == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || result == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
+        if (is_too_large && bytes > PRODUCE_BATCH_BYTES)
             delivery->has_oversized_item = true;
         else if (result != RD_KAFKA_RESP_ERR_NO_ERROR)
             delivery->error = result;
@@ -121,20 +124,21 @@ Status ShardTopic::open_producer() {
         });
         (void)rd_kafka_conf_interceptor_add_on_new(&conf, "belfry", report_deliveries, nullptr);
     };
-    kafka::ExternalClient opened = TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
-                                                          {{"enable.idempotence", "true"},
-                                                           {"acks", "all"},
-                                                           {"allow.auto.create.topics", "false"},
-                                                           {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
-                                                          {{"client.id", "belfry"},
-                                                           {"compression.type", "lz4"},
-                                                           {"linger.ms", "10"},
-                                                           {"batch.size", std::to_string(PRODUCE_BATCH_BYTES)},
-                                                           {"socket.nagle.disable", "true"},
-                                                           {"reconnect.backoff.max.ms", "2000"},
-                                                           {"message.max.bytes", MESSAGE_BYTES_MAX},
-                                                           {"queue.buffering.max.kbytes", "131072"}},
-                                                          set_callbacks));
+    kafka::ExternalClient opened =
+        TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
+                               {{"enable.idempotence", "true"},
+                                {"acks", "all"},
+                                {"allow.auto.create.topics", "false"},
+                                {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
+                               {{"client.id", "belfry"},
+                                {"compression.type", "lz4"},
+                                {"linger.ms", "10"},
+                                {"batch.size", std::to_string(PRODUCE_BATCH_BYTES)},
+                                {"socket.nagle.disable", "true"},
+                                {"reconnect.backoff.max.ms", "2000"},
+                                {"message.max.bytes", MESSAGE_BYTES_MAX},
+                                {"queue.buffering.max.kbytes", std::to_string(PRODUCER_QUEUE_BYTES >> 10)}},
+                               set_callbacks));
     const std::lock_guard lock(producer_mutex_);
     producer_ = std::move(opened);
     return {};
@@ -375,18 +379,23 @@ bool ShardTopic::is_likely_to_time_out(const Pieces& pieces) const {
 
 Status ShardTopic::produce(Pieces pieces) {
     TRY(check_writable());
+    uint64_t bytes = 0;
+    for (const Piece& piece : pieces)
+        bytes += piece.bytes.size();
+    if (bytes > PRODUCER_QUEUE_BYTES)  // no retry would fit
+        return make_error(Code::too_large,
+                          "the request expands to {} MiB for the shards, and the limit is {} MiB; send smaller batches",
+                          bytes >> 20, PRODUCER_QUEUE_BYTES >> 20);
     const auto client = producer();
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
     std::unique_lock probing(probe_mutex_, std::defer_lock);
     if (is_likely_to_time_out(pieces) && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
     Delivery delivery;
     delivery.pending = pieces.size();
-    uint64_t bytes = 0;
     std::vector<PendingRecord> records;
     records.reserve(pieces.size());
     for (Piece& piece : pieces) {
         PendingRecord& record = records.emplace_back(PendingRecord{&delivery, piece.bytes.size()});
-        bytes += piece.bytes.size();
         const rd_kafka_resp_err_t error = rd_kafka_producev(
             client.get(), RD_KAFKA_VTYPE_TOPIC, config_.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,
             static_cast<int32_t>(piece.shard), RD_KAFKA_VTYPE_VALUE, static_cast<void*>(piece.bytes.data()),
@@ -407,10 +416,10 @@ Status ShardTopic::produce(Pieces pieces) {
         return error;
     }
     if (delivery.has_oversized_item)
-        return make_error(
-            Code::too_large,
-            "an item exceeds max.message.bytes of the Kafka topic {}; the rest of its batch was stored too",
-            config_.topic);
+        return make_error(Code::too_large,
+                          "an item exceeds max.message.bytes or segment.bytes of the Kafka topic {}; the rest of its "
+                          "batch was stored too",
+                          config_.topic);
     shard_produced_bytes_total.add(bytes);
     return {};
 }

@@ -46,6 +46,15 @@ TEST_CASE("the end offsets are requested again while a partition's leader change
     CHECK(mock.topic->end_offsets(0).value() == std::vector<int64_t>{1, 1});
 }
 
+TEST_CASE("a request that no retry could deliver is too large") {
+    const MockTopic mock;
+    CHECK(mock.produce(65 << 20).error().code == Code::too_large);
+    CHECK(mock.topic->end_offsets(0).value() == std::vector<int64_t>{0, 0});
+    mock.fail_next(0, RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE);  // Produce
+    const shard::Piece piece(0, shard::RecordKind::logs, std::string(2 << 20, 'x'));
+    CHECK(mock.topic->produce({piece}).error().code == Code::too_large);
+}
+
 TEST_CASE("a group coordinator that is not ready gives an error, and not an empty group") {
     const MockTopic mock;
     mock.fail_next(OFFSET_FETCH_API, RD_KAFKA_RESP_ERR_NOT_COORDINATOR);
