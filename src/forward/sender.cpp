@@ -10,6 +10,7 @@
 #include "forward/span_file.h"
 #include "forward/split_request.h"
 #include "forward/stats.h"
+#include "forward/write_request_v2.h"
 #include "http/fetch.h"
 
 #include <sys/eventfd.h>
@@ -21,7 +22,9 @@ namespace {
 constexpr size_t SECRET_BYTES_MAX = 64 << 10;
 constexpr size_t BODY_SHOWN_BYTES = 200;
 constexpr uint64_t ANSWER_BYTES_MAX = 1 << 20;
+constexpr uint64_t REMOTE_WRITE_ANSWER_BYTES_MAX = 16 << 20;  // Prometheus lists every rejected sample with its labels
 constexpr int64_t CONNECT_MS = 10'000;
+constexpr int64_t V2_BACKOFF_MS = 60'000;
 
 LogLimiter refused_log;
 LogLimiter failed_log;
@@ -70,7 +73,9 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
     INVARIANT(url.ok(), "the URL was read with the configuration");
     auto tls = url->scheme == "https" ? std::make_shared<http::TlsClient>(config.tls) : nullptr;
     auto connection = std::make_shared<http::FetchConnection>(clock, *std::move(url), std::move(tls), cancel_fd);
-    return [connection, target = config.target, timeout_ms = config.timeout_ms](
+    const uint64_t bytes_max =
+        config.protocol == Protocol::remote_write ? REMOTE_WRITE_ANSWER_BYTES_MAX : ANSWER_BYTES_MAX;
+    return [connection, bytes_max, target = config.target, timeout_ms = config.timeout_ms](
                const auto& headers, const std::string& body) -> Result<PostAnswer> {
         auto answer = TRY(connection->send({.method = "POST",
                                             .target = target,
@@ -78,10 +83,13 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
                                             .body = body,
                                             .timeout_ms = timeout_ms,
                                             .connect_timeout_ms = std::min(timeout_ms, CONNECT_MS),
-                                            .body_bytes_max = ANSWER_BYTES_MAX}));
+                                            .body_bytes_max = bytes_max}));
+        std::optional<uint64_t> written = parse_uint(answer.header("x-prometheus-remote-write-samples-written"));
+        if (written) *written += parse_uint(answer.header("x-prometheus-remote-write-histograms-written")).value_or(0);
         return PostAnswer{.status = answer.status,
                           .retry_after = std::string(answer.header("retry-after")),
-                          .body = std::move(answer.body)};
+                          .body = std::move(answer.body),
+                          .written_samples = written};
     };
 }
 
@@ -144,7 +152,8 @@ void Sender::pause(int64_t ms) {
 }
 
 Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::string_view tenant,
-                                                                         std::string_view key) const {
+                                                                         std::string_view key,
+                                                                         bool is_v2) const {
     auto out = config_.headers;
     if (!tenant.empty()) out.emplace_back("X-Scope-OrgID", tenant);
     if (!key.empty()) out.emplace_back(IDEMPOTENCY_KEY_HEADER, key);
@@ -156,9 +165,11 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
     for (const auto& header : config_.file_headers)
         out.emplace_back(header.name, header.prefix + TRY(secret_of({.text = "", .file = header.file})));
     const Form& form = form_of(config_);
-    out.emplace_back("Content-Type", form.content_type);
+    out.emplace_back("Content-Type",
+                     is_v2 ? "application/x-protobuf;proto=io.prometheus.write.v2.Request" : form.content_type);
     if (form.coding != codec::Coding::identity) out.emplace_back("Content-Encoding", codec::to_string(form.coding));
-    if (config_.protocol == Protocol::remote_write) out.emplace_back("X-Prometheus-Remote-Write-Version", "0.1.0");
+    if (config_.protocol == Protocol::remote_write)
+        out.emplace_back("X-Prometheus-Remote-Write-Version", is_v2 ? "2.0.0" : "0.1.0");
     out.emplace_back("User-Agent", "belfry");
     return out;
 }
@@ -173,8 +184,36 @@ Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, con
     return Outcome::dropped;
 }
 
-bool Sender::may_split_rejected(const PostAnswer& answer, int64_t began_ms) {
-    if (config_.protocol != Protocol::remote_write || !rejects_all_for_one_sample(answer.body)) return false;
+Sender::Outcome Sender::count_taken(
+    size_t bytes, uint64_t items, uint64_t rejected, int status, std::string_view response) {
+    counters_of(config_.protocol).sent.at({config_.name}).add(items - rejected);
+    bytes_sent.at({config_.name}).add(bytes);
+    if (rejected > 0) return drop("refused", rejected, status, std::string(response.substr(0, BODY_SHOWN_BYTES)));
+    set_trouble("");
+    return Outcome::taken;
+}
+
+std::optional<Sender::Outcome> Sender::resend_as_v2(const std::string& message,
+                                                    uint64_t items,
+                                                    std::string_view tenant) {
+    if (clock_.monotonic_ms() < next_v2_attempt_ms_) return std::nullopt;
+    const std::string body = codec::compress(codec::Coding::snappy, to_remote_write_v2(message));
+    const auto with = headers(tenant, "", true);
+    const Result<PostAnswer> answer = with.ok() ? post_(*with, body) : Result<PostAnswer>(with.error());
+    if (!answer.ok()) return stopped() ? std::optional(Outcome::stopped) : std::nullopt;
+    // An older receiver responds with 415, or accepts the message as an empty one.
+    const bool is_success = answer->status / 100 == 2;
+    const uint64_t written = std::min(answer->written_samples.value_or(0), items);
+    const bool is_partial =
+        answer->status == 400 && answer->written_samples && (written > 0 || rejects_all_for_one_sample(answer->body));
+    if (is_partial || (is_success && written > 0))
+        return count_taken(body.size(), items, items - written, answer->status,
+                           answer->body.substr(0, answer->body.find('\n')));
+    if (answer->status < 500 && answer->status != 429) next_v2_attempt_ms_ = clock_.monotonic_ms() + V2_BACKOFF_MS;
+    return std::nullopt;
+}
+
+bool Sender::may_split_rejected(int64_t began_ms) {
     const int64_t now_ms = clock_.monotonic_ms();
     if (splits_refilled_ms_ - now_ms >= SPLIT_BURST_MS * 100 / SPLIT_TIME_PERCENT) return false;
     const int64_t halves_ms = 2 * std::max<int64_t>(now_ms - began_ms, 1);
@@ -189,7 +228,6 @@ Sender::Outcome Sender::send(const std::string& message,
     const codec::Coding coding = form_of(config_).coding;
     const std::string packed = coding == codec::Coding::identity ? "" : codec::compress(coding, message);
     const std::string& body = coding == codec::Coding::identity ? message : packed;
-    const ItemCounters counters = counters_of(config_.protocol);
     int64_t backoff_ms = config_.min_backoff_ms;
     while (!stopped()) {
         // read for each attempt, so that a replaced key file takes effect
@@ -206,18 +244,15 @@ Sender::Outcome Sender::send(const std::string& message,
                     const codec::OtlpPartialSuccess partial = config_.protocol == Protocol::otlp
                                                                   ? codec::read_otlp_response(answer->body)
                                                                   : codec::OtlpPartialSuccess{};
-                    const uint64_t rejected = std::min(partial.rejected, items);
-                    counters.sent.at({config_.name}).add(items - rejected);
-                    bytes_sent.at({config_.name}).add(body.size());
-                    if (rejected > 0)
-                        return drop("refused", rejected, answer->status,
-                                    std::string(partial.message.substr(0, BODY_SHOWN_BYTES)));
-                    set_trouble("");
-                    return Outcome::taken;
+                    return count_taken(body.size(), items, std::min(partial.rejected, items), answer->status,
+                                       partial.message);
                 }
                 case Verdict::dropped:
-                    if (items <= 1 || !may_split_rejected(*answer, began_ms))
+                    if (items <= 1 || config_.protocol != Protocol::remote_write ||
+                        !rejects_all_for_one_sample(answer->body))
                         return drop("refused", items, answer->status, said);
+                    if (const std::optional<Outcome> resent = resend_as_v2(message, items, tenant)) return *resent;
+                    if (!may_split_rejected(began_ms)) return drop("refused", items, answer->status, said);
                     [[fallthrough]];
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);

@@ -22,6 +22,7 @@ struct PostAnswer {
     int status = 0;
     std::string retry_after;  // of the header; "" without
     std::string body;
+    std::optional<uint64_t> written_samples;  // with histograms; only remote write 2.0 reports it
 };
 /// One POST to a destination; an error when it does not answer. The seam at which tests stand.
 using Post = std::function<Result<PostAnswer>(const std::vector<std::pair<std::string, std::string>>& headers,
@@ -37,7 +38,8 @@ using MakePost = std::function<Post(const DestinationConfig& config, Clock& cloc
 [[nodiscard]] std::optional<int64_t> retry_after_ms(std::string_view header, int64_t now_ms);
 
 /// Sends requests in order, retrying each until it is accepted or permanently rejected, or `stop` is called. A request
-/// that is too large for the destination, or that it rejects because of one sample, is sent in halves.
+/// that is too large for the destination is sent in halves. So is one that it rejects because of one sample, unless it supports
+/// remote write 2.0, which stores the valid samples of such a request.
 class Sender {
   public:
     Sender(const DestinationConfig& config, Clock& clock, const MakePost& make_post);
@@ -67,17 +69,26 @@ class Sender {
     static constexpr int64_t SPLIT_TIME_PERCENT = 10;
 
   private:
-    [[nodiscard]] bool may_split_rejected(const PostAnswer& answer, int64_t began_ms);
+    /// Nothing if the destination does not report what it has stored.
+    [[nodiscard]] std::optional<Outcome> resend_as_v2(const std::string& message,
+                                                      uint64_t items,
+                                                      std::string_view tenant);
+    [[nodiscard]] bool may_split_rejected(int64_t began_ms);
+    /// Counts a request of which the destination has stored all but `rejected` items.
+    [[nodiscard]] Outcome count_taken(
+        size_t bytes, uint64_t items, uint64_t rejected, int status, std::string_view response);
     [[nodiscard]] Outcome drop(const char* reason, uint64_t items, int status, const std::string& response);
     void set_trouble(std::string text, int status = 0);
     [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant,
-                                                                                   std::string_view key) const;
+                                                                                   std::string_view key,
+                                                                                   bool is_v2 = false) const;
 
     const DestinationConfig& config_;  // outlives this
     Clock& clock_;                     // outlives this
     const int cancel_fd_;
     const Post post_;
     int64_t splits_refilled_ms_ = 0;  // when the whole burst is available again; monotonic; of `send`
+    int64_t next_v2_attempt_ms_ = 0;  // likewise
     mutable std::mutex mutex_;        // guards what follows
     std::condition_variable changed_;
     bool stopped_ = false;

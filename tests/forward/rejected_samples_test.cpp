@@ -2,6 +2,7 @@
 #include "codec/prometheus_message.h"
 #include "codec/protobuf.h"
 #include "forward/sender.h"
+#include "forward/write_request_v2.h"
 
 #include <doctest/doctest.h>
 
@@ -14,16 +15,28 @@ struct OrderedReceiver {
     int64_t requests = 0;
     ManualClock clock{0};
     std::string error = "out of order sample\n";
+    bool supports_v2 = false;
+
+    static std::vector<int64_t> times_in(std::string_view message, uint32_t series_field) {
+        std::vector<int64_t> out;
+        for (codec::ProtoReader request(message); request.next();)
+            for (codec::ProtoReader series(request.bytes()); request.field() == series_field && series.next();)
+                for (codec::ProtoReader sample(series.bytes()); series.field() == 2 && sample.next();)
+                    if (sample.field() == 2) out.push_back(sample.int64());
+        return out;
+    }
 
     PostAnswer receive(const std::string& body) {
         ++requests;
         clock.advance_ms(15);
         const std::string message = codec::decompress(codec::Coding::snappy, body).value();
+        if (const std::vector<int64_t> sent = times_in(message, 5); supports_v2 && !sent.empty()) {
+            const size_t before = times.size();
+            std::ranges::copy_if(sent, std::back_inserter(times), [this](int64_t time) { return time > times.back(); });
+            return {.status = 400, .body = error, .written_samples = times.size() - before};
+        }
         std::vector<int64_t> appended = times;
-        for (codec::ProtoReader request(message); request.next();)
-            for (codec::ProtoReader series(request.bytes()); series.next();)
-                for (codec::ProtoReader sample(series.bytes()); sample.next();)
-                    if (sample.field() == 2) appended.push_back(sample.int64());
+        std::ranges::copy(times_in(message, 1), std::back_inserter(appended));
         if (!std::ranges::is_sorted(appended)) return {.status = 400, .body = error};
         times = appended;
         return {.status = 204};
@@ -57,6 +70,30 @@ TEST_CASE("a rejected remote write request is split within a time budget, and no
     OrderedReceiver other{.error = "invalid label"};
     CHECK(other.send({1, 101}) == Sender::Outcome::dropped);
     CHECK(other.requests == 1);
+}
+
+TEST_CASE("a large resend loses no new sample if the receiver supports remote write 2.0") {
+    OrderedReceiver receiver{.supports_v2 = true};
+    std::vector<int64_t> sent(20'000, 1);
+    sent.insert(sent.end(), {101, 2, 102});
+    CHECK(receiver.send(sent) == Sender::Outcome::dropped);
+    CHECK(receiver.times == std::vector<int64_t>{100, 101, 102});
+    CHECK(receiver.requests == 2);
+}
+
+TEST_CASE("remote write 2.0 has labels as symbols, and exemplars beside the samples of their series") {
+    const auto field = [](uint32_t number, const std::string& bytes) {
+        return std::string{static_cast<char>(number << 3 | 2), static_cast<char>(bytes.size())} + bytes;
+    };
+    const auto label = [&](const char* name, const char* value) { return field(1, field(1, name) + field(2, value)); };
+    const std::string time = "\x18\x07";
+    const std::string message = field(1, label("a", "b") + field(2, "sample")) +
+                                field(1, label("a", "c") + field(4, "histogram")) +
+                                field(1, label("a", "b") + field(3, label("c", "a") + time)) + field(3, "metadata");
+    CHECK(to_remote_write_v2(message) ==
+          field(4, "") + field(4, "a") + field(4, "b") + field(4, "c") +
+              field(5, field(1, "\1\2") + field(2, "sample") + field(4, field(1, "\3\1") + time)) +
+              field(5, field(1, "\1\3") + field(3, "histogram")));
 }
 
 }  // namespace
