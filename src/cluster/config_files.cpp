@@ -70,10 +70,11 @@ Result<ConfigFiles> ReplicatedConfigFiles::read(const std::string& path) const {
     return out;
 }
 
-std::string ReplicatedConfigFiles::path(const std::string& key, const std::string& value) {
+std::string ReplicatedConfigFiles::path(const std::string& key, const std::string& value, Validator validate) {
     {
         const std::lock_guard lock(mutex_);
         values_[key] = value;
+        validators_[key] = std::move(validate);
     }
     if (!value.empty() && parts_.files.exists(value)) return value;
     const Result<ConfigFiles> other = replicated_config_files(parts_.catalog, key);
@@ -110,6 +111,7 @@ Status ReplicatedConfigFiles::share() {
         }
         const ConfigFiles here = TRY(read(value).context("{}", key));
         if (known.ok() && known->files == here.files && known->is_directory == here.is_directory) continue;
+        if (const Validator& validate = validators_[key]; validate && !validate(here).ok()) continue;
         TRY(parts_.changes.save_document({.kind = std::string(KIND),
                                           .id = key,
                                           .tenant = std::string(model::DEFAULT_TENANT),

@@ -5,6 +5,7 @@
 #include "catalog/changes.h"
 #include "raft/transport.h"
 
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -40,8 +41,10 @@ class ReplicatedConfigFiles {
     };
     explicit ReplicatedConfigFiles(Parts parts) : parts_(std::move(parts)) {}
 
+    /// An invalid version is not shared, so the other nodes keep the last valid one.
+    using Validator = std::function<Status(const ConfigFiles&)>;
     /// What to read for a key that has this value here ("": none): that path, or a copy of what another node had.
-    [[nodiscard]] std::string path(const std::string& key, const std::string& value);
+    [[nodiscard]] std::string path(const std::string& key, const std::string& value, Validator validate = {});
     /// Shares what is new of the files that `path` was asked for. What this node has shared and has no more is forgotten.
     [[nodiscard]] Status share();
 
@@ -53,8 +56,9 @@ class ReplicatedConfigFiles {
     [[nodiscard]] Result<std::string> write_copy(const std::string& key, const ConfigFiles& files) const;
 
     const Parts parts_;
-    std::mutex mutex_;                           // guards values_
-    std::map<std::string, std::string> values_;  // by key
+    std::mutex mutex_;                             // guards both below
+    std::map<std::string, std::string> values_;    // by key
+    std::map<std::string, Validator> validators_;  // by key
 };
 
 }  // namespace belfry::cluster

@@ -107,5 +107,19 @@ TEST_CASE("shared files are read as they were written, and others refused") {
     CHECK(!decode_config_files("[").ok());
 }
 
+TEST_CASE("an invalid file does not replace its replicated version") {
+    Cluster cluster;
+    const std::string path = cluster.dir.file("forward.yml");
+    ReplicatedConfigFiles first = cluster.lead(1);
+    (void)first.path("forward.file", path, [](const ConfigFiles& found) {
+        return found.files.front().second == "valid" ? Status() : Error(Code::invalid, "a typo");
+    });
+    for (const char* text : {"valid", "typo"}) {
+        write(path, text);
+        REQUIRE(first.share().ok());
+        CHECK(read(cluster.lead(2).path("forward.file", "")) == "valid");
+    }
+}
+
 }  // namespace
 }  // namespace belfry::cluster

@@ -15,8 +15,10 @@ class ConfigFileComponent final : public Component {
     ConfigFileComponent(Shared& shared, CatalogComponent& catalog) : shared_(shared), catalog_(catalog) {}
 
     /// What to read for a key of the configuration that names a file or a directory.
-    [[nodiscard]] std::string path(const std::string& key, const std::string& value) {
-        return book_ ? book_->path(key, value) : value;
+    [[nodiscard]] std::string path(const std::string& key,
+                                   const std::string& value,
+                                   cluster::ReplicatedConfigFiles::Validator validate = {}) {
+        return book_ ? book_->path(key, value, std::move(validate)) : value;
     }
 
     [[nodiscard]] Status open() override;

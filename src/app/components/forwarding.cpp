@@ -27,6 +27,12 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
              fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title)}};
 }
 
+Status validate_destinations(const cluster::ConfigFiles& replicated) {
+    for (const auto& [name, text] : replicated.files)
+        (void)TRY(forward::decode_destinations(text, replicated.path));
+    return {};
+}
+
 }  // namespace
 
 /// A leader that was paused may not know yet that another one goes on in its place.
@@ -50,7 +56,7 @@ void ForwardComponent::remember_destinations(Shared& shared) {
 Status ForwardComponent::open() {
     model::Labels external = TRY(api::parse_external_labels(shared_.config.bulk.external_labels));
     forward::ForwardConfig config = shared_.config.forward;
-    config.file = files_.path("forward.file", config.file);
+    config.file = files_.path("forward.file", config.file, validate_destinations);
     if (shared_.config.shards.is_enabled()) config = {};  // each shard forwards its own data
     Result<forward::Destinations> read =
         config.file.empty() ? forward::Destinations() : forward::load_destinations(shared_.files, config.file);
