@@ -152,10 +152,10 @@ bool Conversation::parse(bool sent, const Chunk& chunk, const ConversationContex
         unmatched_chunks_ = {};
     }
     if (state == Parser::State::parsing) return true;
-    if (state == Parser::State::switched) {
+    if (state != Parser::State::lost) {
         parser_.reset();
         saw_start_ = true;
-        finished_ = protocol_ == Protocol::tls;
+        finished_ = state == Parser::State::opaque || protocol_ == Protocol::tls;
         return true;
     }
     ++context.stats.parser_resets;

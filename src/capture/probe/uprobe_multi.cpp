@@ -40,20 +40,31 @@ int create_uprobe_multi_link(int program_fd, const UprobeTarget& target, const u
     return static_cast<int>(::syscall(SYS_bpf, BPF_LINK_CREATE, &attributes, sizeof(attributes)));
 }
 
-std::optional<uint64_t> function_offset_in_section(Elf* elf, Elf_Scn* section, std::string_view function) {
+Elf_Scn* find_elf_section(Elf* elf, uint32_t type, GElf_Shdr& header) {
+    for (Elf_Scn* section = nullptr; (section = elf_nextscn(elf, section)) != nullptr;)
+        if (gelf_getshdr(section, &header) != nullptr && header.sh_type == type) return section;
+    return nullptr;
+}
+
+/// Of several versions, the default one, which newly linked programs call.
+std::optional<GElf_Sym> find_function_symbol(Elf* elf, uint32_t table_type, std::string_view function) {
+    constexpr GElf_Versym HIDDEN_VERSION = 0x8000;
     GElf_Shdr table{};
-    if (gelf_getshdr(section, &table) == nullptr || (table.sh_type != SHT_DYNSYM && table.sh_type != SHT_SYMTAB))
-        return std::nullopt;
-    Elf_Data* symbols = elf_getdata(section, nullptr);
+    Elf_Data* versions =
+        table_type == SHT_DYNSYM ? elf_getdata(find_elf_section(elf, SHT_GNU_versym, table), nullptr) : nullptr;
+    Elf_Data* symbols = elf_getdata(find_elf_section(elf, table_type, table), nullptr);
+    std::optional<GElf_Sym> found;
     GElf_Sym symbol{};
     for (int index = 0; gelf_getsym(symbols, index, &symbol) != nullptr; ++index) {
-        if (GELF_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_shndx == SHN_UNDEF) continue;
+        const int type = GELF_ST_TYPE(symbol.st_info);
+        if ((type != STT_FUNC && type != STT_GNU_IFUNC) || symbol.st_shndx == SHN_UNDEF) continue;
         const char* name = elf_strptr(elf, table.sh_link, symbol.st_name);
-        GElf_Shdr code{};
-        if (name != nullptr && name == function && gelf_getshdr(elf_getscn(elf, symbol.st_shndx), &code) != nullptr)
-            return symbol.st_value - code.sh_addr + code.sh_offset;
+        if (name == nullptr || name != function) continue;
+        found = symbol;
+        GElf_Versym version = 0;
+        if (gelf_getversym(versions, index, &version) == nullptr || (version & HIDDEN_VERSION) == 0) break;
     }
-    return std::nullopt;
+    return found;
 }
 
 }  // namespace
@@ -63,13 +74,16 @@ Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
     const UniqueFd file(::open(target.path.c_str(), O_RDONLY | O_CLOEXEC));
     if (file.get() < 0) return errno_error("open the file to probe", errno);
     elf_version(EV_CURRENT);
-    Elf* elf = elf_begin(file.get(), ELF_C_READ, nullptr);
-    std::optional<uint64_t> offset;
-    for (Elf_Scn* section = nullptr; !offset && (section = elf_nextscn(elf, section)) != nullptr;)
-        offset = function_offset_in_section(elf, section, target.function);
-    elf_end(elf);
-    if (!offset) return make_error(Code::not_found, "{} does not define {}", target.path, target.function);
-    return *offset;
+    const std::unique_ptr<Elf, int (*)(Elf*)> elf(elf_begin(file.get(), ELF_C_READ, nullptr), elf_end);
+    std::optional<GElf_Sym> symbol = find_function_symbol(elf.get(), SHT_DYNSYM, target.function);
+    if (!symbol) symbol = find_function_symbol(elf.get(), SHT_SYMTAB, target.function);
+    GElf_Shdr code{};
+    if (!symbol || gelf_getshdr(elf_getscn(elf.get(), symbol->st_shndx), &code) == nullptr)
+        return make_error(Code::not_found, "{} does not define {}", target.path, target.function);
+    if (GELF_ST_TYPE(symbol->st_info) == STT_GNU_IFUNC)
+        return make_error(Code::invalid, "{} is an indirect function (IFUNC); probe one of its implementations instead",
+                          target.function);
+    return symbol->st_value - code.sh_addr + code.sh_offset;
 }
 
 /// Attaches nothing, because the path is a directory. Before Linux 6.10, a link observed only one thread of its

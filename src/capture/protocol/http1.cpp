@@ -34,8 +34,8 @@ class Http1Parser final : public Parser {
             if (event == Event::invalid) return State::lost;
             if (sender == Sender::client) {
                 on_request_event(event, sink);
-            } else if (on_response_event(event, sink) == State::switched) {
-                return State::switched;
+            } else if (const State state = on_response_event(event, sink); state != State::parsing) {
+                return state;
             }
         }
         return upgraded_->feed(sender, rest, sink);
@@ -134,7 +134,7 @@ class Http1Parser final : public Parser {
         }
         if (status == 101 || (method == "CONNECT" && status / 100 == 2)) {
             finish_response(sink);
-            return State::switched;
+            return responses_.upgrades_to_websocket() ? State::opaque : State::switched;
         }
         if (status < 200 || status == 204 || status == 304 || method == "HEAD") responses_.omit_body();
         return State::parsing;

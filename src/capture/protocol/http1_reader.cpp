@@ -241,6 +241,7 @@ bool Http1Reader::update_framing(std::string_view name, std::string_view value) 
         framing_.closes = equals_ignoring_case(value, "close");
     } else if (is_header(name, "upgrade")) {
         framing_.h2c = equals_ignoring_case(value, "h2c");
+        framing_.websocket = equals_ignoring_case(value, "websocket");
     }
     return true;
 }

@@ -44,6 +44,7 @@ class Http1Reader {
     /// The current or last message is the last one of the connection.
     [[nodiscard]] bool announces_close() const { return framing_.closes || framing_.ends_at_close; }
     [[nodiscard]] bool upgrades_to_h2c() const { return framing_.h2c; }
+    [[nodiscard]] bool upgrades_to_websocket() const { return framing_.websocket; }
     [[nodiscard]] size_t heap_bytes() const { return buffer_.capacity() + message_.heap_bytes(); }
 
   private:
@@ -65,6 +66,7 @@ class Http1Reader {
         bool chunked = false;
         bool expects_continue = false;
         bool h2c = false;
+        bool websocket = false;
         bool closes = false;
         bool ends_at_close = false;
         // For the size of a body whose framing is hidden

@@ -92,6 +92,7 @@ class Parser {
         parsing,
         lost,      // the bytes do not fit the protocol; it is inferred again from later bytes
         switched,  // the connection continues in another protocol, as after STARTTLS or 101 Switching Protocols
+        opaque,    // the same, but no parser supports that protocol
     };
 
     virtual ~Parser() = default;

@@ -109,6 +109,7 @@ class SqlSecretFinder {
         }
         const bool extends_name = after_secret_name_ && extends_secret_name(token);
         if (!extends_name) follow_named_value(token);
+        follow_secret_expression(token);
         follow_columns(token);
         if (is_sql_keyword(token, "IDENTIFIED") || (after_set_ && is_sql_keyword(token, "PASSWORD")))
             rest_is_secret_ = true;
@@ -131,6 +132,8 @@ class SqlSecretFinder {
 
   private:
     using Kind = SqlToken::Kind;
+    /// How far the tokens are past parentheses that contain a secret name.
+    enum class Expression : uint8_t { none, closed, compared, equated };
 
     /// A string counts as a name in a map literal and with MySQL's ANSI_QUOTES.
     static bool is_name(const SqlToken& token) {
@@ -158,8 +161,23 @@ class SqlSecretFinder {
             value_depth_ = -1;
         if (!after_secret_name_ || value_depth_ >= 0) return;
         const bool prefix = is_sql_keyword(token, "U") || (token.kind == Kind::word && token.text[0] == '_');
-        if (is_value(token) || prefix || is_one_of(token, "=<>!:(") || is_sql_keyword(token, SQL_COMPARISONS))
+        if (is_value(token) || prefix || is_one_of(token, "=<>!~:(") || is_sql_keyword(token, SQL_COMPARISONS))
             value_depth_ = depth_;
+    }
+
+    /// `lower(password::text) = 'x'`, `coalesce(token, '') IN ('x', 'y')`
+    void follow_secret_expression(const SqlToken& token) {
+        const Expression before = std::exchange(expression_, Expression::none);
+        if (token.is(')') && depth_ > 0 && depth_ == secret_name_depth_) {
+            --secret_name_depth_;
+            expression_ = Expression::closed;
+        } else if (before != Expression::none &&
+                   (is_one_of(token, "=<>!~:") || is_sql_keyword(token, SQL_COMPARISONS))) {
+            expression_ = token.is('=') ? Expression::equated : Expression::compared;
+        } else if (before > Expression::closed && value_depth_ < 0) {
+            // `follow_columns` tells the members of a tuple apart.
+            if (before != Expression::equated || !token.is('(')) value_depth_ = depth_;
+        }
     }
 
     /// `(name, password) VALUES ('a', 'x'), ('b', 'y')`
@@ -184,7 +202,10 @@ class SqlSecretFinder {
     }
 
     void follow_brackets(const SqlToken& token, bool secret_name) {
-        if (secret_name) open_list_.add(list_index_);
+        if (secret_name) {
+            open_list_.add(list_index_);
+            secret_name_depth_ = depth_;
+        }
         if (is_one_of(token, "([{")) {
             if (++depth_ == row_depth_) column_ = 0;
             open_list_ = {};
@@ -206,6 +227,8 @@ class SqlSecretFinder {
     bool after_secret_name_ = false;
     bool after_qualifier_ = false;  // AS or COLLATE after a secret name
     int subscript_depth_ = 0;       // after a secret name
+    int secret_name_depth_ = 0;     // of the innermost open brackets around the last secret name
+    Expression expression_ = Expression::none;
     bool after_distinct_ = false;
     bool in_select_list_ = false;
     bool selects_secret_ = false;

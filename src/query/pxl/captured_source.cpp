@@ -73,7 +73,8 @@ class CapturedSource : public TableSource {
 
     void warn_if_evicted(const ScanRequest& request, query::Context& context) const {
         const store::TableStatistics table = tables_.statistics(schema_.id);
-        if (!context.warnings() || table.evicted_rows == 0 || table.complete_since_ns <= request.from_ns) return;
+        if (!context.warnings() || table.last_evicted_ns == INT64_MIN || table.last_evicted_ns < request.from_ns)
+            return;
         if (request.cursor > 0) {
             if (request.cursor < table.first_row)
                 (void)context.warnings()->add(fmt::format(

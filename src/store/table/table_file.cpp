@@ -14,6 +14,7 @@ namespace {
 enum TableFileSection : size_t { META_SECTION, BATCH_SECTION };
 const std::vector<std::string> TABLE_FILE_SECTIONS = {"meta", "batch"};
 constexpr std::string_view TABLE_HEADER_KEY = "header";
+constexpr std::string_view TABLE_LOSSES_KEY = "losses";
 constexpr std::string_view TABLE_PROCESSES_KEY = "processes";
 
 constexpr std::string table::Workload::*WORKLOAD_STRINGS[] = {
@@ -200,6 +201,12 @@ Result<uint64_t> write_table_file(const std::string& path, const TableFile& cont
     kv::Builder builder = TRY(kv::Builder::create(path, TABLE_FILE_SECTIONS));
     TRY(builder.append(META_SECTION, TABLE_HEADER_KEY,
                        with_leading_crc(encode_table_header(table::schema_of(content.id)))));
+    if (content.previous_row_ns != INT64_MIN || content.last_drop_ns != INT64_MIN) {
+        std::string losses;
+        put_zigzag(losses, content.previous_row_ns);
+        put_zigzag(losses, content.last_drop_ns);
+        TRY(builder.append(META_SECTION, TABLE_LOSSES_KEY, with_leading_crc(losses)));
+    }
     TRY(builder.append(META_SECTION, TABLE_PROCESSES_KEY,
                        with_leading_crc(encode_persisted_processes(content.processes))));
     for (uint32_t index = 0; index < content.batches.size(); ++index) {
@@ -215,6 +222,11 @@ Result<TableFile> read_table_file(const std::string& path) {
     const TableHeader header = TRY(decode_table_header(TRY(read_table_meta(*file, TABLE_HEADER_KEY))));
     TableFile out{.id = header.id};
     out.processes = TRY(decode_persisted_processes(TRY(read_table_meta(*file, TABLE_PROCESSES_KEY))));
+    if (const std::optional<std::string_view> losses = TRY(file->get(META_SECTION, TABLE_LOSSES_KEY))) {
+        ByteReader reader(TRY(file->checked(*losses)));
+        if (!reader.zigzag64(&out.previous_row_ns) || !reader.zigzag64(&out.last_drop_ns))
+            return invalid_table_value(TABLE_LOSSES_KEY);
+    }
     kv::ReadFile::Cursor cursor = TRY(file->cursor(BATCH_SECTION));
     for (auto entry = TRY(cursor.first()); entry; entry = TRY(cursor.next())) {
         const std::string_view bytes = TRY(file->checked(entry->value));

@@ -18,6 +18,7 @@ namespace belfry::store {
 //
 //   table "meta"
 //     "header"     u8 version (1) | sized table name | varint column count | count x (sized name, u8 type)
+//     "losses"     optional: zigzag previous_row_ns | zigzag last_drop_ns
 //     "processes"  varint count | count x workload | varint count | count x process
 //        workload  sized pod ID, pod name, service ID, service name, namespace, node, container ID, container name, unit, IP
 //                  | zigzag start_ns
@@ -41,6 +42,8 @@ struct TableFile {
     table::TableId id = table::TableId::http_events;
     std::vector<std::shared_ptr<const SealedBatch>> batches;
     std::vector<PersistedProcess> processes;
+    int64_t previous_row_ns = INT64_MIN;  // of the table's newest row before these; reveals an eviction
+    int64_t last_drop_ns = INT64_MIN;     // as `TableStore::last_drop_ns`
 };
 
 /// Replaces the file atomically and returns its size.

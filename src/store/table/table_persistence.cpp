@@ -108,6 +108,10 @@ Status TablePersistence::load_file(const std::string& name, int64_t now_ns) {
     const uint64_t bytes = TRY(TRY(files_.open(path_of(name), OpenMode::read))->size());
     const TableFile content = TRY(read_or_repair_table_file(path_of(name)));
     TableFiles& stored = stored_[content.id];
+    if (stored.files.empty() && content.previous_row_ns >= expired_before_ns(now_ns))
+        tables_.restore_eviction(content.id, content.previous_row_ns);
+    if (content.last_drop_ns >= expired_before_ns(now_ns))
+        tables_.set_last_drop(std::max(tables_.last_drop_ns(), content.last_drop_ns));
     StoredFile file{.name = name, .first_row = stored.next_row, .bytes = bytes};
     for (const std::shared_ptr<const SealedBatch>& batch : content.batches) {
         if (batch->extent.max_ns < expired_before_ns(now_ns)) continue;
@@ -167,7 +171,10 @@ Status TablePersistence::flush_table(table::TableId id, int64_t now_ns) {
 
 Status TablePersistence::write(table::TableId id, std::span<const NumberedBatch> batches, StoredFile& file) {
     const std::optional<size_t> upid_column = table::find_field(table::schema_of(id).relation, "upid");
-    TableFile content{.id = id};
+    TableFile content{
+        .id = id, .previous_row_ns = tables_.statistics(id).last_evicted_ns, .last_drop_ns = tables_.last_drop_ns()};
+    for (const StoredFile& earlier : stored_[id].files)
+        if (earlier.name != file.name) content.previous_row_ns = std::max(content.previous_row_ns, earlier.max_ns);
     ProcessesByUpid processes;
     for (const NumberedBatch& sealed : batches) {
         content.batches.push_back(sealed.batch);

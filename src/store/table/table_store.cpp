@@ -27,6 +27,7 @@ struct TableStore::Table {
     uint64_t next_row = 0;
     uint64_t evicted_rows = 0;
     uint64_t expired_rows = 0;
+    int64_t last_evicted_ns = INT64_MIN;
     std::optional<int64_t> restored_since_ns;
     std::optional<int64_t> deleted_until_ns;  // exclusive
 
@@ -104,6 +105,7 @@ void TableStore::enforce_budget() {
         }
         const SealedBatch& oldest = *largest.sealed.front().batch;
         largest.evicted_rows += oldest.extent.rows;
+        largest.last_evicted_ns = std::max(largest.last_evicted_ns, oldest.extent.max_ns);
         table_stats::evicted_rows.add(oldest.extent.rows);
         release(largest, oldest);
         largest.sealed.pop_front();
@@ -163,7 +165,8 @@ TableStatistics TableStore::statistics(table::TableId id) const {
         .evicted_rows = source->evicted_rows,
         .expired_rows = source->expired_rows,
         .complete_since_ns = std::max(source->restored_since_ns ? source->restored_since_ns : captured_since_ns_,
-                                      source->deleted_until_ns)};
+                                      source->deleted_until_ns),
+        .last_evicted_ns = source->last_evicted_ns};
     int64_t oldest_ns = source->hot ? source->hot->extent().min_ns : INT64_MAX;
     for (const NumberedBatch& sealed : source->sealed)
         oldest_ns = std::min(oldest_ns, sealed.batch->extent.min_ns);
@@ -189,6 +192,11 @@ std::vector<NumberedBatch> TableStore::sealed_batches(table::TableId id, uint64_
     if (source == nullptr) return {};
     const auto earlier = [&](const NumberedBatch& sealed) { return sealed.first_row < from_row; };
     return {std::partition_point(source->sealed.begin(), source->sealed.end(), earlier), source->sealed.end()};
+}
+
+void TableStore::restore_eviction(table::TableId id, int64_t last_evicted_ns) {
+    const std::lock_guard lock(mutex_);
+    open(id).last_evicted_ns = last_evicted_ns;
 }
 
 uint64_t TableStore::restore(table::TableId id, std::shared_ptr<const SealedBatch> batch) {

@@ -30,6 +30,7 @@ struct TableStatistics {
     uint64_t expired_rows = 0;  // by the retention period
     std::optional<int64_t> oldest_ns;
     std::optional<int64_t> complete_since_ns;  // earlier rows were deleted or never captured
+    int64_t last_evicted_ns = INT64_MIN;       // the time of the newest evicted row, also of an earlier run
 };
 
 /// The captured tables, in memory. Each has a hot batch and a list of sealed batches. When the byte budget is exceeded, the
@@ -58,6 +59,8 @@ class TableStore : public table::RowSink {
     [[nodiscard]] std::vector<NumberedBatch> sealed_batches(table::TableId id, uint64_t from_row) const;
     /// Appends a batch of an earlier run, within the budget. Returns the number of the next row.
     uint64_t restore(table::TableId id, std::shared_ptr<const SealedBatch> batch);
+    /// An earlier run has evicted rows up to this time.
+    void restore_eviction(table::TableId id, int64_t last_evicted_ns);
     /// A file of an unknown table was unreadable, so any rows before this time may be missing.
     void set_lost_before(int64_t time_ns) { lost_before_ns_ = time_ns; }
     /// INT64_MIN without a loss, or once the lost rows would have expired.

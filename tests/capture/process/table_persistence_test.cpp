@@ -276,5 +276,28 @@ TEST_CASE("a file of captured rows is readable after its table has gained and lo
     CHECK((std::get<table::Uint128>(column("upid").cell_at(1)) == table::Uint128{}));
 }
 
+TEST_CASE("evictions and dropped events are still known after restarts") {
+    tests::ProcTree host;
+    std::mt19937_64 random(1);
+    PersistentRun first(host, {.bytes_max = 1 << 20});
+    const int64_t drop_ns = host.clock.now_ns();
+    first.tables.set_last_drop(drop_ns);
+    first.add_exit({}, "curl");
+    for (int row = 0; row < 100; ++row) {
+        host.clock.advance_ms(1);
+        first.add_large_row(random);
+    }
+    REQUIRE(first.flush().ok());
+    for (int run = 0; run < 2; ++run) {
+        PersistentRun next(host);
+        const store::TableStatistics stacks = next.tables.statistics(TableId::stack_traces);
+        CHECK(stacks.oldest_ns == stacks.last_evicted_ns + 1'000'000);
+        CHECK(next.tables.statistics(TableId::proc_exit_events).last_evicted_ns == INT64_MIN);
+        CHECK(next.tables.last_drop_ns() == drop_ns);
+        next.add_exit({}, "curl");
+        REQUIRE(next.flush().ok());
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture

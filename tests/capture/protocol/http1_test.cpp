@@ -118,6 +118,13 @@ TEST_CASE("captured HTTP/1: parsing stops at 101, and a CONNECT tunnel is inferr
                        http_get("/a"), http_ok("x")}) == "CONNECT shop:80 200  0; GET /a 200 x 1");
 }
 
+TEST_CASE("captured HTTP/1: WebSocket messages that look like HTTP are no requests") {
+    CHECK(replay_http({http_get("/ws", "Upgrade: websocket\r\n"),
+                       from_server("HTTP/1.1 101 Switching Protocols\r\nUpgrade: WebSocket\r\n\r\n"),
+                       from_client("\x81\x20"), http_get("/a"), from_server("\x81\x20"), http_ok("x")}) ==
+          "GET /ws 101  0");
+}
+
 TEST_CASE("captured HTTP/1: bytes that sendfile wrote are counted") {
     CHECK(replay_http({http_get("/a"), from_server("HTTP/1.1 200 OK\r\nContent-Length: 5000\r\n\r\nab"),
                        from_server("", 4996), from_server("yz"), http_get("/b"), http_ok("x")}) ==
