@@ -39,6 +39,12 @@ std::vector<model::MetricMetadata> StoreMetricAdmin::metadata(std::string_view t
     return store_.metadata(tenant, name, limit);
 }
 
+Result<std::vector<model::MetricMetadata>> StoreMetricAdmin::metadata_for(query::Context& context,
+                                                                          std::string_view name) const {
+    if (shards_ != nullptr) return shards_->metadata(context, name);
+    return metadata(context.tenant(), name, 0);
+}
+
 Result<api::MetricList> StoreMetricAdmin::metrics(query::Context& context,
                                                   std::string_view prefix,
                                                   size_t limit) const {

@@ -28,6 +28,8 @@ class StoreMetricAdmin final : public api::MetricAdmin {
     [[nodiscard]] std::vector<model::MetricMetadata> metadata(std::string_view tenant,
                                                               std::string_view name,
                                                               size_t limit) const override;
+    [[nodiscard]] Result<std::vector<model::MetricMetadata>> metadata_for(query::Context& context,
+                                                                          std::string_view name) const override;
     [[nodiscard]] Result<api::MetricList> metrics(query::Context& context,
                                                   std::string_view prefix,
                                                   size_t limit) const override;

@@ -32,6 +32,13 @@ struct MetricMetadata {
     friend bool operator==(const MetricMetadata&, const MetricMetadata&) = default;
 };
 
+/// The name whose metadata describes a metric that has none of its own, such as the buckets of a histogram.
+[[nodiscard]] inline std::string_view metric_family(std::string_view name) {
+    for (const std::string_view suffix : {"_bucket", "_sum", "_count", "_total"})
+        if (name.ends_with(suffix)) return name.substr(0, name.size() - suffix.size());
+    return name;
+}
+
 /// Erases every sample that stands before it in the log, of the series that all matchers accept and in the range.
 struct MetricDeletion {
     std::string tenant;           // "default" for the default tenant

@@ -2,6 +2,7 @@
 
 #include "query/metric_store_exemplars.h"
 #include "query/metric_store_source.h"
+#include "shard/record.h"
 #include "shard/shard_store.h"
 #include "shard/wire_types.h"
 #include "store/metric/records.h"
@@ -30,10 +31,6 @@ void fields(auto& wire, model::SampleRecord& v) {
 
 void fields(auto& wire, model::SelectHints& v) {
     wire(v.use, v.first_ms, v.step_ms, v.window_ms);
-}
-
-void fields(auto& wire, api::MetricEntry& v) {
-    wire(v.name, v.type, v.unit, v.help, v.series);
 }
 
 namespace {
@@ -210,7 +207,15 @@ Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
 
 Status serve_metric_list(const ReadCall& call) {
     for (const store::MetricName& metric : call.path.metrics().store().metrics(call.context.tenant(), "", 0))
-        TRY(call.out.add(api::MetricEntry{metric.name, metric.type, metric.unit, metric.help, metric.series}));
+        TRY(call.out.add(metric.name, metric.series));
+    return {};
+}
+
+Status serve_metric_metadata(const ReadCall& call) {
+    std::string_view name;
+    TRY(call.arguments.read(name));
+    for (const model::MetricMetadata& one : call.path.metrics().store().metadata(call.context.tenant(), name, 0))
+        TRY(call.out.add(one.name, one.type, one.unit, one.help));
     return {};
 }
 
@@ -222,6 +227,7 @@ Status serve_metric_read(const ReadCall& call) {
     if (call.kind == ReadKind::samples) return serve_samples(call, source);
     if (call.kind == ReadKind::partial_query) return serve_partial_query(call);
     if (call.kind == ReadKind::metric_list) return serve_metric_list(call);
+    if (call.kind == ReadKind::metric_metadata) return serve_metric_metadata(call);
     if (call.kind == ReadKind::label_pairs) return serve_label_pairs(call);
     if (call.kind == ReadKind::cardinality) return serve_cardinality(call);
     if (call.kind == ReadKind::compaction)
@@ -297,23 +303,49 @@ Result<std::vector<query::SeriesExemplars>> ShardedMetrics::query(query::Context
     return out;
 }
 
+// The shard of the name has the newest entry. Others have those of derived metrics, and of the time before sharding.
+Result<std::vector<model::MetricMetadata>> ShardedMetrics::metadata(query::Context& context,
+                                                                    std::string_view name) const {
+    std::map<std::string, model::MetricMetadata> merged;
+    for (const auto& stream : TRY(reader_.open(context, ReadKind::metric_metadata, to_wire(name))))
+        for (model::MetricMetadata one{.tenant = context.tenant()};
+             TRY(stream->next(one.name, one.type, one.unit, one.help));)
+            if (!merged.contains(one.name) ||
+                stream->shard() == shard_of_key(one.tenant, one.name, reader_.shard_count))
+                merged[one.name] = one;
+    std::vector<model::MetricMetadata> out;
+    out.reserve(merged.size());
+    for (auto& entry : merged)
+        out.push_back(std::move(entry.second));
+    return out;
+}
+
 Result<api::MetricList> ShardedMetrics::list(query::Context& context, std::string_view prefix, size_t limit) const {
-    std::map<std::string, api::MetricEntry> merged;
-    std::map<std::string, uint64_t> local_series;  // mostly copies of the shards' series
+    struct SeriesCounts {
+        uint64_t sharded = 0;
+        uint64_t local = 0;  // mostly copies of the shards' series
+    };
+    std::map<std::string, SeriesCounts> merged;
     for (const auto& stream : TRY(reader_.open(context, ReadKind::metric_list, ""))) {
-        for (api::MetricEntry metric; TRY(stream->next(metric));) {
-            if (predates_sharding(stream->shard())) local_series[metric.name] = std::exchange(metric.series, 0);
-            api::MetricEntry& known = merged[metric.name];
-            metric.series += std::exchange(known.series, known.series + metric.series);
-            if (known.type == model::MetricType::unknown && known.help.empty()) known = metric;
+        for (api::MetricEntry metric; TRY(stream->next(metric.name, metric.series));) {
+            SeriesCounts& counts = merged[metric.name];
+            (predates_sharding(stream->shard()) ? counts.local : counts.sharded) += metric.series;
         }
     }
+    const std::vector<model::MetricMetadata> described = TRY(metadata(context, ""));
+    const auto find = [&](std::string_view name) {
+        const auto found = std::ranges::lower_bound(described, name, std::less<>(), &model::MetricMetadata::name);
+        return found != described.end() && found->name == name ? &*found : nullptr;
+    };
     api::MetricList out;
-    for (auto& [name, metric] : merged) {
-        metric.series = std::max(metric.series, local_series[name]);
-        out.total_series += metric.series;
-        if (name.starts_with(prefix) && (limit == 0 || out.metrics.size() < limit))
-            out.metrics.push_back(std::move(metric));
+    for (const auto& [name, counts] : merged) {
+        const uint64_t series = std::max(counts.sharded, counts.local);
+        out.total_series += series;
+        if (!name.starts_with(prefix) || (limit != 0 && out.metrics.size() >= limit)) continue;
+        const model::MetricMetadata* about = find(name);
+        if (about == nullptr) about = find(model::metric_family(name));
+        out.metrics.push_back(about != nullptr ? api::MetricEntry{name, about->type, about->unit, about->help, series}
+                                               : api::MetricEntry{.name = name, .series = series});
     }
     return out;
 }

@@ -39,6 +39,9 @@ class ShardedMetrics final : public query::MetricSource,
         query::Context& context, const promql::PartialQuery& partial) const override;
     /// As `api::MetricAdmin::metrics`.
     [[nodiscard]] Result<api::MetricList> list(query::Context& context, std::string_view prefix, size_t limit) const;
+    /// Of one metric, or of all when `name` is empty; sorted by name.
+    [[nodiscard]] Result<std::vector<model::MetricMetadata>> metadata(query::Context& context,
+                                                                      std::string_view name) const;
     /// Both count only the shards' series.
     [[nodiscard]] Result<api::TsdbStatus> tsdb_status(query::Context& context, size_t limit) const;
     [[nodiscard]] Result<model::CardinalityReport> cardinality(query::Context& context, size_t limit) const;

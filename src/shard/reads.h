@@ -30,6 +30,7 @@ enum class ReadKind : uint8_t {
     series,
     exemplars,
     metric_list,
+    metric_metadata,
     partial_query,
     label_pairs,
     cardinality,

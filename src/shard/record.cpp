@@ -16,6 +16,12 @@ Piece::Piece(uint32_t to, RecordKind kind, std::string_view payload)
     bytes += payload;
 }
 
+Status check_request_bytes(uint64_t bytes) {
+    if (bytes <= REQUEST_BYTES_MAX) return {};
+    return make_error(Code::too_large, "the request expands to more than {} MiB for the shards; send smaller batches",
+                      REQUEST_BYTES_MAX >> 20);
+}
+
 Pieces to_all_shards(uint32_t count, RecordKind kind, std::string_view payload) {
     Pieces out;
     for (uint32_t shard = 0; shard < count; ++shard)

@@ -36,6 +36,11 @@ struct Piece {
 };
 using Pieces = std::vector<Piece>;
 
+/// The size of the producer's queue.
+inline constexpr uint64_t REQUEST_BYTES_MAX = 128 << 20;
+/// `too_large` beyond that size, because no retry would fit.
+[[nodiscard]] Status check_request_bytes(uint64_t bytes);
+
 /// One copy for each of `count` shards.
 [[nodiscard]] Pieces to_all_shards(uint32_t count, RecordKind kind, std::string_view payload);
 

@@ -49,9 +49,10 @@ std::vector<uint32_t> with_adopted(std::vector<uint32_t> shards) {
     return shards;
 }
 
-store::MetricStoreConfig with_limits_of(store::MetricStoreConfig parsed, const store::MetricStoreConfig& share) {
+store::MetricStoreConfig metric_store_of_shard(store::MetricStoreConfig parsed, const store::MetricStoreConfig& share) {
     parsed.head_bytes_max = share.head_bytes_max;
     parsed.retention_bytes = share.retention_bytes;
+    parsed.keeps_unused_metadata = true;
     return parsed;
 }
 
@@ -110,7 +111,7 @@ ShardNode::ShardNode(Parts parts,
     : parts_(std::move(parts)),
       self_(parts_.links != nullptr ? parts_.links->self() : 1),
       shard_config_(config_of_one_shard(parts_.config)),
-      shard_metric_store_(with_limits_of(parts_.metric_store, shard_config_.metric_store)),
+      shard_metric_store_(metric_store_of_shard(parts_.metric_store, shard_config_.metric_store)),
       bucket_(std::move(bucket)),
       topic_(std::move(topic)),
       fetcher_(std::move(fetcher)),

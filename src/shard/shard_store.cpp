@@ -17,7 +17,7 @@
 namespace belfry::shard {
 namespace {
 
-constexpr std::string_view RECENT_LOGS_FILE = "recent_logs";
+constexpr const char* RECENT_LOGS_FILE = "recent_logs";
 constexpr const char* LAST_RECORD_FILE = "last_record";
 constexpr const char* DERIVED_BACKLOG_FILE = "derived_backlog";
 constexpr const char* LOG_COUNT_TIMES_FILE = "log_count_times";
@@ -76,18 +76,20 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     std::unique_ptr<ShardStore> out(new ShardStore(parts, std::move(directory)));
     out->origin_ = std::move(origin);
     out->applies_only_deletions_ = shard == ADOPTED_SHARD;
-    if (const std::string path = out->layout_.file(std::string(RECENT_LOGS_FILE)); parts.files.exists(path))
-        out->recent_logs_ = TRY(RecentPieces::decode(TRY(read_file(parts.files, path, UINT32_MAX))));
-    if (const std::string path = out->layout_.file(LAST_RECORD_FILE); parts.files.exists(path)) {
-        const std::string bytes = TRY(read_file(parts.files, path, UINT32_MAX));
-        WireReader in(bytes);
+    const auto read_saved = [&](const char* name) -> Result<std::optional<std::string>> {
+        const std::string path = out->layout_.file(name);
+        if (!parts.files.exists(path)) return std::optional<std::string>();
+        return std::optional(TRY(read_file(parts.files, path, UINT32_MAX)));
+    };
+    if (const auto bytes = TRY(read_saved(RECENT_LOGS_FILE))) out->recent_logs_ = TRY(RecentPieces::decode(*bytes));
+    if (const auto bytes = TRY(read_saved(LAST_RECORD_FILE))) {
+        WireReader in(*bytes);
         TRY(in.read(out->last_record_.offset, out->last_record_.hash, out->last_record_.newest_ms));
         int64_t watermark_ms = INT64_MAX;
         if (!in.done()) TRY(in.read(watermark_ms));
         out->advance_watermark(watermark_ms);
     }
-    if (const std::string path = out->layout_.file(DERIVED_BACKLOG_FILE); parts.files.exists(path))
-        TRY(out->derived_backlog_.restore(TRY(read_file(parts.files, path, UINT32_MAX))));
+    if (const auto bytes = TRY(read_saved(DERIVED_BACKLOG_FILE))) TRY(out->derived_backlog_.restore(*bytes));
     journal::JournalConfig journal = parts.config.journal;
     journal.directory = out->layout_.wal();
     auto log = TRY(journal::SegmentLog::open(parts.files, parts.clock, std::move(journal)));
@@ -110,8 +112,8 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     for (const datapath::StoreComponent* store : out->path_->stores())
         store->base_store().use_clock_for_retention();
     ingest::LineCounts* const counts = out->path_->logs().counts();
-    if (const std::string path = out->layout_.file(LOG_COUNT_TIMES_FILE); counts != nullptr && parts.files.exists(path))
-        TRY(counts->restore_used_times(TRY(read_file(parts.files, path, UINT32_MAX))));
+    if (const auto bytes = TRY(read_saved(LOG_COUNT_TIMES_FILE)); bytes && counts != nullptr)
+        TRY(counts->restore_used_times(*bytes));
     TRY(out->open_forwarder(parts, shard));
     TRY(catch_up(out->path_->metrics()));  // the backlog may end with span metrics that the snapshot lacks
     out->path_->wal().start_retention();
@@ -240,7 +242,7 @@ Status ShardStore::snapshot(const std::string& target) {
         TRY(write_file_atomically(files_, copy.file(LOG_COUNT_TIMES_FILE), times));
     if (const std::string backlog = derived_backlog_.encode(); !backlog.empty())
         TRY(write_file_atomically(files_, copy.file(DERIVED_BACKLOG_FILE), backlog));
-    return write_file_atomically(files_, copy.file(std::string(RECENT_LOGS_FILE)), recent_logs_.encode());
+    return write_file_atomically(files_, copy.file(RECENT_LOGS_FILE), recent_logs_.encode());
 }
 
 Checkpoints::CachedFiles ShardStore::cached_files() const {

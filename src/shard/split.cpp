@@ -134,21 +134,23 @@ void select_spans(const model::SpanBatch& all, std::span<const model::Span> span
         renumber(scope.resource, resources, all.resources, out.resources);
 }
 
-void add_span_pieces(std::string_view tenant,
-                     uint32_t shard,
-                     const model::SpanBatch& all,
-                     std::span<const model::Span> spans,
-                     model::SpanBatch& batch,
-                     Pieces& out) {
+Status add_span_pieces(std::string_view tenant,
+                       uint32_t shard,
+                       const model::SpanBatch& all,
+                       std::span<const model::Span> spans,
+                       model::SpanBatch& batch,
+                       uint64_t& uncompressed_bytes,
+                       Pieces& out) {
     select_spans(all, spans, batch);
     std::string message;
     codec::encode_otlp_spans(batch, message);
     if (message.size() <= PIECE_BYTES_MAX || spans.size() == 1) {
         out.emplace_back(shard, RecordKind::spans, codec::encode_span_record(tenant, message));
-        return;
+        return check_request_bytes(uncompressed_bytes += message.size());
     }
-    add_span_pieces(tenant, shard, all, spans.first(spans.size() / 2), batch, out);
-    add_span_pieces(tenant, shard, all, spans.subspan(spans.size() / 2), batch, out);
+    std::string().swap(message);
+    TRY(add_span_pieces(tenant, shard, all, spans.first(spans.size() / 2), batch, uncompressed_bytes, out));
+    return add_span_pieces(tenant, shard, all, spans.subspan(spans.size() / 2), batch, uncompressed_bytes, out);
 }
 
 /// Consecutive lines of one stream.
@@ -212,7 +214,7 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
                                    std::string_view receiver,
                                    uint32_t count,
                                    const HasThreshold& has_threshold) {
-    SplitSamples out{.replicated = {.decoder = batch.decoder, .tenant = batch.tenant, .metadata = batch.metadata}};
+    SplitSamples out{.replicated = {.decoder = batch.decoder, .tenant = batch.tenant}};
     const auto needs_replica = [&](const ingest::ValidRows::Series& series) {
         return has_threshold && has_threshold(series.labels.metric_name());
     };
@@ -243,22 +245,22 @@ Result<SplitSamples> split_samples(const ingest::WireBatch& batch,
             pieces.grow(batch.exemplars[*exemplar].labels.bytes().size() + 32);
         }
     }
-    for (SamplePieces& pieces : shards) {
-        for (const model::MetricMetadata& metadata : batch.metadata)
-            TRY(pieces.add(metadata));
+    for (const model::MetricMetadata& metadata : batch.metadata)
+        TRY(shards[shard_of_key(batch.tenant, metadata.name, count)].add(metadata));
+    for (SamplePieces& pieces : shards)
         TRY(pieces.flush());
-    }
     return out;
 }
 
-Pieces split_spans(std::string_view tenant, const model::SpanBatch& all, uint32_t count) {
+Result<Pieces> split_spans(std::string_view tenant, const model::SpanBatch& all, uint32_t count) {
     model::SpanBatch batch = all;
     std::map<uint32_t, std::vector<model::Span>> by_shard;
     for (const model::Span& span : all.spans)
         by_shard[shard_of_trace(tenant, span.trace_id, count)].push_back(span);
     Pieces out;
+    uint64_t uncompressed_bytes = 0;
     for (const auto& [shard, spans] : by_shard)
-        add_span_pieces(tenant, shard, all, spans, batch, out);
+        TRY(add_span_pieces(tenant, shard, all, spans, batch, uncompressed_bytes, out));
     return out;
 }
 

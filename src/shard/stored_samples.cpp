@@ -29,7 +29,7 @@ Result<ingest::WireBatch> without_stored_samples(const ingest::WireBatch& batch,
                                                  const store::MetricStore& store,
                                                  const Clock& clock) {
     const query::MetricStoreSource source(store);
-    ingest::WireBatch out{.decoder = batch.decoder, .tenant = batch.tenant, .metadata = batch.metadata};
+    ingest::WireBatch out{.decoder = batch.decoder, .tenant = batch.tenant};
     for (size_t series = 0; series < batch.series.size(); ++series) {
         const size_t begin = batch.samples_begin(series);
         const size_t end = batch.series[series].samples_end;

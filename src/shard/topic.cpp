@@ -17,7 +17,6 @@ constexpr int64_t END_OFFSETS_BACKOFF_MS = 2'000;
 constexpr const char* MESSAGE_BYTES_MAX = "33554432";
 constexpr int64_t MESSAGE_BYTES_MIN = 1'000'000;
 constexpr size_t PRODUCE_BATCH_BYTES = 950'000;  // between PIECE_BYTES_MAX and that
-constexpr uint64_t PRODUCER_QUEUE_BYTES = 128 << 20;
 constexpr int64_t WRITE_ERROR_REPORT_MS = 30'000;
 constexpr int64_t LEADER_RETRY_MS = 100;
 
@@ -137,7 +136,7 @@ Status ShardTopic::open_producer() {
                                 {"socket.nagle.disable", "true"},
                                 {"reconnect.backoff.max.ms", "2000"},
                                 {"message.max.bytes", MESSAGE_BYTES_MAX},
-                                {"queue.buffering.max.kbytes", std::to_string(PRODUCER_QUEUE_BYTES >> 10)}},
+                                {"queue.buffering.max.kbytes", std::to_string(REQUEST_BYTES_MAX >> 10)}},
                                set_callbacks));
     const std::lock_guard lock(producer_mutex_);
     producer_ = std::move(opened);
@@ -382,10 +381,7 @@ Status ShardTopic::produce(Pieces pieces) {
     uint64_t bytes = 0;
     for (const Piece& piece : pieces)
         bytes += piece.bytes.size();
-    if (bytes > PRODUCER_QUEUE_BYTES)  // no retry would fit
-        return make_error(Code::too_large,
-                          "the request expands to {} MiB for the shards, and the limit is {} MiB; send smaller batches",
-                          bytes >> 20, PRODUCER_QUEUE_BYTES >> 20);
+    TRY(check_request_bytes(bytes));
     const auto client = producer();
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
     std::unique_lock probing(probe_mutex_, std::defer_lock);

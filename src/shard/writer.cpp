@@ -24,10 +24,6 @@ bool is_deletion(const queue::Append& record) {
                                  : codec::is_span_deletion(record.payload);
 }
 
-bool is_empty(const ingest::WireBatch& batch) {
-    return batch.samples.empty() && batch.metadata.empty();
-}
-
 }  // namespace
 
 Status ShardWriter::check_checkpoint_age(double retention_ratio) const {
@@ -54,7 +50,7 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
     if (!names->empty()) has_threshold = [&](std::string_view metric) { return names->contains(metric); };
     SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count, has_threshold));
     TRY(produce(std::move(split.pieces)));
-    if (!is_empty(split.replicated)) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));
+    if (!split.replicated.samples.empty()) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));
     return valid.outcome;
 }
 
@@ -64,7 +60,7 @@ Result<std::string> ShardWriter::select_derived(const ingest::WireBatch& batch) 
     const auto is_wanted = [&](const ingest::WireBatch::Series& series) {
         return has_threshold(model::LabelsView(series.wire).metric_name());  // labeling has made them canonical
     };
-    if (batch.metadata.empty() && std::ranges::none_of(batch.series, is_wanted)) return std::string();
+    if (std::ranges::none_of(batch.series, is_wanted)) return std::string();
     const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
     const SplitSamples split = TRY(split_samples(batch, valid, "", 1, has_threshold));
     return cluster::encode_samples(split.replicated, DERIVED_RECEIVER);

@@ -49,7 +49,8 @@ TEST_CASE("every span goes to the shard of its trace, and survives a read from t
         std::multiset<std::string> sent;
         std::multiset<std::string> received;
         add_encoded_spans(batch, sent);
-        for (const shard::Piece& piece : shard::split_spans("t", batch, 3)) {
+        const shard::Pieces pieces = shard::split_spans("t", batch, 3).value();
+        for (const shard::Piece& piece : pieces) {
             codec::DecodedSpans spans;
             REQUIRE(codec::decode_span_record(payload_of(piece), spans).ok());
             for (const model::Span& span : spans.batch.spans)
@@ -188,7 +189,10 @@ TEST_CASE("only valid samples go to the shards, and only those of threshold alar
         extras[piece.shard] += read.metadata.size() + read.exemplars.size() + read.start_rows.size();
     }
     CHECK(samples == std::vector<size_t>{0, 1, BULK_SAMPLES});
-    CHECK(extras == std::vector<size_t>{1, 3, 1});
+    std::vector<size_t> expected{0, 2, 0};
+    ++expected[shard::shard_of_key(batch.tenant, "bulk", 3)];
+    CHECK(extras == expected);
+    CHECK(split.replicated.metadata.empty());
     REQUIRE(split.replicated.samples.size() == 1);
     CHECK(split.replicated.samples[0].value == 20);
 }

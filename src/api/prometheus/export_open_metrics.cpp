@@ -121,7 +121,7 @@ BulkApi::Answer BulkApi::export_open_metrics(const http::Request& request) const
     const auto context = shared_context(request, trailing);
     auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
     Metadata metadata;
-    for (auto& row : admin_.metadata(request.identity.tenant, "", 0))
+    for (auto& row : TRY(admin_.metadata_for(*context, "")))
         metadata.try_emplace(row.name, row);
     auto answer = std::make_shared<Export>(std::move(rows), std::move(metadata), options_.external_labels, range,
                                            context, trailing);

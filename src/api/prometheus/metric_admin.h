@@ -57,6 +57,11 @@ class MetricAdmin {
     [[nodiscard]] virtual std::vector<model::MetricMetadata> metadata(std::string_view tenant,
                                                                       std::string_view name,
                                                                       size_t limit) const = 0;
+    /// The same, for a source that can fail.
+    [[nodiscard]] virtual Result<std::vector<model::MetricMetadata>> metadata_for(query::Context& context,
+                                                                                  std::string_view name) const {
+        return metadata(context.tenant(), name, 0);
+    }
     /// By name; limit 0: all.
     [[nodiscard]] virtual Result<MetricList> metrics(query::Context& context,
                                                      std::string_view prefix,

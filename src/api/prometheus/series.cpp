@@ -90,7 +90,8 @@ PrometheusApi::Answer PrometheusApi::series(const http::Request& request) const 
 PrometheusApi::Answer PrometheusApi::metadata(const http::Request& request) const {
     const size_t limit = TRY(count_param(request, "limit"));
     const size_t per_metric = TRY(count_param(request, "limit_per_metric"));
-    auto rows = admin_.metadata(request.identity.tenant, request.param("metric").value_or(""), 0);
+    query::Context context = query_context(request, options_.limits, clock_);
+    auto rows = TRY(admin_.metadata_for(context, request.param("metric").value_or("")));
     std::stable_sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
     JsonWriter json;
     json.begin_object();

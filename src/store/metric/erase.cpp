@@ -52,7 +52,7 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
                 index_.expire(slot);
         }
     }
-    TRY(forget_metadata(names));
+    if (!options_.config.keeps_unused_metadata) TRY(forget_metadata(names));
     // The tombstone holds whatever happens now: a fold that fails is done again later.
     if (auto folded = compact_flushed(false); !folded && !housekeeping_.stopped())
         log_error("store", "deleted series remain on disk until the next compaction",

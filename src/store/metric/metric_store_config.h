@@ -37,6 +37,8 @@ struct MetricStoreConfig {
     uint32_t out_of_order_samples_max = 256;
     /// Names with type, unit and help; further ones are counted and forgotten.
     uint32_t metadata_max = 100'000;
+    /// Keeps a metric's metadata when its last series is deleted. For a shard, which sees only some series; not a key.
+    bool keeps_unused_metadata = false;
     /// Exemplars kept of one series (in memory, and in each file) and of all series together; the oldest are dropped. 0 keeps none.
     uint32_t exemplars_per_series_max = 100;
     uint32_t exemplars_max = 100'000;

@@ -113,11 +113,7 @@ std::vector<MetricName> MetricStoreImpl::metrics(std::string_view tenant, std::s
     const std::lock_guard lock(metadata_mutex_);
     for (MetricName& m : out) {
         auto it = metadata_.find({std::string(tenant), m.name});
-        // histograms and summaries are described by their family
-        for (const std::string_view suffix : {"_bucket", "_sum", "_count", "_total"}) {
-            if (it != metadata_.end() || !std::string_view(m.name).ends_with(suffix)) continue;
-            it = metadata_.find({std::string(tenant), m.name.substr(0, m.name.size() - suffix.size())});
-        }
+        if (it == metadata_.end()) it = metadata_.find(MetadataKey(tenant, model::metric_family(m.name)));
         if (it == metadata_.end()) continue;
         m.type = it->second.type;
         m.unit = it->second.unit;
