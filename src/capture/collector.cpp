@@ -57,7 +57,9 @@ TrackerCallbacks Collector::tracker_callbacks() {
     if (!parts_.config.service_metrics) return callbacks;
     callbacks.on_connect_failed = std::bind_front(&ServiceMetrics::observe_failed_connect, &service_metrics_);
     callbacks.on_exchange = [this](const ExchangeSide& side, const Exchange& exchange) {
-        service_metrics_.observe(side, exchange);
+        if (!service_metrics_.observe(side, exchange)) return;
+        // A write can wait for the WAL, which must not delay the events.
+        if (const std::unique_lock lock(counting_mutex_, std::try_to_lock); lock) count_requests();
     };
     return callbacks;
 }
@@ -139,11 +141,16 @@ void Collector::maintain() {
     update_service_metrics(take_turn(next_metrics_ms_, now_ms, ServiceMetrics::INTERVAL_MS));
 }
 
-void Collector::update_service_metrics(bool writes) {
-    if (!parts_.config.service_metrics) return;
+void Collector::count_requests() {
     service_metrics_.count({.process = std::bind_front(&ProcessRegistry::find, &processes_),
                             .host = std::bind_front(&ProcessRegistry::host_name, &processes_)},
                            parts_.clock.now_ms());
+}
+
+void Collector::update_service_metrics(bool writes) {
+    if (!parts_.config.service_metrics) return;
+    const std::lock_guard lock(counting_mutex_);
+    count_requests();
     if (writes) service_metrics_.write(parts_.instrumented_services(), parts_.clock.now_ms());
 }
 

@@ -59,6 +59,7 @@ class Collector final : private EventSink {
     [[nodiscard]] TrackerCallbacks tracker_callbacks();
     [[nodiscard]] ProcessRegistryOptions registry_options();
     void publish_counters();
+    void count_requests();
     void update_service_metrics(bool writes);
     int64_t last_drop_ns();
     void record_status(int64_t now_ms);
@@ -67,6 +68,7 @@ class Collector final : private EventSink {
     const Redactor redactor_;
     ProcessRegistry processes_;
     ProcessSampler sampler_;
+    std::mutex counting_mutex_;  // held while `service_metrics_` counts or writes
     ServiceMetrics service_metrics_;
     std::unique_ptr<Probes> probes_;      // between `start` and `stop`
     std::unique_ptr<Profiler> profiler_;  // between `start` and `stop`

@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t QUEUE_MAX = 65'536;  // a second of the highest supported rate
 constexpr size_t TEXT_BYTES_MAX = 256;
-constexpr size_t SERVICES_MAX = 500;
+constexpr size_t SERVERS_MAX = 500;
 constexpr size_t ENDPOINTS_MAX = 10'000;
 constexpr uint64_t ROWS_MAX = 2000;  // of each family; a row has 25 to 43 series
 constexpr int64_t IDLE_MS = 600'000;
@@ -60,14 +60,18 @@ ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::Me
       edges_(trend::edge_family(), edge_budget_),
       writer_(std::move(sink), INTERVAL_MS) {}
 
-void ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
-    if (exchange.operation.empty()) return;
+bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
+    if (exchange.operation.empty()) return false;
     if (exchange.status_unknown) capture_unknown_status_requests.add();
     const std::lock_guard lock(mutex_);
-    if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
+    if (queue_->requests.size() >= QUEUE_MAX) {
+        capture_uncounted_requests.add();
+        return true;
+    }
     queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
                                 queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
                                 exchange.failed, exchange.may_lack_route});
+    return queue_->requests.size() >= QUEUE_MAX / 2;
 }
 
 void ServiceMetrics::observe_failed_connect(const ExchangeSide& side, int error) {
@@ -84,10 +88,7 @@ std::string_view ServiceMetrics::Queue::keep(std::string_view text) {
 
 ServiceMetrics::Service* ServiceMetrics::find_service(std::string_view name, int64_t now_ms) {
     auto found = services_.find(name);
-    if (found == services_.end()) {
-        if (services_.size() >= SERVICES_MAX) return nullptr;
-        found = services_.emplace(name, Service()).first;
-    }
+    if (found == services_.end()) found = services_.emplace(name, Service()).first;
     found->second.active_ms = now_ms;
     return &found->second;
 }
@@ -132,6 +133,8 @@ trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest&
                                operation.empty() ? "true" : "", node_});
     };
     Service& service = *server.service;
+    if (!service.is_server && server_count_ >= SERVERS_MAX) return nullptr;
+    if (!std::exchange(service.is_server, true)) ++server_count_;
     operation_ = request.operation;
     if (request.may_lack_route) {  // a scanner's paths must not create routes
         (operation_ += ' ') += service.routes.route_of(request.path);
@@ -244,8 +247,13 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
         writer_.write(model::DEFAULT_TENANT, *table, now_ms);
     }
     const int64_t idle_ms = now_ms - IDLE_MS;
-    std::erase_if(services_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
+    std::erase_if(services_, [&](const auto& entry) {
+        const Service& service = entry.second;
+        return service.active_ms < idle_ms || (!service.is_server && service.instrumented_until_ms <= now_ms);
+    });
+    server_count_ = 0;
     for (auto& [name, service] : services_) {
+        server_count_ += service.is_server;
         std::erase_if(service.operations, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
         for (auto& [operation_name, operation] : service.operations)
             operation.rows = {};

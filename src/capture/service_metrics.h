@@ -41,13 +41,13 @@ class ServiceMetrics {
 
     ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink);
 
-    /// Queues a request, and never waits for the other methods. Any thread.
-    void observe(const ExchangeSide& side, const Exchange& exchange);
+    /// Queues a request, and never waits for the other methods. Returns whether `count` is urgent. Any thread.
+    bool observe(const ExchangeSide& side, const Exchange& exchange);
 
     /// A failed call, provided that the address has been called before. Any thread.
     void observe_failed_connect(const ExchangeSide& side, int error);
 
-    // One thread calls these.
+    // One thread at a time calls these.
     /// Counts the queued requests.
     void count(const Names& names, int64_t now_ms);
     /// Writes a sample of every series. `instrumented` names the services that have recently sent spans.
@@ -63,6 +63,7 @@ class ServiceMetrics {
         std::unordered_map<std::string, Operation, trend::RowTable::Hash> operations;  // with series of their own
         int64_t active_ms = 0;
         int64_t instrumented_until_ms = 0;
+        bool is_server = false;  // only servers are limited, and kept while idle
     };
     /// The server that last responded at an address.
     struct Destination {
@@ -73,7 +74,7 @@ class ServiceMetrics {
     /// A process of the queued requests.
     struct Party {
         std::string name;            // empty if it is not captured
-        Service* service = nullptr;  // also null if there are too many
+        Service* service = nullptr;  // likewise null
         const Party* last_client = nullptr;
         trend::Row* last_edge = nullptr;  // from that client
     };
@@ -109,6 +110,7 @@ class ServiceMetrics {
     std::unique_ptr<Queue> queue_ = std::make_unique<Queue>();
 
     std::map<std::string, Service, std::less<>> services_;
+    size_t server_count_ = 0;  // among them
     std::map<DestinationKey, Destination> destinations_;
     Destination unlisted_;  // when those are too many
     trend::RowBudget span_budget_;

@@ -74,6 +74,7 @@ class Tracker::State {
 
     void on_event(const SocketEvent& event) {
         const bool is_stream = event.transport == Transport::stream;
+        exchanges_.set_time(event.time_ns);
         switch (event.kind) {
             case SocketEvent::Kind::open:
                 if (is_stream) on_open(event);
@@ -336,7 +337,10 @@ class Tracker::State {
                 const Connection& oldest = entries_.front().connection;
                 if (oldest.has_parser()) ++stats_.evictions;
                 if (entries_.front().key.peer.family != 0) ++stats_.untracked_connections;
+                const Protocol protocol = oldest.protocol();
+                const uint64_t discarded = stats_.discarded_exchanges;
                 retire(entries_.begin(), now_ns);
+                if (stats_.discarded_exchanges != discarded) exchanges_.note_loss(protocol, now_ns);
             } else {
                 ++stats_.untracked_connections;
                 close(dormant_.begin(), now_ns);

@@ -120,6 +120,18 @@ void ExchangeWriter::write_oldest_deferred() {
     deferred_.pop_front();
 }
 
+void ExchangeWriter::note_loss(Protocol protocol, int64_t time_ns) {
+    using enum table::TableId;
+    constexpr std::pair<Protocol, table::TableId> TABLES[] = {
+        {Protocol::http2, http_events},      {Protocol::http2, http2_messages}, {Protocol::http, http_events},
+        {Protocol::mysql, mysql_events},     {Protocol::cql, cql_events},       {Protocol::pgsql, pgsql_events},
+        {Protocol::dns, dns_events},         {Protocol::redis, redis_events},   {Protocol::nats, nats_events},
+        {Protocol::mongodb, mongodb_events}, {Protocol::kafka, kafka_events},   {Protocol::mux, mux_events},
+        {Protocol::amqp, amqp_events},       {Protocol::tls, tls_events}};
+    for (const auto& [source, id] : TABLES)
+        if (source == protocol) sink_.note_loss(id, time_ns);
+}
+
 bool ExchangeWriter::server_read_since(int64_t time_ns) {
     if (!connection_->end) return false;
     const auto server = connection_->end->other_end.lock();

@@ -32,6 +32,13 @@ class ExchangeWriter final : public ExchangeSink {
             write_oldest_deferred();
     }
     void count_discarded() override { ++stats_.discarded_exchanges; }
+    void count_lost() override {
+        count_discarded();
+        note_loss(layer_->conversation.protocol(), now_ns_);
+    }
+    void note_loss(Protocol protocol, int64_t time_ns);
+    /// The time of the event that is parsed next.
+    void set_time(int64_t now_ns) { now_ns_ = now_ns; }
     void resolved(const Endpoint& address, std::string_view name) override;
     [[nodiscard]] bool dropped_events_since(int64_t time_ns) override {
         return callbacks_.last_drop_ns && callbacks_.last_drop_ns() >= time_ns;
@@ -84,6 +91,7 @@ class ExchangeWriter final : public ExchangeSink {
 
     table::RowSink& sink_;
     const TrackerCallbacks& callbacks_;
+    int64_t now_ns_ = 0;
     TrackerStats& stats_;
     const size_t body_bytes_max_;
     std::optional<Redactor> redactor_;

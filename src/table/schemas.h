@@ -53,6 +53,8 @@ class RowSink {
     virtual ~RowSink() = default;
     /// One cell per column of the table's schema. Rows arrive roughly, but not strictly, in time order.
     virtual void append(TableId table, std::span<const Cell> row) = 0;
+    /// Rows up to this time are missing, because a limit was reached.
+    virtual void note_loss(TableId /*table*/, int64_t /*time_ns*/) {}
 };
 
 }  // namespace belfry::table

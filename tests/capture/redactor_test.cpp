@@ -266,3 +266,14 @@ TEST_CASE("redactor: nested form fields") {
     CHECK(shared_redactor().redact("user[pass]=a&card%5Bcvc%5D=1&zip[code]=2") ==
           "user[pass]=[token]&card%5Bcvc%5D=[token]&zip[code]=2");
 }
+
+TEST_CASE("redactor: secret names with a suffix, YAML block scalars and assignments") {
+    for (const std::string name : {"SecretString", "SecretBinary", "secret_text", "passwordValue", "tokenValue"})
+        CHECK(shared_redactor().redact(R"({")" + name + R"(":"a","SecretId":"b"})") ==
+              R"({")" + name + R"(":"[token]","SecretId":"b"})");
+    CHECK(shared_redactor().redact("password: |\n  a\n\n  b\nuser: ann") == "password: [token]\nuser: ann");
+    CHECK(shared_redactor().redact("db:\r\n  client_secret: >-\r\n    a b\r\n  user: ann") ==
+          "db:\r\n  client_secret: [token]\r\n  user: ann");
+    CHECK(shared_redactor().redact(R"(file="password: |\n  zzz\n  zzz" n=1)") == R"(file="password: [token]" n=1)");
+    CHECK(shared_redactor().redact("set @password:='x'") == "set @password:=[token]");
+}

@@ -188,3 +188,28 @@ TEST_CASE("a call counts on the side that has its row") {
     CHECK(rig.total(EDGES, {R"(client="proxy")", R"(server="shop")"}) == 1);
     CHECK(rig.total("traces_service_graph_request_server_seconds_count") == 1);
 }
+
+TEST_CASE("any number of clients leaves room for a new server") {
+    Rig rig;
+    for (uint32_t pid = 100; pid < 700; ++pid) {
+        const table::Uint128 upid = table::make_upid(1, pid, 1);
+        const auto workload =
+            std::make_shared<table::Workload>(table::Workload{.service_name = fmt::format("host/job{}", pid)});
+        rig.metadata.processes[upid] = std::make_shared<table::Process>(table::Process{.workload = workload});
+        rig.call(upid, OUTSIDE, Protocol::http);
+    }
+    rig.serve("/", false, OUTSIDE);
+    rig.write();
+    CHECK(rig.total(CALLS) == 1);
+    CHECK(rig.total(EDGES) == 601);
+}
+
+TEST_CASE("a burst asks for counting before the queue overflows") {
+    Rig rig;
+    int64_t earlier_ms = NOW_MS - 60'000;
+    for (int request = 0; request < 70'000; ++request)
+        if (rig.metrics.observe({SHOP, Role::server, Protocol::redis, OUTSIDE}, {.operation = "GET"}))
+            rig.write({}, earlier_ms += 5'000);
+    rig.write();
+    CHECK(rig.total(CALLS) == 70'000);
+}

@@ -100,6 +100,7 @@ class TrackerRig : private table::RowSink {
     capture::Sender side = capture::Sender::client;  // the observed process
     int64_t now_ns = 1'000'000'000;
     int64_t last_drop_ns = 0;
+    std::map<table::TableId, int64_t> losses;
     std::vector<uint64_t> ignored;
     std::vector<std::string> requests;  // from `on_exchange`: "operation host path failed"
     std::map<std::string, std::string> host_names;
@@ -120,6 +121,7 @@ class TrackerRig : private table::RowSink {
                 .last_drop_ns = [this] { return last_drop_ns; }};
     }
 
+    void note_loss(table::TableId table, int64_t time_ns) override { losses[table] = time_ns; }
     void append(table::TableId table, std::span<const table::Cell> cells) override {
         const table::Relation& relation = table::schema_of(table).relation;
         INVARIANT(cells.size() == relation.size(), "a row has one cell per column");

@@ -16,6 +16,7 @@ namespace {
 
 constexpr int64_t MAINTENANCE_MS = 500;
 constexpr int64_t EXPIRY_MS = 60'000;
+constexpr int64_t LOSS_REPORT_NS = 300'000'000'000;
 constexpr int64_t RECENT_SPANS_NS = 300'000'000'000;
 // Evicted batches and closed connections leave free pages in the heap, which count against the memory budget.
 constexpr uint64_t HEAP_TRIM_GROWTH_BYTES = 8ULL << 20;
@@ -99,6 +100,8 @@ bool CaptureComponent::expire_files() {
 
 void CaptureComponent::maintain() {
     collector_->maintain();
+    const uint64_t uncounted = capture::capture_uncounted_requests.value();
+    if (std::exchange(uncounted_requests_, uncounted) != uncounted) last_uncounted_ns_ = shared_.clock.now_ns();
     tracepoints_->maintain();
     store_.maintain(shared_.clock.now_ns());
     if (persistence_) warn_if_failed(persistence_->maintain(shared_.clock.now_ns()));
@@ -179,6 +182,21 @@ void CaptureComponent::add_status(api::StatusFacts& out) const {
             {true, fmt::format("Capture is enabled, but sockets are not traced: {}", facilities.front().reason)});
     else if (!facilities.empty() && !facilities.front().reason.empty())
         out.problems.push_back({false, fmt::format("Capture may miss processes: {}", facilities.front().reason)});
+    report_losses(out);
+}
+
+void CaptureComponent::report_losses(api::StatusFacts& out) const {
+    int64_t last_loss_ns = INT64_MIN;
+    for (const table::Schema& schema : table::schemas())
+        last_loss_ns = std::max(last_loss_ns, store_.statistics(schema.id).last_loss_ns);
+    const auto report = [&](int64_t time_ns, std::string_view what, std::string_view counter) {
+        if (time_ns > shared_.clock.now_ns() - LOSS_REPORT_NS)
+            out.problems.push_back(
+                {false, fmt::format("Capture has {} in the last five minutes ({}).", what, counter)});
+    };
+    report(store_.last_drop_ns(), "dropped events", "belfry_capture_dropped_events_total");
+    report(last_loss_ns, "discarded requests at a limit", "belfry_capture_discarded_exchanges_total");
+    report(last_uncounted_ns_, "omitted requests from the service metrics", "belfry_capture_uncounted_requests_total");
 }
 
 }  // namespace belfry::app

@@ -48,6 +48,7 @@ class CaptureComponent final : public Component {
     void restore();
     bool expire_files();
     void maintain();
+    void report_losses(api::StatusFacts& out) const;
     [[nodiscard]] std::vector<std::string> instrumented_services() const;
 
     Shared& shared_;
@@ -55,6 +56,8 @@ class CaptureComponent final : public Component {
     datapath::Traces& traces_;
     const capture::CaptureConfig& config_;
     store::TableStore store_;
+    uint64_t uncounted_requests_ = 0;  // at the last `maintain`
+    std::atomic<int64_t> last_uncounted_ns_ = INT64_MIN;
     std::unique_ptr<capture::Collector> collector_;   // null while capture is off
     std::unique_ptr<pxtrace::Registry> tracepoints_;  // null while capture is off
     std::optional<store::TablePersistence> persistence_;

@@ -105,13 +105,16 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
     }
     if (step == Framer::Step::need_more) return state_;
     if (step == Framer::Step::gap && has_frames_ && can_search_frames()) {
-        sink.count_discarded();
+        sink.count_lost();
         is_searching = true;
         return state_;
     }
     if (step == Framer::Step::invalid || sender == Sender::client || !can_skip_responses()) {
         // How many messages are lost is unknown. An invalid first header only means that the protocol is another one.
-        if (step == Framer::Step::gap || has_frames_) sink.count_discarded();
+        if (step == Framer::Step::gap)
+            sink.count_lost();
+        else if (has_frames_)
+            sink.count_discarded();
         return end(State::lost, sink);
     }
     skipping_ = true;

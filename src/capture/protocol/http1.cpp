@@ -71,7 +71,7 @@ class Http1Parser final : public Parser {
     void close(int64_t time_ns, ExchangeSink& sink) override {
         if (upgraded_) return upgraded_->close(time_ns, sink);
         if (responses_.in_body()) finish_response(sink);
-        discard_requests(sink);
+        discard_requests(sink, &ExchangeSink::count_discarded);
     }
 
     [[nodiscard, gnu::flatten]] size_t memory_bytes() const override {
@@ -116,7 +116,8 @@ class Http1Parser final : public Parser {
     }
 
     State on_response_event(Event event, ExchangeSink& sink) {
-        if (event == Event::gap) discard_requests(sink);  // their responses may be in the gap
+        if (event == Event::gap)
+            discard_requests(sink, &ExchangeSink::count_lost);  // their responses may be in the gap
         if (event == Event::head) return on_response_head(sink);
         if (event == Event::end) finish_response(sink);
         return State::parsing;
@@ -156,7 +157,10 @@ class Http1Parser final : public Parser {
         if (request == nullptr) {
             if (is_paired && skipped_ > 0) --skipped_;
             // Servers send these to a connection that closes or idles without a request, such as a TCP health check.
-            if (is_paired || (response.status != 400 && response.status != 408)) sink.count_discarded();
+            if (is_paired)
+                sink.count_lost();
+            else if (response.status != 400 && response.status != 408)
+                sink.count_discarded();
         } else {
             if (!pipeline_.empty()) pipeline_bytes_ -= queued_bytes(*request);
             request->decode_body(options_);
@@ -180,9 +184,9 @@ class Http1Parser final : public Parser {
         has_request_ = false;
     }
 
-    void discard_requests(ExchangeSink& sink) {
+    void discard_requests(ExchangeSink& sink, void (ExchangeSink::*count_one)()) {
         for (uint64_t count = pipeline_.size() + skipped_ + (has_request_ ? 1 : 0); count > 0; --count)
-            sink.count_discarded();
+            (sink.*count_one)();
         pipeline_.clear();
         pipeline_bytes_ = skipped_ = 0;
         has_request_ = false;

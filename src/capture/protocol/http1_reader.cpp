@@ -21,6 +21,7 @@ constexpr std::string_view METHODS[] = {"GET ",     "POST ",  "PUT ",   "DELETE 
                                         "CONNECT ", "TRACE ", "QUERY ", "PURGE ",  "PROPFIND ", "PROPPATCH ", "MKCOL ",
                                         "COPY ",    "MOVE ",  "LOCK ",  "UNLOCK ", "REPORT ",   "SEARCH "};
 constexpr size_t METHOD_BYTES_MAX = 15;
+constexpr uint8_t INVALID_HEADERS_MAX = 4;
 /// A few short chunks say little about the size of those in a gap.
 constexpr uint64_t ASSUMED_CHUNK_BYTES_MIN = 1024;
 constexpr uint64_t ASSUMED_CHUNK_BYTES_MAX = UINT32_MAX;
@@ -32,6 +33,16 @@ constexpr uint64_t ASSUMED_CHUNK_BYTES_MAX = UINT32_MAX;
     for (size_t i = 0; i < size; ++i)
         if (pattern[i] == '#' ? bytes[i] < '0' || bytes[i] > '9' : bytes[i] != pattern[i]) return false;
     return true;
+}
+
+/// Such a request is invalid, but servers respond to it. `rest` follows the method.
+Match match_target_with_spaces(std::string_view rest) {
+    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+    if (!rest.empty() && rest[0] != '/') return Match::no;
+    const std::string_view line(rest.begin(), std::ranges::find_if(rest, [](unsigned char c) { return c < ' '; }));
+    const std::string_view version = line.substr(line.rfind(' ') + 1);
+    if (version.size() == VERSION_PATTERN.size() && fits_pattern(version, VERSION_PATTERN)) return Match::from_client;
+    return line.size() == rest.size() ? Match::need_more : Match::no;
 }
 
 Match match_request_line(std::string_view bytes) {
@@ -49,8 +60,9 @@ Match match_request_line(std::string_view bytes) {
         std::count(std::begin(METHODS), std::end(METHODS), bytes.substr(0, method_size + 1)) > 0)
         return Match::from_client;
     if (target_size == rest.size()) return Match::need_more;
+    if (rest[target_size] != ' ') return Match::no;
     const std::string_view version = rest.substr(target_size + 1);
-    if (target_size == 0 || rest[target_size] != ' ' || !fits_pattern(version, VERSION_PATTERN)) return Match::no;
+    if (target_size == 0 || !fits_pattern(version, VERSION_PATTERN)) return match_target_with_spaces(rest);
     return version.size() >= VERSION_PATTERN.size() ? Match::from_client : Match::need_more;
 }
 
@@ -158,7 +170,7 @@ void Http1Reader::begin_message() {
     const size_t space = line_.find(' ');
     const std::string_view rest = line_.substr(space + 1);
     message_.method = line_.substr(0, space);
-    message_.set_path(rest.substr(0, rest.find(' ')));
+    message_.set_path(trim_blanks(rest.substr(0, rest.rfind(' '))));
     message_.minor_version = rest.ends_with(" HTTP/1.0") ? 0 : 1;
 }
 
@@ -192,12 +204,18 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
                 : until_close     ? Step::until_close
                 : left_bytes_ > 0 ? Step::content
                                   : Step::complete;
+        if (framing_.has_invalid_length && !framing_.chunked) synchronized_ = false;  // a body may follow
         framing_.ends_at_close = step_ == Step::until_close;
         return Event::head;
     }
     if (line_[0] == ' ' || line_[0] == '\t') return std::nullopt;  // obsolete line folding
     const size_t colon = line_.find(':');
-    if (colon == line_.npos) return Event::invalid;
+    if (colon == line_.npos) {
+        // Servers skip such a line or respond with 400.
+        const bool is_tolerated = sender_ == Sender::client && match_start_line(line_) != Match::from_client &&
+                                  ++framing_.invalid_headers <= INVALID_HEADERS_MAX;
+        return is_tolerated ? std::nullopt : std::optional(Event::invalid);
+    }
     const std::string_view name = line_.substr(0, colon);
     const std::string_view value = trim_blanks(line_.substr(colon + 1));
     if (!update_framing(name, value)) return Event::invalid;
@@ -231,7 +249,8 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
 bool Http1Reader::update_framing(std::string_view name, std::string_view value) {
     if (is_header(name, "content-length")) {
         framing_.content_length = parse_uint({value.begin(), std::ranges::find(value, ',')});
-        return framing_.content_length.has_value();
+        framing_.has_invalid_length = !framing_.content_length;
+        return framing_.content_length || sender_ == Sender::client;
     }
     if (is_header(name, "transfer-encoding")) {
         framing_.chunked = lower(value).ends_with("chunked");

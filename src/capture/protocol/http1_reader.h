@@ -67,6 +67,8 @@ class Http1Reader {
         bool expects_continue = false;
         bool h2c = false;
         bool websocket = false;
+        bool has_invalid_length = false;
+        uint8_t invalid_headers = 0;
         bool closes = false;
         bool ends_at_close = false;
         // For the size of a body whose framing is hidden

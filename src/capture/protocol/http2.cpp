@@ -76,7 +76,7 @@ class Http2Parser final : public Parser {
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override {
         while (!streams_.empty())
-            abandon_oldest(sink);
+            if (!abandon_oldest(sink)) sink.count_discarded();
     }
 
     [[nodiscard]] size_t memory_bytes() const override {
@@ -240,12 +240,12 @@ class Http2Parser final : public Parser {
         }
     }
 
-    /// A stream whose response has begun is reported as far as it was seen.
-    void abandon_oldest(ExchangeSink& sink) {
+    /// A stream whose response has begun is reported as far as it was seen. Returns whether it was.
+    bool abandon_oldest(ExchangeSink& sink) {
         const bool has_response = streams_.begin()->second.has_response();
         last_evicted_id_ = streams_.begin()->first;
-        if (!has_response) sink.count_discarded();
         finish(streams_.begin(), has_response ? &sink : nullptr);
+        return has_response;
     }
 
     void enforce_memory_limit(ExchangeSink& sink) {
@@ -257,7 +257,7 @@ class Http2Parser final : public Parser {
                 update(entry.second, [] {});
         }
         while (memory_bytes() > HTTP2_BYTES_MAX && !streams_.empty())
-            abandon_oldest(sink);
+            if (!abandon_oldest(sink)) sink.count_lost();
     }
 
     const ParserOptions options_;

@@ -176,7 +176,7 @@ class MysqlParser final : public FramedParser {
         shorten_for_backlog(request.text, pending_);
         if (discarded_ == 0 && pending_.push(std::move(request))) return;
         ++discarded_;
-        sink.count_discarded();
+        sink.count_lost();
     }
 
     State on_response(const Packet& packet, int64_t time_ns, ExchangeSink& sink) {

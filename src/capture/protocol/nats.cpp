@@ -129,7 +129,7 @@ class NatsParser final : public FramedParser {
             report(request, "", {frame.last_ns, name == "-ERR"}, sink);
         } else if (discarded_ > 0 || !pending_.push(std::move(request))) {
             ++discarded_;
-            sink.count_discarded();
+            sink.count_lost();
         }
         return State::parsing;
     }

@@ -59,8 +59,10 @@ class ExchangeSink {
   public:
     virtual ~ExchangeSink() = default;
     virtual void emit(const Exchange& exchange) = 0;
-    /// A request or response was discarded because a limit was reached or its counterpart was lost.
+    /// A request or response was discarded because its counterpart was not captured.
     virtual void count_discarded() = 0;
+    /// The same because of a limit or a gap, so scripts get a warning.
+    virtual void count_lost() { count_discarded(); }
     /// A DNS response has resolved `name` to `address`.
     virtual void resolved(const Endpoint& /*address*/, std::string_view /*name*/) {}
     /// Whether a response may be missing because the kernel has dropped events, of any socket, since that time.

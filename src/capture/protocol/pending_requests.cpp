@@ -34,9 +34,9 @@ void PendingRequests::insert(PendingRequest request, ExchangeSink& sink) {
     while (requests_.size() >= MULTIPLEXED_REQUESTS_MAX ||
            (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX)) {
         pop();
-        sink.count_discarded();
+        sink.count_lost();
     }
-    if (!push(std::move(request))) sink.count_discarded();
+    if (!push(std::move(request))) sink.count_lost();
 }
 
 const PendingRequest* PendingRequests::find(uint64_t id) const {

@@ -174,7 +174,7 @@ class PgsqlParser final : public FramedParser {
         const bool overflowed = discarded_batches_ > 0 || discarding_batch_;
         shorten_for_backlog(request.text, pending_);
         if (!overflowed && pending_.push(std::move(request))) return;
-        if (type == 'Q' || type == 'E') sink.count_discarded();
+        if (type == 'Q' || type == 'E') sink.count_lost();
         discarding_batch_ = !ends_batch(type);
         if (ends_batch(type)) ++discarded_batches_;
     }
@@ -262,7 +262,7 @@ class PgsqlParser final : public FramedParser {
         while (!pending_.empty() && pending_.front().code == 'S')
             pending_.pop();
         pending_.discard_all(sink);
-        if (!pending_.push(std::move(copy))) sink.count_discarded();
+        if (!pending_.push(std::move(copy))) sink.count_lost();
     }
 
     void finish(int64_t time_ns, ExchangeSink& sink, SqlOutcome outcome = SqlOutcome::ok) {

@@ -114,7 +114,7 @@ class RedisParser final : public FramedParser {
         } else if (discarded_ > 0 || !pending_.push(std::move(request))) {
             // After an overflow, commands are discarded until the server has answered all of them.
             ++discarded_;
-            sink.count_discarded();
+            sink.count_lost();
         }
         return replication ? State::switched : State::parsing;
     }

@@ -54,6 +54,11 @@ constexpr FormText FORMS[] = {
     {R"re((\bCookie\([^()]*?\bvalue=)STRING)re", "$1[token]"},
     // Before the previous header's value can absorb the escaped line ending and the name
     {R"re((\\r\\+nNAME: )[^\s"'\\\[][^\r\n"'\\]*)re", "$1[token]"},
+    // YAML's block scalars, also within JSON. RE2 has no backreferences, hence the list of indentations.
+    {R"re(BLOCK(?:(?:[\r\n]+ {12}[^\r\n]*)+|(?:[\r\n]+ {10}[^\r\n]*)+|(?:[\r\n]+ {8}[^\r\n]*)+)re"
+     R"re(|(?:[\r\n]+ {6}[^\r\n]*)+|(?:[\r\n]+ {4}[^\r\n]*)+|(?:[\r\n]+ {1}[^\r\n]*)+))re",
+     "$1[token]"},
+    {R"re(BLOCK(?:(?:\\[rn])+ (?:[^"\\]|\\[^rn])*)+)re", "$1[token]"},
     {R"re(([{,]\s*token: +)STRING)re", "$1[token]"},
     {R"re((ENTRY')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re((ENTRY")(?:[^"\\]|\\.)+)re", "$1[token]"},
@@ -62,7 +67,7 @@ constexpr FormText FORMS[] = {
     {R"re((cookie ?: *)(?:="\w[^"]*"|[^\s"'`\\\[]|\[(?:[^t"'\\]|t[\w.-]*=)|\\[^"'])(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )*)re",
      "$1[token]"},
     {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
-    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:[ \t]*| += +|\]?=)|BARECOLOR(?: *=> *|=))COLOR)VALUE)re", "$1[token]"},
+    {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:=?[ \t]*| += +|\]?=)|BARECOLOR(?: *=> *|=))COLOR)VALUE)re", "$1[token]"},
     {R"re((WORDS= +)[^\s="']+(\s|$))re", "$1[token]$2"},  // not logfmt's empty value before the next field
     {R"re(((?m:^) *:?token: +)VALUE)re", "$1[token]"},    // YAML, but not "Unexpected token: }"
     // YAML, objects and Go's structs, but not "first pass: done" or a test's "PASS: name"
@@ -109,6 +114,8 @@ constexpr std::string_view OBJECT =
     R"re((?:\[Object: null prototype\] )?\{(?:[^{}"'`]*(?:STRING|\{(?:STRING|[^{}"'`])*\}))+[^{}"'`]*\})re";
 /// A name-value pair outside JSON, up to its value.
 constexpr std::string_view ENTRY = R"re(\b(?:name|key)'? ?[:=] *['"]?NAME['"]?[,\s]+'?value'? ?[:=] *)re";
+/// Its group ends before the indicator.
+constexpr std::string_view BLOCK = R"re((\bNAME["']?: +|ENTRY)[|>][0-9+-]{0,2} *)re";
 constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
 constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
 /// The start of a pair in a list of pairs: [[...], [...]], [(...), (...)] or Elixir's [{...}, {...}].
@@ -145,10 +152,10 @@ constexpr std::string_view TRUNCATED =
 Result<model::Pattern> make_pattern(std::string_view regex) {
     std::string out = "(?is)" + std::string(regex);
     constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
-        {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},         {"VALUE", VALUE},
-        {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},       {"PAIR", PAIR},
-        {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED}, {"WORDS", SECRET_WORDS},
-        {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
+        {"BLOCK", BLOCK},        {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},
+        {"VALUE", VALUE},        {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
+        {"PAIR", PAIR},          {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
+        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
     for (const auto& [word, meaning] : MEANINGS)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);

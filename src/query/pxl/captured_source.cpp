@@ -48,14 +48,7 @@ class CapturedSource : public TableSource {
                                         query::Context& context,
                                         const LazyBatchConsumer& consume) const {
         store::TableScan rows = begin_scan(request, lazily);
-        warn_if_evicted(request, context);
-        if (context.warnings() && is_filled_from_events() && request.from_ns < tables_.last_drop_ns())
-            (void)context.warnings()->add(
-                "rows may be missing: the kernel has dropped events since the start of the time range "
-                "(belfry_capture_dropped_events_total)");
-        if (context.warnings() && request.from_ns < tables_.lost_before_ns())
-            (void)context.warnings()->add(
-                "rows from before the last restart may be missing: a file of captured rows was corrupt");
+        if (context.warnings()) warn_if_incomplete(request, *context.warnings());
         const ColumnLoader load = [&](size_t position) { return rows.load(position); };
         while (true) {
             TRY(context.check());
@@ -71,19 +64,28 @@ class CapturedSource : public TableSource {
         return schema_.id <= table::TableId::connect_failures || schema_.id == table::TableId::proc_exit_events;
     }
 
-    void warn_if_evicted(const ScanRequest& request, query::Context& context) const {
+    void warn_if_incomplete(const ScanRequest& request, Warnings& warnings) const {
         const store::TableStatistics table = tables_.statistics(schema_.id);
-        if (!context.warnings() || table.last_evicted_ns == INT64_MIN || table.last_evicted_ns < request.from_ns)
-            return;
-        if (request.cursor > 0) {
-            if (request.cursor < table.first_row)
-                (void)context.warnings()->add(fmt::format(
-                    "rows of {} were evicted before the stream read them (capture.table_bytes_max)", schema_.name));
-            return;
-        }
-        // A response that has begun reports this as `since`.
-        (void)context.warnings()->add(fmt::format(
-            "{} does not cover the whole time range: older rows were evicted (capture.table_bytes_max)", schema_.name));
+        const auto warn_before = [&](int64_t time_ns, fmt::format_string<const std::string_view&> text) {
+            const std::string_view name = schema_.name;
+            if (time_ns != INT64_MIN && request.from_ns <= time_ns) (void)warnings.add(fmt::format(text, name));
+        };
+        if (request.cursor == 0)  // a response that has begun reports this as `since`
+            warn_before(table.last_evicted_ns,
+                        "{} does not cover the whole time range: older rows were evicted (capture.table_bytes_max)");
+        else if (request.cursor < table.first_row)
+            warn_before(table.last_evicted_ns,
+                        "rows of {} were evicted before the stream read them (capture.table_bytes_max)");
+        if (is_filled_from_events())
+            warn_before(tables_.last_drop_ns(),
+                        "rows may be missing: the kernel has dropped events since the start of the time range "
+                        "(belfry_capture_dropped_events_total)");
+        warn_before(table.last_loss_ns,
+                    "rows of {} may be missing: a connection has exceeded a limit on pending requests or message size "
+                    "(belfry_capture_discarded_exchanges_total)");
+        warn_before(tables_.lost_before_ns(),
+                    "rows from before the last restart may be missing: a file of captured rows was corrupt");
+        warn_before(table.restarted_ns, "rows may be missing: capture has restarted since the start of the time range");
     }
 
     const store::TableStore& tables_;  // outlives this

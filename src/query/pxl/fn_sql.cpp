@@ -101,19 +101,35 @@ std::string normalize(string_view text, SqlDialect dialect) {
         .take();
 }
 
-/// Removes a parenthesized list of values, with their signs and casts, from the front of `sql`. The list may be truncated.
-bool skip_value_list(string_view& sql, SqlDialect dialect) {
+/// Removes a list of values or tuples in brackets, with their signs and casts, from the front of `sql`. The list may be truncated.
+/// A row of VALUES may have any expressions.
+bool skip_value_list(string_view& sql, SqlDialect dialect, bool is_row = false) {
     string_view rest = sql;
     SqlToken previous = next_sql_token(rest, dialect);
-    if (!previous.is('(')) return false;
-    for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != SqlToken::Kind::end; previous = token) {
-        if (token.is(')')) break;
+    if (!previous.is('(') && !previous.is('[')) return false;
+    size_t depth = 1;
+    for (SqlToken token; depth > 0 && (token = next_sql_token(rest, dialect)).kind != SqlToken::Kind::end;
+         previous = token) {
         if (token.is('[') && rest == "TRUNCATED]")
             rest = {};
-        else if (!is_value(token) && !previous.is(':') && token.text.find_first_not_of(",-:.") != string_view::npos)
+        else if (token.is('(') || token.is('['))
+            ++depth;
+        else if (token.is(')') || token.is(']'))
+            --depth;
+        else if (!is_row && !is_value(token) && !previous.is(':') &&
+                 token.text.find_first_not_of(",-:.") != string_view::npos)
             return false;
     }
     sql = rest;
+    return true;
+}
+
+/// Removes the rows after VALUES.
+bool skip_rows(string_view& sql, SqlDialect dialect) {
+    if (!skip_value_list(sql, dialect, true)) return false;
+    for (string_view rest = sql; next_sql_token(rest, dialect).is(',') && skip_value_list(rest, dialect, true);)
+        sql = rest;
+    if (sql.substr(std::min(sql.find_first_not_of(",. "), sql.size())) == "[TRUNCATED]") sql = {};
     return true;
 }
 
@@ -124,7 +140,7 @@ bool precedes_operand(const SqlToken& token) {
     return std::ranges::any_of(KEYWORDS, [&](string_view word) { return equals_ignoring_case(token.text, word); });
 }
 
-/// The query of `normalize`, but independent of the signs of numbers and the lengths of IN lists.
+/// The query of `normalize`, but independent of the signs of numbers and the lengths of IN, ARRAY and VALUES lists.
 template <SqlDialect DIALECT>
 std::string fingerprint(string_view text) {
     string_view sql = split_execution(text, DIALECT).sql;
@@ -144,6 +160,10 @@ std::string fingerprint(string_view text) {
         } else {
             out += token.text;
             if (equals_ignoring_case(token.text, "IN") && skip_value_list(sql, DIALECT)) out += " (...)";
+            if (equals_ignoring_case(token.text, "ARRAY") && skip_value_list(sql, DIALECT)) out += "[...]";
+            // After `=`, it is MySQL's function.
+            if (equals_ignoring_case(token.text, "VALUES") && !previous.is('=') && skip_rows(sql, DIALECT))
+                out += " (...)";
         }
         previous = token;
         previous_end = sql.data();
@@ -171,7 +191,7 @@ std::vector<Function> sql_functions() {
     constexpr string_view DESCRIPTION =
         "Replaces the literals of a statement with placeholders. Returns JSON with query, params and error.";
     constexpr string_view FINGERPRINT =
-        "A statement with placeholders for its literals and (...) for its IN lists, for grouping.";
+        "A statement with placeholders for its literals and (...) for its lists, for grouping.";
     return {row_function<normalize_pgsql>("normalize_pgsql", DESCRIPTION),
             row_function<normalize_mysql>("normalize_mysql", DESCRIPTION),
             row_function<fingerprint<SqlDialect::pgsql>>("fingerprint_pgsql", FINGERPRINT),

@@ -28,6 +28,7 @@ struct TableStore::Table {
     uint64_t evicted_rows = 0;
     uint64_t expired_rows = 0;
     int64_t last_evicted_ns = INT64_MIN;
+    int64_t last_loss_ns = INT64_MIN;
     std::optional<int64_t> restored_since_ns;
     std::optional<int64_t> deleted_until_ns;  // exclusive
 
@@ -61,6 +62,11 @@ void TableStore::append(table::TableId id, std::span<const table::Cell> row) {
     if (target.hot_rows() == SealedBatch::ROWS_MAX || target.hot->used_bytes() >= hot_bytes_max_) seal(target);
     account_hot_batch(target);
     enforce_budget();
+}
+
+void TableStore::note_loss(table::TableId id, int64_t time_ns) {
+    const std::lock_guard lock(mutex_);
+    open(id).last_loss_ns = time_ns;
 }
 
 void TableStore::seal(Table& target) {
@@ -155,7 +161,8 @@ TableScan TableStore::scan(table::TableId id, TableQuery query) const {
 TableStatistics TableStore::statistics(table::TableId id) const {
     const std::lock_guard lock(mutex_);
     const Table* source = find(id);
-    if (source == nullptr) return {.complete_since_ns = captured_since_ns_};
+    const int64_t restarted_ns = captured_since_ns_ < options_.started_ns ? *options_.started_ns : INT64_MIN;
+    if (source == nullptr) return {.complete_since_ns = captured_since_ns_, .restarted_ns = restarted_ns};
     TableStatistics out{
         .rows = source->next_row - source->evicted_rows - source->expired_rows,
         .bytes = source->bytes(),
@@ -166,7 +173,9 @@ TableStatistics TableStore::statistics(table::TableId id) const {
         .expired_rows = source->expired_rows,
         .complete_since_ns = std::max(source->restored_since_ns ? source->restored_since_ns : captured_since_ns_,
                                       source->deleted_until_ns),
-        .last_evicted_ns = source->last_evicted_ns};
+        .last_evicted_ns = source->last_evicted_ns,
+        .last_loss_ns = source->last_loss_ns,
+        .restarted_ns = restarted_ns};
     int64_t oldest_ns = source->hot ? source->hot->extent().min_ns : INT64_MAX;
     for (const NumberedBatch& sealed : source->sealed)
         oldest_ns = std::min(oldest_ns, sealed.batch->extent.min_ns);

@@ -31,6 +31,8 @@ struct TableStatistics {
     std::optional<int64_t> oldest_ns;
     std::optional<int64_t> complete_since_ns;  // earlier rows were deleted or never captured
     int64_t last_evicted_ns = INT64_MIN;       // the time of the newest evicted row, also of an earlier run
+    int64_t last_loss_ns = INT64_MIN;          // see `note_loss`
+    int64_t restarted_ns = INT64_MIN;          // the end of the gap after the restored rows
 };
 
 /// The captured tables, in memory. Each has a hot batch and a list of sealed batches. When the byte budget is exceeded, the
@@ -41,6 +43,7 @@ class TableStore : public table::RowSink {
     ~TableStore() override;
 
     void append(table::TableId id, std::span<const table::Cell> row) override;
+    void note_loss(table::TableId id, int64_t time_ns) override;
     [[nodiscard]] TableScan scan(table::TableId id, TableQuery query) const;
     /// Seals the hot batches of slow tables and applies the retention period. Call it every few seconds.
     void maintain(int64_t now_ns);

@@ -81,6 +81,7 @@ TEST_CASE("captured rows and the metadata of their processes survive restarts") 
         host.clock.advance_ms(1000);
         PersistentRun next(host, {.started_ns = host.clock.now_ns()});
         CHECK(next.rows() == run);
+        CHECK(next.tables.statistics(TableId::http_events).restarted_ns == host.clock.now_ns());
         CHECK(next.tables.statistics(TableId::proc_exit_events).complete_since_ns == exit_ns);
         const std::shared_ptr<const table::Process> process = next.registry.snapshot()->processes.at(upid);
         CHECK(process->command_line == "nginx -g");

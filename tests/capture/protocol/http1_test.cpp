@@ -125,6 +125,21 @@ TEST_CASE("captured HTTP/1: WebSocket messages that look like HTTP are no reques
           "GET /ws 101  0");
 }
 
+TEST_CASE("captured HTTP/1: a malformed request has a row with its response") {
+    CHECK(replay_http({http_get("/a b c"), http_ok("x"), http_get(" /b"), http_ok("x"), http_get("/c", "no colon\r\n"),
+                       http_ok("x"), from_client("PUT /d HTTP/1.1\r\nContent-Length: undefined\r\n\r\n{}"),
+                       http_ok("x")}) == "GET /a b c 200 x 1; GET /b 200 x 1; GET /c 200 x 1; PUT /d 200 x 1");
+}
+
+TEST_CASE("a pipeline past the limit marks its table as incomplete, unlike a response without a request") {
+    tests::TrackerRig rig;
+    rig.play(http_ok("x"));
+    rig.next_socket();
+    for (int command = 0; command < 12'000; ++command)
+        rig.play(from_client("*2\r\n$4\r\nINCR\r\n$1\r\na\r\n"));
+    CHECK(rig.losses == decltype(rig.losses){{table::TableId::redis_events, rig.now_ns}});
+}
+
 TEST_CASE("captured HTTP/1: bytes that sendfile wrote are counted") {
     CHECK(replay_http({http_get("/a"), from_server("HTTP/1.1 200 OK\r\nContent-Length: 5000\r\n\r\nab"),
                        from_server("", 4996), from_server("yz"), http_get("/b"), http_ok("x")}) ==

@@ -265,7 +265,7 @@ TEST_CASE("a scan warns when rows of its time range were evicted") {
     }
 }
 
-TEST_CASE("a scan of socket events warns when the kernel dropped some in its time range") {
+TEST_CASE("a scan of socket events warns when some were lost in its time range") {
     store::TableStore tables;
     const ManualClock clock(0);
     const auto warns = [&](table::TableId id, int64_t from_ns) {
@@ -279,6 +279,10 @@ TEST_CASE("a scan of socket events warns when the kernel dropped some in its tim
     CHECK(warns(table::TableId::http_events, 10));
     CHECK_FALSE(warns(table::TableId::http_events, 30));
     CHECK_FALSE(warns(table::TableId::proc_stat, 10));
+    tables.note_loss(table::TableId::redis_events, 40);
+    CHECK(warns(table::TableId::redis_events, 30));
+    CHECK_FALSE(warns(table::TableId::redis_events, 50));
+    CHECK_FALSE(warns(table::TableId::http_events, 30));
 }
 
 TEST_CASE("a stream pauses while its sink is full, and delivers every row once") {

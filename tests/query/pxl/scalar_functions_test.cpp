@@ -168,6 +168,10 @@ TEST_CASE("a SQL fingerprint does not depend on signs or on the length of an IN 
           "DELETE FROM t WHERE a in (...)");
     CHECK(call("fingerprint_mysql", {"SELECT f(a) - 1, a IN (1, b), a IN (SELECT -2)"}) ==
           "SELECT f(a) - ?, a IN (?, b), a IN (SELECT ?)");
+    for (const std::string rows : {"(1, now())", "(1, now()), (2, NULL)", "(1, 'a'),... [TRUNCATED]"})
+        CHECK(call("fingerprint_mysql", {("INSERT INTO t VALUES " + rows).c_str()}) == "INSERT INTO t VALUES (...)");
+    CHECK(call("fingerprint_pgsql", {"SELECT ARRAY[1, 2], (a, b) IN ((1, 2), (3, 4)), 5"}) ==
+          "SELECT ARRAY[...], (a, b) IN (...), $1");
 }
 
 TEST_CASE("metadata functions find a workload by any of its keys") {
