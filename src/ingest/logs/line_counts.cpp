@@ -56,7 +56,28 @@ void LineCounts::UsedTimes::add(int64_t time_ms) {
         std::prev(after)->second = to_ms;
     else
         ranges.emplace(time_ms, to_ms);
-    if (ranges.size() > RANGES_MAX) ranges.erase(ranges.begin());
+}
+
+void LineCounts::UsedTimes::place(Pending& lines, model::Sample* previous) {
+    std::ranges::sort(lines.times);
+    // Otherwise, more than one record per millisecond would move the samples ever further into the future.
+    if (previous != nullptr && previous->time_ms >= lines.times.back() &&
+        next_free(lines.times.front()) >= lines.times.back() + 2 * SPREAD_MS) {
+        previous->value += static_cast<double>(lines.times.size());
+        return;
+    }
+    int64_t last_ms = lines.times.front() - 1;
+    for (const int64_t time_ms : lines.times) {
+        if (last_ms >= time_ms + SPREAD_MS) {
+            lines.samples.back().value += 1;
+            continue;
+        }
+        last_ms = next_free(std::max(time_ms, last_ms + 1));
+        lines.samples.push_back({last_ms, 1});
+        add(last_ms);
+    }
+    while (ranges.size() > RANGES_MAX && ranges.rbegin()->first - ranges.begin()->second > RECENT_MS)
+        ranges.erase(ranges.begin());
 }
 
 LineCounts::LineCounts(MetricSink sink, queue::Queue& wal, uint64_t flushed_offset)
@@ -182,15 +203,21 @@ void LineCounts::write_below(uint64_t end_offset, bool sends) {
         taken.push_back(std::move(pending_.front()));
     lock.unlock();
     Lines lines;
-    for (const Pending& one : taken) {
-        Times& times = lines[one.key];
-        times.insert(times.end(), one.times.begin(), one.times.end());
+    std::map<const UsedTimes*, model::Sample*> last_placed;
+    for (Pending& one : taken) {
+        if (std::exchange(one.is_placed, true)) continue;
+        UsedTimes& used = used_[one.key];
+        used.last_write = writes_;
+        used.place(one, last_placed[&used]);
+        if (!one.samples.empty()) last_placed[&used] = &one.samples.back();
     }
+    for (const Pending& one : taken)
+        if (sends && !one.samples.empty()) std::ranges::copy(one.samples, std::back_inserter(lines[one.key]));
     std::set<std::string> retried;  // tenants
     for (auto begin = lines.begin(); begin != lines.end();) {
         const auto end =
             std::find_if(begin, lines.end(), [&](const auto& one) { return one.first.first != begin->first.first; });
-        if (!write(begin, end, sends)) retried.insert(begin->first.first);
+        if (!write(begin, end)) retried.insert(begin->first.first);
         begin = end;
     }
     lock.lock();
@@ -202,23 +229,18 @@ void LineCounts::write_below(uint64_t end_offset, bool sends) {
     }
 }
 
-bool LineCounts::write(Lines::iterator begin, Lines::iterator end, bool sends) {
+bool LineCounts::write(Lines::iterator begin, Lines::iterator end) {
     WireBatch batch;
     batch.decoder = &canonical_label_decoder();
     batch.tenant = begin->first.first;
     for (auto one = begin; one != end; ++one) {
-        Times& times = one->second;
-        const UsedTimes& used = used_[one->first];
-        std::sort(times.begin(), times.end());
+        std::ranges::sort(one->second, {}, &model::Sample::time_ms);
         batch.add_series(one->first.second);
-        int64_t last_ms = times.front() - 1;
-        for (const int64_t time_ms : times) {
-            if (last_ms >= time_ms + SPREAD_MS) {
-                batch.samples.back().value += 1;
-                continue;
-            }
-            last_ms = used.next_free(std::max(time_ms, last_ms + 1));
-            batch.add_sample(last_ms, 1);
+        for (std::optional<int64_t> last_ms; const model::Sample& sample : one->second) {
+            if (std::exchange(last_ms, sample.time_ms) == sample.time_ms)  // too old to be remembered
+                batch.samples.back().value += sample.value;
+            else
+                batch.add_sample(sample.time_ms, sample.value);
         }
     }
     if (!is_described_)
@@ -227,16 +249,8 @@ bool LineCounts::write(Lines::iterator begin, Lines::iterator end, bool sends) {
                                       .type = model::MetricType::gauge,
                                       .unit = "",
                                       .help = "Log lines of this level; each line is a sample of value 1"});
-    const Result<WriteOutcome> written = sends ? sink_(batch) : Result<WriteOutcome>(WriteOutcome());
-    is_described_ = is_described_ || (sends && written.ok());
-    size_t sample = 0;
-    auto series = batch.series.begin();
-    for (auto one = begin; written.ok() && one != end; ++one, ++series) {
-        UsedTimes& used = used_.at(one->first);
-        used.last_write = writes_;
-        for (; sample < series->samples_end; ++sample)
-            used.add(batch.samples[sample].time_ms);
-    }
+    const Result<WriteOutcome> written = sink_(batch);
+    is_described_ = is_described_ || written.ok();
     if (written.ok() || may_pass(written.error().code)) return written.ok();
     uint64_t more = 0;
     if (write_log.allow(&more))

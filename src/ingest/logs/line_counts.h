@@ -47,13 +47,15 @@ class LineCounts {
     /// The milliseconds that have a sample are remembered for so many writes, and in so many ranges per series.
     static constexpr uint64_t REMEMBERED_WRITES = 600;
     static constexpr size_t RANGES_MAX = 1'024;
+    static constexpr int64_t RECENT_MS = 60'000;  // ranges this close to the newest are kept beyond that number
     /// When the offset has not moved for so many writes, the WAL is released: truncating it may be what frees a full disk.
     static constexpr uint64_t HOLD_WRITES = 30;
 
   private:
     using Key = std::pair<std::string, std::string>;  // tenant, labels of the metric
     using Times = std::vector<int64_t>;               // ms
-    using Lines = std::map<Key, Times>;
+    using Lines = std::map<Key, std::vector<model::Sample>>;
+    struct Pending;
     /// The milliseconds of a series that have a sample. Another sample at the same time would replace it.
     struct UsedTimes {
         std::map<int64_t, int64_t> ranges;  // [from, to)
@@ -61,12 +63,17 @@ class LineCounts {
 
         [[nodiscard]] int64_t next_free(int64_t time_ms) const;
         void add(int64_t time_ms);
+        /// Gives a record's lines their samples. A replay repeats them however it groups the records into writes, unless the series
+        /// has a record per millisecond: then `previous`, an unwritten sample or null, counts the lines.
+        void place(Pending& lines, model::Sample* previous);
     };
     /// The lines of one series in one record.
     struct Pending {
         uint64_t offset = 0;
         Key key;
         Times times;
+        std::vector<model::Sample> samples;
+        bool is_placed = false;
     };
     [[nodiscard]] std::optional<uint64_t> saved_offset() const;
     [[nodiscard]] Status save_offset(uint64_t offset);
@@ -74,7 +81,7 @@ class LineCounts {
     /// which that can be tried again. Under write_mutex_.
     void write_below(uint64_t end_offset, bool sends);
     /// Those of one tenant; false when it can be tried again.
-    bool write(Lines::iterator begin, Lines::iterator end, bool sends);
+    bool write(Lines::iterator begin, Lines::iterator end);
 
     const MetricSink sink_;
     queue::Queue& wal_;                 // outlives this

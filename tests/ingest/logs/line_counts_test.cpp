@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+#include <random>
+
 using namespace belfry;
 using namespace belfry::ingest;
 
@@ -233,4 +235,33 @@ TEST_CASE("log counters that cannot be written release the WAL, and are written 
     node.write();
     CHECK(node.stored() == 2);
     CHECK(node.counts->needed_offset() == 1);
+}
+
+TEST_CASE("lines with jitter get the same samples however their records are grouped into writes") {
+    for (const size_t lines_per_record : {20U, 300U}) {
+        Recorder recorder;
+        for (const int records_per_write : {1, 7, 80}) {
+            Node node(recorder);
+            std::mt19937 random(1);
+            for (int64_t record = 1; record <= 160; ++record) {
+                std::vector<Said> said(lines_per_record);
+                for (Said& line : said)
+                    line = {5'000 + 100 * record + static_cast<int64_t>(random() % 20'000), "ERROR x"};
+                node.add(lines_of({{"service_name", "a"}}, said));
+                if (record % records_per_write == 0) node.write();
+            }
+            node.write();
+            CHECK(node.stored() == static_cast<double>(160 * lines_per_record));
+        }
+    }
+}
+
+TEST_CASE("several records per millisecond do not move their samples into the future") {
+    Recorder recorder;
+    Node node(recorder);
+    for (int64_t record = 0; record < 4'000; ++record)
+        node.counts->add(*errors(1, 5'000 + record / 10), {.offset = static_cast<uint64_t>(record)});
+    node.write();
+    CHECK(node.stored() == 4'000);
+    CHECK(recorder.series.begin()->second.back().first <= 5'400 + 2 * LineCounts::SPREAD_MS);
 }
