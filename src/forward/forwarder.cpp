@@ -20,6 +20,7 @@ constexpr uint64_t POLL_BYTES_MAX = 1 << 20;  // of payload between two looks at
 constexpr int64_t POLL_MS = 1'000;            // an upper bound only: appends and stops wake the thread
 constexpr int64_t SAVE_MS = 5'000;            // between two saves of the position: what may be sent twice after kill -9
 constexpr int64_t BROKEN_MS = 1'000;          // between two tries to read a log that cannot be read
+constexpr int64_t PACING_MS = 100;
 constexpr int64_t LOSS_REPORTED_MS = 3'600'000;
 
 /// Labels of the file beside Belfry's own, which win.
@@ -63,7 +64,10 @@ class Forwarder::Destination {
           batch_end_file_(parts.files, batch_end_path(parts.dir)),
           sender(config, parts.clock, parts.post),
           outgoing_(outgoing_for(config, parts, external)),
-          topic_(static_cast<uint32_t>(outgoing_->topic())) {}
+          topic_(static_cast<uint32_t>(outgoing_->topic())) {
+        if (parts.make_pacer && config.protocol == Protocol::remote_write)
+            pacer_.emplace(parts.make_pacer(consumer_name));
+    }
 
     /// Without a saved offset, forwarding starts at `first_offset`, or else at the end of the WAL.
     Status open(std::optional<uint64_t> first_offset) {
@@ -114,6 +118,7 @@ class Forwarder::Destination {
     }
 
     [[nodiscard]] uint64_t offset() const { return done_; }
+    [[nodiscard]] int64_t progress_ms() const { return progress_ms_; }
     [[nodiscard]] uint32_t topic() const { return topic_; }
     /// Lets a forwarder that opens `directory` resend the pending request unchanged.
     [[nodiscard]] Status copy_batch_end(const std::string& directory) const {
@@ -166,13 +171,25 @@ class Forwarder::Destination {
     bool take(const std::vector<queue::RecordPtr>& records) {
         if (!records.empty()) polled_ = records.back()->next_offset();
         for (const queue::RecordPtr& record : records) {
-            if (!outgoing_->add(*record, emit_)) return false;
+            if (!wait_for_turn(record->time_ms) || !outgoing_->add(*record, emit_)) return false;
             const uint64_t next = record->next_offset();
             if (next == resend_end_ && !outgoing_->flush(emit_)) return false;
             taken_ = next;
             if (next == resend_end_) settle();
         }
         if (records.empty()) taken_ = std::max(taken_, consumer_->position());  // over what is gone
+        return true;
+    }
+
+    /// False: stopped meanwhile.
+    bool wait_for_turn(int64_t record_ms) {
+        record_ms_ = record_ms;
+        if (outgoing_->empty()) progress_ms_ = record_ms;
+        while (pacer_ && !pacer_->admits(record_ms)) {
+            if (!outgoing_->flush(emit_) || sender.stopped()) return false;
+            settle();
+            sender.pause(PACING_MS);
+        }
         return true;
     }
 
@@ -194,6 +211,7 @@ class Forwarder::Destination {
     void settle() {
         done_ = std::max(offset(), taken_);
         consumer_->applied_up_to(done_);
+        if (done_ >= parts_.queue.end_offset(topic_)) progress_ms_ = PROGRESS_IDLE;
         // equal samples and spans are dropped where they arrive, equal lines are not, and a bucket drops nothing
         const bool must_save = std::exchange(has_sent_, false) && (config.protocol == Protocol::loki || config.bucket);
         if (must_save || parts_.clock.monotonic_ms() - saved_at_ms_ >= SAVE_MS) save();
@@ -244,8 +262,13 @@ class Forwarder::Destination {
         save_batch_end();
         const Sender::Outcome outcome = sender.send(message, items, tenant, outgoing_->idempotency_key());
         if (outcome == Sender::Outcome::dropped) note_loss();
-        return outcome != Sender::Outcome::stopped;
+        if (outcome == Sender::Outcome::stopped) return false;
+        progress_ms_ = record_ms_;
+        return true;
     };
+    std::optional<Pacer> pacer_;
+    int64_t record_ms_ = 0;  // of the record that is being added
+    std::atomic<int64_t> progress_ms_ = PROGRESS_UNKNOWN;
     uint64_t polled_ = 0;                                    // below it all records were read from the WAL
     std::atomic<uint64_t> batch_end_ = 0;                    // as saved: no request has included a record from here on
     uint64_t resend_end_ = 0;                                // `batch_end_` of the previous run
@@ -309,8 +332,8 @@ std::vector<DestinationStatus> Forwarder::status() const {
     std::vector<DestinationStatus> out;
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
-                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss(),
-                       d->config.bucket.has_value()});
+                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss(), d->config.bucket.has_value(),
+                       d->progress_ms()});
     return out;
 }
 

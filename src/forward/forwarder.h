@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "forward/forward_config.h"
 #include "forward/label_table.h"
+#include "forward/pacer.h"
 #include "forward/sender.h"
 #include "queue/queue.h"
 
@@ -24,6 +25,7 @@ struct DestinationStatus {
     int rejection_status = 0;      // see `Sender::rejection_status`
     bool has_recent_loss = false;  // data was discarded in the last hour
     bool retries_every_rejection = false;
+    int64_t progress_ms = PROGRESS_IDLE;  // see pacer.h
 };
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue
@@ -46,6 +48,8 @@ class Forwarder {
         MakePost post = post_to;
         /// In place of reading `config.file`.
         std::optional<Destinations> destinations;
+        /// Given a remote write destination's consumer name, if other forwarders send to it too.
+        std::function<Pacer(const std::string& consumer)> make_pacer;
     };
 
     /// Takes its places in the queue; nothing is sent yet. Before `Queue::start_retention`. The parts outlive this.

@@ -6,9 +6,13 @@
 
 namespace belfry::shard {
 
+void fields(auto& wire, DestinationReport& v) {
+    wire(v.consumer, v.progress_ms, v.has_recent_loss);
+}
+
 void fields(auto& wire, ShardReport& v) {
     wire(v.shard, v.epoch, v.is_open, v.offset, v.checkpoint_offset, v.checkpoint_ms, v.stored_bytes, v.error,
-         v.cached_bytes, v.saved_until_ms, v.lag_ms);
+         v.cached_bytes, v.saved_until_ms, v.lag_ms, v.destinations);
 }
 
 std::string NodeReport::encode() const {
@@ -22,7 +26,7 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
 }
 
 ShardDirectory::ShardDirectory(const Clock& clock, uint32_t count)
-    : clock_(clock), saved_until_ms_(count, clock.now_ms()) {}
+    : clock_(clock), count_(count), saved_until_ms_(count, clock.now_ms()) {}
 
 void ShardDirectory::update(cluster::NodeId node, NodeReport report) {
     const int64_t now_ms = clock_.monotonic_ms();
@@ -43,6 +47,23 @@ std::optional<ShardDirectory::Entry> ShardDirectory::find(uint32_t shard) const 
         for (const ShardReport& report : received.report.shards)
             if (report.shard == shard && (!out || rank(report) > rank(out->report)))
                 out = {node, received.report.name, report};
+    }
+    return out;
+}
+
+forward::SlowestProgress ShardDirectory::slowest_progress(std::string_view consumer) const {
+    forward::SlowestProgress out;
+    for (uint32_t shard = 0; shard < count_; ++shard) {
+        const std::optional<Entry> owner = find(shard);
+        int64_t progress_ms = forward::PROGRESS_UNKNOWN;
+        if (owner && owner->report.is_open) {
+            const auto found = std::ranges::find(owner->report.destinations, consumer, &DestinationReport::consumer);
+            progress_ms = found != owner->report.destinations.end() ? found->progress_ms : forward::PROGRESS_IDLE;
+        }
+        if (progress_ms == forward::PROGRESS_UNKNOWN)
+            out.is_complete = false;
+        else
+            out.time_ms = std::min(out.time_ms, progress_ms);
     }
     return out;
 }

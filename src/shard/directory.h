@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "forward/pacer.h"
 #include "raft/transport.h"
 
 #include <map>
@@ -10,6 +11,12 @@
 #include <vector>
 
 namespace belfry::shard {
+
+struct DestinationReport {
+    std::string consumer;
+    int64_t progress_ms = forward::PROGRESS_IDLE;
+    bool has_recent_loss = false;
+};
 
 /// What a node says about a shard that is assigned to it.
 struct ShardReport {
@@ -24,6 +31,7 @@ struct ShardReport {
     std::string error;
     uint64_t cached_bytes = 0;
     int64_t lag_ms = 0;  // the age of the last applied record, while there are more
+    std::vector<DestinationReport> destinations;
 };
 
 struct NodeReport {
@@ -50,6 +58,7 @@ class ShardDirectory {
     };
     /// Of several nodes, one that has the shard open, with the highest epoch. Nothing if no running node is assigned to it.
     [[nodiscard]] std::optional<Entry> find(uint32_t shard) const;
+    [[nodiscard]] forward::SlowestProgress slowest_progress(std::string_view consumer) const;
     /// One that has not expired.
     [[nodiscard]] bool has_report_of(cluster::NodeId node) const;
     /// The shard with the earliest known `saved_until_ms`, and that time. A shard that nobody has reported counts from startup.
@@ -64,6 +73,7 @@ class ShardDirectory {
         int64_t at_ms = 0;  // monotonic
     };
     const Clock& clock_;
+    const uint32_t count_;
     mutable std::mutex mutex_;  // guards both below
     std::map<cluster::NodeId, Received> nodes_;
     std::vector<int64_t> saved_until_ms_;  // by shard

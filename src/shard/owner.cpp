@@ -280,7 +280,12 @@ ShardReport ShardOwner::report() const {
     if (out.error.empty()) out.error = storage_error_;
     if (out.error.empty() && parts_.breaker->has_timed_out(shard_))
         out.error = "downloads from shards.bucket time out; see the server log";
-    if (out.error.empty()) out.error = consumer_->store().forwarding_error();
+    for (const forward::DestinationStatus& destination : consumer_->store().destinations()) {
+        out.destinations.push_back({destination.consumer, destination.progress_ms, destination.has_recent_loss});
+        if (!destination.trouble.empty())
+            out.error +=
+                fmt::format("{}{}: {}", out.error.empty() ? "" : "; ", destination.consumer, destination.trouble);
+    }
     return out;
 }
 

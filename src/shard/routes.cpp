@@ -6,6 +6,8 @@
 #include "http/route_table.h"
 #include "shard/shard_node.h"
 
+#include <set>
+
 namespace belfry::shard {
 namespace {
 
@@ -77,12 +79,16 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     size_t unavailable = 0;
     size_t failing = 0;
     uint64_t bytes = 0;
+    std::set<std::string> lossy_destinations;
     for (const ShardNode::ShardFacts& shard : facts.shards) {
         if (!shard.owner || !shard.owner->report.is_open)
             ++unavailable;
         else if (!shard.owner->report.error.empty())
             ++failing;
-        if (shard.owner) bytes += shard.owner->report.stored_bytes;
+        if (!shard.owner) continue;
+        bytes += shard.owner->report.stored_bytes;
+        for (const DestinationReport& destination : shard.owner->report.destinations)
+            if (destination.has_recent_loss) lossy_destinations.insert(destination.consumer);
     }
     const auto report = [&](bool is_error, const std::string& what) {
         out.problems.push_back({is_error, what + "; see `belfry shards status`."});
@@ -93,6 +99,10 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
     if (!facts.problems.empty())
         report(facts.problems.front().is_error, "The shards' Kafka topic or bucket has a problem");
+    for (const std::string& name : lossy_destinations)
+        out.problems.push_back(
+            {false,
+             fmt::format("Some data of \"{}\" was discarded in the last hour; see the logs of the nodes.", name)});
     out.stores.push_back(
         {.id = "shards",
          .title = "Shards",

@@ -118,28 +118,32 @@ ShardNode::ShardNode(Parts parts,
       directory_(parts_.clock, shard_config_.shards.count),
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
       writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
-      owner_parts_{
-          .store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
-                    std::bind_front(&ShardWriter::select_derived, &writer_), [this] { return destinations(); }},
-          .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
-          .local = parts_.local,
-          .catalog = parts_.catalog,
-          .topic = *topic_,
-          .fetcher = *fetcher_,
-          .bucket = bucket_,
-          .node_name = parts_.name,
-          .directory = parts_.directory,
-          .on_checkpoint =
-              [this](uint32_t shard, int64_t offset) {
-                  tick_report();
-                  const std::lock_guard lock(mutex_);
-                  if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
-              },
-          .owned_count =
-              [this] {
-                  const std::lock_guard lock(mutex_);
-                  return owners_.size();
-              }},
+      owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
+                             std::bind_front(&ShardWriter::select_derived, &writer_), [this] { return destinations(); },
+                             [this](const std::string& consumer) {
+                                 return forward::Pacer(
+                                     parts_.clock, shard_config_.shards.forward_lead_ms_max,
+                                     [this, consumer] { return directory_.slowest_progress(consumer); });
+                             }},
+                   .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
+                   .local = parts_.local,
+                   .catalog = parts_.catalog,
+                   .topic = *topic_,
+                   .fetcher = *fetcher_,
+                   .bucket = bucket_,
+                   .node_name = parts_.name,
+                   .directory = parts_.directory,
+                   .on_checkpoint =
+                       [this](uint32_t shard, int64_t offset) {
+                           tick_report();
+                           const std::lock_guard lock(mutex_);
+                           if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
+                       },
+                   .owned_count =
+                       [this] {
+                           const std::lock_guard lock(mutex_);
+                           return owners_.size();
+                       }},
       exchange_({.clock = parts_.clock,
                  .self = self_,
                  .send =

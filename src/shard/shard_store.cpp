@@ -141,7 +141,8 @@ Status ShardStore::open_forwarder(const Parts& parts, uint32_t shard) {
          .names = {.labels_of = [&metrics](auto ids, const auto& visit) { metrics.store().head_labels(ids, visit); },
                    .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }},
          .post = post,
-         .destinations = std::move(destinations)}));
+         .destinations = std::move(destinations),
+         .make_pacer = parts.make_pacer}));
     if (forwarder_->status().empty() && !TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).is_empty()))
         log_error("shard", "discarding a forwarding backlog, because this node has no destinations",
                   {{"shard", shard_name(shard)}});
@@ -279,15 +280,6 @@ std::string ShardStore::storage_error() const {
             if (trouble.attempts > TRANSIENT_FAILURES_MAX) return trouble.error;
     if (clock_.monotonic_ms() < reports_drops_until_ms_)
         return "acknowledged samples were dropped in the last five minutes; see the server log";
-    return "";
-}
-
-std::string ShardStore::forwarding_error() const {
-    for (const forward::DestinationStatus& destination : forwarder_->status()) {
-        if (!destination.trouble.empty()) return fmt::format("{}: {}", destination.consumer, destination.trouble);
-        if (destination.has_recent_loss)
-            return destination.consumer + ": some data was discarded in the last hour; see the server log";
-    }
     return "";
 }
 

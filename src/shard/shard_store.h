@@ -33,6 +33,7 @@ class ShardStore {
         std::function<Result<std::string>(const ingest::WireBatch&)> select_derived;
         /// Those of `forward.file`; null for none.
         std::function<Result<forward::Destinations>()> destinations;
+        std::function<forward::Pacer(const std::string& consumer)> make_pacer;
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
@@ -78,8 +79,7 @@ class ShardStore {
     [[nodiscard]] datapath::DataPath& path() const { return *path_; }
     /// Empty unless a store has corrupt files, its maintenance keeps failing, or it has just dropped samples.
     [[nodiscard]] std::string storage_error() const;
-    /// Empty if all destinations accept their data.
-    [[nodiscard]] std::string forwarding_error() const;
+    [[nodiscard]] std::vector<forward::DestinationStatus> destinations() const { return forwarder_->status(); }
 
   private:
     ShardStore(const Parts& parts, std::string directory)

@@ -118,3 +118,37 @@ def test_forwarding_continues_on_a_node_without_the_file_and_after_the_file_gets
                     stream, lines = {"app": "a", "n": str(sent)}, [[str(time.time_ns()), "line"]]
                     wait("an accepted write", lambda: push(cluster.alive()[0], stream, lines)[0] == 204)
                 wait("all lines are forwarded", lambda: count_lines(destination) == sent, 60)
+
+
+def test_the_shards_send_their_backlogs_in_step():
+    rounds, is_up = [], threading.Event()
+
+    class Destination(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            if not is_up.is_set():
+                return self.send_error(503)
+            rounds.extend(number for number, name in enumerate(names) if name.encode() in body)
+            self.send_response(204)
+            self.end_headers()
+
+        def log_message(self, *_):
+            pass
+
+    names = ["QWERTY", "ASDFGH", "ZXCVBN"]  # Snappy keeps the first occurrence of each as it is
+    with own_backends() as backends, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Destination) as destination:
+        threading.Thread(target=destination.serve_forever, daemon=True).start()
+        with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+            url = f"http://127.0.0.1:{destination.server_port}"
+            print(f"remote_write: [{{url: '{url}', queue_config: {{max_samples_per_send: 1}}}}]", file=file, flush=True)
+            with backends.cluster(env={"BELFRY_FORWARD__FILE": file.name}, forward_lead_max="1s") as cluster:
+                node = cluster.nodes[0]
+                for name in names:
+                    samples = [(time.time_ns() // 10**6, 1)]
+                    check(node.write([({"__name__": name, "n": str(n)}, samples) for n in range(30)])[0] == 204, name)
+                    wait("all shards have the samples", lambda: len(node.query(name)) == 30)
+                    time.sleep(1.1)  # more than the lead
+                is_up.set()
+                wait("the backlog", lambda: len(rounds) >= 90, 120)
+                check(rounds == sorted(rounds), rounds)
+        destination.shutdown()

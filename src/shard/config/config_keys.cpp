@@ -41,6 +41,8 @@ schema::Keys<ShardConfig> shard_keys() {
                              "Time between backups of definitions, keys and topics to the bucket; 0 disables them."),
         schema::count_key("shards.backups_kept", "backups", {1, 10'000}, &ShardConfig::backups_kept,
                           "Number of scheduled backups to keep."),
+        schema::duration_key("shards.forward_lead_max", {1'000, schema::DAY}, &ShardConfig::forward_lead_ms_max,
+                             "When shards forward a backlog of metrics, how far one may be ahead of the slowest."),
         schema::switch_key("shards.accept_data_loss", &ShardConfig::accept_data_loss,
                            "Lets a shard skip records that Kafka has deleted too early, or that it cannot decode."),
         schema::switch_key(

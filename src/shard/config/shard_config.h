@@ -23,6 +23,7 @@ struct ShardConfig {
     int64_t session_timeout_ms = 30'000;
     int64_t backup_interval_ms = 86'400'000;  // 0: no scheduled backups
     uint32_t backups_kept = 7;
+    int64_t forward_lead_ms_max = 1'800'000;
     bool accept_data_loss = false;
     bool pushdown = true;
 

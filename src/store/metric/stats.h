@@ -14,6 +14,8 @@ inline Counter exemplars_applied{"belfry_metric_store_exemplars_total",
 inline Counter exemplars_dropped{
     "belfry_metric_store_exemplars_dropped_total",
     "Exemplars evicted by newer ones, or dropped at compaction because their day has no samples"};
+inline Counter metadata_dropped{"belfry_metric_store_metadata_dropped_total",
+                                "Metric metadata dropped because of metric.metadata_max"};
 inline Gauge head_exemplars{"belfry_metric_store_head_exemplars", "Exemplars in the head, not yet flushed"};
 inline Gauge head_series{"belfry_metric_store_head_series", "Series in the head"};
 

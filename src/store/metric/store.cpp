@@ -51,7 +51,11 @@ Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) 
         for (const model::MetricMetadata& m : batch.metadata) {
             MetadataKey key(m.tenant, m.name);
             const auto it = metadata_.find(key);
-            if (it != metadata_.end() ? it->second == m : metadata_.size() >= options_.config.metadata_max) continue;
+            if (it != metadata_.end() && it->second == m) continue;
+            if (it == metadata_.end() && metadata_.size() >= options_.config.metadata_max) {
+                stats::metadata_dropped.add();
+                continue;
+            }
             metadata_[key] = m;
             changed_metadata_.insert(std::move(key));
         }
