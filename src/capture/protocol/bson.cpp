@@ -81,7 +81,7 @@ bool has_elements(const BsonElement& element) {
 /// Whether it contains a field path of an aggregation expression, such as `"$password"`.
 bool refers_to_secret(const BsonElement& parent, int depth = 0) {
     if (static_cast<BsonType>(parent.type) == BsonType::string)
-        return parent.value.starts_with('$') && is_secret_name(parent.value.substr(1));
+        return parent.value.starts_with('$') && is_secret_path(parent.value.substr(1));
     if (!has_elements(parent) || depth > BSON_DEPTH_MAX) return false;
     FieldReader elements(parent.value);
     while (const auto element = take_bson_element(elements))
@@ -196,7 +196,7 @@ bool BsonJson::is_secret(std::string_view name) const {
     if (options_.authentication && (name == "payload" || name == "key" || name == "nonce")) return true;
     if (options_.hide_errors && (name == "errmsg" || name == "values")) return true;
     if (name == "consideredValue" || name == "consideredValues") return true;  // a validation error quotes any field
-    return name == "speculativeAuthenticate" || is_secret_name(name);
+    return name == "speculativeAuthenticate" || is_secret_path(name);
 }
 
 size_t BsonJson::room() const {

@@ -42,7 +42,11 @@ class KafkaParser final : public FramedParser {
             on_request(in, frame, sink);
         } else if (const auto request = pending_.take(in.be(4))) {
             const KafkaBody response = read_kafka_response({request->code, request->detail}, in);
-            report(*request, response.json, {frame.last_ns, response.failed}, sink);
+            report(*request, response.json,
+                   {.end_ns = frame.last_ns,
+                    .failed = response.failed,
+                    .status_unknown = !response.failed && !response.is_complete},
+                   sink);
         } else {
             sink.count_discarded();
         }

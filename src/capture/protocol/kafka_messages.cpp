@@ -76,6 +76,7 @@ class KafkaDecoder {
         json_.begin_object();
         read_fields(fields, true);
         if (!in_.ok()) json_.field("truncated", true);
+        body_.is_complete = in_.ok();
         body_.json = json_.end_object().take();
         return std::move(body_);
     }

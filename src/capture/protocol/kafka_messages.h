@@ -22,6 +22,7 @@ struct KafkaApi {
 struct KafkaBody {
     std::string json;  // "{}" if the API's fields are not decoded
     bool failed = false;
+    bool is_complete = false;      // no error code can have been missed
     bool expects_response = true;  // false for Produce with acks=0
 };
 

@@ -66,11 +66,18 @@ constexpr KafkaSchemaText KAFKA_SCHEMAS[] = {
      "group_id:string generation_id:i32 member_id:string group_instance_id:string@3 protocol_type:string@5 "
      "protocol_name:string@5 assignments:[ member_id:string :bytes ]",
      "throttle_time_ms:i32@1 error_code:i16 protocol_type:string@5 protocol_name:string@5"},
-    {17, 1, "mechanism:string", "error_code:i16"},                                                 // SaslHandshake
-    {18, 4, "client_software_name:string@3 client_software_version:string@3", "error_code:i16"},   // ApiVersions
+    {17, 1, "mechanism:string", "error_code:i16"},                                                // SaslHandshake
+    {18, 4, "client_software_name:string@3 client_software_version:string@3", "error_code:i16"},  // ApiVersions
+    {19, 7, "",                                                                                   // CreateTopics
+     ":i32@2 topics:[ name:string :uuid@7 error_code:i16 :string@1 :i32@5 :i16@5 :[@5 :string :string :i8 :i8 :i8 ] ]"},
+    {20, 6, "", ":i32@1 topics:[ name:string :uuid@6 error_code:i16 :string@5 ]"},                 // DeleteTopics
     {22, 5, "transactional_id:string", ":i32 error_code:i16 producer_id:i64 producer_epoch:i16"},  // InitProducerId
+    {25, 4, "", ":i32 error_code:i16"},                                                            // AddOffsetsToTxn
     {26, 5, "transactional_id:string producer_id:i64 :i16 committed:i8", ":i32 error_code:i16"},   // EndTxn
-    {36, 2, "", "error_code:i16"},  // SaslAuthenticate: the tokens are credentials
+    {28, 5, "", ":i32 topics:[ name:string partitions:[ index:i32 error_code:i16 ] ]"},            // TxnOffsetCommit
+    {36, 2, "", "error_code:i16"},                                      // SaslAuthenticate: the tokens are credentials
+    {37, 3, "", ":i32 topics:[ name:string error_code:i16 :string ]"},  // CreatePartitions
+    {68, 1, "", ":i32 error_code:i16"},                                 // ConsumerGroupHeartbeat
 };
 
 KafkaField::Type kafka_type_named(std::string_view name) {

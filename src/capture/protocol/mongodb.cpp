@@ -3,6 +3,7 @@
 #include "capture/protocol/bson.h"
 #include "capture/protocol/framer.h"
 #include "capture/protocol/row_text.h"
+#include "codec/compress.h"
 
 #include <algorithm>
 #include <span>
@@ -53,6 +54,24 @@ struct MongoHeader {
     }
 };
 
+/// Replaces OP_COMPRESSED with its content, which `buffer` then holds, unless that is incomplete or large.
+void decompress_mongo_message(MongoHeader& header, FieldReader& in, std::string& buffer) {
+    using enum codec::Coding;
+    constexpr codec::Coding BY_COMPRESSOR_ID[] = {identity, snappy, deflate, zstd};
+    constexpr uint64_t DECOMPRESSED_BYTES_MAX = 128 << 10;
+    FieldReader rest = in;
+    const auto opcode = static_cast<MongoOpcode>(rest.le(4));
+    const uint64_t size = rest.le(4);
+    const uint8_t compressor = rest.u8();
+    if (!rest.ok() || size > DECOMPRESSED_BYTES_MAX || compressor >= std::size(BY_COMPRESSOR_ID)) return;
+    if (!codec::decompress(BY_COMPRESSOR_ID[compressor], rest.rest(), {.bytes_max = DECOMPRESSED_BYTES_MAX}, buffer)
+             .ok())
+        return;
+    header.opcode = opcode;
+    header.size = MONGO_HEADER_BYTES + buffer.size();
+    in = FieldReader(buffer);
+}
+
 /// The parts of OP_MSG, OP_QUERY or OP_REPLY.
 struct MongoMessage {
     std::string_view body;      // the elements of the command or reply
@@ -100,7 +119,7 @@ struct MongoMessage {
         if (command_name() != "distinct") return false;
         FieldReader elements(body);
         while (const auto element = take_bson_element(elements))
-            if (element->name == "key") return is_secret_name(element->value);
+            if (element->name == "key") return is_secret_path(element->value);
         return false;
     }
 
@@ -130,7 +149,10 @@ class MongoParser final : public FramedParser {
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         FieldReader in(frame.bytes);
-        const MongoHeader header(in);
+        MongoHeader header(in);
+        std::string decompressed;
+        if (header.opcode == MongoOpcode::compressed && !frame.truncated())
+            decompress_mongo_message(header, in, decompressed);
         const MongoMessage message(header, in);
         if (sender == Sender::client) {
             on_request(header, message, frame, sink);
@@ -169,11 +191,15 @@ class MongoParser final : public FramedParser {
             if (element->name == "ok" && !element->truncated) ok = element->number() != 0;
             if (element->name == "$err") ok = false;
             if (element->name == "writeErrors" || element->name == "writeConcernError") write_failed = true;
+            if (element->name == "nErrors" && element->number() > 0) write_failed = true;  // of bulkWrite
         }
         BsonJson json(json_options(command_of(request), request.detail != 0));
         message.write(json);
+        const bool is_unknown =
+            !message.command.empty() || (ok && frame.truncated() && request.operation == "bulkWrite");
         const std::string_view status = !message.command.empty() ? message.command : ok ? "ok: 1" : "ok: 0";
-        report(request, status, json.finish(frame.truncated()), {frame.last_ns, !ok || write_failed}, sink);
+        report(request, status, json.finish(frame.truncated()),
+               {.end_ns = frame.last_ns, .failed = !ok || write_failed, .status_unknown = is_unknown}, sink);
     }
 
     [[nodiscard]] BsonJson::Options json_options(std::string_view command, bool hide_errors) const {

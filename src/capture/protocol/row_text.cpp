@@ -10,10 +10,16 @@ namespace belfry::capture {
 namespace {
 
 // Names are compared in lower case and without separators.
-constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "secret"};
+constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "passcode", "secret"};
 constexpr std::string_view SECRET_NAME_ENDINGS[] = {
-    "pwd",        "token",       "apikey",        "privatekey",           "accesskey",  "encryptionkey", "requirepass",
-    "masterauth", "credentials", "authorization", "authenticationstring", "saltedhash", "sessionkey",    "sessionid"};
+    "pwd",        "token",      "apikey", "privatekey", "accesskey",     "encryptionkey",        "requirepass",
+    "masterauth", "credential", "cookie", "jwt",        "authorization", "authenticationstring", "saltedhash",
+    "sessionkey", "sessionid"};
+/// Too short to be searched for in binary values.
+constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
+/// The usage of a language model.
+constexpr std::string_view TOKEN_COUNT_ENDINGS[] = {"inputtokens",      "outputtokens", "prompttokens",
+                                                    "completiontokens", "totaltokens",  "maxtokens"};
 /// Only the end of a longer name is examined.
 constexpr size_t SECRET_NAME_BYTES_MAX = 64;
 
@@ -74,20 +80,33 @@ bool is_secret_name(std::string_view name) {
         const char letter = static_cast<char>(c | 0x20);
         if (letter < 'a' || letter > 'z') continue;
         letters[count++] = letter;
-        possible = possible || letter == 'p' || letter == 'k' || letter == 'r' || letter == 'h' || letter == 'd';
+        possible = possible || letter == 'p' || letter == 'k' || letter == 'r' || letter == 'h' || letter == 'd' ||
+                   letter == 'v' || letter == 'j';
     }
     if (!possible) return false;
-    const std::string_view plain(letters.data(), count);
+    std::string_view plain(letters.data(), count);
     const auto is_part = [&](std::string_view part) { return plain.find(part) != std::string_view::npos; };
     const auto is_ending = [&](std::string_view ending) { return plain.ends_with(ending); };
-    return plain == "pass" || (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") ||
+    if (plain.ends_with('s') && !plain.ends_with("ss") && std::ranges::none_of(TOKEN_COUNT_ENDINGS, is_ending))
+        plain.remove_suffix(1);
+    return std::ranges::any_of(SECRET_NAME_ABBREVIATIONS, is_ending) || plain == "pass" ||
+           (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") ||
            std::ranges::any_of(SECRET_NAME_PARTS, is_part) || std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
+}
+
+bool is_secret_path(std::string_view path) {
+    for (size_t begin = 0, dot = 0; dot != path.npos; begin = dot + 1) {
+        dot = path.find('.', begin);
+        if (is_secret_name(path.substr(begin, dot - begin))) return true;
+        if (begin > 0 && is_secret_name(path.substr(0, dot))) return true;  // api.key
+    }
+    return false;
 }
 
 // In CBOR, the length of a string is a letter, so a name need not end a word.
 bool contains_secret_name(std::string_view bytes) {
     constexpr size_t NAME_BYTES_MAX = 32;
-    constexpr std::string_view LAST_LETTERS = "deghnsty";
+    constexpr std::string_view LAST_LETTERS = "deghlnsty";
     constexpr auto is_covered = [=](std::string_view name) { return LAST_LETTERS.find(name.back()) != name.npos; };
     static_assert(std::ranges::all_of(SECRET_NAME_PARTS, is_covered) &&
                   std::ranges::all_of(SECRET_NAME_ENDINGS, is_covered));

@@ -35,6 +35,8 @@ void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 [[nodiscard]] bool is_printable(std::string_view text);
 /// Whether a column, field or key of this name holds a credential: `password`, `user_pwd`, `apiKey`, `auth_token`.
 [[nodiscard]] bool is_secret_name(std::string_view name);
+/// Whether a part of a dotted path, such as `tokens.0`, is such a name.
+[[nodiscard]] bool is_secret_path(std::string_view path);
 /// The same for any name within binary data.
 [[nodiscard]] bool contains_secret_name(std::string_view bytes);
 

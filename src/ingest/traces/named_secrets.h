@@ -14,7 +14,7 @@ namespace belfry::ingest {
 inline constexpr std::string_view SECRET_WORDS =
     R"((?:authorization|cookies?|(?:password|passwd)(?:[_.-]?(?:confirm|confirmation|new|old|repeat|hash|digest|[0-9]))?)"
     R"(|(?:secret|password|token|api[_-]?key)[_-]?(?:value|string|binary)|(?:secret|password)[_-]?(?:text|data))"
-    R"(|passphrase|_csrf|[_.-]pass|(?-i:[a-z]Pass)|secret[_.-]?key[_.-]?base)"
+    R"(|passphrase|passcode|_csrf|[_.-]pass|(?-i:[a-z]Pass)|secret[_.-]?key[_.-]?base)"
     R"(|secret|(?:api|secret|private|access|account|encryption|subscription)[_.-]?key|[_.-]token|(?-i:[a-z]Token))"
     R"(|(?:access|refresh|auth|id|session|api|csrf|csrfmiddleware|xsrf|bearer|private|security|deploy|vault)token))";
 

@@ -123,8 +123,10 @@ void TableStore::maintain(int64_t now_ns) {
     if (lost_before_ns_ < expired_before_ns) lost_before_ns_ = INT64_MIN;
     const int64_t hot_age_ns = ns_of_ms(std::min(HOT_BATCH_AGE_MS_MAX, options_.retention_ms));
     const std::lock_guard lock(mutex_);
+    if (restarted_ns_ < expired_before_ns) restarted_ns_ = INT64_MIN;
     for (const std::unique_ptr<Table>& target : tables_) {
         if (!target) continue;
+        if (target->last_loss_ns < expired_before_ns) target->last_loss_ns = INT64_MIN;
         if (target->hot) {
             // The second test holds for an empty batch, and after the clock was set back.
             const int64_t min_ns = target->hot->extent().min_ns;
@@ -161,8 +163,7 @@ TableScan TableStore::scan(table::TableId id, TableQuery query) const {
 TableStatistics TableStore::statistics(table::TableId id) const {
     const std::lock_guard lock(mutex_);
     const Table* source = find(id);
-    const int64_t restarted_ns = captured_since_ns_ < options_.started_ns ? *options_.started_ns : INT64_MIN;
-    if (source == nullptr) return {.complete_since_ns = captured_since_ns_, .restarted_ns = restarted_ns};
+    if (source == nullptr) return {.complete_since_ns = captured_since_ns_, .restarted_ns = restarted_ns_};
     TableStatistics out{
         .rows = source->next_row - source->evicted_rows - source->expired_rows,
         .bytes = source->bytes(),
@@ -175,7 +176,7 @@ TableStatistics TableStore::statistics(table::TableId id) const {
                                       source->deleted_until_ns),
         .last_evicted_ns = source->last_evicted_ns,
         .last_loss_ns = source->last_loss_ns,
-        .restarted_ns = restarted_ns};
+        .restarted_ns = restarted_ns_};
     int64_t oldest_ns = source->hot ? source->hot->extent().min_ns : INT64_MAX;
     for (const NumberedBatch& sealed : source->sealed)
         oldest_ns = std::min(oldest_ns, sealed.batch->extent.min_ns);
@@ -214,6 +215,7 @@ uint64_t TableStore::restore(table::TableId id, std::shared_ptr<const SealedBatc
     close_hot_batch(target);
     for (std::optional<int64_t>* since_ns : {&target.restored_since_ns, &captured_since_ns_})
         *since_ns = std::min(since_ns->value_or(INT64_MAX), batch->extent.min_ns);
+    restarted_ns_ = options_.started_ns.value_or(INT64_MIN);
     const uint64_t first_row = target.next_row;
     target.next_row += batch->extent.rows;
     add_sealed(target, {first_row, std::move(batch)});

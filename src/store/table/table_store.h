@@ -90,6 +90,7 @@ class TableStore : public table::RowSink {
     mutable std::mutex mutex_;                    // guards everything below
     std::vector<std::unique_ptr<Table>> tables_;  // by ID; null before the first row
     uint64_t bytes_ = 0;
+    int64_t restarted_ns_ = INT64_MIN;                                // while there are restored rows
     std::optional<int64_t> captured_since_ns_ = options_.started_ns;  // or the oldest restored row
 };
 

@@ -89,6 +89,8 @@ TEST_CASE("captured rows and the metadata of their processes survive restarts") 
         CHECK(process->workload->stop_ns == exit_ns);
         next.add_exit(table::make_upid(1, run, 1), "curl");
         REQUIRE(next.flush().ok());
+        next.tables.maintain(host.clock.now_ns() + 2'000'000 * next.tables.options().retention_ms);
+        CHECK(next.tables.statistics(TableId::http_events).restarted_ns == INT64_MIN);
     }
 }
 

@@ -2,9 +2,12 @@
 #include "capture/protocol/amqp.h"
 #include "capture/protocol/cql.h"
 #include "capture/protocol/kafka.h"
+#include "capture/protocol/kafka_messages.h"
 #include "capture/protocol/mongodb.h"
 #include "capture/protocol/mux.h"
 #include "capture/protocol/nats.h"
+#include "capture/protocol/row_text.h"
+#include "codec/compress.h"
 #include "support/parser_replay.h"
 
 #include <doctest/doctest.h>
@@ -186,6 +189,42 @@ TEST_CASE("nats: a rejected operation counts as one failure, with and without ve
                   }) == 1);
         }
     }
+}
+
+TEST_CASE("kafka: a failed CreateTopics is a failure, and an undecoded response has an unknown status") {
+    const std::string response =
+        big_endian(0, 4) + big_endian(1, 4) + big_endian(1, 2) + "t" + big_endian(36, 2) + big_endian(0, 2);
+    const KafkaBody created = read_kafka_response({19, 4}, FieldReader(response));
+    CHECK((created.failed && created.is_complete));
+    CHECK_FALSE(read_kafka_response({30, 1}, FieldReader(response)).is_complete);
+}
+
+TEST_CASE("mongodb: compressed messages are decoded, with secret paths and the errors of bulkWrite") {
+    const auto one = [](const std::string& name) { return '\x10' + name + '\0' + little_endian(1, 4); };
+    uint64_t compressor = 0;
+    for (const codec::Coding coding : {codec::Coding::snappy, codec::Coding::deflate, codec::Coding::zstd}) {
+        ++compressor;
+        const auto message = [&](uint64_t response_to, const std::string& elements) {
+            const std::string plain = little_endian(0, 5) + bson_of(elements);
+            const std::string packed = codec::compress(coding, plain);
+            return little_endian(25 + packed.size(), 4) + little_endian(1, 4) + little_endian(response_to, 4) +
+                   little_endian(2012, 4) + little_endian(2013, 4) + little_endian(plain.size(), 4) +
+                   little_endian(compressor, 1) + packed;
+        };
+        ParserReplay replay(make_mongodb_parser);
+        replay.client(message(0, one("bulkWrite") + one("credentials.aws") + one("a.b")));
+        replay.server(message(1, one("nErrors") + one("ok")));
+        CHECK(replay.rows == ReplayRows{R"(bulkWrite | {"bulkWrite":1,"credentials.aws":"[token]","a.b":1} | ok: 1 | )"
+                                        R"({"nErrors":1,"ok":1} (bulkWrite failed))"});
+    }
+}
+
+TEST_CASE("the database parsers know the secret names of JSON, also in the plural") {
+    for (const char* name :
+         {"cvv", "card_cvc", "otp", "jwt", "cookie", "credential", "tokens", "api_keys", "passcode", "pass"})
+        CHECK(is_secret_name(name));
+    for (const char* name : {"total_tokens", "keys", "address", "VALUES"})
+        CHECK_FALSE(is_secret_name(name));
 }
 
 }  // namespace
