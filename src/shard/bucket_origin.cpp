@@ -31,6 +31,30 @@ std::optional<ShardState::File> BucketOrigin::find(const std::string& path) cons
     return found == checkpoint_.end() ? std::nullopt : std::optional(found->second);
 }
 
+void BucketOrigin::note_corruption(const std::string& path) {
+    std::unique_lock lock(mutex_);
+    if (!corrupt_paths_.insert(path).second) return;
+    lock.unlock();
+    log_warn("shard", "a file is corrupt in shards.bucket", {{"shard", parts_.shard}, {"file", path}});
+}
+
+bool BucketOrigin::has_intact(const std::string& path) const {
+    const std::lock_guard lock(mutex_);
+    return checkpoint_.contains(path) && !corrupt_paths_.contains(path);
+}
+
+Status BucketOrigin::replace_corrupt_objects(const std::function<Result<bool>(const ShardState::File&)>& replace) {
+    std::unique_lock lock(mutex_);
+    const std::set<std::string> paths = corrupt_paths_;
+    lock.unlock();
+    for (const std::string& path : paths) {
+        if (const std::optional<ShardState::File> file = find(path); file && !TRY(replace(*file))) continue;
+        const std::lock_guard erasing(mutex_);
+        corrupt_paths_.erase(path);
+    }
+    return {};
+}
+
 Status BucketOrigin::check_available() const {
     if (!parts_.breaker->admits(parts_.shard)) return not_downloaded();
     return {};

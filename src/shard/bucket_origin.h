@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 
 namespace belfry::shard {
 
@@ -31,6 +32,11 @@ class BucketOrigin final : public kv::Origin {
     [[nodiscard]] Status check_available() const override;
     [[nodiscard]] bool is_placeholder(const std::string& path) const override;
     [[nodiscard]] Status fetch_stub(const std::string& path) override;
+    void note_corruption(const std::string& path) override;
+    /// As `has`, unless its object is known to be corrupt: the local copy may then hold a repair.
+    [[nodiscard]] bool has_intact(const std::string& path) const;
+    /// `replace` uploads a corrupt object again, and returns whether it could.
+    [[nodiscard]] Status replace_corrupt_objects(const std::function<Result<bool>(const ShardState::File&)>& replace);
 
   private:
     [[nodiscard]] std::optional<ShardState::File> find(const std::string& path) const;
@@ -38,8 +44,9 @@ class BucketOrigin final : public kv::Origin {
     [[nodiscard]] Status fetch(const std::string& path, const Download& download);
 
     const Parts parts_;
-    mutable std::mutex mutex_;                            // guards both below
+    mutable std::mutex mutex_;                            // guards everything below
     std::map<std::string, ShardState::File> checkpoint_;  // by local path
+    std::set<std::string> corrupt_paths_;
     std::vector<std::unique_ptr<s3::Client>> idle_clients_;
 };
 

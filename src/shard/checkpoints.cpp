@@ -25,18 +25,9 @@ Result<std::string> file_identity(const std::string& path) {
     return fmt::format("{} {} {}.{}", found.st_ino, found.st_size, found.st_mtim.tv_sec, found.st_mtim.tv_nsec);
 }
 
-Result<std::string> sha256_of_file(FileSystem& files, const std::string& path) {
-    constexpr uint64_t PART_BYTES = 1 << 20;
-    const auto file = TRY(files.open(path, OpenMode::read));
-    const uint64_t size = TRY(file->size());
-    s3::Sha256 digest;
-    std::string part;
-    for (uint64_t offset = 0; offset < size; offset += part.size()) {
-        part.resize(std::min(PART_BYTES, size - offset));
-        TRY(read_exactly(*file, part.data(), part.size(), offset));
-        digest.add(part);
-    }
-    return digest.finish_hex();
+bool has_whole_object(const std::map<std::string, uint64_t>& sizes, const ShardState::File& file) {
+    const auto found = sizes.find(file.key);
+    return found != sizes.end() && found->second == file.bytes;
 }
 
 Result<std::string> sha256_of_pages(const std::string& path) {
@@ -95,8 +86,8 @@ Status Checkpoints::claim(const Claim& claim) {
     if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
     if (!found.ok()) {
         // An empty shard would delete these objects as unreferenced.
-        const std::set<std::string> keys = TRY(list_keys());
-        if (std::ranges::any_of(keys, [](const std::string& key) { return key.ends_with(".mdb"); }))
+        const ObjectSizes objects = TRY(list_objects());
+        if (std::ranges::any_of(objects, [](const auto& object) { return object.first.ends_with(".mdb"); }))
             return make_error(Code::damaged,
                               "{} is missing; restore it, or delete the shard's other objects to start empty",
                               parts_.bucket.options().url_of(prefix_ + "state"));
@@ -141,11 +132,12 @@ Status Checkpoints::relink(const std::string& name, const std::string& path) {
 // Nothing is synced, because every restore verifies the local copy.
 Status Checkpoints::restore(const std::string& target) {
     TRY(parts_.files.make_dirs(target));
-    std::set<std::string> keys;
-    if (accepts_data_loss_) keys = TRY(list_keys());
+    ObjectSizes objects;
+    if (accepts_data_loss_) objects = TRY(list_objects());
     for (const ShardState::File& file : state_.files) {
         // The store records the loss of a file that its manifest names.
-        if (accepts_data_loss_ && file.name.ends_with(".mdb") && !keys.contains(file.key) && !has_complete_copy(file))
+        if (accepts_data_loss_ && file.name.ends_with(".mdb") && !has_whole_object(objects, file) &&
+            !has_complete_copy(file))
             continue;
         const std::string path = fmt::format("{}/{}", parts_.directory, file.name);
         TRY(update_local_copy(file, path));
@@ -216,27 +208,32 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
 // Safe even if this owner has been replaced meanwhile: its successors start from the state that it has just published, and
 // write only below later epochs.
 Status Checkpoints::remove_unreferenced() {
-    std::set<std::string> keys = TRY(list_keys());
+    ObjectSizes objects = TRY(list_objects());
     Status out;
     for (const ShardState::File& file : state_.files) {
-        keys.erase(file.stub_key());
-        if (keys.erase(file.key) > 0) continue;
-        if (has_complete_copy(file))
-            TRY(put(file.key, fmt::format("{}/{}", parts_.directory, file.name)));
-        else
-            out = make_error(Code::damaged, "{} is missing; restore it, or set shards.accept_data_loss",
-                             parts_.bucket.options().url_of(prefix_ + file.key));
+        if (!has_whole_object(objects, file) && !TRY(upload_again(file)))
+            out = make_error(Code::damaged, "{} {}; restore it, or set shards.accept_data_loss",
+                             parts_.bucket.options().url_of(prefix_ + file.key),
+                             objects.contains(file.key) ? "has the wrong size" : "is missing");
+        objects.erase(file.stub_key());
+        objects.erase(file.key);
     }
-    for (const std::string& key : keys)
+    for (const auto& [key, bytes] : objects)
         if (const auto epoch = parse_uint(key.substr(0, key.find('/'))); epoch && *epoch <= state_.epoch)
             TRY(parts_.bucket.remove(prefix_ + key));
     return out;
 }
 
-Result<std::set<std::string>> Checkpoints::list_keys() {
-    std::set<std::string> out;
-    TRY(parts_.bucket.list(prefix_,
-                           [&](const s3::ListedObject& object) { out.insert(object.key.substr(prefix_.size())); }));
+Result<bool> Checkpoints::upload_again(const ShardState::File& file) {
+    if (!has_complete_copy(file)) return false;
+    TRY(put(file.key, fmt::format("{}/{}", parts_.directory, file.name)));
+    return true;
+}
+
+Result<Checkpoints::ObjectSizes> Checkpoints::list_objects() {
+    ObjectSizes out;
+    TRY(parts_.bucket.list(
+        prefix_, [&](const s3::ListedObject& object) { out[object.key.substr(prefix_.size())] = object.bytes; }));
     return out;
 }
 

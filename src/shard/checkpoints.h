@@ -47,8 +47,10 @@ class Checkpoints {
     /// After an eviction, so that the local copy does not keep the previous file on the disk.
     [[nodiscard]] Status relink(const std::string& name, const std::string& path);
     /// Deletes the objects that no checkpoint can refer to any more. Only directly after a successful `publish`.
-    /// A missing object is uploaded again if its local copy is complete. Otherwise the result is `damaged`.
+    /// A missing or truncated object is uploaded again if its local copy is complete. Otherwise the result is `damaged`.
     [[nodiscard]] Status remove_unreferenced();
+    /// Writes a file's object again. False if there is no complete and intact local copy.
+    [[nodiscard]] Result<bool> upload_again(const ShardState::File& file);
 
     [[nodiscard]] const ShardState& state() const { return state_; }
 
@@ -58,7 +60,8 @@ class Checkpoints {
         ShardState::File file;
     };
     [[nodiscard]] Status check_conditional_writes();
-    [[nodiscard]] Result<std::set<std::string>> list_keys();
+    using ObjectSizes = std::map<std::string, uint64_t>;  // by key
+    [[nodiscard]] Result<ObjectSizes> list_objects();
     [[nodiscard]] bool has_complete_copy(const ShardState::File& file) const;
     [[nodiscard]] Result<ShardState> read_state();
     [[nodiscard]] Status write_state(ShardState next);

@@ -10,4 +10,6 @@ namespace belfry::shard {
 [[nodiscard]] Status download_file(
     s3::Client& bucket, FileSystem& files, uint32_t shard, const ShardState::File& file, const std::string& path);
 
+[[nodiscard]] Result<std::string> sha256_of_file(FileSystem& files, const std::string& path);
+
 }  // namespace belfry::shard

@@ -28,7 +28,7 @@ CacheTrim trim_cache(FileSystem& files,
             const Result<uint64_t> bytes = files.disk_usage(file->path());
             if (!bytes.ok()) continue;  // a compaction has just removed it
             out.cached_bytes += *bytes;
-            if (!file->is_stub() && *bytes > file->stub_bytes() && origin.has(file->path()))
+            if (!file->is_stub() && *bytes > file->stub_bytes() && origin.has_intact(file->path()))
                 candidates.push_back({store, file, file->last_use(), *bytes - file->stub_bytes()});
         }
     }

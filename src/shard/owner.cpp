@@ -224,10 +224,12 @@ Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& ch
     const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot));
     if (adoption_) TRY(write_file_atomically(parts_.store.files, snapshot + "/" + adoption_->marker_name(), ""));
     TRY(checkpoints.publish(snapshot, progress.offset, now_ms, consumer.store().cached_files()));
-    consumer.store().set_checkpoint(checkpoints.state());
+    consumer.store().origin().set_checkpoint(checkpoints.state());
     record(checkpoints.state(), saved_until_ms);
     if (!pause(0)) return progress.bytes;
-    const Status removed = checkpoints.remove_unreferenced();
+    Status removed =
+        consumer.store().origin().replace_corrupt_objects(std::bind_front(&Checkpoints::upload_again, &checkpoints));
+    if (removed.ok()) removed = checkpoints.remove_unreferenced();
     if (removed.ok() || removed.error().code == Code::damaged) {
         const std::lock_guard lock(mutex_);
         missing_object_ = removed.ok() ? "" : removed.error().message;
@@ -274,14 +276,16 @@ ShardReport ShardOwner::report() const {
     out.is_open = !progress.has_failed;
     out.offset = progress.offset;
     out.cached_bytes = cached_bytes_;
-    out.lag_ms = parts_.store.clock.now_ms() - consumer_->store().watermark_ms();
+    const int64_t watermark_ms = consumer_->store().watermark_ms();
+    out.lag_ms = parts_.store.clock.now_ms() - watermark_ms;
     if (!progress.error.empty()) out.error = progress.error;
     if (out.error.empty()) out.error = missing_object_;
     if (out.error.empty()) out.error = storage_error_;
     if (out.error.empty() && parts_.breaker->has_timed_out(shard_))
         out.error = "downloads from shards.bucket time out; see the server log";
     for (const forward::DestinationStatus& destination : consumer_->store().destinations()) {
-        out.destinations.push_back({destination.consumer, destination.progress_ms, destination.has_recent_loss});
+        out.destinations.push_back(
+            {destination.consumer, std::min(destination.progress_ms, watermark_ms), destination.has_recent_loss});
         if (!destination.trouble.empty())
             out.error +=
                 fmt::format("{}{}: {}", out.error.empty() ? "" : "; ", destination.consumer, destination.trouble);

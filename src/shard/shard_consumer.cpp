@@ -15,6 +15,11 @@ constexpr int CONSUME_POLL_MS = 200;
 // A request leaves only a small record in each shard, and every write wakes two more threads.
 constexpr int CONSUME_LINGER_MS = 50;
 constexpr size_t CONSUME_BATCH_BYTES = 512 << 10;
+constexpr int64_t SHARED_WRITE_MS_MAX = 1'000;  // records that are written as one get the time of the first
+
+int64_t time_of(const kafka::ExternalMessage& message) {
+    return rd_kafka_message_timestamp(message.get(), nullptr);
+}
 
 std::string_view payload_of(const rd_kafka_message_t& message) {
     return {static_cast<const char*>(message.payload), message.len};
@@ -141,10 +146,12 @@ Status ShardConsumer::apply_all(std::span<const kafka::ExternalMessage> messages
     for (const kafka::ExternalMessage& message : messages)
         payloads.push_back(payload_of(*message));
     const ShardStore::LastRecord& last = store_->last_record();
-    for (size_t done = 0; done < messages.size() && !is_stopping_;) {
+    for (size_t done = 0, end = 0; done < messages.size() && !is_stopping_;) {
         if (messages[done]->offset == last.offset && hash64(payloads[done]) != last.hash)
             return make_error(Code::not_found, "the offset has another record");
-        const Result<size_t> applied = apply(messages.subspan(done), std::span(payloads).subspan(done));
+        while (end < messages.size() && time_of(messages[end]) - time_of(messages[done]) < SHARED_WRITE_MS_MAX)
+            ++end;
+        const Result<size_t> applied = apply(messages.subspan(done), std::span(payloads).subspan(done, end - done));
         if (applied.ok()) {
             done += *applied;
             continue;
@@ -162,7 +169,7 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     const std::lock_guard applying(apply_mutex_);
     ShardStore::LastRecord& last = store_->last_record();
     if (store_->is_replaying() && messages[0]->offset >= derived_offset_) store_->end_replay();
-    store_->advance_watermark(rd_kafka_message_timestamp(messages[0].get(), nullptr));
+    store_->advance_watermark(time_of(messages[0]));
     Result<size_t> applied = messages[0]->offset == last.offset ? Result<size_t>(size_t{1}) : store_->apply(payloads);
     if (!applied.ok()) {
         if (may_pass(applied.error().code) || !parts_.config.accept_data_loss) return applied;
@@ -173,7 +180,7 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     uint64_t bytes = 0;
     for (const kafka::ExternalMessage& message : messages.first(count)) {
         last.offset = message->offset;
-        last.newest_ms = std::max(last.newest_ms, rd_kafka_message_timestamp(message.get(), nullptr));
+        last.newest_ms = std::max(last.newest_ms, time_of(message));
         bytes += message->len;
     }
     last.hash = hash64(payloads[count - 1]);

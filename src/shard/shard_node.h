@@ -82,7 +82,7 @@ class ShardNode {
     /// Stays true in an outage of Kafka or the bucket, which affects all nodes alike.
     [[nodiscard]] bool is_writable() const { return topic_->check_writable().ok(); }
 
-    /// Whether the metric is one that the shards derive from spans or lines, and a shard is unavailable or behind.
+    /// Whether ingestion is blocked, or the shards derive the metric from spans or lines and one is unavailable or behind.
     [[nodiscard]] bool is_incomplete(std::string_view metric) const;
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
@@ -93,6 +93,7 @@ class ShardNode {
 
     ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic, std::unique_ptr<FetchClient> fetcher);
     void redirect_data_path();
+    void track_blocked_ingestion();
     [[nodiscard]] Result<forward::Destinations> destinations();
     [[nodiscard]] s3::Client connect_to_bucket() const;
     /// Before the node joins the group.
@@ -125,6 +126,8 @@ class ShardNode {
     std::optional<int64_t> partitioned_since_ms_;            // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
+    std::atomic<int64_t> recovered_from_ms_{0};         // likewise, after ingestion was blocked
+    std::optional<int64_t> blocked_since_ms_;           // of `tick_report`
 
     std::mutex adopt_mutex_;       // keeps the stages in order
     std::mutex assignment_mutex_;  // held while an assignment is applied; guards the next

@@ -28,6 +28,23 @@ constexpr size_t RESERVED_ROWS_MAX = 16'384;
 
 LogLimiter rejected_samples_log;
 
+/// Gives the records of a shard's WAL the time at which Kafka received them, also in a replay.
+class WatermarkClock final : public Clock {
+  public:
+    /// Both outlive this.
+    WatermarkClock(const Clock& clock, const std::atomic<int64_t>& watermark_ms)
+        : clock_(clock), watermark_ms_(watermark_ms) {}
+    [[nodiscard]] int64_t now_ns() const override {
+        return watermark_ms_ > 0 ? watermark_ms_ * 1'000'000 : clock_.now_ns();
+    }
+    [[nodiscard]] int64_t monotonic_ns() const override { return clock_.monotonic_ns(); }
+    [[nodiscard]] int64_t settled_ms() const override { return clock_.settled_ms(); }
+
+  private:
+    const Clock& clock_;
+    const std::atomic<int64_t>& watermark_ms_;
+};
+
 bool deletes_data(const RecordView& record) {
     if (record.kind == RecordKind::logs) return codec::decode_if_log_deletion(record.payload).has_value();
     if (record.kind == RecordKind::spans) return codec::is_span_deletion(record.payload);
@@ -93,7 +110,8 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     journal::JournalConfig journal = parts.config.journal;
     journal.directory = out->layout_.wal();
     auto log = TRY(journal::SegmentLog::open(parts.files, parts.clock, std::move(journal)));
-    auto wal = TRY(queue::Queue::open(std::move(log), parts.clock, parts.config.queue));
+    out->wal_clock_ = std::make_unique<WatermarkClock>(parts.clock, out->watermark_ms_);
+    auto wal = TRY(queue::Queue::open(std::move(log), *out->wal_clock_, parts.config.queue));
     TRY(ForwardBacklog(parts.files, *wal, out->layout_.forward()).replay());
     // Several shards count the same service, so each needs series of its own.
     const auto label_derived = [shard, &self = *out, select = parts.select_derived](const ingest::MetricSink& sink) {
@@ -157,8 +175,7 @@ ShardStore::~ShardStore() {
 }
 
 Status ShardStore::append(queue::Topic topic, std::string_view payload) {
-    queue::Append record{
-        .topic = static_cast<uint32_t>(topic), .payload = std::string(payload), .time_ms = watermark_ms_};
+    queue::Append record{.topic = static_cast<uint32_t>(topic), .payload = std::string(payload)};
     TRY(TRY(path_->wal().append(std::move(record))).wait());
     return {};
 }

@@ -69,8 +69,7 @@ class ShardStore {
 
     /// Before the last checkpoint, so that the next owner sends nothing twice.
     void stop_forwarding() const { forwarder_->stop(); }
-    /// Makes the new files of a checkpoint evictable.
-    void set_checkpoint(const ShardState& state) const { origin_->set_checkpoint(state); }
+    [[nodiscard]] BucketOrigin& origin() const { return *origin_; }
     [[nodiscard]] Checkpoints::CachedFiles cached_files() const;
     /// Returns the size of the cache afterwards.
     [[nodiscard]] Result<uint64_t> trim_cache(uint64_t bytes_max, Checkpoints& checkpoints) const;
@@ -99,6 +98,7 @@ class ShardStore {
     bool has_applied_ = false;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     std::atomic<int64_t> watermark_ms_{0};
+    std::unique_ptr<Clock> wal_clock_;
     std::atomic<bool> is_replaying_{true};
     DerivedBacklog derived_backlog_;
     RecentPieces recent_logs_;

@@ -14,6 +14,7 @@ namespace belfry::shard {
 namespace {
 
 constexpr std::string_view DERIVED_RECEIVER = "shards";
+constexpr double BLOCKING_RETENTION_RATIO = 0.5;
 
 bool is_log_record(const queue::Append& record) {
     return record.topic == static_cast<uint32_t>(queue::Topic::logs);
@@ -37,9 +38,15 @@ Status ShardWriter::check_checkpoint_age(double retention_ratio) const {
         format_duration_ms(retention_ms));
 }
 
+bool ShardWriter::is_blocked() const {
+    const Result<ShardTopic::Facts> topic = parts_.topic.facts();
+    return !topic.ok() || !topic->unwritable_partitions.empty() || !parts_.topic.problem().empty() ||
+           !parts_.topic.check_writable().ok() || !check_checkpoint_age(BLOCKING_RETENTION_RATIO).ok();
+}
+
 Status ShardWriter::produce(Pieces pieces) {
     if (pieces.empty()) return {};
-    TRY(check_checkpoint_age(0.5));
+    TRY(check_checkpoint_age(BLOCKING_RETENTION_RATIO));
     return parts_.topic.produce(std::move(pieces));
 }
 

@@ -38,6 +38,9 @@ class ShardWriter {
     /// An error while a shard has gone without a checkpoint for this fraction of the topic's retention.
     [[nodiscard]] Status check_checkpoint_age(double retention_ratio) const;
 
+    /// Whether writes fail for a lasting reason.
+    [[nodiscard]] bool is_blocked() const;
+
   private:
     [[nodiscard]] Status produce(Pieces pieces);
     [[nodiscard]] Result<Pieces> pieces_of(const queue::Append& record) const;

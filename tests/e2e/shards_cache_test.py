@@ -128,7 +128,10 @@ def test_missing_and_corrupt_objects_are_reported():
         intact = objects.pop(key)
         wait("the object is named", lambda: key + " is missing" in status_text(server))
         check(read_lines()[0] == 503, "no lines are omitted silently")
-        objects[key] = intact
+        objects[key] = intact[:100_000]
+        wait("the truncation is reported", lambda: key + " has the wrong size" in status_text(server))
+        objects[key] = intact[:150_000] + bytes([intact[150_000] ^ 1]) + intact[150_001:]
+        wait("the repair reaches the bucket", lambda: read_lines() and objects[key] == intact)
         wait("the restored object is found", lambda: not status_text(server))
         objects[key] = intact[:100_000] + bytes(100_000) + intact[200_000:]
         wait("the corruption is reported", lambda: read_lines() and "corrupt or lost" in status_text(server))

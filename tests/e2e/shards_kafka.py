@@ -225,7 +225,7 @@ def main(weed, jars, rounds=20, only=""):
         "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
         "partition": shards_partition.check_an_isolated_node_hands_its_shards_to_the_majority,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
-        "Kafka outage": shards_outages.check_a_minute_without_kafka,
+        "Kafka outage": shards_outages.check_minutes_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
         "releases": shards_adoption_test.check_a_cluster_adopts_every_release,

@@ -10,17 +10,23 @@ from shards_rig import NumberedLoad, shard_status, wait_for_balance, wait_for_ch
 from shards_test import restart_without_shard_files, write_now
 
 
-def check_a_minute_without_kafka(backends):
+def check_minutes_without_kafka(backends):
     with backends.cluster() as cluster:
         load = NumberedLoad(cluster)
         load.advance()
+        leader = cluster.leader()
+        definition = {"name": "held", "expression": "max(temp, deterministic) > 0"}
+        alarms_test.call(leader, "POST", alarms_test.DEFINITIONS, definition, 201)
+        states = lambda: [alarm["state"] for alarm in alarms_test.alarms(leader)]
+        wait("the alarm", lambda: (alarms_test.put(leader, "temp", 1), states())[1] == ["ALARM"])
         before_mb = [node.memory_mb() for node in cluster.nodes]
         backends.kafka.send_signal(signal.SIGSTOP)
         try:
-            end = time.monotonic() + 60
+            end = time.monotonic() + 160  # two periods of the alarm, and its delay
             while time.monotonic() < end:
                 check([write_now(node) for node in cluster.nodes] == [503] * 3, "writes are rejected")
             check(all(node.memory_mb() < mb + 30 for node, mb in zip(cluster.nodes, before_mb)), "memory is flat")
+            check(states() == ["ALARM"], states())
         finally:
             backends.kafka.send_signal(signal.SIGCONT)
         for node in cluster.nodes:

@@ -141,13 +141,17 @@ def test_the_shards_send_their_backlogs_in_step():
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
             url = f"http://127.0.0.1:{destination.server_port}"
             print(f"remote_write: [{{url: '{url}', queue_config: {{max_samples_per_send: 1}}}}]", file=file, flush=True)
-            with backends.cluster(env={"BELFRY_FORWARD__FILE": file.name}, forward_lead_max="1s") as cluster:
+            with backends.cluster(
+                env={"BELFRY_FORWARD__FILE": file.name}, forward_lead_max="1s", checkpoint_interval="1h"
+            ) as cluster:
                 node = cluster.nodes[0]
                 for name in names:
                     samples = [(time.time_ns() // 10**6, 1)]
                     check(node.write([({"__name__": name, "n": str(n)}, samples) for n in range(30)])[0] == 204, name)
                     wait("all shards have the samples", lambda: len(node.query(name)) == 30)
                     time.sleep(1.1)  # more than the lead
+                cluster.nodes[1].kill()  # its shards replay Kafka
+                wait_for_balance(cluster)
                 is_up.set()
                 wait("the backlog", lambda: len(rounds) >= 90, 120)
                 check(rounds == sorted(rounds), rounds)

@@ -191,4 +191,20 @@ TEST_CASE_FIXTURE(CachedLogs, "a takeover defers the indexes, which survive a ch
     model.check(*next.store);
 }
 
+TEST_CASE("a takeover repairs a flipped bit in an uncompacted file") {
+    CachedLogs logs;
+    logs.model.write(NOW_MS);
+    logs.model.replay(*logs.node.store);
+    logs.node.checkpoint();
+    const auto& files = logs.node.checkpoints.state().files;
+    const auto file = std::ranges::find_if(files, [](const auto& one) { return one.name.starts_with("seal-"); });
+    REQUIRE(file != files.end());
+    const std::string key = shard::bucket_prefix(0) + file->key;
+    std::string bytes = logs.node.client.read(key, file->bytes).value().content;
+    bytes[bytes.size() / 2] ^= 1;
+    REQUIRE(logs.node.client.put(key, bytes).ok());
+    const CachedStore<store::LogStore> next(logs.bucket);
+    logs.model.check(*next.store);
+}
+
 }  // namespace belfry::file_cache_test

@@ -66,9 +66,11 @@ Status CachedFile::fetch_pages(uint64_t first, uint64_t end) {
     const std::string bytes = TRY(origin_.read(path_, first * PAGE_BYTES, (end - first) * PAGE_BYTES));
     fetched_pages_ += end - first;
     for (uint64_t page = first; page < end; ++page) {
-        if (!bytes.empty() && !check_page(page))
+        if (!bytes.empty() && !check_page(page)) {
             TRY(write_all(*file_, std::string_view(bytes).substr((page - first) * PAGE_BYTES, PAGE_BYTES),
                           page * PAGE_BYTES));
+            if (!check_page(page)) origin_.note_corruption(path_);
+        }
         is_present_[page] = true;
     }
     return {};

@@ -28,6 +28,8 @@ class Origin {
     [[nodiscard]] virtual bool is_placeholder(const std::string& path) const = 0;
     /// Replaces a placeholder with a file that can be opened. Errors are as for `read`.
     [[nodiscard]] virtual Status fetch_stub(const std::string& path) = 0;
+    /// A page that `read` has returned does not match its checksum.
+    virtual void note_corruption(const std::string& path) = 0;
 };
 
 /// While this exists, its thread's reads of missing pages fail with `try_again` instead of waiting for the origin.

@@ -67,7 +67,7 @@ export default function NodesPage() {
           x.cluster ? (
             <List n={x} may={admin} onAsk={(node, what) => setAsked({ node, what })} />
           ) : (
-            <Alone />
+            <Alone sharded={!!shards?.enabled} />
           )
         }
       </Panel>
@@ -80,12 +80,12 @@ export default function NodesPage() {
   );
 }
 
-const Alone = () => (
+const Alone = ({ sharded }: { sharded: boolean }) => (
   <section class="panel">
     <Empty icon="nodes" title="Single node">
-      For high availability, run three nodes: data is replicated, and the cluster tolerates the
-      failure of any one node. Start this server with a secret file, copy the file to two other
-      hosts, and join them:
+      For high availability, run three nodes: data is {sharded ? 'sharded' : 'replicated'}, and the
+      cluster tolerates the failure of any one node. Start this server with a secret file, copy the
+      file{sharded && ' and the [shards] section'} to two other hosts, and join them:
     </Empty>
     <div class="pbox">
       <Copyable
