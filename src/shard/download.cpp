@@ -1,5 +1,6 @@
 #include "shard/download.h"
 
+#include "base/log.h"
 #include "datapath/snapshot_files.h"
 #include "s3/digest.h"
 #include "shard/stats.h"
@@ -61,6 +62,7 @@ Status download_file(
                 download_object(bucket, files, bucket_prefix(shard) + file.stub_key(), file.stub_sha256, stub);
             if (fetched.ok()) return kv::expand_stub(stub, temporary);
             if (may_pass(fetched.error().code)) return fetched;
+            log_warn("shard", "downloading a whole file instead of its stub", {{"error", fetched.error().message}});
         }
         return download_object(bucket, files, bucket_prefix(shard) + file.key, file.sha256, temporary);
     };

@@ -4,6 +4,7 @@
 #include "datapath/data_path.h"
 #include "query/context.h"
 #include "shard/directory.h"
+#include "shard/ingestion_gap.h"
 #include "shard/shard_state.h"
 #include "shard/wire.h"
 
@@ -113,6 +114,7 @@ struct ShardReader {
     const Clock& clock;
     const ShardDirectory& directory;
     ReadExchange& exchange;
+    const IngestionGap& ingestion_gap;
     cluster::NodeId self = 0;
     uint32_t shard_count = 0;
     bool pushdown = true;
@@ -122,7 +124,7 @@ struct ShardReader {
     std::function<uint32_t()> earlier_data;
 
     /// One stream for `earlier_data`, then one for each shard, or for `only`. They contain all that was acknowledged before the
-    /// query began. If Kafka cannot confirm that, the query gets a warning, or fails if it cannot carry one.
+    /// query began. If Kafka cannot confirm that, or during an ingestion gap, the query gets a warning, or fails if it cannot carry one.
     [[nodiscard]] Result<ShardStreams> open(query::Context& context,
                                             ReadKind kind,
                                             const std::string& arguments,

@@ -158,6 +158,7 @@ ShardNode::ShardNode(Parts parts,
       reader_{parts_.clock,
               directory_,
               exchange_,
+              ingestion_gap_,
               self_,
               shard_config_.shards.count,
               shard_config_.shards.pushdown,
@@ -269,7 +270,9 @@ void ShardNode::tick_topic() {
     if (may_join.ok()) topic_->set_verified();
     lock.lock();
     if (!may_join.ok()) {
-        join_error_ = may_join.error().message;
+        const bool is_new = std::exchange(join_error_, may_join.error().message) != may_join.error().message;
+        lock.unlock();
+        if (is_new) log_warn("shard", "this node takes no shards; retrying", {{"error", may_join.error().message}});
         return;
     }
     auto joined = ShardGroup::join(shard_config_.shards, instance_prefix() + std::to_string(self_),
@@ -414,7 +417,7 @@ void ShardNode::tick_report() {
             if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
     }
     directory_.update(self_, std::move(report));
-    track_blocked_ingestion();
+    ingestion_gap_.update(writer_.is_blocked(), parts_.clock.monotonic_ms());
     std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
     const bool is_behind = std::ranges::any_of(shards, [this](uint32_t shard) {
         const auto owner = directory_.find(shard);
@@ -431,21 +434,9 @@ void ShardNode::tick_report() {
     })));
 }
 
-// Senders need time to resume, and a period without samples is evaluated only after its delay.
-void ShardNode::track_blocked_ingestion() {
-    constexpr int64_t RECOVERY_MS_MAX = 180'000;
-    const int64_t now_ms = parts_.clock.monotonic_ms();
-    if (writer_.is_blocked()) {
-        blocked_since_ms_ = blocked_since_ms_.value_or(now_ms);
-        recovered_from_ms_ = INT64_MAX;
-    } else if (const std::optional<int64_t> since_ms = std::exchange(blocked_since_ms_, std::nullopt)) {
-        recovered_from_ms_ = now_ms + std::min(2 * (now_ms - *since_ms), RECOVERY_MS_MAX);
-    }
-}
-
 bool ShardNode::is_incomplete(std::string_view metric) const {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    return now_ms < recovered_from_ms_ || (is_derived_metric(metric) && now_ms < complete_from_ms_);
+    return ingestion_gap_.is_open(now_ms) || (is_derived_metric(metric) && now_ms < complete_from_ms_);
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {

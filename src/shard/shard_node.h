@@ -93,7 +93,6 @@ class ShardNode {
 
     ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic, std::unique_ptr<FetchClient> fetcher);
     void redirect_data_path();
-    void track_blocked_ingestion();
     [[nodiscard]] Result<forward::Destinations> destinations();
     [[nodiscard]] s3::Client connect_to_bucket() const;
     /// Before the node joins the group.
@@ -126,8 +125,7 @@ class ShardNode {
     std::optional<int64_t> partitioned_since_ms_;            // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
-    std::atomic<int64_t> recovered_from_ms_{0};         // likewise, after ingestion was blocked
-    std::optional<int64_t> blocked_since_ms_;           // of `tick_report`
+    IngestionGap ingestion_gap_;
 
     std::mutex adopt_mutex_;       // keeps the stages in order
     std::mutex assignment_mutex_;  // held while an assignment is applied; guards the next
