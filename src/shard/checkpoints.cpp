@@ -79,6 +79,20 @@ Result<bool> Checkpoints::has_other_topic(const std::string& topic_id) {
     return found.ok() && found->topic_id != topic_id;  // `claim` reports the other errors
 }
 
+Status Checkpoints::check_objects() {
+    constexpr int ATTEMPTS = 3;  // the owner's next checkpoint can remove objects meanwhile
+    for (int attempt = 1;; ++attempt) {
+        const ShardState state = TRY(read_state());
+        const ObjectSizes objects = TRY(list_objects());
+        const auto lost =
+            std::ranges::find_if(state.files, [&](const auto& file) { return !has_whole_object(objects, file); });
+        if (lost == state.files.end()) return {};
+        if (attempt == ATTEMPTS)
+            return make_error(Code::conflict, "{} is missing or truncated",
+                              parts_.bucket.options().url_of(prefix_ + lost->key));
+    }
+}
+
 Status Checkpoints::claim(const Claim& claim) {
     TRY(check_conditional_writes());
     accepts_data_loss_ = claim.accepts_data_loss;

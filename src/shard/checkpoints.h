@@ -34,6 +34,8 @@ class Checkpoints {
 
     /// Whether the bucket has a state that was written for another topic. Changes nothing.
     [[nodiscard]] Result<bool> has_other_topic(const std::string& topic_id);
+    /// Fails unless every object of the current checkpoint exists with its size. Changes nothing.
+    [[nodiscard]] Status check_objects();
     /// Takes the shard from its previous owner. It first verifies that the bucket enforces conditions.
     [[nodiscard]] Status claim(const Claim& claim);
     /// Puts the files of the claimed checkpoint into a new directory. A file that has a stub but no local copy becomes a placeholder.

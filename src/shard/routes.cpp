@@ -99,6 +99,9 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
     if (!facts.problems.empty())
         report(facts.problems.front().is_error, "The shards' Kafka topic or bucket has a problem");
+    if (facts.has_ingestion_gap)
+        out.problems.push_back(
+            {false, "Rules and query alarms are paused until up to three minutes after ingestion resumes."});
     for (const std::string& name : lossy_destinations)
         out.problems.push_back(
             {false,

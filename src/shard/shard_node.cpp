@@ -501,6 +501,10 @@ Status ShardNode::adopt(bool deletes_local_copies) {
                           "the adopted shard was not made from the local data, so that stays until its retention ends");
     const std::optional<ShardDirectory::Entry> owner = directory_.find(ADOPTED_SHARD);
     if (owner && owner->report.is_open && owner->report.error.empty() && owner->report.stored_bytes > 0) {
+        if (deletes_local_copies)
+            TRY(Checkpoints({bucket, parts_.files, ADOPTED_SHARD, ""})
+                    .check_objects()
+                    .context("the local copies were kept"));
         TRY(write_final_adoption(bucket, adoption->id).context("shards.bucket"));
         adoption->stage = wanted;
         return adoption->save(parts_.changes);
@@ -556,6 +560,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         ShardFacts& added = out.shards.emplace_back(ShardFacts{directory_.find(shard)});
         if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
     }
+    out.has_ingestion_gap = ingestion_gap_.is_open(parts_.clock.monotonic_ms());
     out.adoption = Adoption::find(parts_.catalog);
     out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
     out.has_single_replica = topic.ok() && topic->in_sync_min == 1;

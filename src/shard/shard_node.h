@@ -76,6 +76,7 @@ class ShardNode {
         ShardFacts adopted;
         std::vector<api::ProblemFacts> problems;  // may name brokers and buckets
         bool has_single_replica = false;
+        bool has_ingestion_gap = false;
     };
     /// `with_lag` asks Kafka for the end offsets.
     [[nodiscard]] Facts facts(bool with_lag) const;

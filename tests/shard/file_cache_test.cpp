@@ -207,4 +207,12 @@ TEST_CASE("a takeover repairs a flipped bit in an uncompacted file") {
     logs.model.check(*next.store);
 }
 
+TEST_CASE("any node can tell that a checkpoint has lost an object") {
+    CachedLogs logs;
+    shard::Checkpoints other({logs.node.client, logs.node.files, 0, ""});
+    CHECK(other.check_objects().ok());
+    REQUIRE(logs.node.client.remove(shard::bucket_prefix(0) + logs.node.checkpoints.state().files.back().key).ok());
+    CHECK_FALSE(other.check_objects().ok());
+}
+
 }  // namespace belfry::file_cache_test
