@@ -30,6 +30,9 @@ class Context : public Budget {
     [[nodiscard]] const std::string& tenant() const { return tenant_; }
     /// Null when no response can carry them.
     [[nodiscard]] const std::shared_ptr<Warnings>& warnings() const { return warnings_; }
+    /// Without this, a query that cannot carry a warning fails while senders catch up after an ingestion outage.
+    void accept_ingestion_gap() { accepts_ingestion_gap_ = true; }
+    [[nodiscard]] bool accepts_ingestion_gap() const { return accepts_ingestion_gap_; }
     /// Runs `work` the first time it is called for this query; other threads of the query wait for that.
     void once(const std::function<void()>& work) { std::call_once(once_, work); }
 
@@ -37,6 +40,7 @@ class Context : public Budget {
     const std::string tenant_;
     const std::shared_ptr<Warnings> warnings_;
     std::once_flag once_;
+    bool accepts_ingestion_gap_ = false;
 };
 
 }  // namespace belfry::query

@@ -231,6 +231,7 @@ Result<api::TsdbStatus> ShardedMetrics::tsdb_status(query::Context& context, siz
 }
 
 Result<model::CardinalityReport> ShardedMetrics::cardinality(query::Context& context, size_t limit) const {
+    context.accept_ingestion_gap();
     ReportMerger merger;
     for (const auto& stream : TRY(reader_.open(context, ReadKind::cardinality, ""))) {
         stream->keep_charges();

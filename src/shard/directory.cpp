@@ -16,17 +16,17 @@ void fields(auto& wire, ShardReport& v) {
 }
 
 std::string NodeReport::encode() const {
-    return to_wire(name, shards);
+    return to_wire(name, shards, is_blocked);
 }
 
 Result<NodeReport> NodeReport::decode(std::string_view bytes) {
     NodeReport out;
-    TRY(WireReader(bytes).read(out.name, out.shards));
+    TRY(WireReader(bytes).read(out.name, out.shards, out.is_blocked));
     return out;
 }
 
 ShardDirectory::ShardDirectory(const Clock& clock, uint32_t count)
-    : clock_(clock), count_(count), saved_until_ms_(count, clock.now_ms()) {}
+    : clock_(clock), saved_until_ms_(count, clock.now_ms()) {}
 
 void ShardDirectory::update(cluster::NodeId node, NodeReport report) {
     const int64_t now_ms = clock_.monotonic_ms();
@@ -53,7 +53,7 @@ std::optional<ShardDirectory::Entry> ShardDirectory::find(uint32_t shard) const 
 
 forward::SlowestProgress ShardDirectory::slowest_progress(std::string_view consumer) const {
     forward::SlowestProgress out;
-    for (uint32_t shard = 0; shard < count_; ++shard) {
+    for (uint32_t shard = 0; shard < saved_until_ms_.size(); ++shard) {
         const std::optional<Entry> owner = find(shard);
         int64_t progress_ms = forward::PROGRESS_UNKNOWN;
         if (owner && owner->report.is_open) {
@@ -66,6 +66,13 @@ forward::SlowestProgress ShardDirectory::slowest_progress(std::string_view consu
             out.time_ms = std::min(out.time_ms, progress_ms);
     }
     return out;
+}
+
+std::optional<cluster::NodeId> ShardDirectory::find_writable_node() const {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_)
+        if (!received.report.is_blocked && clock_.monotonic_ms() - received.at_ms <= EXPIRY_MS) return node;
+    return std::nullopt;
 }
 
 bool ShardDirectory::has_report_of(cluster::NodeId node) const {

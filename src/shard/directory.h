@@ -37,6 +37,7 @@ struct ShardReport {
 struct NodeReport {
     std::string name;
     std::vector<ShardReport> shards;
+    bool is_blocked = false;  // it cannot write to Kafka
 
     [[nodiscard]] std::string encode() const;
     [[nodiscard]] static Result<NodeReport> decode(std::string_view bytes);
@@ -59,6 +60,7 @@ class ShardDirectory {
     /// Of several nodes, one that has the shard open, with the highest epoch. Nothing if no running node is assigned to it.
     [[nodiscard]] std::optional<Entry> find(uint32_t shard) const;
     [[nodiscard]] forward::SlowestProgress slowest_progress(std::string_view consumer) const;
+    [[nodiscard]] std::optional<cluster::NodeId> find_writable_node() const;
     /// One that has not expired.
     [[nodiscard]] bool has_report_of(cluster::NodeId node) const;
     /// The shard with the earliest known `saved_until_ms`, and that time. A shard that nobody has reported counts from startup.
@@ -73,7 +75,6 @@ class ShardDirectory {
         int64_t at_ms = 0;  // monotonic
     };
     const Clock& clock_;
-    const uint32_t count_;
     mutable std::mutex mutex_;  // guards both below
     std::map<cluster::NodeId, Received> nodes_;
     std::vector<int64_t> saved_until_ms_;  // by shard

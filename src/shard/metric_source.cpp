@@ -352,6 +352,7 @@ Result<api::MetricList> ShardedMetrics::list(query::Context& context, std::strin
 
 Status ShardedMetrics::compact() const {
     query::Context context(model::DEFAULT_TENANT, {.wall_ms_max = 0}, reader_.clock);
+    context.accept_ingestion_gap();
     (void)TRY(reader_.collect<std::string>(context, ReadKind::compaction, ""));
     return {};
 }

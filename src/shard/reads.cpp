@@ -89,8 +89,7 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
         if (!context.warnings() || !context.warnings()->add("the result may be stale: " + ends.error().message))
             return ends.take_error();
         ends = std::vector<int64_t>(shard_count, 0);
-    } else if (kind != ReadKind::new_lines && kind != ReadKind::compaction && kind != ReadKind::cardinality &&
-               kind != ReadKind::label_pairs && ingestion_gap.is_open(clock.monotonic_ms())) {
+    } else if (!context.accepts_ingestion_gap() && ingestion_gap.is_open()) {
         const std::string text =
             "recent data may be missing: ingestion into the shards was blocked in the last minutes";
         if (!context.warnings() || !context.warnings()->add(text)) return Error(Code::try_again, text);

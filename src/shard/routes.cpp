@@ -101,7 +101,7 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(facts.problems.front().is_error, "The shards' Kafka topic or bucket has a problem");
     if (facts.has_ingestion_gap)
         out.problems.push_back(
-            {false, "Rules and query alarms are paused until up to three minutes after ingestion resumes."});
+            {false, "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data."});
     for (const std::string& name : lossy_destinations)
         out.problems.push_back(
             {false,

@@ -237,6 +237,7 @@ Status ShardNode::check_bucket() const {
 void ShardNode::tick_topic() {
     if (parts_.clock.monotonic_ms() < next_topic_check_ms_) return;
     const bool is_usable = topic_->refresh();
+    step_down_while_blocked();
     if (!topic_->facts().ok()) return;
     if (const std::unique_lock assigning(assignment_mutex_, std::try_to_lock);
         assigning && is_usable && std::exchange(is_release_deferred_, false)) {
@@ -310,6 +311,17 @@ void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usabl
     if (suspends && !group.is_suspended())
         log_warn("shard", "leaving the consumer group until the leader is reachable", {{"node", parts_.name}});
     group.set_suspended(suspends);
+}
+
+// A leader without Kafka would stop all scraping, rules and alarms.
+void ShardNode::step_down_while_blocked() {
+    const bool is_stuck = parts_.links != nullptr && parts_.leader() == self_ && writer_.is_blocked();
+    const std::optional<cluster::NodeId> next = is_stuck ? directory_.find_writable_node() : std::nullopt;
+    if (!next) return blocked_alone_since_ms_.reset();
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    blocked_alone_since_ms_ = blocked_alone_since_ms_.value_or(now_ms);
+    if (now_ms - *blocked_alone_since_ms_ < IngestionGap::OUTAGE_MS_MIN || !parts_.move_leadership(*next).ok()) return;
+    log_warn("shard", "transferred leadership, because this node cannot write to the shards", {{"node", *next}});
 }
 
 // Lost shards stay open until the next assignment, so that queries work while Kafka is down. The bucket fences them.
@@ -397,7 +409,7 @@ void ShardNode::stop() {
 
 void ShardNode::tick_report() {
     const std::lock_guard reporting(report_mutex_);
-    NodeReport report{.name = parts_.name};
+    NodeReport report{.name = parts_.name, .is_blocked = writer_.is_blocked()};
     {
         const std::lock_guard lock(mutex_);
         for (const auto& [shard, owner] : owners_)
@@ -416,8 +428,8 @@ void ShardNode::tick_report() {
         for (const cluster::LinkState& peer : parts_.links->states())
             if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
     }
+    ingestion_gap_.update(report.is_blocked);
     directory_.update(self_, std::move(report));
-    ingestion_gap_.update(writer_.is_blocked(), parts_.clock.monotonic_ms());
     std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
     const bool is_behind = std::ranges::any_of(shards, [this](uint32_t shard) {
         const auto owner = directory_.find(shard);
@@ -436,7 +448,7 @@ void ShardNode::tick_report() {
 
 bool ShardNode::is_incomplete(std::string_view metric) const {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    return ingestion_gap_.is_open(now_ms) || (is_derived_metric(metric) && now_ms < complete_from_ms_);
+    return is_data_missing() || (is_derived_metric(metric) && now_ms < complete_from_ms_);
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {
@@ -560,7 +572,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         ShardFacts& added = out.shards.emplace_back(ShardFacts{directory_.find(shard)});
         if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
     }
-    out.has_ingestion_gap = ingestion_gap_.is_open(parts_.clock.monotonic_ms());
+    out.has_ingestion_gap = is_data_missing();
     out.adoption = Adoption::find(parts_.catalog);
     out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
     out.has_single_replica = topic.ok() && topic->in_sync_min == 1;

@@ -35,6 +35,7 @@ class ShardNode {
         cluster::Links* links = nullptr;  // null on a single node
         /// The cluster's leader as this node knows it, or 0. Used only with `links`.
         std::function<cluster::NodeId()> leader;
+        std::function<Status(cluster::NodeId to)> move_leadership;
     };
     /// Checks the configuration. Kafka and the bucket may be down; the status then says so.
     [[nodiscard]] static Result<std::unique_ptr<ShardNode>> open(Parts parts);
@@ -83,7 +84,9 @@ class ShardNode {
     /// Stays true in an outage of Kafka or the bucket, which affects all nodes alike.
     [[nodiscard]] bool is_writable() const { return topic_->check_writable().ok(); }
 
-    /// Whether ingestion is blocked, or the shards derive the metric from spans or lines and one is unavailable or behind.
+    /// During an ingestion gap, and until the recording rules have run again.
+    [[nodiscard]] bool is_data_missing() const { return ingestion_gap_.is_open(2 * parts_.config.rules.interval_ms); }
+    /// Whether data is missing, or the shards derive the metric from spans or lines and one is unavailable or behind.
     [[nodiscard]] bool is_incomplete(std::string_view metric) const;
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
@@ -100,6 +103,7 @@ class ShardNode {
     [[nodiscard]] Status check_bucket() const;
     [[nodiscard]] std::string instance_prefix() const;
     void suspend_while_partitioned(ShardGroup& group, bool is_topic_usable);
+    void step_down_while_blocked();
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();
@@ -124,9 +128,10 @@ class ShardNode {
     int64_t next_topic_check_ms_ = 0;                        // of `tick_topic`; monotonic
     int64_t join_deadline_ms_ = 0;                           // likewise
     std::optional<int64_t> partitioned_since_ms_;            // likewise
+    std::optional<int64_t> blocked_alone_since_ms_;          // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
-    IngestionGap ingestion_gap_;
+    IngestionGap ingestion_gap_{parts_.files, parts_.clock, parts_.directory + "/ingestion-gap"};
 
     std::mutex adopt_mutex_;       // keeps the stages in order
     std::mutex assignment_mutex_;  // held while an assignment is applied; guards the next

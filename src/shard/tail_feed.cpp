@@ -75,6 +75,7 @@ Status TailFeed::fetch(const std::string& tenant,
                        const std::vector<model::Matchers>& selectors,
                        std::vector<uint64_t>& offsets) {
     query::Context context(tenant, {.wall_ms_max = TAIL_POLL_MS_MAX}, reader_.clock);
+    context.accept_ingestion_gap();
     Status out;
     for (const auto& stream : TRY(reader_.open(context, ReadKind::new_lines, to_wire(selectors, offsets)))) {
         if (predates_sharding(stream->shard())) continue;

@@ -28,7 +28,7 @@ import shards_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
 from fake_bucket import BUCKET
-from harness import Server, check
+from harness import Failure, Server, check
 from logs_test import lines_of, push
 from s3_seaweedfs import seaweedfs
 from shards_rig import (
@@ -198,7 +198,9 @@ def check_recovery_from_an_empty_broker(backends, jars):
             node.process.send_signal(signal.SIGCONT)
         tool = ["java", "-cp", jars + "/*", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"]
         tool += ["--bootstrap-server", backends.brokers, "--describe", "--group", backends.topic, "--state"]
-        wait("an empty assignment", lambda: b"Stable" in subprocess.run(tool, capture_output=True).stdout)
+        # Clients that rejoin before they learn of the missing topic get an empty assignment. The others do not rejoin.
+        with contextlib.suppress(Failure):
+            wait("an empty assignment", lambda: b"Stable" in subprocess.run(tool, capture_output=True).stdout, 40)
         wait("the shards stay open", lambda: all(s["state"] == "serving" for s in shard_status(server)["shards"]))
         restart_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
         wait_for_balance(cluster)
@@ -224,6 +226,7 @@ def main(weed, jars, rounds=20, only=""):
         "ignored conditions": shards_checkpoint_faults.check_a_bucket_that_ignores_conditions_is_refused,
         "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
         "partition": shards_partition.check_an_isolated_node_hands_its_shards_to_the_majority,
+        "leader without Kafka": shards_partition.check_a_leader_without_kafka_steps_down,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "Kafka outage": shards_outages.check_minutes_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,

@@ -6,7 +6,7 @@ import alarms_test
 from cluster_test import wait
 from harness import check
 from notify_test import Hook
-from shards_rig import NumberedLoad, shard_status, wait_for_balance, wait_for_checkpoints
+from shards_rig import NumberedLoad, restart_all, shard_status, wait_for_balance, wait_for_checkpoints
 from shards_test import restart_without_shard_files, write_now
 
 
@@ -38,6 +38,9 @@ def check_minutes_without_kafka(backends):
         time.sleep(20)  # the members rejoin one after the other
         wait_for_balance(cluster)
         check(states() == ["ALARM"] * 2, states())
+        restart_all(cluster)
+        wait_for_balance(cluster)
+        check(b"Ingestion was blocked" in leader.request("GET", "/api/v1/belfry/status")[1], "the hold after a restart")
         load.check_stored_once(cluster.nodes[0])
 
 

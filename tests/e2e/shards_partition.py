@@ -1,6 +1,7 @@
-"""A network partition between sharded nodes that still reach Kafka. shards_kafka.py runs it in its own network namespace."""
+"""Network partitions of sharded nodes. shards_kafka.py runs them in its own network namespace."""
 import contextlib
 import subprocess
+import types
 
 from cluster_test import Cluster, wait
 from harness import BINARY
@@ -21,11 +22,23 @@ def blocked(pairs):
         subprocess.run(["nft", "delete", "table", "ip", "partition"], check=True)
 
 
-def check_an_isolated_node_hands_its_shards_to_the_majority(backends):
+def cluster_in_groups(backends):
     cluster = Cluster(3, env=backends.env())
     for group_id, node in enumerate(cluster.nodes, FIRST_GROUP_ID):
         node.group_id, node.launcher = group_id, ["setpriv", f"--regid={group_id}", "--clear-groups", BINARY]
-    with cluster:
+    return cluster
+
+
+def check_a_leader_without_kafka_steps_down(backends):
+    with cluster_in_groups(backends) as cluster:
+        wait_for_balance(cluster)
+        leader = cluster.leader()
+        with blocked([(leader, types.SimpleNamespace(port=backends.brokers.rpartition(":")[2]))]):
+            wait("another leader", lambda: cluster.leader() is not leader, 90)
+
+
+def check_an_isolated_node_hands_its_shards_to_the_majority(backends):
+    with cluster_in_groups(backends) as cluster:
         wait_for_balance(cluster)
         victim, *majority = cluster.nodes
         load = NumberedLoad(cluster)

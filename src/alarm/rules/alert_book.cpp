@@ -107,8 +107,8 @@ Status AlertBook::update(const promql::QueryResult& result,
         Alert& alert = at->second;
         const AlertState before = alert.state;
         if (now.find(at->first) == now.end()) {
-            bool keeps_firing = false;
-            if (alert.state == AlertState::firing && rule_->keep_firing_for_ms > 0) {
+            bool keeps_firing = alert.state == AlertState::firing && round.is_data_missing;
+            if (!keeps_firing && alert.state == AlertState::firing && rule_->keep_firing_for_ms > 0) {
                 if (alert.keep_firing_since_ms == 0) alert.keep_firing_since_ms = round.at_ms;
                 keeps_firing = round.at_ms - alert.keep_firing_since_ms < rule_->keep_firing_for_ms;
             }
@@ -160,7 +160,8 @@ void AlertBook::clock_was_set(int64_t by_ms) {
 void AlertBook::restore(const std::vector<StoredForState>& stored,
                         int64_t now_ms,
                         int64_t grace_ms,
-                        std::vector<std::pair<AlertState, Alert>>& changed) {
+                        std::vector<std::pair<AlertState, Alert>>& changed,
+                        bool is_data_missing) {
     std::set<std::string> known;
     for (const StoredForState& s : stored) {
         const std::string& key = s.labels.bytes();
@@ -173,7 +174,7 @@ void AlertBook::restore(const std::vector<StoredForState>& stored,
             alert.labels = s.labels;
             alert.active_at_ms = s.active_at_ms;
             alert.fired_at_ms = s.active_at_ms + rule_->for_ms;
-            const bool keeps_firing = now_ms - s.last_seen_ms < rule_->keep_firing_for_ms;
+            const bool keeps_firing = is_data_missing || now_ms - s.last_seen_ms < rule_->keep_firing_for_ms;
             alert.state = keeps_firing ? AlertState::firing : AlertState::inactive;
             if (keeps_firing)
                 alert.keep_firing_since_ms = s.last_seen_ms;

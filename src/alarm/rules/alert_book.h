@@ -30,10 +30,11 @@ class AlertBook {
     explicit AlertBook(std::shared_ptr<const Rule> rule) : rule_(std::move(rule)) {}
 
     struct Round {
-        int64_t at_ms = 0;          // of the evaluation
-        int64_t sample_ms = 0;      // of its samples: at_ms less the query offset
-        uint64_t limit = 0;         // 0: none
-        bool write_samples = true;  // not before the states of an earlier run are known
+        int64_t at_ms = 0;             // of the evaluation
+        int64_t sample_ms = 0;         // of its samples: at_ms less the query offset
+        uint64_t limit = 0;            // 0: none
+        bool write_samples = true;     // not before the states of an earlier run are known
+        bool is_data_missing = false;  // no alert resolves
     };
     /// What the expression gave, into states: samples of ALERTS and ALERTS_FOR_STATE are appended to `samples`, changes
     /// to `changed` (from, alert after). An error leaves no alert active when the limit is passed, else everything as
@@ -50,7 +51,8 @@ class AlertBook {
     void restore(const std::vector<StoredForState>& stored,
                  int64_t now_ms,
                  int64_t grace_ms,
-                 std::vector<std::pair<AlertState, Alert>>& changed);
+                 std::vector<std::pair<AlertState, Alert>>& changed,
+                 bool is_data_missing = false);
     /// The wall clock was set: what waits, or fires on for a while, has done so no longer and no shorter than before.
     void clock_was_set(int64_t by_ms);
     /// Takes over from the same rule before a reload.

@@ -1,6 +1,7 @@
 #include "alarm/rules/group_run.h"
 
 #include "alarm/rules/ask.h"
+#include "alarm/rules/missing_data.h"
 #include "alarm/rules/stats.h"
 #include "base/log.h"
 #include "query/promql/parser.h"
@@ -114,13 +115,15 @@ int64_t GroupRun::next_due_ms(int64_t now_ms) const {
 
 Result<promql::QueryResult> GroupRun::ask(const promql::Expr& expr, std::string_view text, int64_t time_ms) {
     return with_context([&](const promql::QueryOptions& options, query::Context& context) {
+        context.accept_ingestion_gap();
         return parts_.engine.run_instant(expr, text, time_ms, options, context);
     });
 }
 
 Result<promql::QueryResult> GroupRun::ask(const Rule& rule, int64_t time_ms) {
-    if (rule.expr) return ask(*rule.expr, rule.expr_text, time_ms);
-    return with_context([&](const promql::QueryOptions&, query::Context& context) {
+    return with_context([&](const promql::QueryOptions& options, query::Context& context) {
+        if (rule.alerting) context.accept_ingestion_gap();  // a recorded value would stay wrong
+        if (rule.expr) return parts_.engine.run_instant(*rule.expr, rule.expr_text, time_ms, options, context);
         return ask_lines(parts_.lines, *rule.lines, {time_ms, time_ms, interval_ms_}, context);
     });
 }
@@ -200,9 +203,13 @@ Status GroupRun::evaluate_rule(RuleRun& run,
                                    .external_labels = external_labels_,
                                    .external_url = parts_.external_url,
                                    .now_ms = at_ms};
-    return run.book->update(
-        result, {.at_ms = at_ms, .sample_ms = sample_ms, .limit = group_->limit, .write_samples = !run.awaits_restore},
-        context, samples, changed);
+    return run.book->update(result,
+                            {.at_ms = at_ms,
+                             .sample_ms = sample_ms,
+                             .limit = group_->limit,
+                             .write_samples = !run.awaits_restore,
+                             .is_data_missing = is_data_missing_},
+                            context, samples, changed);
 }
 
 Transition GroupRun::transition_of(const RuleRun& run, AlertState from, int64_t at_ms, Alert alert) const {
@@ -284,10 +291,12 @@ void GroupRun::evaluate(int64_t at_ms) {
     if (stopped_.load()) return;
     group_iterations.add();
     const int64_t start_ns = parts_.clock.monotonic_ns();
+    is_data_missing_ = parts_.is_data_missing && parts_.is_data_missing();
     Pending pending;
     uint64_t samples_total = 0;
     for (RuleRun& run : rules_) {
         if (stopped_.load()) break;
+        if (is_data_missing_ && run.book && fires_on_missing_data(*run.rule)) continue;
         const bool depends =
             run.reads_anything || std::any_of(run.reads.begin(), run.reads.end(),
                                               [&](const std::string& name) { return pending.names.count(name) > 0; });
@@ -387,6 +396,7 @@ void GroupRun::end_series(int64_t at_ms) {
 
 Result<std::vector<StoredForState>> GroupRun::stored_states(const Rule& rule, int64_t at_ms) {
     query::Context context(parts_.config.tenant, parts_.limits, parts_.clock);
+    context.accept_ingestion_gap();
     model::Matchers matchers;
     matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, std::string(model::METRIC_NAME),
                                                 std::string(FOR_STATE_METRIC))));
@@ -430,7 +440,7 @@ void GroupRun::restore(RuleRun& run, int64_t at_ms) {
                  {{"rule", run.rule->name}, {"error", stored.error().message}});
     std::vector<std::pair<AlertState, Alert>> changed;
     run.book->restore(stored.ok() ? *stored : std::vector<StoredForState>(), at_ms,
-                      parts_.took_over ? 0 : parts_.config.grace_ms, changed);
+                      parts_.took_over ? 0 : parts_.config.grace_ms, changed, is_data_missing_);
     if (stored.ok()) {
         // series of the earlier run that do not go on are ended by the next evaluation
         for (const StoredForState& s : *stored) {

@@ -55,6 +55,8 @@ struct RuleParts {
     std::string external_url;
     const query::LogSource* lines = nullptr;  // for rules in LogQL
     bool took_over = false;                   // another node evaluated them until now: nothing was missed
+    /// Recent data may be missing. Alarms then do not resolve, and fire only if that cannot be the cause. May be empty.
+    std::function<bool()> is_data_missing;
 };
 
 /// A group while it is evaluated: states, what it wrote last, its measures. `evaluate` and `take_over` by one thread at
@@ -137,6 +139,7 @@ class GroupRun final : public Turn {
     double duration_s_ = 0;
     uint64_t missed_ = 0;
     bool settled_ = false;
+    bool is_data_missing_ = false;  // in the current round
     double pending_counted_ = 0;
     double firing_counted_ = 0;
     std::unique_ptr<Gauges> gauges_;

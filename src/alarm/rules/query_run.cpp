@@ -1,5 +1,6 @@
 #include "alarm/rules/query_run.h"
 
+#include "alarm/rules/missing_data.h"
 #include "alarm/rules/query_past.h"
 #include "alarm/rules/stats.h"
 #include "base/log.h"
@@ -164,6 +165,7 @@ Result<promql::QueryResult> QueryRun::with_context(
     const int64_t wall_ms = parts_.rules.wall_ms_max;
     limits.wall_ms_max = limits.wall_ms_max == 0 ? wall_ms : std::min(limits.wall_ms_max, wall_ms);
     query::Context context(definition_->tenant, limits, parts_.clock);
+    context.accept_ingestion_gap();
     {
         const std::lock_guard lock(view_mutex_);
         context_ = &context;
@@ -187,7 +189,7 @@ AlertTextContext QueryRun::context(int64_t at_ms) {
             .now_ms = at_ms};
 }
 
-Status QueryRun::see(int64_t at_ms) {
+Status QueryRun::see(int64_t at_ms, bool is_data_missing) {
     if (!condition_.ok()) return condition_.error();
     const Condition& condition = *condition_;
     const promql::QueryResult result =
@@ -200,6 +202,13 @@ Status QueryRun::see(int64_t at_ms) {
         return make_error(Code::exhausted, "{} alarms, more than the limit of {} (alarm.definition_alarms_max)",
                           rows.size(), parts_.config.definition_alarms_max);
     const Patience patience = patience_of(*definition_);
+    const auto advance = [&](TriState& machine, Seen seen) {
+        const bool is_firing = machine.state == AlarmState::alarm || machine.is_unresolved;
+        if (!is_data_missing || seen == Seen::bad || (seen == Seen::good && !is_firing))
+            machine.see(seen, at_ms, patience);
+        else if (!is_firing && patience.no_data != catalog::NoData::keep)
+            machine.bad_since_ms = 0;
+    };
     for (const QueryRow& row : rows) {
         const std::string id = stable_uuid({definition_->tenant, definition_->id, row.labels.bytes()});
         const auto [at, fresh] = entries_.try_emplace(id);
@@ -215,9 +224,9 @@ Status QueryRun::see(int64_t at_ms) {
         entry.value = row.value;
         entry.last_value = row.value;
         entry.seen_ms = at_ms;
-        entry.machine.see(!condition.split || condition.breaches(row.value) ? Seen::bad : Seen::good, at_ms, patience);
+        advance(entry.machine, !condition.split || condition.breaches(row.value) ? Seen::bad : Seen::good);
     }
-    const bool quiet = quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
+    const bool quiet = is_data_missing || quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
     std::vector<AlarmEvent> gone;
     for (auto at = entries_.begin(); at != entries_.end();) {
         Entry& entry = at->second;
@@ -226,7 +235,7 @@ Status QueryRun::see(int64_t at_ms) {
             continue;
         }
         entry.value.reset();
-        entry.machine.see(condition.split ? Seen::nothing : Seen::good, at_ms, patience);
+        advance(entry.machine, condition.split ? Seen::nothing : Seen::good);
         const bool unknown_to_all = !condition.split && !entry.told && entry.machine.state != AlarmState::alarm;
         const bool forget = !quiet && (expression_changed_ || at_ms - entry.seen_ms > parts_.config.forget_ms);
         if (!unknown_to_all && !forget) {
@@ -401,8 +410,10 @@ void QueryRun::clock_was_set(int64_t by_ms) {
 
 void QueryRun::evaluate(int64_t at_ms) {
     if (stopped_.load()) return;
+    const bool is_data_missing = parts_.is_data_missing && parts_.is_data_missing();
+    if (is_data_missing && condition_.ok() && fires_on_missing_data(*condition_)) return;
     const int64_t start_ns = parts_.clock.monotonic_ns();
-    const Status done = see(at_ms);
+    const Status done = see(at_ms, is_data_missing);
     if (stopped_.load()) return;
     if (done.ok()) tell(at_ms);
     const int64_t took_ns = parts_.clock.monotonic_ns() - start_ns;

@@ -33,6 +33,8 @@ struct QueryParts {
     const query::TraceSource* traces = nullptr;  // for expressions in TraceQL
     const query::LogSource* lines = nullptr;     // for those in LogQL
     bool took_over = false;                      // another node evaluated them until now: nothing was missed
+    /// Recent data may be missing. Alarms then do not resolve, and fire only if that cannot be the cause. May be empty.
+    std::function<bool()> is_data_missing;
 };
 
 /// How a definition does. Times are 0 before the first evaluation.
@@ -115,7 +117,7 @@ class QueryRun final : public Turn {
     [[nodiscard]] Result<promql::QueryResult> ask_condition(const promql::QueryRange& times);
     [[nodiscard]] Result<promql::QueryResult> with_context(
         const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run);
-    [[nodiscard]] Status see(int64_t at_ms);
+    [[nodiscard]] Status see(int64_t at_ms, bool is_data_missing);
     void look_back(int64_t at_ms);
     void tell(int64_t at_ms);
     [[nodiscard]] model::Alarm alarm_of(const std::string& id, const Entry& entry, int64_t at_ms);

@@ -119,6 +119,7 @@ void CaptureComponent::stop() {
 
 std::vector<std::string> CaptureComponent::instrumented_services() const {
     query::Context context(model::DEFAULT_TENANT, shared_.config.query, shared_.clock);
+    context.accept_ingestion_gap();
     const int64_t now_ns = shared_.clock.now_ns();
     std::vector<std::string> names;
     // After an error, the services that are already known to be instrumented stay so for some minutes.

@@ -18,7 +18,8 @@ Status QueryAlarmComponent::open() {
                           .external_url = schedule_.external_url(),
                           .traces = &traces_.source(),
                           .lines = &queries_.lines(),
-                          .took_over = shared_.leadership.took_over()},
+                          .took_over = shared_.leadership.took_over(),
+                          .is_data_missing = shared_.is_data_missing},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ALARM_DEFINITION); });
     notifications_.take_texts_from(model::AlarmSource::query,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });

@@ -65,7 +65,8 @@ Status RuleComponent::open() {
                            const std::vector<alarm::Transition>& firing) { alarms_->settled(tenant, group, firing); },
             .external_url = schedule_.external_url(),
             .lines = &queries_.lines(),
-            .took_over = shared_.leadership.took_over()},
+            .took_over = shared_.leadership.took_over(),
+            .is_data_missing = shared_.is_data_missing},
         schedule_.schedule(),
         [this] {
             std::vector<std::string> more = rule_files_of(shared_.config.scrape.config_file);

@@ -32,21 +32,24 @@ Status ShardComponent::open() {
     std::error_code ignored;
     const std::string location = std::filesystem::weakly_canonical(shared_.data.path(), ignored).string();
     const std::string single_node = fmt::format("{}{:x}", catalog_.catalog().instance_id(), hash64(location));
-    node_ = TRY(shard::ShardNode::open({.files = shared_.files,
-                                        .clock = shared_.clock,
-                                        .config = shared_.config,
-                                        .metric_store = std::move(metric_store),
-                                        .directory = shared_.data.shards(),
-                                        .name = is_clustered ? shared_.cluster->file.name : shared_.server.node,
-                                        .installation = is_clustered ? shared_.cluster->file.cluster : single_node,
-                                        .single_node = single_node,
-                                        .local = local_,
-                                        .catalog = catalog_.catalog(),
-                                        .changes = catalog_.changes(),
-                                        .links = is_clustered ? &node_context(shared_).links() : nullptr,
-                                        .leader = [this] { return node_context(shared_).wal().leadership().leader; }}));
+    node_ = TRY(shard::ShardNode::open(
+        {.files = shared_.files,
+         .clock = shared_.clock,
+         .config = shared_.config,
+         .metric_store = std::move(metric_store),
+         .directory = shared_.data.shards(),
+         .name = is_clustered ? shared_.cluster->file.name : shared_.server.node,
+         .installation = is_clustered ? shared_.cluster->file.cluster : single_node,
+         .single_node = single_node,
+         .local = local_,
+         .catalog = catalog_.catalog(),
+         .changes = catalog_.changes(),
+         .links = is_clustered ? &node_context(shared_).links() : nullptr,
+         .leader = [this] { return node_context(shared_).wal().leadership().leader; },
+         .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); }}));
     shared_.sharded_metrics = &node_->metrics();
     shared_.is_metric_incomplete = [this](std::string_view metric) { return node_->is_incomplete(metric); };
+    shared_.is_data_missing = [this] { return node_->is_data_missing(); };
     shared_.shard_health = [this] {
         return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value())};
     };

@@ -15,8 +15,7 @@ constexpr int64_t MS_NS = 1'000'000;
 constexpr std::string_view UNKNOWN = "unknown_service";
 constexpr std::string_view GROUP = "log_counts";
 constexpr auto TOPIC = static_cast<uint32_t>(queue::Topic::logs);
-constexpr int64_t REPLAY_BATCH_MS =
-    1'000;  // the interval of writes, so that a burst takes the milliseconds that it had
+constexpr int64_t REPLAY_BATCH_MS = 1'000;  // the interval of writes outside a replay
 
 LogLimiter write_log;
 

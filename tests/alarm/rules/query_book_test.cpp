@@ -43,7 +43,8 @@ struct World {
                                                       .outbox = *outbox,
                                                       .external_url = "http://x",
                                                       .traces = &traces,
-                                                      .lines = &logs},
+                                                      .lines = &logs,
+                                                      .is_data_missing = [this] { return is_data_missing; }},
                                            *schedule, [this] { return documents; });
         book->sync();
     }
@@ -69,6 +70,7 @@ struct World {
     query::Workers workers{0};
     promql::Engine engine{source, workers};
     QueryAlarmConfig config;
+    bool is_data_missing = false;
     test::MemoryAlarms alarms;
     std::shared_ptr<const catalog::Documents> documents = std::make_shared<const catalog::Documents>();
     std::unique_ptr<Schedule> schedule;
@@ -450,6 +452,26 @@ TEST_CASE("what takes long leaves a thread to the others") {
     CHECK(slow->left_out == 8);
     schedule.remove(*slow);
     CHECK(slow->stopped);
+}
+
+TEST_CASE("while data is missing, a query alarm fires on the data that has arrived, and does not resolve") {
+    World w(definition("max_over_time(x[2m]) > 5"));
+    w.sample("a", 9);
+    w.sample("b", 1);
+    w.minute();
+    w.is_data_missing = true;
+    auto absent = definition("absent_over_time(x[2m])");
+    absent.id = "d2";
+    w.define(absent);
+    for (int minute = 0; minute < 4; ++minute)
+        CHECK(w.minute().empty());
+    w.sample("a", 1);
+    w.sample("b", 9);
+    CHECK(w.minute() == Lines{"transition Load OK->ALARM b"});
+    w.is_data_missing = false;
+    w.sample("a", 1);
+    w.sample("b", 9);
+    CHECK(w.minute() == Lines{"transition Load ALARM->OK a"});
 }
 
 }  // namespace belfry::alarm

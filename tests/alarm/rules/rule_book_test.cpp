@@ -51,7 +51,8 @@ struct World {
                               settled_rules = group.rules.size();
                           },
                       .external_url = "http://x",
-                      .lines = &logs},
+                      .lines = &logs,
+                      .is_data_missing = [this] { return is_data_missing; }},
             *schedule, nullptr);
         loaded = book->load();
     }
@@ -86,6 +87,7 @@ struct World {
     std::vector<std::string> changes;
     size_t writes = 0;
     bool fails = false;
+    bool is_data_missing = false;
 };
 
 using Lines = std::vector<std::string>;
@@ -430,6 +432,33 @@ TEST_CASE("threads evaluate what is due by themselves") {
         written.wait(seen);
     schedule.stop();
     CHECK(written.load() >= 2);
+}
+
+TEST_CASE("while data is missing, an alerting rule fires on the data that has arrived, and does not resolve") {
+    World w(
+        "groups:\n- name: g\n  rules:\n  - {alert: High, expr: 'max_over_time(x[2m]) > 5'}\n"
+        "  - {alert: Gone, expr: 'absent_over_time(x[2m])'}\n");
+    for (int minute = 0; minute < 3; ++minute) {
+        w.sample("x", "a", 9);
+        w.minute();
+    }
+    CHECK(w.take_changes() == Lines{"High inactive->firing a"});
+    w.is_data_missing = true;
+    for (int minute = 0; minute < 8; ++minute) {
+        if (minute == 4) {  // a failover
+            w.book.reset();
+            w.schedule = std::make_unique<Schedule>(w.clock, 1);
+            w.open();
+        }
+        w.minute();
+    }
+    w.sample("x", "b", 9);
+    w.minute();
+    CHECK(w.take_changes() == Lines{"High inactive->firing b"});
+    w.is_data_missing = false;
+    w.sample("x", "b", 9);
+    w.minute();
+    CHECK(w.take_changes() == Lines{"High firing->inactive a"});
 }
 
 }  // namespace belfry::alarm
