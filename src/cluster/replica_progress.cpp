@@ -53,9 +53,16 @@ bool ReplicaProgress::wait_for(const std::vector<uint64_t>& offsets) const {
 
 bool ReplicaProgress::catch_up() {
     const RaftLog& wal = context_.wal();
+    const int64_t start_ms = context_.clock.monotonic_ms();
     // The stores of a newly elected leader may not have applied its predecessor's writes yet.
-    if (wait_for_lease(wal, context_.clock)) return context_.leadership.leads_now() || wait_for(ends());
-    return !wal.leads() && fresh_.before_read();
+    const bool is_caught_up = wait_for_lease(wal, context_.clock) ? context_.leadership.leads_now() || wait_for(ends())
+                                                                  : !wal.leads() && fresh_.before_read();
+    if (is_caught_up) caught_up_ms_ = start_ms;
+    return is_caught_up;
+}
+
+bool ReplicaProgress::was_caught_up_within(int64_t age_ms) {
+    return caught_up_ms_ > context_.clock.monotonic_ms() - age_ms || catch_up();
 }
 
 void ReplicaProgress::catch_up_if_following() {

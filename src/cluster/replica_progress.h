@@ -4,6 +4,7 @@
 #include "cluster/local_server.h"
 #include "cluster/node_context.h"
 
+#include <atomic>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ class ReplicaProgress {
     bool catch_up();
     /// The same, without waiting for a lease on the leader.
     void catch_up_if_following();
+    /// Whether `catch_up` has succeeded within this time, or does so now.
+    [[nodiscard]] bool was_caught_up_within(int64_t age_ms);
     /// Returns when this node has what the leader had, or has found no leader for some seconds.
     void wait_at_startup() const;
 
@@ -36,6 +39,7 @@ class ReplicaProgress {
     const NodeContext& context_;
     const LocalServer& server_;
     FreshReads fresh_;
+    std::atomic<int64_t> caught_up_ms_{INT64_MIN};  // monotonic
 };
 
 }  // namespace belfry::cluster

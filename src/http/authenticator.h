@@ -13,7 +13,8 @@ class Authenticator {
 
     /// `request.headers`, `remote_address` and `identity.loopback` are set; the path must not matter.
     /// No credential, or a cookie whose session has ended: an Identity with Role::none. A key or password that is
-    /// wrong, expired or empty: an Error (the answer is 401), never a fallback to none.
+    /// wrong, expired or empty: an Error (the answer is 401), never a fallback to none. `unavailable` and `try_again`
+    /// give 503, and only the latter also closes open connections.
     [[nodiscard]] virtual Result<Identity> authenticate(const Request& request) = 0;
 
     /// For a query, `authenticate` is called without the method, before the query has a slot. This call follows once it

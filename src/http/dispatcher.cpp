@@ -277,8 +277,9 @@ Response Dispatcher::resume(Job& job) const {
 bool Dispatcher::is_still_allowed(Request request, Access access) const {
     const Identity before = request.identity;
     // An identity service that is unavailable has not revoked anything.
-    if (const auto refused = identify(request, parts_.authenticator.authenticate(request)))
-        return refused->status == 503;
+    Result<Identity> identity = parts_.authenticator.authenticate(request);
+    if (!identity.ok()) return identity.error().code == Code::unavailable;
+    if (identify(request, std::move(identity))) return false;
     // An expired session on loopback, or a user who has lost a role, may still read, but less than before.
     const Identity& now = request.identity;
     const bool keeps_roles = std::all_of(before.roles.begin(), before.roles.end(), [&now](const std::string& role) {
@@ -362,7 +363,8 @@ std::optional<Response> Dispatcher::check_origin(const Job& job, const Request& 
 
 std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> identity) const {
     if (!identity.ok()) {
-        if (identity.error().code == Code::unavailable) return error_response(identity.error());
+        if (identity.error().code == Code::unavailable || identity.error().code == Code::try_again)
+            return error_response(identity.error());
         return needs_login(identity.error().message);
     }
     const bool loopback = request.identity.loopback;

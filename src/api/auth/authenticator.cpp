@@ -111,6 +111,13 @@ Result<http::Identity> Authenticator::authenticate(const http::Request& request)
     return identity;
 }
 
+bool Authenticator::has_replicated_credential(const http::Request& request) const {
+    const auto key = presented_key(request);
+    if (!key.ok() || (off() && request.identity.loopback)) return false;
+    if (key->has_value()) return !local_.matches(**key) && !key_files_.scope_of(**key);
+    return !request.header("x-auth-token").empty() || !session_secret(request).empty();
+}
+
 bool Authenticator::describe_session(const catalog::Session& session,
                                      std::string_view wanted_project,
                                      http::Identity& identity) const {

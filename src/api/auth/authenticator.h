@@ -43,6 +43,9 @@ class Authenticator final : public http::Authenticator {
     [[nodiscard]] Result<http::Identity> authenticate(const http::Request& request) override;
     [[nodiscard]] bool csrf_fits(const http::Request& request, const http::Identity& identity) override;
 
+    /// The request has a credential that can be revoked at another node, unlike the local key and keys from files.
+    [[nodiscard]] bool has_replicated_credential(const http::Request& request) const;
+
     [[nodiscard]] const AuthConfig& config() const { return config_; }
     [[nodiscard]] Status reload_key_files() { return key_files_.reload(config_); }
     [[nodiscard]] bool off() const { return config_.mode == "off"; }

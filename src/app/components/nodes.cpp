@@ -64,9 +64,15 @@ void NodesComponent::add_status(api::StatusFacts& out) const {
     if (node_) node_->status().add_status(out);
 }
 
-http::Authenticator& NodesComponent::authenticator(http::Authenticator& inner) {
+http::Authenticator& NodesComponent::authenticator(api::Authenticator& inner) {
     if (!node_) return inner;
-    return authenticator_.emplace(inner, [this] { node_->progress().catch_up_if_following(); });
+    // Only a sharded node reads and writes new data without a leader.
+    const int64_t grace_ms = shared_.config.shards.is_enabled() ? shared_.config.shards.auth_grace_ms : 0;
+    const auto catch_up = [this] { node_->progress().catch_up_if_following(); };
+    if (grace_ms == 0) return authenticator_.emplace(inner, catch_up);
+    return authenticator_.emplace(inner, catch_up, [this, &inner, grace_ms](const http::Request& request) {
+        return inner.has_replicated_credential(request) && !node_->progress().was_caught_up_within(grace_ms);
+    });
 }
 
 void NodesComponent::forward_to_leader(http::Router& router) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/auth/authenticator.h"
 #include "app/component.h"
 #include "app/component_list.h"
 #include "app/components/backups.h"
@@ -35,7 +36,7 @@ class NodesComponent final : public Component {
     void add_routes(http::Router& router) override;
     void add_status(api::StatusFacts& out) const override;
     /// In a cluster, wraps `inner`; on a single node, returns it. Once; `inner` outlives this.
-    [[nodiscard]] http::Authenticator& authenticator(http::Authenticator& inner);
+    [[nodiscard]] http::Authenticator& authenticator(api::Authenticator& inner);
     /// Once all routes are added: forwards the requests that only the leader can handle.
     void forward_to_leader(http::Router& router);
     /// Once all handlers are final: serves the requests that other nodes forward.

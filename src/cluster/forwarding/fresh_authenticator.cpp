@@ -1,17 +1,33 @@
 #include "cluster/forwarding/fresh_authenticator.h"
 
 namespace belfry::cluster {
+namespace {
+
+/// These serve no telemetry, and an operator needs them most without a quorum.
+bool is_status_path(std::string_view path) {
+    constexpr std::string_view PREFIX = "/api/v1/belfry/";
+    if (!path.starts_with(PREFIX)) return path == "/metrics";
+    path.remove_prefix(PREFIX.size());
+    return path == "session" || path == "frame" || path == "status" || path == "nodes" || path == "shards";
+}
+
+}  // namespace
 
 Result<http::Identity> FreshAuthenticator::authenticate(const http::Request& request) {
     return confirm(request, inner_.authenticate(request));
 }
 
 Result<http::Identity> FreshAuthenticator::confirm(const http::Request& request, Result<http::Identity> known) {
+    if (is_stale_ && !is_status_path(request.path) && is_stale_(request))
+        return make_error(
+            Code::try_again,
+            "this node cannot verify credentials until it has caught up with a leader (shards.auth_grace)");
     const bool is_known = known.ok() && known->role != http::Role::none;
     // writes go to the node that leads anyway, and need not wait twice
     const bool reads = request.method == "GET" || request.method == "HEAD";
     const bool shows_nothing = known.ok() && !is_known && !request.headers.contains("cookie");
-    if (shows_nothing || (is_known && !reads)) return known;
+    if (shows_nothing) return known;
+    if (is_known && !reads) return is_stale_ ? inner_.authenticate(request) : known;  // `is_stale_` may have caught up
     catch_up_();
     return inner_.authenticate(request);
 }

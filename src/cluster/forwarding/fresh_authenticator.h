@@ -11,9 +11,12 @@ namespace belfry::cluster {
 /// one that was revoked there reads nothing here any more. Any thread.
 class FreshAuthenticator final : public http::Authenticator {
   public:
+    /// Whether this node has missed too many changes to decide on the request's credential.
+    using IsStale = std::function<bool(const http::Request&)>;
+
     /// `catch_up` returns when this node knows what was committed before; on the node that leads at once.
-    FreshAuthenticator(http::Authenticator& inner, std::function<void()> catch_up)
-        : inner_(inner), catch_up_(std::move(catch_up)) {}
+    FreshAuthenticator(http::Authenticator& inner, std::function<void()> catch_up, IsStale is_stale = {})
+        : inner_(inner), catch_up_(std::move(catch_up)), is_stale_(std::move(is_stale)) {}
 
     [[nodiscard]] Result<http::Identity> authenticate(const http::Request& request) override;
     [[nodiscard]] Result<http::Identity> confirm(const http::Request& request, Result<http::Identity> known) override;
@@ -24,6 +27,7 @@ class FreshAuthenticator final : public http::Authenticator {
   private:
     http::Authenticator& inner_;  // outlives this
     const std::function<void()> catch_up_;
+    const IsStale is_stale_;
 };
 
 }  // namespace belfry::cluster

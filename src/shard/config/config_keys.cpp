@@ -37,6 +37,9 @@ schema::Keys<ShardConfig> shard_keys() {
         schema::duration_key("shards.session_timeout", {6 * schema::SECOND, 5 * schema::MINUTE},
                              &ShardConfig::session_timeout_ms,
                              "The shards of a node that is down for this long move to other nodes."),
+        schema::duration_key(
+            "shards.auth_grace", {0, 365 * schema::DAY}, &ShardConfig::auth_grace_ms,
+            "How long a node without a leader accepts keys and sessions, which may have been revoked; 0 is no limit."),
         schema::duration_key("shards.backup_interval", {0, 365 * schema::DAY}, &ShardConfig::backup_interval_ms,
                              "Time between backups of definitions, keys and topics to the bucket; 0 disables them."),
         schema::count_key("shards.backups_kept", "backups", {1, 10'000}, &ShardConfig::backups_kept,

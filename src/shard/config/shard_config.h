@@ -21,6 +21,7 @@ struct ShardConfig {
     uint64_t checkpoint_bytes = 128ULL << 20;
     uint64_t cache_bytes = 0;  // 0: half of the disk
     int64_t session_timeout_ms = 30'000;
+    int64_t auth_grace_ms = 30'000;           // 0: no limit
     int64_t backup_interval_ms = 86'400'000;  // 0: no scheduled backups
     uint32_t backups_kept = 7;
     int64_t forward_lead_ms_max = 1'800'000;
