@@ -133,10 +133,7 @@ def test_missing_and_corrupt_objects_are_reported():
         objects[key] = intact[:150_000] + bytes([intact[150_000] ^ 1]) + intact[150_001:]
         wait("the repair reaches the bucket", lambda: read_lines() and objects[key] == intact)
         wait("the restored object is found", lambda: not status_text(server))
-        server.stop()
-        shutil.rmtree(server.data + "/shards")  # the repair has left a complete local copy
         objects[key] = intact[:100_000] + bytes(100_000) + intact[200_000:]
-        wait_for_shards(server.start())
         wait("the corruption is reported", lambda: read_lines() and "corrupt or lost" in status_text(server))
 
         server.stop()

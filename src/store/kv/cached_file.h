@@ -65,7 +65,7 @@ class CachedFile {
     [[nodiscard]] uint64_t stub_bytes() const { return stub_bytes_; }
     /// Another eviction would free nothing. The disk usage cannot tell, because file systems round it up.
     [[nodiscard]] bool is_stub() const { return is_stub_; }
-    void mark_as_stub() { is_stub_ = true; }
+    void set_stub(bool is_stub) { is_stub_ = is_stub; }
     /// Greater for a file that was read more recently.
     [[nodiscard]] uint64_t last_use() const { return last_use_.load(std::memory_order_relaxed); }
 

@@ -477,7 +477,7 @@ Result<bool> Lifecycle<Api, View, Head>::evict_file(const kv::CachedFile& file) 
     if (entry == nullptr) return false;
     TRY(file.replace_with_stub());
     TRY(open_file(*entry, next));
-    next.find(entry->name)->cached()->mark_as_stub();
+    next.find(entry->name)->cached()->set_stub(true);
     shelf_.swap(std::move(next));
     return true;
 }
@@ -499,7 +499,12 @@ ReadContext Lifecycle<Api, View, Head>::observed(const ReadContext& caller) cons
 template <typename Api, typename View, typename Head>
 Result<bool> Lifecycle<Api, View, Head>::verify_and_repair(const std::string& name) {
     const kv::Pace pace = [this](uint64_t) { return checkpoint(); };
-    if (cycle_.origin != nullptr) TRY(kv::fetch_missing_pages(shelf_.path(name), *cycle_.origin, pace));
+    if (cycle_.origin != nullptr) {
+        Status fetched = kv::fetch_missing_pages(shelf_.path(name), *cycle_.origin, pace);
+        const std::shared_ptr<const View> current = shelf_.view();
+        if (const kv::ReadFile* file = current->find(name); file && file->cached()) file->cached()->set_stub(false);
+        TRY(std::move(fetched));
+    }
     Result<kv::Findings> found = kv::verify_and_repair(shelf_.path(name), cycle_.check_values, pace);
     if (!found && found.error().code != Code::not_found) return std::move(found).error();
     if (!found || !found->unreadable.empty()) {
