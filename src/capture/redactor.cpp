@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
 #include "capture/path_secrets.h"
+#include "capture/protocol/row_text.h"
 #include "capture/tracker_stats.h"
 #include "capture/url_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
@@ -231,8 +232,7 @@ class Redactor::JsonPass {
         if (is_key && json_.substr(at_ + token.size() + 1).starts_with(REDACTED_JSON)) return;  // by the parser
         const std::string text = to_valid_utf8(unescape(content));
         if (is_key && !secret_depth_ && rules_.secrets.names_secret(text)) secret_depth_ = depth_;
-        if (is_key && !secret_depth_ && text.ends_with('s') &&
-            rules_.secrets.names_secret(text.substr(0, text.size() - 1))) {
+        if (is_key && !secret_depth_ && names_secret_collection(text)) {
             secret_depth_ = depth_;
             keeps_numbers_ = true;
         }
@@ -249,6 +249,11 @@ class Redactor::JsonPass {
         std::string quoted;
         append_json_string(quoted, *clean);
         replace(token, quoted);
+    }
+
+    [[nodiscard]] bool names_secret_collection(const std::string& key) const {
+        if (key.ends_with('s') && rules_.secrets.names_secret(key.substr(0, key.size() - 1))) return true;
+        return is_in_secret_collection(key) && !upper(key).ends_with("ALLOW-CREDENTIALS");
     }
 
     /// Whether the current string is the name in [["name", "x"]] or {"name": "name", "value": "x"}.

@@ -277,3 +277,11 @@ TEST_CASE("redactor: secret names with a suffix, YAML block scalars and assignme
     CHECK(shared_redactor().redact(R"(file="password: |\n  zzz\n  zzz" n=1)") == R"(file="password: [token]" n=1)");
     CHECK(shared_redactor().redact("set @password:='x'") == "set @password:=[token]");
 }
+
+TEST_CASE("redactor: plurals and members of secret names are redacted in forms, URLs and JSON alike") {
+    for (const std::string name : {"passwords", "apiKeys", "session_ids", "secrets.stripe", "credentials[aws]",
+                                   "token%5B%5D", "db.pass", "user[tokens]"})
+        for (const std::string& text : {name + "=kiwi", "/a?b=c&" + name + "=kiwi", R"({")" + name + R"(":"kiwi"})"})
+            CHECK_MESSAGE(shared_redactor().redact(text).find("kiwi") == std::string::npos, text);
+    CHECK(shared_redactor().redact("max_tokens=5&ids[]=1&class=a") == "max_tokens=5&ids[]=1&class=a");
+}

@@ -43,6 +43,8 @@ def test_capture_is_off_by_default_even_for_root():
         status = json.loads(server.request("GET", "/api/v1/capture/status", headers=server.admin())[1])
         check(not status["enabled"] and not status["probes"] and "--capture" in status["enable_command"], status)
         check(f"{server.data} --listen " in status["enable_command"], status)
+        other = server.request("GET", "/api/v1/capture/status", headers={**server.admin(), "X-Scope-OrgID": "other"})[1]
+        check(json.loads(other)["enable_command"] == "", other)
         descriptors = f"/proc/{server.process.pid}/fd"
         check("bpf" not in output_of("ls", "-l", descriptors), "the server holds a BPF object")
         done = subprocess.run([BINARY, "px", "run", "http_data", "--data", server.data], capture_output=True, text=True)

@@ -23,7 +23,6 @@ std::string shell_argument(std::string_view text) {
 /// It keeps the data directory and the address, and never widens the scope.
 std::string enable_command(const CaptureFacts& facts) {
     std::string out = "sudo belfry serve --capture";
-    if (facts.data_directory.empty()) return out;
     out += " --data " + shell_argument(facts.data_directory) + " --listen " + shell_argument(facts.listen);
     if (facts.scope == std::vector<std::string>{"host"}) return out;
     JsonWriter scope;
@@ -49,7 +48,7 @@ http::Response capture_status(const FactSource& source, const http::Request& req
             .field("remedy", probe.remedy)
             .end_object();
     json.end_array()
-        .field("enable_command", enable_command(facts))
+        .field("enable_command", http::sees_capture(request.identity) ? enable_command(facts) : "")
         .field("events", facts.events)
         .field("dropped_events", facts.dropped_events)
         .field("discarded_exchanges", facts.discarded_exchanges)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/pixie/stream_slot.h"
 #include "base/clock.h"
 #include "catalog/changes.h"
 #include "fleet/task.h"
@@ -43,7 +44,7 @@ struct PxlParts {
     int64_t started_ns = 0;
     std::string version;
     FleetAccess fleet;
-    std::shared_ptr<std::atomic<uint32_t>> open_streams = std::make_shared<std::atomic<uint32_t>>(0);
+    std::shared_ptr<OpenStreams> open_streams = std::make_shared<OpenStreams>();
 };
 
 /// `/api/v1/pxl` and the routes below it.

@@ -110,7 +110,7 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
         streaming = streaming && run.allows_streams;
         if (streaming) open_streams_.insert(output);
     }
-    if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams));
+    if (!open_streams_.empty()) stream_slot_ = TRY(take_stream_slot(parts_.open_streams, request_.identity.tenant));
     if (run.window) prepare_scheduled_exports(run, *plan);
     tables_ = client_tables(plan->outputs);
     // Schedules and streams request the rows of a failed node again.

@@ -64,9 +64,9 @@ http::Response execute_script(const PxlParts& parts, const http::Request& reques
 }
 
 /// Sends an OK status periodically until the client cancels the call.
-http::Response health_check(const PxlParts& parts, const http::Request&, std::string_view) {
+http::Response health_check(const PxlParts& parts, const http::Request& request, std::string_view) {
     constexpr int64_t IDLE_MS = 500;  // also the longest delay of a shutdown
-    Result<std::shared_ptr<void>> slot = take_stream_slot(parts.open_streams);
+    Result<std::shared_ptr<void>> slot = take_stream_slot(parts.open_streams, request.identity.tenant);
     if (!slot.ok()) return status_response(slot.error());
     const auto poll = [&clock = parts.clock, held = *std::move(slot),
                        sent_ms = parts.clock.monotonic_ms()](std::string& out) mutable {

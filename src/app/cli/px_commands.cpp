@@ -156,11 +156,16 @@ Outcome PxPrinter::finish(const Status& transfer) {
 std::string inactive_capture_note(const Remote& remote) {
     const Result<JsonView> status = remote.call("GET", "/api/v1/capture/status");
     if (!status.ok()) return {};
+    if (status->string_or("enable_command", "").empty())
+        return "belfry: only the default tenant sees this server's captured data\n";
     if (!status->bool_or("enabled", false))
         return fmt::format("belfry: capture is off; enable it with: {}\n",
                            printable(status->string_or("enable_command", ""), false));
     const JsonView sockets = status->get("probes").at(0);
-    if (sockets.bool_or("active", true)) return {};
+    if (sockets.bool_or("active", true)) {
+        const std::string reason = printable(sockets.string_or("reason", ""), false);
+        return reason.empty() ? "" : fmt::format("belfry: capture may miss processes: {}\n", reason);
+    }
     return fmt::format("belfry: requests are not being captured: {}\n",
                        printable(sockets.string_or("reason", "") + ". " + sockets.string_or("remedy", ""), false));
 }

@@ -148,7 +148,7 @@ class AmqpDecoder {
             if (is_table) json_.key(name);
             const char type = static_cast<char>(in.u8());
             const std::string_view value = take_value(type, in);
-            if (redact_ && type != 't' && is_secret_name(name))
+            if (redact_ && type != 't' && is_secret_path(name))
                 json_.string(REDACTED_VALUE);
             else
                 write_value(type, value, !in.ok(), depth);

@@ -1,23 +1,22 @@
 #include "capture/protocol/cql.h"
 
 #include "capture/protocol/cql_bodies.h"
-#include "capture/protocol/framer.h"
+#include "capture/protocol/cql_segments.h"
 #include "capture/protocol/row_text.h"
+#include "codec/compress.h"
+#include "codec/lz4.h"
 
 #include <algorithm>
 #include <optional>
 
 // An envelope is a version byte, whose high bit marks a response, flags, a 2-byte stream ID, an opcode, a 4-byte size
-// and a body. After the handshake of version 5, the envelopes travel in segments: a 3-byte size and flag, a CRC-24 of
-// those, the payload and a CRC-32. See doc/native_protocol_v5.spec in Cassandra's sources.
+// and a body. See doc/native_protocol_v5.spec in Cassandra's sources.
 
 namespace belfry::capture {
 namespace {
 
 constexpr size_t CQL_HEADER_BYTES = 9;
 constexpr uint64_t CQL_BODY_BYTES_MAX = 256 << 20;
-constexpr size_t CQL_SEGMENT_HEADER_BYTES = 6;
-constexpr uint64_t CQL_SEGMENT_TRAILER_BYTES = 4;
 constexpr uint8_t CQL_COMPRESSED = 0x01;
 constexpr uint8_t CQL_TRACING = 0x02;
 constexpr uint8_t CQL_CUSTOM_PAYLOAD = 0x04;
@@ -40,18 +39,23 @@ struct CqlHeader {
     }
 };
 
-/// The payload size, if the bytes begin with the header of an uncompressed segment.
-std::optional<uint64_t> cql_segment_size(std::string_view bytes) {
-    FieldReader in(bytes);
-    const uint64_t fields = in.le(3);
-    uint64_t crc = 0x875060;
-    for (int byte = 0; byte < 3; ++byte) {
-        crc ^= (fields >> (8 * byte) & 0xff) << 16;
-        for (int bit = 0; bit < 8; ++bit)
-            crc = (crc & 0x800000) != 0 ? crc << 1 ^ 0x1974f0b : crc << 1;
+/// A body of version 3 or 4: Snappy, or LZ4 after a 4-byte size, which unlike Snappy's begins with 0.
+bool decompress_cql_body(FieldReader in, std::string& out) {
+    constexpr uint64_t BYTES_MAX = 128 << 10;
+    if (!in.rest().starts_with('\0'))
+        return codec::decompress(codec::Coding::snappy, in.rest(), {.bytes_max = BYTES_MAX}, out).ok();
+    const uint64_t size = in.be(4);
+    return size <= BYTES_MAX && codec::decompress_lz4_block(in.rest(), size, out).ok();
+}
+
+void skip_cql_optional_fields(Sender sender, uint8_t flags, FieldReader& in) {
+    if (sender == Sender::server && (flags & CQL_TRACING) != 0) in.bytes(16);
+    for (uint64_t left = (flags & CQL_WARNINGS) != 0 ? in.be(2) : 0; left > 0 && in.ok(); --left)
+        read_cql_string(in);
+    for (uint64_t left = (flags & CQL_CUSTOM_PAYLOAD) != 0 ? in.be(2) : 0; left > 0 && in.ok(); --left) {
+        read_cql_string(in);
+        read_cql_bytes(in);
     }
-    if (in.le(3) != crc || !in.ok() || fields >> 18 != 0) return std::nullopt;
-    return fields & 0x1ffff;
 }
 
 /// Parses envelopes. Pending requests have their opcode as `code` and `has_secrets` as `detail`.
@@ -72,13 +76,19 @@ class CqlEnvelopeParser final : public FramedParser {
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         FieldReader in(frame.bytes);
-        const CqlHeader header(in);
-        skip_optional_fields(sender, header.flags, in);
+        CqlHeader header(in);
+        std::string plain;
+        if ((header.flags & CQL_COMPRESSED) != 0) {
+            const bool is_in_segment = (header.version & 0x7f) >= 5;  // the flag has no meaning there
+            const bool is_decompressed = !is_in_segment && !frame.truncated() && decompress_cql_body(in, plain);
+            if (is_decompressed) in = FieldReader(plain);
+            if (is_decompressed || is_in_segment) header.flags ^= CQL_COMPRESSED;
+        }
+        skip_cql_optional_fields(sender, header.flags, in);
         const CqlBody body{header.opcode, static_cast<uint8_t>(header.version & 0x7f), in};
         if (sender == Sender::server) return on_response(header, body, frame, sink);
         SqlStatement sql{.text = "compressed", .operation = header.opcode == CqlOpcode::options ? "" : OTHER_OPERATION};
         if ((header.flags & CQL_COMPRESSED) == 0) sql = read_cql_request(body, statements_, options_);
-        if (header.opcode == CqlOpcode::startup) compressed_ = in.rest().find("COMPRESSION") != std::string_view::npos;
         if (header.opcode == CqlOpcode::prepare) statements_.put(key_of(header.stream), {sql});
         shorten_for_backlog(sql.text, pending_);
         pending_.insert({frame.first_ns, header.stream, static_cast<int32_t>(header.opcode), sql.has_secrets,
@@ -103,28 +113,18 @@ class CqlEnvelopeParser final : public FramedParser {
         const bool failed = header.opcode == CqlOpcode::error;
         const auto opcode = static_cast<CqlOpcode>(request->code);
         if (opcode == CqlOpcode::prepare && !failed) request->operation = {};  // its execution counts
+        if (opcode == CqlOpcode::auth_response && failed) request->operation = "CONNECT";
         emit_row(sink, table::TableId::cql_events, *request, {frame.last_ns, failed},
                  {int64_t{request->code}, request->text, static_cast<int64_t>(header.opcode), response.text});
         if (opcode == CqlOpcode::prepare) remember(header.stream, response.prepared_id);
-        if (opcode != CqlOpcode::startup || body.version < 5 || failed) return State::parsing;
-        uses_segments_ = true;
-        return compressed_ ? State::switched : State::parsing;
+        if (opcode == CqlOpcode::startup && body.version >= 5 && !failed) uses_segments_ = true;
+        return State::parsing;
     }
 
     void remember(uint64_t stream, std::string_view id) {
         const PreparedStatement* statement = statements_.find(key_of(stream));
         if (statement != nullptr && !id.empty()) statements_.put(id, *statement);
         statements_.erase(key_of(stream));
-    }
-
-    static void skip_optional_fields(Sender sender, uint8_t flags, FieldReader& in) {
-        if (sender == Sender::server && (flags & CQL_TRACING) != 0) in.bytes(16);
-        for (uint64_t left = (flags & CQL_WARNINGS) != 0 ? in.be(2) : 0; left > 0 && in.ok(); --left)
-            read_cql_string(in);
-        for (uint64_t left = (flags & CQL_CUSTOM_PAYLOAD) != 0 ? in.be(2) : 0; left > 0 && in.ok(); --left) {
-            read_cql_string(in);
-            read_cql_bytes(in);
-        }
     }
 
     /// The key of a statement until the server assigns its ID.
@@ -142,7 +142,6 @@ class CqlEnvelopeParser final : public FramedParser {
     ParserOptions options_;
     PendingRequests pending_;
     PreparedStatements statements_;
-    bool compressed_ = false;
     bool uses_segments_ = false;
 };
 
@@ -152,19 +151,13 @@ class CqlParser final : public Parser {
     explicit CqlParser(const ParserOptions& options) : envelopes_(options) {}
 
     State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
-        Direction& direction = sender == Sender::client ? client_ : server_;
-        Chunk rest = chunk;
-        while (state_ == State::parsing && (!rest.bytes.empty() || rest.missing_bytes > 0)) {
-            if (envelopes_.uses_segments()) layout_ = Layout::segments;
-            if (layout_ == Layout::envelopes) {
-                state_ = envelopes_.feed(sender, std::exchange(rest, {}), sink);
-            } else if (direction.payload_left > 0) {
-                state_ = envelopes_.feed(sender, take(rest, direction.payload_left), sink);
-            } else if (direction.trailer_left > 0) {
-                take(rest, direction.trailer_left);
-            } else {
-                state_ = read_header(sender, direction, rest, sink);
-            }
+        if (state_ != State::parsing) return state_;
+        CqlSegmentReader& reader = sender == Sender::client ? client_ : server_;
+        if (envelopes_.uses_segments()) reader.expect_segments();
+        state_ = reader.feed(chunk, sink);
+        if (memory_bytes() > PARSER_BYTES_MAX) {
+            sink.count_lost();
+            state_ = State::lost;
         }
         if (state_ != State::parsing) envelopes_.close(chunk.time_ns, sink);
         return state_;
@@ -174,53 +167,15 @@ class CqlParser final : public Parser {
         envelopes_.fail_unanswered(socket_close, sink);
     }
     void close(int64_t time_ns, ExchangeSink& sink) override { envelopes_.close(time_ns, sink); }
-    [[nodiscard]] size_t memory_bytes() const override { return sizeof(*this) + envelopes_.memory_bytes(); }
+    [[nodiscard]] size_t memory_bytes() const override {
+        return sizeof(*this) + envelopes_.memory_bytes() + client_.memory_bytes() + server_.memory_bytes();
+    }
 
   private:
-    enum class Layout : uint8_t { unknown, envelopes, segments };
-
-    struct Direction {
-        std::string header;
-        int64_t header_ns = 0;
-        uint64_t payload_left = 0;
-        uint64_t trailer_left = 0;
-    };
-
-    /// The checksum of the first header tells whether a connection that began before capture has segments.
-    State read_header(Sender sender, Direction& direction, Chunk& rest, ExchangeSink& sink) {
-        if (rest.bytes.empty()) return State::lost;
-        if (direction.header.empty()) direction.header_ns = rest.time_ns;
-        const std::string_view part = rest.bytes.substr(0, CQL_SEGMENT_HEADER_BYTES - direction.header.size());
-        direction.header += part;
-        rest.bytes.remove_prefix(part.size());
-        if (direction.header.size() < CQL_SEGMENT_HEADER_BYTES) return State::parsing;
-        const std::string header = std::exchange(direction.header, {});
-        if (const auto size = cql_segment_size(header)) {
-            layout_ = Layout::segments;
-            direction.payload_left = *size;
-            direction.trailer_left = CQL_SEGMENT_TRAILER_BYTES;
-            return State::parsing;
-        }
-        if (layout_ == Layout::segments) return State::lost;
-        layout_ = Layout::envelopes;
-        return envelopes_.feed(sender, {header, 0, direction.header_ns}, sink);
-    }
-
-    /// Removes up to `left` bytes, captured or not, from `rest`.
-    static Chunk take(Chunk& rest, uint64_t& left) {
-        Chunk part{rest.bytes.substr(0, left), 0, rest.time_ns};
-        part.missing_bytes = std::min(rest.missing_bytes, left - part.bytes.size());
-        rest.bytes.remove_prefix(part.bytes.size());
-        rest.missing_bytes -= part.missing_bytes;
-        left -= part.bytes.size() + part.missing_bytes;
-        return part;
-    }
-
     CqlEnvelopeParser envelopes_;
     State state_ = State::parsing;
-    Layout layout_ = Layout::unknown;
-    Direction client_;
-    Direction server_;
+    CqlSegmentReader client_{Sender::client, envelopes_};
+    CqlSegmentReader server_{Sender::server, envelopes_};
 };
 
 /// `in` stands at the body.
@@ -230,7 +185,23 @@ Match match_cql_body(const CqlHeader& header, FieldReader in) {
     const auto verdict = [&](bool plausible) {
         return !in.ok() ? Match::need_more : plausible ? Match::from_client : Match::no;
     };
+    if (header.flags == CQL_COMPRESSED && header.version < 5) {
+        constexpr CqlOpcode statements[] = {CqlOpcode::query, CqlOpcode::prepare, CqlOpcode::execute, CqlOpcode::batch};
+        return verdict(std::ranges::count(statements, header.opcode) > 0 && header.size > 4 && header.size >> 24 == 0);
+    }
+    skip_cql_optional_fields(Sender::client, header.flags, in);
     switch (header.opcode) {
+        case CqlOpcode::batch: {
+            constexpr uint8_t counter_batch = 2;  // the last type
+            const uint8_t type = in.u8();
+            const uint64_t count = in.be(2);
+            const uint8_t kind = in.u8();
+            if (!in.ok() || type > counter_batch || count == 0 || kind > 1) return verdict(false);
+            CqlHeader first = header;
+            first.flags = 0;
+            first.opcode = kind == 0 ? CqlOpcode::query : CqlOpcode::execute;
+            return match_cql_body(first, in);
+        }
         case CqlOpcode::options: return verdict(header.size == 0 && header.flags == 0);
         case CqlOpcode::startup: {
             const uint64_t count = in.be(2);
@@ -249,12 +220,22 @@ Match match_cql_body(const CqlHeader& header, FieldReader in) {
     }
 }
 
+/// A block begins with the number of its literals, the first of which is the envelope's version.
+Match match_cql_lz4_block(FieldReader in) {
+    for (bool continues = in.u8() >> 4 == 0xf; continues;)
+        continues = in.u8() == 0xff;
+    const bool is_request = in.u8() == 5;
+    return !in.ok() ? Match::need_more : is_request ? Match::from_client : Match::no;
+}
+
 }  // namespace
 
 Match match_cql(std::string_view bytes, Transport transport) {
     if (transport != Transport::stream) return Match::no;
-    if (bytes.size() < CQL_SEGMENT_HEADER_BYTES) return Match::need_more;
-    FieldReader in(bytes.substr(cql_segment_size(bytes) ? CQL_SEGMENT_HEADER_BYTES : 0));
+    if (bytes.size() < CqlSegmentHeader::LZ4_BYTES) return Match::need_more;
+    const CqlSegmentHeader segment = CqlSegmentHeader::parse(bytes).value_or(CqlSegmentHeader());
+    FieldReader in(bytes.substr(segment.header_bytes));
+    if (segment.decompressed_bytes > 0) return match_cql_lz4_block(in);
     if (in.rest().empty()) return Match::need_more;
     const CqlHeader header(in);
     if (!header.is_from(Sender::client) || header.stream >= 0x8000) return Match::no;

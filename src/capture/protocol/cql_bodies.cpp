@@ -18,7 +18,7 @@ SqlStatement read_cql_prepared(FieldReader& in, PreparedStatements& statements, 
 }
 
 /// Appends the bound values to the statement as a JSON array. Their types are unknown, so binary ones are hexadecimal.
-void append_cql_values(SqlStatement& sql, CqlBody& body, size_t limit) {
+void append_cql_values(SqlStatement& sql, CqlBody& body, const ParserOptions& options) {
     constexpr uint64_t with_values = 0x01;
     constexpr uint64_t with_names = 0x40;
     FieldReader& in = body.in;
@@ -29,12 +29,22 @@ void append_cql_values(SqlStatement& sql, CqlBody& body, size_t limit) {
     const bool named = (flags & with_names) != 0;  // named values come in any order
     JsonWriter json;
     json.begin_array();
+    const size_t limit = row_text_limit(options);
+    const bool binds_map_key = options.redact && sql.text.find('[') != std::string::npos;  // SET m[?] = ?
+    bool follows_secret_key = false;
     uint64_t index = 0;
     for (; index < count && in.ok() && json.text().size() < limit; ++index) {
         if (named) read_cql_string(in);
+        const bool is_null = FieldReader(in).signed_be(4) < 0;
         const std::string_view value = read_cql_bytes(in);
-        const bool secret = named ? sql.has_secrets : sql.secret_parameters.has(index);
-        json.string(secret ? std::string(REDACTED_VALUE) : limit_value(value, limit - json.text().size(), !in.ok()));
+        const bool secret = follows_secret_key || (named ? sql.has_secrets : sql.secret_parameters.has(index));
+        follows_secret_key = binds_map_key && is_secret_path(value);
+        sql.has_secrets = sql.has_secrets || secret;
+        if (is_null)
+            json.null();
+        else
+            json.string(secret ? std::string(REDACTED_VALUE)
+                               : limit_value(value, limit - json.text().size(), !in.ok()));
     }
     if (index < count) json.string(TRUNCATED_SUFFIX);
     sql.text.append("\n").append(json.end_array().text());
@@ -142,7 +152,7 @@ SqlStatement read_cql_request(CqlBody body, PreparedStatements& statements, cons
             SqlStatement sql =
                 prepared ? read_cql_prepared(body.in, statements, options) : read_cql_statement(body.in, options);
             if (prepared && body.version >= 5) read_cql_string(body.in);  // ID of the result metadata
-            append_cql_values(sql, body, limit);
+            append_cql_values(sql, body, options);
             return sql;
         }
         case CqlOpcode::prepare: return read_cql_statement(body.in, options);

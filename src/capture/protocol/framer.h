@@ -61,6 +61,10 @@ class Framer {
     [[nodiscard]] Step next(const FrameFormat& format, Chunk& chunk, Frame& frame);
     /// Whether the next byte begins a message.
     [[nodiscard]] bool idle() const { return seen_bytes_ == 0; }
+    /// Of the current message; 0 until its header is known.
+    [[nodiscard]] uint64_t remaining_bytes() const {
+        return header_.size > seen_bytes_ ? header_.size - seen_bytes_ : 0;
+    }
     [[nodiscard]] size_t memory_bytes() const { return buffer_.capacity(); }
 
   private:
@@ -83,6 +87,9 @@ class FramedParser : public Parser, protected FrameFormat {
     void expire(int64_t now_ns, ExchangeSink& sink) final;
     void close(int64_t time_ns, ExchangeSink& sink) final;
     [[nodiscard]] size_t memory_bytes() const final;
+    [[nodiscard]] uint64_t remaining_bytes(Sender sender) const {
+        return (sender == Sender::client ? client_ : server_).remaining_bytes();
+    }
 
   protected:
     [[nodiscard]] virtual State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) = 0;

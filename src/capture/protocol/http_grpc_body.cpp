@@ -67,7 +67,7 @@ bool append_fields(std::string& out, std::string_view message, bool truncated, i
             if (!reader.bytes(std::min<uint64_t>(number, reader.left()), &value)) return false;
             append_sized(out, has_secret_key && tag >> 3 == 2 ? REDACTED_VALUE : value, value.size() < number, depth,
                          redact);
-            has_secret_key = redact && tag >> 3 == 1 && looks_like_text(value) && is_secret_name(value);
+            has_secret_key = redact && tag >> 3 == 1 && looks_like_text(value) && is_secret_path(value);
         }
     }
     return true;

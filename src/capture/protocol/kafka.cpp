@@ -41,6 +41,7 @@ class KafkaParser final : public FramedParser {
         if (sender == Sender::client) {
             on_request(in, frame, sink);
         } else if (const auto request = pending_.take(in.be(4))) {
+            is_in_handshake_ = request->operation == "ApiVersions";
             const KafkaBody response = read_kafka_response({request->code, request->detail}, in);
             report(*request, response.json,
                    {.end_ns = frame.last_ns,
@@ -73,9 +74,11 @@ class KafkaParser final : public FramedParser {
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
         // Long polls and background requests are usually in flight when a client shuts down.
-        constexpr std::string_view exempt[] = {"Fetch",      "JoinGroup", "SyncGroup",   "Heartbeat",
-                                               "LeaveGroup", "Metadata",  "ApiVersions", "FindCoordinator"};
-        while (const auto request = pending_.pop_unanswered(exempt, sink))
+        constexpr std::string_view exempt[] = {"Fetch",      "JoinGroup",   "SyncGroup",       "Heartbeat",
+                                               "LeaveGroup", "ApiVersions", "FindCoordinator", "Metadata"};
+        // A broker that requires SASL closes the connection at the first other request.
+        const auto applicable = std::span(exempt).first(std::size(exempt) - (is_in_handshake_ ? 1 : 0));
+        while (const auto request = pending_.pop_unanswered(applicable, sink))
             report(*request, UNANSWERED_JSON, {end_ns, true}, sink);
     }
 
@@ -87,6 +90,7 @@ class KafkaParser final : public FramedParser {
     PendingRequests pending_;
     std::string client_id_;  // the same for all requests of a connection
     uint64_t last_id_ = 0;
+    bool is_in_handshake_ = false;
 };
 
 }  // namespace

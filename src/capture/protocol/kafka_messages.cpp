@@ -75,7 +75,7 @@ class KafkaDecoder {
         if (header_has_tags) skip_tagged_fields();
         json_.begin_object();
         read_fields(fields, true);
-        if (!in_.ok()) json_.field("truncated", true);
+        if (!in_.ok() || !has_room()) json_.field("truncated", true);
         body_.is_complete = in_.ok();
         body_.json = json_.end_object().take();
         return std::move(body_);
@@ -84,11 +84,13 @@ class KafkaDecoder {
   private:
     using Type = KafkaField::Type;
 
+    /// The fields beyond the limit are still searched for errors.
+    [[nodiscard]] bool has_room() const { return json_.text().size() <= KAFKA_JSON_BYTES_MAX; }
+
     void read_fields(const std::vector<KafkaField>& fields, bool visible) {
         for (const KafkaField& field : fields) {
             if (api_.version < field.version_min || api_.version > field.version_max) continue;
-            if (json_.text().size() > KAFKA_JSON_BYTES_MAX) in_.fail();
-            if (in_.ok()) read_field(field, visible && !field.name.empty());
+            if (in_.ok()) read_field(field, visible && !field.name.empty() && has_room());
         }
     }
 
@@ -99,7 +101,8 @@ class KafkaDecoder {
             case Type::int32:
             case Type::int64: {
                 const int64_t value = in_.signed_be(size_t{1} << static_cast<int>(field.type));
-                if (visible && in_.ok()) write_integer(field.name, value);
+                if (visible && in_.ok()) json_.field(field.name, value);
+                if (in_.ok()) note_outcome(field.name, value);
                 return;
             }
             case Type::string:
@@ -126,22 +129,21 @@ class KafkaDecoder {
     void read_structs(const KafkaField& field, bool visible) {
         if (visible) json_.key(field.name).begin_array();
         for (uint64_t left = read_length(4); left > 0 && in_.ok(); --left) {
-            if (visible) json_.begin_object();
-            read_fields(field.fields, visible);
+            const bool is_written = visible && has_room();
+            if (is_written) json_.begin_object();
+            read_fields(field.fields, is_written);
             skip_tagged_fields();
-            if (visible) json_.end_object();
+            if (is_written) json_.end_object();
         }
         if (visible) json_.end_array();
     }
 
-    void write_integer(std::string_view name, int64_t value) {
-        // These codes are regular steps of a group's rebalance and of version negotiation.
-        constexpr int64_t rebalance_in_progress = 27;
-        constexpr int64_t member_id_required = 79;
-        json_.field(name, value);
+    void note_outcome(std::string_view name, int64_t value) {
+        // NONE, COORDINATOR_LOAD_IN_PROGRESS, REBALANCE_IN_PROGRESS, CONCURRENT_TRANSACTIONS and MEMBER_ID_REQUIRED.
+        // Like the errors of version negotiation, healthy clients get them routinely.
+        constexpr int64_t regular_codes[] = {0, 14, 27, 51, 79};
         if (name == "acks" && value == 0) body_.expects_response = false;
-        if (name == "error_code" && value != 0 && value != rebalance_in_progress && value != member_id_required &&
-            api_.key != KAFKA_API_VERSIONS)
+        if (name == "error_code" && std::ranges::count(regular_codes, value) == 0 && api_.key != KAFKA_API_VERSIONS)
             body_.failed = true;
     }
 

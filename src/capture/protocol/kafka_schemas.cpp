@@ -72,6 +72,7 @@ constexpr KafkaSchemaText KAFKA_SCHEMAS[] = {
      ":i32@2 topics:[ name:string :uuid@7 error_code:i16 :string@1 :i32@5 :i16@5 :[@5 :string :string :i8 :i8 :i8 ] ]"},
     {20, 6, "", ":i32@1 topics:[ name:string :uuid@6 error_code:i16 :string@5 ]"},                 // DeleteTopics
     {22, 5, "transactional_id:string", ":i32 error_code:i16 producer_id:i64 producer_epoch:i16"},  // InitProducerId
+    {24, 3, "", ":i32 topics:[ name:string partitions:[ index:i32 error_code:i16 ] ]"},            // AddPartitionsToTxn
     {25, 4, "", ":i32 error_code:i16"},                                                            // AddOffsetsToTxn
     {26, 5, "transactional_id:string producer_id:i64 :i16 committed:i8", ":i32 error_code:i16"},   // EndTxn
     {28, 5, "", ":i32 topics:[ name:string partitions:[ index:i32 error_code:i16 ] ]"},            // TxnOffsetCommit

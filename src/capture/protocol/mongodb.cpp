@@ -168,6 +168,7 @@ class MongoParser final : public FramedParser {
     }
 
     void on_request(const MongoHeader& header, const MongoMessage& message, const Frame& frame, ExchangeSink& sink) {
+        report_undecoded_request(sink);
         const std::string_view command = message.command_name();
         BsonJson json(json_options(command, false));
         message.write(json);
@@ -180,6 +181,13 @@ class MongoParser final : public FramedParser {
             report(request, "", "", {frame.last_ns}, sink);
         else
             pending_.insert(std::move(request), sink);
+    }
+
+    /// It may have asked for no reply. Drivers do not pipeline, so the next request confirms that.
+    void report_undecoded_request(ExchangeSink& sink) {
+        if (pending_.empty() || command_of(pending_.front()) != "compressed") return;
+        const PendingRequest request = pending_.pop();
+        report(request, "", "", {.end_ns = request.start_ns, .status_unknown = true}, sink);
     }
 
     void on_reply(const PendingRequest& request, const MongoMessage& message, const Frame& frame, ExchangeSink& sink) {
@@ -222,6 +230,7 @@ class MongoParser final : public FramedParser {
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
         constexpr std::string_view exempt[] = {"getMore"};  // waits on a change stream or a tailable cursor
+        report_undecoded_request(sink);
         while (const auto request = pending_.pop_unanswered(exempt, sink))
             report(*request, "ok: 0", UNANSWERED_JSON, {end_ns, true}, sink);
     }

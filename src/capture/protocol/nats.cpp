@@ -187,7 +187,7 @@ class NatsParser final : public FramedParser {
         json.begin_object();
         bool truncated = false;
         for (const std::string& key : options.keys()) {
-            const bool secret = redact_ && (is_secret_name(key) || std::ranges::count(NATS_SECRET_OPTIONS, key) > 0);
+            const bool secret = redact_ && (is_secret_path(key) || std::ranges::count(NATS_SECRET_OPTIONS, key) > 0);
             const std::string value = secret ? '"' + std::string(REDACTED_VALUE) + '"' : options.get(key).dump();
             if (json.text().size() + key.size() + value.size() <= limit_)
                 json.key(key).raw(value);

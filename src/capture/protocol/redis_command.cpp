@@ -148,7 +148,7 @@ bool RedisCommand::is_secret(std::string_view argument) {
         return false;
     }
     // A key, hash field or configuration parameter with the name of a secret.
-    if (argument.size() > REDIS_KEY_BYTES_MAX || !(is_secret_name(argument) || argument.ends_with("-pass")))
+    if (argument.size() > REDIS_KEY_BYTES_MAX || !(is_secret_path(argument) || argument.ends_with("-pass")))
         return false;
     names_secret_ = true;
     secrets_ahead_ = operation_.ends_with("SETEX") ? 2 : 1;

@@ -37,7 +37,9 @@ void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 [[nodiscard]] bool is_secret_name(std::string_view name);
 /// Whether a part of a dotted path, such as `tokens.0`, is such a name.
 [[nodiscard]] bool is_secret_path(std::string_view path);
-/// The same for any name within binary data.
+/// Whether it is the plural of such a name, or a member of one: `api_keys`, `secrets.stripe`, `token[]`, `token%5B0%5D`.
+[[nodiscard]] bool is_in_secret_collection(std::string_view path);
+/// Whether binary data has a secret name.
 [[nodiscard]] bool contains_secret_name(std::string_view bytes);
 
 /// Redacts the ID at the end of a session store's key, such as `sess:ID`.

@@ -18,7 +18,7 @@ constexpr std::string_view SQL_OPERATIONS[] = {
     "PREPARE", "EXECUTE",   "DECLARE", "FETCH",  "CLOSE",    "LOCK",    "UNLOCK",   "LISTEN",   "NOTIFY",
     "DO",      "SAVEPOINT", "RELEASE", "RESET",  "DESCRIBE", "DISCARD", "VALUES",   "REFRESH",  "DEALLOCATE"};
 /// Keywords between a secret's name and its value.
-constexpr std::string_view SQL_COMPARISONS[] = {"LIKE", "ILIKE", "IN", "NOT", "TO", "IS"};
+constexpr std::string_view SQL_COMPARISONS[] = {"LIKE", "ILIKE", "IN", "NOT", "TO", "IS", "CONTAINS"};
 /// Keywords that end the value.
 constexpr std::string_view SQL_CLAUSES[] = {"AND",   "OR",    "WHERE",     "FROM", "LIMIT",
                                             "ORDER", "GROUP", "RETURNING", "VALID"};
@@ -161,7 +161,7 @@ class SqlSecretFinder {
             value_depth_ = -1;
         if (!after_secret_name_ || value_depth_ >= 0) return;
         const bool prefix = is_sql_keyword(token, "U") || (token.kind == Kind::word && token.text[0] == '_');
-        if (is_value(token) || prefix || is_one_of(token, "=<>!~:(") || is_sql_keyword(token, SQL_COMPARISONS))
+        if (is_value(token) || prefix || is_one_of(token, "=<>!~:(+-") || is_sql_keyword(token, SQL_COMPARISONS))
             value_depth_ = depth_;
     }
 

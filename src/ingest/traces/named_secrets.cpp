@@ -103,10 +103,10 @@ constexpr std::string_view NAME = R"((?:[\w.-]*WORDS|token|\bpass|(?-i:[Pp]wd)))
 constexpr std::string_view BARE = R"((?:\b|\[[0-9;]*m)(?:token|pass))";
 constexpr std::string_view VALUE = R"re((?:(?:basic|bearer|digest|token|apikey) +)?)re"
                                    R"re((?:STRING|\w+\(STRING\)|UNQUOTED(?:\[[^\]"\n]*\]|[^\s"'&,;\\]|\\[^\s"'])*))re";
-/// The start of an unquoted value that is not an SQL placeholder: `?` or `$1`, possibly before `)`, `]` or a `::` cast.
+/// The start of an unquoted value that is not an SQL placeholder: `?` or `$1`, possibly before a closing bracket or a `::` cast.
 constexpr std::string_view UNQUOTED =
     R"re((?:\[[^\]"\n]*\]|[^\s"'&,;\\$?]|\\[^\s"'])re"
-    R"re(|[$?](?:[0-9]{4}|[0-9]*(?:[)\]]*[^\s"'&,;\\)\]0-9:]|[)\]]+[0-9:]|:[^\s"'&,;\\:]))))re";
+    R"re(|[$?](?:[0-9]{4}|[0-9]*(?:[)\]}]*[^\s"'&,;\\)\]}0-9:]|[)\]}]+[0-9:]|:[^\s"'&,;\\:]))))re";
 constexpr std::string_view QUOTED = R"re("(?:[^"\\]|\\.)*")re";
 constexpr std::string_view STRING = R"re((?:QUOTED|[bnue]?'(?:[^'\\]|\\.)*'|`[^`]*`))re";
 /// Up to two levels deep, with at least one string. Node.js prints the class first.

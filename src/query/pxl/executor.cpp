@@ -107,6 +107,8 @@ class PlanRunner {
             return !source.closed() && !(can_pause && sink.is_full());
         };
         progress.cursor = TRY(scan.source->scan_lazily(request, context.query, consume));
+        constexpr int64_t LATE_ROWS_NS = 5'000'000'000;
+        progress.exhausted = !sink.is_full() && request.to_ns < context.environment.now_ns - LATE_ROWS_NS;
         stats_.complete_since_ns = std::max(stats_.complete_since_ns, scan.source->complete_since_ns());
         return {};
     }

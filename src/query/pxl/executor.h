@@ -16,7 +16,7 @@ class ResultSink {
   public:
     virtual ~ResultSink() = default;
     [[nodiscard]] virtual Status rows(size_t output, const table::Batch& batch) = 0;
-    /// Once per output, also for an empty one. A stream ends only when its `head()` is reached.
+    /// Once per output, also for an empty one. A stream ends only when its `head()` or `end_time` is reached.
     [[nodiscard]] virtual Status end(size_t output, bool truncated) = 0;
     /// Backpressure: streams leave their remaining rows for the next run.
     [[nodiscard]] virtual bool is_full() const { return false; }

@@ -119,12 +119,15 @@ TEST_CASE("pxl: a stream sends each row once, and heartbeats while it is idle") 
 }
 
 TEST_CASE("pxl: the number of streams is limited") {
-    const PxlFixture f;
+    PxlFixture f;
     std::vector<http::Response> open;
     for (uint32_t i = 0; i < STREAMS_MAX; ++i)
         open.push_back(f.run(STREAM_OF_PATHS, ACCEPT_LINES));
     CHECK(f.run(STREAM_OF_PATHS, ACCEPT_LINES).status == 503);
     CHECK(f.run(ALL_REQUESTS, ACCEPT_LINES).status == 200);
+    const std::string tenant = std::exchange(f.identity.tenant, "other");
+    CHECK(f.run(STREAM_OF_PATHS, ACCEPT_LINES).status == 200);
+    f.identity.tenant = tenant;
     open.pop_back();
     CHECK(f.run(STREAM_OF_PATHS, ACCEPT_LINES).status == 200);
 }

@@ -227,5 +227,34 @@ TEST_CASE("the database parsers know the secret names of JSON, also in the plura
         CHECK_FALSE(is_secret_name(name));
 }
 
+TEST_CASE("kafka: an error beyond the JSON limit is a failure, and a routine retry is none") {
+    const auto response = [](uint64_t last_code) {
+        const std::string bytes = big_endian(1, 8) + big_endian(1, 2) + "t" + big_endian(1'000, 4) +
+                                  std::string(5'998, '\0') + big_endian(last_code, 2);
+        return read_kafka_response({24, 0}, FieldReader(bytes));
+    };
+    CHECK(response(90).failed);
+    CHECK(JsonView::parse(response(90).json).value().bool_or("truncated", false));
+    CHECK_FALSE(response(51).failed);
+}
+
+TEST_CASE("kafka: a disconnect at the first request after ApiVersions is a failure") {
+    ParserReplay replay(make_kafka_parser);
+    replay.client(size_prefixed(kafka_header(18, 0, 1)));
+    replay.server(size_prefixed(big_endian(1, 4) + big_endian(0, 2)));
+    replay.client(size_prefixed(kafka_header(3, 0, 2) + big_endian(0, 4)));
+    replay.close_socket();
+    CHECK(replay.rows.back().ends_with("(Metadata failed)"));
+}
+
+TEST_CASE("mongodb: large compressed requests without a reply have not failed") {
+    ParserReplay replay(make_mongodb_parser);
+    for (const uint64_t id : {1U, 2U})
+        replay.client(little_endian(20'016, 4) + little_endian(id, 8) + little_endian(2012, 4), 20'000);
+    replay.close_socket();
+    REQUIRE(replay.rows.size() == 2);
+    CHECK((replay.rows[0].ends_with("(OTHER)") && replay.rows[1].ends_with("(OTHER)")));
+}
+
 }  // namespace
 }  // namespace belfry::capture

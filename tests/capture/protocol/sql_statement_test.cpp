@@ -176,5 +176,11 @@ TEST_CASE("row text: truncation keeps whole characters, and binary values are he
     CHECK(limit_value("\x01\xff", 100) == "\\x01ff");
 }
 
+TEST_CASE("cql: the operands of a secret collection are redacted") {
+    for (const std::string sql :
+         {"SELECT a FROM t WHERE tokens CONTAINS KEY 'kiwi'", "UPDATE t SET tokens += {'kiwi'}"})
+        CHECK_MESSAGE(read_sql_statement(sql, false, SqlDialect::cql, {}).text.find("kiwi") == std::string::npos, sql);
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -15,10 +15,11 @@ struct PlanRig {
     ManualClock clock{0};
     query::BudgetLimits limits{.samples_max = 1, .all_memory = std::make_shared<query::MemoryPool>(1 << 30)};
     TextSink sink;
+    pxl::Environment environment;
 
     Status step(pxl::Execution& execution) {
         query::Context context("", limits, clock);
-        Status status = execution.run({}, context, sink);
+        Status status = execution.run(environment, context, sink);
         CHECK(limits.all_memory->used() == 0);
         return status;
     }
@@ -306,6 +307,17 @@ TEST_CASE_FIXTURE(PlanRig, "a stream continues at its cursor and ends at its lim
     CHECK(sink.outputs[1].rows.size() == 3);
     CHECK(execution.stats().rows_scanned == 11);
     CHECK(execution.stats().complete_since_ns == 5);
+}
+
+TEST_CASE_FIXTURE(PlanRig, "a stream ends once its end_time has passed") {
+    const auto scan = std::make_shared<pxl::Node>(*scan_of(small_table()));
+    std::get<pxl::ScanOp>(scan->op).request.to_ns = environment.now_ns;
+    pxl::Execution execution({{{"stream", scan, true}}});
+    REQUIRE(step(execution).ok());
+    CHECK_FALSE(execution.finished());
+    environment.now_ns += 6'000'000'000;
+    REQUIRE(step(execution).ok());
+    CHECK(execution.finished());
 }
 
 TEST_CASE_FIXTURE(PlanRig, "groups, join tables and strings count against the memory limit") {

@@ -301,6 +301,9 @@ test('completion offers tables, columns and functions where each fits', () => {
   assert.deepEqual(offered("px.DataFrame(table='l"), ['http_events', 'logs']);
   assert.deepEqual(offered("df.groupby(['"), ['req_path', 'slow']);
   assert.deepEqual(offered('df.re').slice(0, 3), ['req_path', 'slow', 'agg']);
+  assert.deepEqual(offered('px.otel.metric.'), ['Gauge', 'Summary']);
+  assert.ok(offered("df['mine'] = 1\ndf.").includes('mine'));
+  assert.deepEqual([offered('import px'), offered("df.slow == '")], [[], []]);
   assert.equal(offered('px.pl')[0], 'pluck');
   assert.equal(offered("df.ctx['")[0], 'service');
   assert.deepEqual([offered('# df.'), offered("'done'")], [[], []]);

@@ -20,21 +20,16 @@ export interface Suggestion {
 const KEYWORDS = ['import', 'from', 'def', 'return', 'and', 'or', 'not', 'True', 'False', 'None'];
 const METHODS = ['agg', 'append', 'ctx', 'drop', 'groupby', 'head', 'merge', 'sort', 'stream'];
 const CONTEXT_KEYS = ['service', 'pod', 'namespace', 'node', 'container', 'cmdline', 'pid'];
-/** Members of `px` that the compiler implements itself. */
-const BUILT_INS = [
-  'DataFrame',
-  'display',
-  'debug',
-  'now',
-  'script_reference',
-  'Bytes',
-  'DurationNanos',
-  'Percent',
-  'Service',
-  'Pod',
-  'Namespace',
-  'Node',
-];
+/** By module, the members that the schema does not list. */
+const MEMBERS: Record<string, string> = {
+  px:
+    'DataFrame display debug export equals_any script_reference otel plugin now seconds minutes hours days ' +
+    'parse_duration parse_time Bytes DurationNanos Percent Service Pod Namespace Node',
+  'px.otel': 'Data Endpoint metric trace',
+  'px.otel.metric': 'Gauge Summary',
+  'px.otel.trace': 'Span',
+  'px.plugin': 'start_time end_time',
+};
 const TOKEN =
   /(#.*)|(r?(?:'''[\s\S]*?(?:'''|$)|"""[\s\S]*?(?:"""|$)|'(?:\\.|[^'\\\n])*'?|"(?:\\.|[^"\\\n])*"?))|(\d[\w.]*)|[A-Za-z_]\w*/g;
 
@@ -65,27 +60,33 @@ function columnsIn(script: string, schema: Schema): Suggestion[] {
         t.columns.map((c) => ({ label: c.name, detail: c.type, info: c.description })),
       ),
     ...plain(captures(script, /\.(\w+) *=(?!=)/g), 'column'),
-    ...plain(captures(script, /(\w+)=\(['"]/g), 'column'),
+    ...plain(captures(script, /(\w+) *= *\(['"]/g), 'column'),
+    ...plain(captures(script, /\[['"](\w+)['"]\] *=(?!=)/g), 'column'),
   ];
 }
 
 function inString(before: string, script: string, schema: Schema): Suggestion[] {
   if (/(DataFrame\(|\btable *=)\s*$/.test(before))
     return schema.tables.map((t) => ({ label: t.name, info: t.description }));
+  if (/([=!]=|_time *=)\s*$/.test(before)) return [];
   return /\.ctx\[$/.test(before) ? plain(CONTEXT_KEYS) : columnsIn(script, schema);
 }
 
 function inCode(before: string, script: string, schema: Schema): Suggestion[] {
-  if (/\bpx\.$/.test(before))
+  const module = /\b(px(?:views|trace)?(?:\.\w+)*)\.$/.exec(before)?.[1] ?? '',
+    members = plain(MEMBERS[module]?.split(' ') ?? []);
+  if (module === 'px')
     return [
       ...schema.functions.map((f) => ({
         label: f.name,
         detail: f.kind,
         info: [f.description, ...f.signatures].join('\n'),
       })),
-      ...plain(BUILT_INS),
+      ...members,
     ];
+  if (module) return members;
   if (before.endsWith('.')) return [...columnsIn(script, schema), ...plain(METHODS, 'method')];
+  if (/DataFrame\([^()]*,\s*$/.test(before)) return plain(['start_time=', 'end_time=', 'select=']);
   return plain([...KEYWORDS, 'px', ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm)]);
 }
 
@@ -106,6 +107,9 @@ export function complete(
     from = open.from + 1;
     options = inString(before.slice(0, open.from), script, schema);
   } else options = inCode(before.slice(0, from), script, schema);
+  // Enter after a complete name must add a line.
+  const longer = options.filter((o) => o.label.startsWith(before.slice(from)));
+  if (longer.length && longer.every((o) => o.label.length === cursor - from)) return null;
   const seen = new Set<string>();
   return { from, options: options.filter((o) => !seen.has(o.label) && seen.add(o.label)) };
 }
