@@ -4,10 +4,11 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
+#include "capture/field_secrets.h"
 #include "capture/path_secrets.h"
-#include "capture/protocol/row_text.h"
 #include "capture/tracker_stats.h"
 #include "capture/url_secrets.h"
+#include "ingest/traces/encoded_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_rules.h"
 
@@ -109,18 +110,14 @@ bool is_json_literal(std::string_view word) {
     return ingest::may_contain_secret(text, classes);
 }
 
-/// A JSON member name that is a secret only in captured data. The CORS header Access-Control-Allow-Credentials is not.
-bool names_credentials(std::string_view name) {
-    if (name.find("redential") == name.npos) return false;
-    const std::string plain = upper(name);
-    return (plain.ends_with("CREDENTIAL") || plain.ends_with("CREDENTIALS")) && !plain.ends_with("ALLOW-CREDENTIALS");
+/// A number in `"tokens": 100`, or as the `session_id` of Kafka's Fetch, is not a credential.
+bool names_count_or_id(std::string_view name) {
+    return (name.ends_with('s') && !name.ends_with("ss") && !name.ends_with("ials")) || name == "session_id";
 }
 
 /// Secrets only as the whole name of a member. The prefilter has each of them with its closing quote.
-/// `after_colon` begins with the value. A numeric `session_id`, as in Kafka's Fetch, is not a credential.
-bool is_short_secret_name(std::string_view name, std::string_view after_colon) {
-    if (name == "session_id") return after_colon.substr(after_blanks(after_colon, 0)).starts_with('"');
-    constexpr std::string_view NAMES[] = {"pass", "auth", "jwt", "otp", "pin", "cvv", "cvc", "csrf", "sessionid"};
+bool is_short_secret_name(std::string_view name) {
+    constexpr std::string_view NAMES[] = {"pass", "auth", "pin", "csrf"};
     return std::ranges::any_of(NAMES, [&](std::string_view known) {
         return known.size() == name.size() && equals_ignoring_case(known, name);
     });
@@ -160,16 +157,33 @@ struct Redactor::Rules {
 /// Redacts JSON value by value, so that no replacement damages its syntax. The JSON may be truncated.
 class Redactor::JsonPass {
   public:
-    JsonPass(const Rules& rules, std::string_view json) : rules_(rules), json_(json) {}
+    JsonPass(const Rules& rules, std::string_view json, bool decodes = true)
+        : rules_(rules), json_(json), decodes_(decodes) {}
 
-    /// Redacts each object within other text, such as a statement's parameters.
+    /// Applies the rules that only captured data has to a text that is not JSON as a whole, also where it is percent-encoded.
+    [[nodiscard]] static std::optional<std::string> redact_within(const Rules& rules,
+                                                                  std::string_view text,
+                                                                  bool decodes = true) {
+        const auto redact = [&rules](std::string_view plain) {
+            std::optional<std::string> out = JsonPass(rules, plain, false).take_embedded();
+            std::optional<std::string> clean = redact_secret_fields(out ? std::string_view(*out) : plain);
+            return clean ? clean : out;
+        };
+        std::optional<std::string> out = redact(text);
+        if (!decodes || text.find('%') == text.npos) return out;
+        std::optional<std::string> clean = ingest::redact_encoded(out ? std::string_view(*out) : text, redact);
+        return clean ? clean : out;
+    }
+
+    /// Redacts each object or array within other text, such as a statement's parameters.
     [[nodiscard]] std::optional<std::string> take_embedded() {
-        while ((at_ = json_.find('{', at_)) != json_.npos) {
+        while ((at_ = json_.find_first_of("{[", at_)) != json_.npos) {
             depth_ = 0;
             secret_depth_.reset();
             keeps_numbers_ = follows_secret_name_ = false;
             read_separator('{');
-            if (json_.substr(after_blanks(json_, at_)).starts_with('"')) (void)run(true);
+            const std::string_view rest = json_.substr(after_blanks(json_, at_));
+            if (rest.starts_with('"') || rest.starts_with("null,")) (void)run(true);
         }
         return take();
     }
@@ -221,9 +235,12 @@ class Redactor::JsonPass {
         } else if (ingest::may_contain_secret(content) || has_truncation_marker(content)) {
             inspect_string(token, content, is_key);
         }
-        if (is_key && !secret_depth_ &&
-            (names_credentials(content) || is_short_secret_name(content, rest.substr(next + 1))))
+        // The prefilter knows some names only with their closing quote.
+        if (is_key && !secret_depth_ && ingest::may_contain_secret(token) &&
+            (is_short_secret_name(content) || is_secret_field(content))) {
             secret_depth_ = depth_;
+            keeps_numbers_ = names_count_or_id(content);
+        }
         if (is_key) key_ = content;
         at_ += token.size();
     }
@@ -232,7 +249,8 @@ class Redactor::JsonPass {
         if (is_key && json_.substr(at_ + token.size() + 1).starts_with(REDACTED_JSON)) return;  // by the parser
         const std::string text = to_valid_utf8(unescape(content));
         if (is_key && !secret_depth_ && rules_.secrets.names_secret(text)) secret_depth_ = depth_;
-        if (is_key && !secret_depth_ && names_secret_collection(text)) {
+        if (is_key && !secret_depth_ && text.ends_with('s') &&
+            rules_.secrets.names_secret(text.substr(0, text.size() - 1))) {
             secret_depth_ = depth_;
             keeps_numbers_ = true;
         }
@@ -240,7 +258,7 @@ class Redactor::JsonPass {
             follows_secret_name_ = rules_.secrets.names_secret(text);
 
         std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
-        if (auto inner = JsonPass(rules_, clean ? std::string_view(*clean) : text).take_embedded())
+        if (auto inner = redact_within(rules_, clean ? std::string_view(*clean) : text, decodes_))
             clean = std::move(inner);
         const bool is_closed = token.size() == content.size() + 2;
         if (!is_closed || has_truncation_marker(text))
@@ -249,11 +267,6 @@ class Redactor::JsonPass {
         std::string quoted;
         append_json_string(quoted, *clean);
         replace(token, quoted);
-    }
-
-    [[nodiscard]] bool names_secret_collection(const std::string& key) const {
-        if (key.ends_with('s') && rules_.secrets.names_secret(key.substr(0, key.size() - 1))) return true;
-        return is_in_secret_collection(key) && !upper(key).ends_with("ALLOW-CREDENTIALS");
     }
 
     /// Whether the current string is the name in [["name", "x"]] or {"name": "name", "value": "x"}.
@@ -269,8 +282,8 @@ class Redactor::JsonPass {
     bool read_word() {
         const std::string_view word = json_.substr(at_, json_.find_first_of(JSON_SEPARATORS, at_) - at_);
         if (is_json_number(word)) {
-            if (secret_depth_ &&
-                (!keeps_numbers_ || rules_.secrets.names_secret(key_) || is_short_secret_name(key_, word))) {
+            if (secret_depth_ && (!keeps_numbers_ || rules_.secrets.names_secret(key_) || is_short_secret_name(key_) ||
+                                  (is_secret_field(key_) && !names_count_or_id(key_)))) {
                 replace_secret(word);
             } else if (rules_.scrub(word, key_)) {
                 replace(word, R"("[card]")");
@@ -294,6 +307,7 @@ class Redactor::JsonPass {
 
     const Rules& rules_;
     const std::string_view json_;
+    const bool decodes_;  // false in nested passes, which bounds the work
     size_t at_ = 0;
     size_t copied_ = 0;  // bytes of `json_` that `out_` covers
     std::string out_;
@@ -315,7 +329,7 @@ Redactor::Redactor() {
     std::optional<std::string> out = json.take();  // also if only the beginning is JSON
     if (is_json) return out;
     if (auto clean = rules_->scrub_plain(out ? std::string_view(*out) : text)) out = std::move(clean);
-    if (auto clean = JsonPass(*rules_, out ? std::string_view(*out) : text).take_embedded()) out = std::move(clean);
+    if (auto clean = JsonPass::redact_within(*rules_, out ? std::string_view(*out) : text)) out = std::move(clean);
     return out;
 }
 

@@ -1,7 +1,7 @@
 #include "capture/url_secrets.h"
 
 #include "base/ascii.h"
-#include "capture/protocol/row_text.h"
+#include "capture/field_secrets.h"
 
 #include <algorithm>
 
@@ -39,13 +39,11 @@ bool ends_with_secret_parameter(std::string_view before) {
            std::ranges::any_of(AMBIGUOUS_PARAMETERS, [&](std::string_view name) { return is_name(name, false); });
 }
 
-bool ends_with_secret_collection(std::string_view before) {
-    const auto in_name = [](unsigned char c) {
-        return std::isalnum(c) != 0 || std::string_view("_-.[]%").find(static_cast<char>(c)) != std::string_view::npos;
-    };
-    const std::string_view rest(before.begin(), std::find_if_not(before.rbegin(), before.rend(), in_name).base());
-    return (rest.empty() || rest.ends_with('?') || rest.ends_with('&') || rest.ends_with('\\')) &&
-           is_in_secret_collection(before.substr(rest.size()));
+bool ends_with_secret_field(std::string_view before) {
+    const std::string_view name = trailing_field_name(before);
+    before.remove_suffix(name.size());
+    return (before.empty() || before.ends_with('?') || before.ends_with('&') || before.ends_with('\\')) &&
+           is_secret_field(name);
 }
 
 }  // namespace
@@ -56,7 +54,7 @@ std::optional<std::string> redact_secret_parameters(std::string_view text) {
     for (size_t at = text.find('='); at != text.npos; at = text.find('=', std::max(at + 1, copied))) {
         const bool is_login_link = text.substr(0, at).ends_with("/#t");  // of `belfry open`
         if (!is_login_link && !ends_with_secret_parameter(text.substr(0, at)) &&
-            !ends_with_secret_collection(text.substr(0, at)))
+            !ends_with_secret_field(text.substr(0, at)))
             continue;
         std::string_view value = text.substr(at + 1);
         value = value.substr(0, value.find_first_of(PARAMETER_VALUE_ENDS));

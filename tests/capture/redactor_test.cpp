@@ -278,10 +278,32 @@ TEST_CASE("redactor: secret names with a suffix, YAML block scalars and assignme
     CHECK(shared_redactor().redact("set @password:='x'") == "set @password:=[token]");
 }
 
-TEST_CASE("redactor: plurals and members of secret names are redacted in forms, URLs and JSON alike") {
-    for (const std::string name : {"passwords", "apiKeys", "session_ids", "secrets.stripe", "credentials[aws]",
-                                   "token%5B%5D", "db.pass", "user[tokens]"})
-        for (const std::string& text : {name + "=kiwi", "/a?b=c&" + name + "=kiwi", R"({")" + name + R"(":"kiwi"})"})
-            CHECK_MESSAGE(shared_redactor().redact(text).find("kiwi") == std::string::npos, text);
+TEST_CASE("redactor: every secret name is redacted in every encoding, and the next field is kept") {
+    const std::string_view names[] = {"password",       "passwords",        "apiKeys",         "api.keys",
+                                      "api.key.prod",   "session_ids",      "user.session_id", "sessionKey",
+                                      "secrets.stripe", "credentials[aws]", "token%5B%5D",     "db.pass",
+                                      "user[tokens]",   "cardCvv",          "user.jwt",        "otps",
+                                      "user_pwd"};
+    const std::string_view encodings[] = {
+        "NAME=kiwi&a=plum",
+        "/a?b=c&NAME=kiwi&a=plum",
+        R"({"NAME":"kiwi","a":"plum"})",
+        R"({"NAME":["kiwi"],"a":"plum"})",
+        "SET v=?\n[null,\"{\\\"NAME\\\":{\\\"a\\\":\\\"kiwi\\\"}}\",\"plum\"]",
+        "p=%7B%22NAME%22%3A+%22kiwi%22%7D&a=plum",
+        "--b\r\nContent-Disposition: form-data; name=\"NAME\"\r\n\r\nkiwi\r\n--b\r\n\r\nplum",
+        "<a:NAME>kiwi</a:NAME><b>plum</b>",
+        "<NAME><i>kiwi</i></NAME><b>plum</b>",
+        "a:\n  NAME:\n  - kiwi\n\n  - kiwi\n  b: plum",
+        "NAME: kiwi\nb: plum",
+        R"x({"query":"{a(NAME:[\"kiwi\"], b:\"plum\")}"})x"};
+    for (const std::string_view name : names)
+        for (const std::string_view encoding : encodings) {
+            std::string text(encoding);
+            for (size_t at = 0; (at = text.find("NAME")) != text.npos;)
+                text.replace(at, 4, name);
+            const std::string clean = shared_redactor().redact(text);
+            CHECK_MESSAGE((clean.find("kiwi") == clean.npos && clean.find("plum") != clean.npos), clean);
+        }
     CHECK(shared_redactor().redact("max_tokens=5&ids[]=1&class=a") == "max_tokens=5&ids[]=1&class=a");
 }

@@ -62,8 +62,8 @@ class ParserReplay final : capture::ExchangeSink {
         return feed(capture::Sender::server, {bytes, missing_bytes, ++now_ns_});
     }
     void advance(int64_t duration_ns) { parser_->expire(now_ns_ += duration_ns, *this); }
-    void close_socket() {
-        parser_->fail_unanswered({capture::Sender::client, now_ns_}, *this);
+    void close_socket(capture::Sender side = capture::Sender::client) {
+        parser_->fail_unanswered({side, now_ns_}, *this);
         close();
     }
     [[nodiscard]] int64_t last_latency_ns() const { return times_ns.back().second - times_ns.back().first; }

@@ -123,6 +123,7 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
 }
 
 void FramedParser::fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) {
+    closing_side_ = socket_close.side;
     if (state_ == State::parsing && !skipping_) on_socket_closed(socket_close.time_ns, sink);
 }
 

@@ -104,6 +104,8 @@ class FramedParser : public Parser, protected FrameFormat {
     virtual void on_responses_skipped(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
     /// The socket was closed at `end_ns`: reports the pending requests as failed. `on_end` follows.
     virtual void on_socket_closed(int64_t /*end_ns*/, ExchangeSink& /*sink*/) {}
+    /// In `on_socket_closed`: whose socket it was.
+    [[nodiscard]] Sender closing_side() const { return closing_side_; }
     /// No more frames follow: reports or discards what is pending.
     virtual void on_end(ExchangeSink& sink) = 0;
     /// The memory of the derived class.
@@ -116,6 +118,7 @@ class FramedParser : public Parser, protected FrameFormat {
     State state_ = State::parsing;
     Framer client_{Sender::client};
     Framer server_{Sender::server};
+    Sender closing_side_ = Sender::client;
     bool has_frames_ = false;
     bool skipping_ = false;
     std::array<bool, 2> is_searching_{};  // by Sender

@@ -77,7 +77,8 @@ class KafkaParser final : public FramedParser {
         constexpr std::string_view exempt[] = {"Fetch",      "JoinGroup",   "SyncGroup",       "Heartbeat",
                                                "LeaveGroup", "ApiVersions", "FindCoordinator", "Metadata"};
         // A broker that requires SASL closes the connection at the first other request.
-        const auto applicable = std::span(exempt).first(std::size(exempt) - (is_in_handshake_ ? 1 : 0));
+        const bool is_rejected = is_in_handshake_ && closing_side() == Sender::server;
+        const auto applicable = std::span(exempt).first(std::size(exempt) - (is_rejected ? 1 : 0));
         while (const auto request = pending_.pop_unanswered(applicable, sink))
             report(*request, UNANSWERED_JSON, {end_ns, true}, sink);
     }

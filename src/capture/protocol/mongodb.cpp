@@ -4,6 +4,7 @@
 #include "capture/protocol/framer.h"
 #include "capture/protocol/row_text.h"
 #include "codec/compress.h"
+#include "codec/decompress_stream.h"
 
 #include <algorithm>
 #include <span>
@@ -70,6 +71,27 @@ void decompress_mongo_message(MongoHeader& header, FieldReader& in, std::string&
     header.opcode = opcode;
     header.size = MONGO_HEADER_BYTES + buffer.size();
     in = FieldReader(buffer);
+}
+
+/// The low byte of the flags of a compressed OP_MSG that may be truncated. With zstd, that would need a whole block.
+std::optional<uint8_t> peek_mongo_flags(FieldReader in) {
+    enum Compressor : uint8_t { none, snappy, zlib };
+    constexpr int SNAPPY_SHORT_LITERAL_MAX = 59;
+    if (static_cast<MongoOpcode>(in.le(4)) != MongoOpcode::message) return std::nullopt;
+    in.bytes(4);  // size
+    const uint8_t compressor = in.u8();
+    std::string plain;
+    if (compressor == zlib) {
+        std::string_view rest = in.rest();
+        (void)codec::DecompressStream(codec::Coding::deflate).read(rest, 1, plain);
+        in = FieldReader(plain);
+    } else if (compressor == snappy) {  // a varint, and the tag and length of a literal
+        while (in.u8() >= 0x80) {
+        }
+        in.bytes(static_cast<uint64_t>(std::max((in.u8() >> 2) - SNAPPY_SHORT_LITERAL_MAX, 0)));
+    }
+    const uint8_t flags = in.u8();
+    return in.ok() && compressor <= zlib ? std::optional(flags) : std::nullopt;
 }
 
 /// The parts of OP_MSG, OP_QUERY or OP_REPLY.
@@ -153,11 +175,18 @@ class MongoParser final : public FramedParser {
         std::string decompressed;
         if (header.opcode == MongoOpcode::compressed && !frame.truncated())
             decompress_mongo_message(header, in, decompressed);
-        const MongoMessage message(header, in);
+        MongoMessage message(header, in);
         if (sender == Sender::client) {
+            report_undecoded_request(sink);
+            if (header.opcode == MongoOpcode::compressed) {
+                const std::optional<uint8_t> flags = peek_mongo_flags(in);
+                message.more_to_come = (flags.value_or(0) & MONGO_MORE_TO_COME) != 0;
+                if (flags) expects_no_replies_ = false;
+            }
             on_request(header, message, frame, sink);
             return State::parsing;
         }
+        expects_no_replies_ = false;
         // With an exhaust cursor, each further reply responds to the previous one.
         if (const auto request = pending_.take(header.response_to))
             on_reply(*request, message, frame, sink);
@@ -168,7 +197,6 @@ class MongoParser final : public FramedParser {
     }
 
     void on_request(const MongoHeader& header, const MongoMessage& message, const Frame& frame, ExchangeSink& sink) {
-        report_undecoded_request(sink);
         const std::string_view command = message.command_name();
         BsonJson json(json_options(command, false));
         message.write(json);
@@ -187,6 +215,7 @@ class MongoParser final : public FramedParser {
     void report_undecoded_request(ExchangeSink& sink) {
         if (pending_.empty() || command_of(pending_.front()) != "compressed") return;
         const PendingRequest request = pending_.pop();
+        expects_no_replies_ = true;
         report(request, "", "", {.end_ns = request.start_ns, .status_unknown = true}, sink);
     }
 
@@ -230,7 +259,7 @@ class MongoParser final : public FramedParser {
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
         constexpr std::string_view exempt[] = {"getMore"};  // waits on a change stream or a tailable cursor
-        report_undecoded_request(sink);
+        if (expects_no_replies_) report_undecoded_request(sink);
         while (const auto request = pending_.pop_unanswered(exempt, sink))
             report(*request, "ok: 0", UNANSWERED_JSON, {end_ns, true}, sink);
     }
@@ -241,6 +270,7 @@ class MongoParser final : public FramedParser {
     ParserOptions options_;
     PendingRequests pending_;
     std::optional<uint64_t> streaming_id_;
+    bool expects_no_replies_ = false;  // the last undecoded request had none
 };
 
 }  // namespace

@@ -19,7 +19,8 @@ constexpr std::string_view SECRET_NAME_ENDINGS[] = {
 constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
 /// The usage of a language model.
 constexpr std::string_view TOKEN_COUNT_ENDINGS[] = {"inputtokens", "outputtokens", "prompttokens", "completiontokens",
-                                                    "totaltokens", "maxtokens",    "cachedtokens", "reasoningtokens"};
+                                                    "totaltokens", "maxtokens",    "cachedtokens", "reasoningtokens",
+                                                    "numtokens",   "maxnewtokens", "budgettokens"};
 /// Only the end of a longer name is examined.
 constexpr size_t SECRET_NAME_BYTES_MAX = 64;
 
@@ -101,14 +102,6 @@ bool is_secret_path(std::string_view path) {
         if (begin > 0 && is_secret_name(path.substr(0, dot))) return true;  // api.key
     }
     return false;
-}
-
-bool is_in_secret_collection(std::string_view path) {
-    for (size_t end = 0; (end = path.find_first_of(".[%")) != path.npos;) {
-        if (is_secret_name(path.substr(0, end))) return true;
-        path.remove_prefix(std::min(path.size(), end + (path[end] == '%' ? 3 : 1)));
-    }
-    return (path.ends_with('s') || path.ends_with("s]")) && is_secret_name(path);
 }
 
 // In CBOR, the length of a string is a letter, so a name need not end a word.

@@ -37,8 +37,6 @@ void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 [[nodiscard]] bool is_secret_name(std::string_view name);
 /// Whether a part of a dotted path, such as `tokens.0`, is such a name.
 [[nodiscard]] bool is_secret_path(std::string_view path);
-/// Whether it is the plural of such a name, or a member of one: `api_keys`, `secrets.stripe`, `token[]`, `token%5B0%5D`.
-[[nodiscard]] bool is_in_secret_collection(std::string_view path);
 /// Whether binary data has a secret name.
 [[nodiscard]] bool contains_secret_name(std::string_view bytes);
 

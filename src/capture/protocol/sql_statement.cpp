@@ -75,14 +75,20 @@ bool is_one_of(const SqlToken& token, std::string_view symbols) {
 /// Whether the value before `rest` is compared with a secret or named as one: `md5($1) = u.password`, `'x' AS token`.
 bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
     SqlToken token = next_sql_token(rest, dialect);
-    for (bool in_cast = false; is_one_of(token, "):") || (in_cast && is_sql_identifier(token));) {
+    for (bool in_cast = false; is_one_of(token, ")]:") || (in_cast && is_sql_identifier(token));) {
         in_cast = token.is(':');
         token = next_sql_token(rest, dialect);
     }
-    if (!is_one_of(token, "=<!") && !is_sql_keyword(token, "AS")) return false;
+    if (is_sql_keyword(token, "IN")) {
+        for (token = next_sql_token(rest, dialect); is_one_of(token, "(,.") || is_sql_identifier(token);
+             token = next_sql_token(rest, dialect))
+            if (is_secret_name(token.text)) return true;
+        return false;
+    }
+    if (!is_one_of(token, "=<!@&") && !is_sql_keyword(token, "AS")) return false;
     do {
         token = next_sql_token(rest, dialect);
-    } while (is_one_of(token, "=>"));
+    } while (is_one_of(token, "=>@&"));
     for (; is_sql_identifier(token); token = next_sql_token(rest, dialect)) {
         if (is_secret_name(token.text)) return true;
         if (!is_one_of(next_sql_token(rest, dialect), ".(")) break;
@@ -161,7 +167,7 @@ class SqlSecretFinder {
             value_depth_ = -1;
         if (!after_secret_name_ || value_depth_ >= 0) return;
         const bool prefix = is_sql_keyword(token, "U") || (token.kind == Kind::word && token.text[0] == '_');
-        if (is_value(token) || prefix || is_one_of(token, "=<>!~:(+-") || is_sql_keyword(token, SQL_COMPARISONS))
+        if (is_value(token) || prefix || is_one_of(token, "=<>!~:(+-@&?#|") || is_sql_keyword(token, SQL_COMPARISONS))
             value_depth_ = depth_;
     }
 
@@ -172,7 +178,7 @@ class SqlSecretFinder {
             --secret_name_depth_;
             expression_ = Expression::closed;
         } else if (before != Expression::none &&
-                   (is_one_of(token, "=<>!~:") || is_sql_keyword(token, SQL_COMPARISONS))) {
+                   (is_one_of(token, "=<>!~:@&?#") || is_sql_keyword(token, SQL_COMPARISONS))) {
             expression_ = token.is('=') ? Expression::equated : Expression::compared;
         } else if (before > Expression::closed && value_depth_ < 0) {
             // `follow_columns` tells the members of a tuple apart.

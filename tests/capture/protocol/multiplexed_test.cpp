@@ -238,13 +238,29 @@ TEST_CASE("kafka: an error beyond the JSON limit is a failure, and a routine ret
     CHECK_FALSE(response(51).failed);
 }
 
-TEST_CASE("kafka: a disconnect at the first request after ApiVersions is a failure") {
-    ParserReplay replay(make_kafka_parser);
-    replay.client(size_prefixed(kafka_header(18, 0, 1)));
-    replay.server(size_prefixed(big_endian(1, 4) + big_endian(0, 2)));
-    replay.client(size_prefixed(kafka_header(3, 0, 2) + big_endian(0, 4)));
-    replay.close_socket();
-    CHECK(replay.rows.back().ends_with("(Metadata failed)"));
+TEST_CASE("kafka: a broker's disconnect at the first request after ApiVersions is a failure") {
+    for (const Sender side : {Sender::client, Sender::server}) {
+        ParserReplay replay(make_kafka_parser);
+        replay.client(size_prefixed(kafka_header(18, 0, 1)));
+        replay.server(size_prefixed(big_endian(1, 4) + big_endian(0, 2)));
+        replay.client(size_prefixed(kafka_header(3, 0, 2) + big_endian(0, 4)));
+        replay.close_socket(side);
+        CHECK(replay.rows.back().ends_with("(Metadata failed)") == (side == Sender::server));
+    }
+}
+
+TEST_CASE("mongodb: a large compressed request fails at a disconnect only if it expects a reply") {
+    for (const codec::Coding coding : {codec::Coding::snappy, codec::Coding::deflate})
+        for (const uint64_t flags : {0U, 2U}) {
+            const std::string packed = codec::compress(coding, little_endian(flags, 4) + std::string(200'000, 'x'));
+            ParserReplay replay(make_mongodb_parser);
+            replay.client(little_endian(25 + packed.size(), 4) + little_endian(1, 8) + little_endian(2012, 4) +
+                          little_endian(2013, 4) + little_endian(200'004, 4) +
+                          (coding == codec::Coding::snappy ? "\1" : "\2") + packed);
+            CHECK(replay.rows.empty() == (flags == 0));
+            replay.close_socket();
+            CHECK(replay.rows.at(0).ends_with("failed)") == (flags == 0));
+        }
 }
 
 TEST_CASE("mongodb: large compressed requests without a reply have not failed") {

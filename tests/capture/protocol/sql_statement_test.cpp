@@ -182,5 +182,15 @@ TEST_CASE("cql: the operands of a secret collection are redacted") {
         CHECK_MESSAGE(read_sql_statement(sql, false, SqlDialect::cql, {}).text.find("kiwi") == std::string::npos, sql);
 }
 
+TEST_CASE("pgsql: the operands of array and JSON operators on a secret are redacted") {
+    for (const std::string condition :
+         {"tokens @> array['kiwi']", "tokens && '{kiwi}'", "secrets ? 'kiwi'", "secrets#>>'{a}'='kiwi'",
+          "'kiwi' in (a, t.password)", "array['kiwi'] <@ tokens"}) {
+        const std::string text =
+            read_sql_statement("SELECT a FROM t WHERE " + condition, false, SqlDialect::pgsql, {}).text;
+        CHECK_MESSAGE(text.find("kiwi") == text.npos, text);
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture

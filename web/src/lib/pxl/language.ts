@@ -18,7 +18,18 @@ export interface Suggestion {
 }
 
 const KEYWORDS = ['import', 'from', 'def', 'return', 'and', 'or', 'not', 'True', 'False', 'None'];
-const METHODS = ['agg', 'append', 'ctx', 'drop', 'groupby', 'head', 'merge', 'sort', 'stream'];
+const METHODS = [
+  'agg',
+  'append',
+  'ctx',
+  'drop',
+  'groupby',
+  'head',
+  'merge',
+  'rolling',
+  'sort',
+  'stream',
+];
 const CONTEXT_KEYS = ['service', 'pod', 'namespace', 'node', 'container', 'cmdline', 'pid'];
 /** By module, the members that the schema does not list. */
 const MEMBERS: Record<string, string> = {
@@ -68,7 +79,7 @@ function columnsIn(script: string, schema: Schema): Suggestion[] {
 function inString(before: string, script: string, schema: Schema): Suggestion[] {
   if (/(DataFrame\(|\btable *=)\s*$/.test(before))
     return schema.tables.map((t) => ({ label: t.name, info: t.description }));
-  if (/([=!]=|_time *=)\s*$/.test(before)) return [];
+  if (/([=!]=|(_time|how) *=|display\(\w+,)\s*$/.test(before)) return [];
   return /\.ctx\[$/.test(before) ? plain(CONTEXT_KEYS) : columnsIn(script, schema);
 }
 
@@ -86,7 +97,8 @@ function inCode(before: string, script: string, schema: Schema): Suggestion[] {
     ];
   if (module) return members;
   if (before.endsWith('.')) return [...columnsIn(script, schema), ...plain(METHODS, 'method')];
-  if (/DataFrame\([^()]*,\s*$/.test(before)) return plain(['start_time=', 'end_time=', 'select=']);
+  if (/DataFrame\(([^()]|\([^()]*\))*,\s*$/.test(before))
+    return plain(['start_time=', 'end_time=', 'select=']);
   return plain([...KEYWORDS, 'px', ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm)]);
 }
 
