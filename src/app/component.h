@@ -16,6 +16,10 @@
 #include <string>
 #include <vector>
 
+namespace belfry::alarm {
+class DataGaps;
+}
+
 namespace belfry::consumer {
 class TopicConsumer;
 }
@@ -53,7 +57,7 @@ struct Shared {
     std::shared_ptr<ingest::kubernetes::NodePods> node_pods;            // see `node_pod_source`
     const shard::ShardedMetrics* sharded_metrics = nullptr;             // null without shards
     std::function<cluster::ShardHealth()> shard_health;                 // empty without shards
-    std::function<bool()> is_data_missing;                              // empty without shards
+    std::shared_ptr<alarm::DataGaps> data_gaps;                         // null without shards
     std::function<bool(std::string_view metric)> is_metric_incomplete;  // empty without shards
     std::shared_ptr<const forward::Destinations> startup_destinations;  // null unless forward.file was valid then
     std::set<const http::Route*> unproxied_routes;  // write routes that any node of a cluster serves

@@ -35,7 +35,7 @@ void BucketOrigin::note_corruption(const std::string& path) {
     std::unique_lock lock(mutex_);
     if (!corrupt_paths_.insert(path).second) return;
     lock.unlock();
-    log_warn("shard", "a file is corrupt in shards.bucket", {{"shard", parts_.shard}, {"file", path}});
+    log_warn("shard", "a file is corrupt in shards.bucket", {{"shard", shard_name(parts_.shard)}, {"file", path}});
 }
 
 bool BucketOrigin::has_intact(const std::string& path) const {
@@ -78,7 +78,7 @@ Status BucketOrigin::fetch(const std::string& path, const Download& download) {
     if (!downloaded->ok()) {
         if (uint64_t more = 0; origin_error_log.allow(&more))
             log_warn("shard", "cannot read from shards.bucket",
-                     {{"shard", parts_.shard}, {"error", downloaded->error().message}, {"more", more}});
+                     {{"shard", shard_name(parts_.shard)}, {"error", downloaded->error().message}, {"more", more}});
         return not_downloaded();
     }
     lock.lock();

@@ -16,12 +16,12 @@ void fields(auto& wire, ShardReport& v) {
 }
 
 std::string NodeReport::encode() const {
-    return to_wire(name, shards, is_blocked);
+    return to_wire(name, shards, is_blocked, kafka);
 }
 
 Result<NodeReport> NodeReport::decode(std::string_view bytes) {
     NodeReport out;
-    TRY(WireReader(bytes).read(out.name, out.shards, out.is_blocked));
+    TRY(WireReader(bytes).read(out.name, out.shards, out.is_blocked, out.kafka));
     return out;
 }
 
@@ -31,8 +31,10 @@ ShardDirectory::ShardDirectory(const Clock& clock, uint32_t count)
 void ShardDirectory::update(cluster::NodeId node, NodeReport report) {
     const int64_t now_ms = clock_.monotonic_ms();
     const std::lock_guard lock(mutex_);
+    // A node that is cut off keeps its shards open after they have moved.
     for (const ShardReport& shard : report.shards)
-        if (shard.is_open && shard.shard < saved_until_ms_.size()) saved_until_ms_[shard.shard] = shard.saved_until_ms;
+        if (shard.is_open && report.kafka != KafkaReach::cut_off && shard.shard < saved_until_ms_.size())
+            saved_until_ms_[shard.shard] = shard.saved_until_ms;
     nodes_[node] = {std::move(report), now_ms};
     std::erase_if(nodes_, [&](const auto& entry) { return now_ms - entry.second.at_ms > EXPIRY_MS; });
 }
@@ -68,11 +70,18 @@ forward::SlowestProgress ShardDirectory::slowest_progress(std::string_view consu
     return out;
 }
 
-std::optional<cluster::NodeId> ShardDirectory::find_writable_node() const {
+std::map<cluster::NodeId, std::string> ShardDirectory::nodes_with(KafkaReach reach) const {
+    std::map<cluster::NodeId, std::string> out;
     const std::lock_guard lock(mutex_);
     for (const auto& [node, received] : nodes_)
-        if (!received.report.is_blocked && clock_.monotonic_ms() - received.at_ms <= EXPIRY_MS) return node;
-    return std::nullopt;
+        if (received.report.kafka == reach) out[node] = received.report.name;
+    return out;
+}
+
+bool ShardDirectory::is_blocked(cluster::NodeId node) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = nodes_.find(node);
+    return found != nodes_.end() && found->second.report.is_blocked;
 }
 
 bool ShardDirectory::has_report_of(cluster::NodeId node) const {

@@ -34,10 +34,17 @@ struct ShardReport {
     std::vector<DestinationReport> destinations;
 };
 
+enum class KafkaReach : uint8_t {
+    uncertain,
+    complete,  // the leaders of all partitions respond
+    cut_off,   // they have not for a while, although they respond to another node
+};
+
 struct NodeReport {
     std::string name;
     std::vector<ShardReport> shards;
-    bool is_blocked = false;  // it cannot write to Kafka
+    bool is_blocked = false;  // it rejects writes
+    KafkaReach kafka = KafkaReach::uncertain;
 
     [[nodiscard]] std::string encode() const;
     [[nodiscard]] static Result<NodeReport> decode(std::string_view bytes);
@@ -60,7 +67,9 @@ class ShardDirectory {
     /// Of several nodes, one that has the shard open, with the highest epoch. Nothing if no running node is assigned to it.
     [[nodiscard]] std::optional<Entry> find(uint32_t shard) const;
     [[nodiscard]] forward::SlowestProgress slowest_progress(std::string_view consumer) const;
-    [[nodiscard]] std::optional<cluster::NodeId> find_writable_node() const;
+    /// Their names, by ID.
+    [[nodiscard]] std::map<cluster::NodeId, std::string> nodes_with(KafkaReach reach) const;
+    [[nodiscard]] bool is_blocked(cluster::NodeId node) const;
     /// One that has not expired.
     [[nodiscard]] bool has_report_of(cluster::NodeId node) const;
     /// The shard with the earliest known `saved_until_ms`, and that time. A shard that nobody has reported counts from startup.

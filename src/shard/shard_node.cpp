@@ -237,7 +237,7 @@ Status ShardNode::check_bucket() const {
 void ShardNode::tick_topic() {
     if (parts_.clock.monotonic_ms() < next_topic_check_ms_) return;
     const bool is_usable = topic_->refresh();
-    step_down_while_blocked();
+    check_kafka_reach(is_usable);
     if (!topic_->facts().ok()) return;
     if (const std::unique_lock assigning(assignment_mutex_, std::try_to_lock);
         assigning && is_usable && std::exchange(is_release_deferred_, false)) {
@@ -307,21 +307,36 @@ void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usabl
     else if (!partitioned_since_ms_)
         partitioned_since_ms_ = now_ms;
     // A peer that is down remains a member for this long.
-    const bool suspends = is_partitioned && now_ms - *partitioned_since_ms_ > shard_config_.shards.session_timeout_ms;
+    const bool suspends =
+        (is_partitioned && now_ms - *partitioned_since_ms_ > shard_config_.shards.session_timeout_ms) ||
+        (kafka_reach_ == KafkaReach::cut_off && topic_->check_writable().ok());
     if (suspends && !group.is_suspended())
-        log_warn("shard", "leaving the consumer group until the leader is reachable", {{"node", parts_.name}});
+        log_warn("shard", "leaving the consumer group until the leader and all brokers are reachable",
+                 {{"node", parts_.name}});
     group.set_suspended(suspends);
 }
 
-// A leader without Kafka would stop all scraping, rules and alarms.
-void ShardNode::step_down_while_blocked() {
-    const bool is_stuck = parts_.links != nullptr && parts_.leader() == self_ && writer_.is_blocked();
-    const std::optional<cluster::NodeId> next = is_stuck ? directory_.find_writable_node() : std::nullopt;
-    if (!next) return blocked_alone_since_ms_.reset();
+// The coordinator's heartbeats do not show that a node has lost another broker. As the leader, such a node would stop all
+// scraping, rules and alarms.
+void ShardNode::check_kafka_reach(bool is_topic_usable) {
+    constexpr int64_t CUT_OFF_MS = IngestionGap::OUTAGE_MS_MIN + 3'000;  // so the next leader knows of the gap
+    const bool is_member = has_joined();
+    lacks_broker_ = !is_topic_usable || (is_member && !topic_->end_offsets(parts_.clock.monotonic_ms()).ok());
+    auto others = directory_.nodes_with(KafkaReach::complete);
+    others.erase(self_);
+    if (!lacks_broker_ || others.empty()) {
+        kafka_reach_ = is_member && !lacks_broker_ ? KafkaReach::complete : KafkaReach::uncertain;
+        return cut_off_since_ms_.reset();
+    }
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    blocked_alone_since_ms_ = blocked_alone_since_ms_.value_or(now_ms);
-    if (now_ms - *blocked_alone_since_ms_ < IngestionGap::OUTAGE_MS_MIN || !parts_.move_leadership(*next).ok()) return;
-    log_warn("shard", "transferred leadership, because this node cannot write to the shards", {{"node", *next}});
+    cut_off_since_ms_ = cut_off_since_ms_.value_or(now_ms);
+    kafka_reach_ = now_ms - *cut_off_since_ms_ < CUT_OFF_MS ? KafkaReach::uncertain : KafkaReach::cut_off;
+    if (kafka_reach_ != KafkaReach::cut_off || parts_.leader() != self_) return;
+    // In turn, because a node with a full disk hands the leadership back.
+    const auto next = others.upper_bound(last_successor_);
+    last_successor_ = (next != others.end() ? next : others.begin())->first;
+    if (parts_.move_leadership(last_successor_).ok())
+        log_warn("shard", "transferred leadership, because this node cannot reach Kafka", {{"node", last_successor_}});
 }
 
 // Lost shards stay open until the next assignment, so that queries work while Kafka is down. The bucket fences them.
@@ -409,7 +424,7 @@ void ShardNode::stop() {
 
 void ShardNode::tick_report() {
     const std::lock_guard reporting(report_mutex_);
-    NodeReport report{.name = parts_.name, .is_blocked = writer_.is_blocked()};
+    NodeReport report{.name = parts_.name, .is_blocked = writer_.is_blocked() || lacks_broker_, .kafka = kafka_reach_};
     {
         const std::lock_guard lock(mutex_);
         for (const auto& [shard, owner] : owners_)
@@ -428,7 +443,8 @@ void ShardNode::tick_report() {
         for (const cluster::LinkState& peer : parts_.links->states())
             if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
     }
-    ingestion_gap_.update(report.is_blocked);
+    // The leader scrapes, so its outage leaves a gap for its successor.
+    ingestion_gap_.update(report.is_blocked || (parts_.links != nullptr && directory_.is_blocked(parts_.leader())));
     directory_.update(self_, std::move(report));
     std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
     const bool is_behind = std::ranges::any_of(shards, [this](uint32_t shard) {
@@ -448,7 +464,7 @@ void ShardNode::tick_report() {
 
 bool ShardNode::is_incomplete(std::string_view metric) const {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    return is_data_missing() || (is_derived_metric(metric) && now_ms < complete_from_ms_);
+    return is_derived_metric(metric) && now_ms < complete_from_ms_;
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {
@@ -561,9 +577,11 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         const std::lock_guard lock(mutex_);
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
             out.problems.push_back({false, (group_ ? "consumer group: " : "this node takes no shards: ") + problem});
-        if (group_ && group_->is_suspended())
+        if (group_ && group_->is_suspended() && kafka_reach_ != KafkaReach::cut_off)
             out.problems.push_back({false, "this node takes no shards: it cannot reach the leader"});
     }
+    for (const auto& [node, name] : directory_.nodes_with(KafkaReach::cut_off))
+        out.problems.push_back({true, fmt::format("{} (node {}) cannot reach all Kafka brokers", name, node)});
     if (const Status fresh = writer_.check_checkpoint_age(0.25); topic.ok() && !fresh.ok())
         out.problems.push_back({true, fresh.error().message});
     const auto ends =

@@ -86,7 +86,7 @@ class ShardNode {
 
     /// During an ingestion gap, and until the recording rules have run again.
     [[nodiscard]] bool is_data_missing() const { return ingestion_gap_.is_open(2 * parts_.config.rules.interval_ms); }
-    /// Whether data is missing, or the shards derive the metric from spans or lines and one is unavailable or behind.
+    /// Whether the shards derive the metric from spans or lines and one is unavailable or behind.
     [[nodiscard]] bool is_incomplete(std::string_view metric) const;
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
@@ -103,7 +103,7 @@ class ShardNode {
     [[nodiscard]] Status check_bucket() const;
     [[nodiscard]] std::string instance_prefix() const;
     void suspend_while_partitioned(ShardGroup& group, bool is_topic_usable);
-    void step_down_while_blocked();
+    void check_kafka_reach(bool is_topic_usable);
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();
@@ -128,9 +128,12 @@ class ShardNode {
     int64_t next_topic_check_ms_ = 0;                        // of `tick_topic`; monotonic
     int64_t join_deadline_ms_ = 0;                           // likewise
     std::optional<int64_t> partitioned_since_ms_;            // likewise
-    std::optional<int64_t> blocked_alone_since_ms_;          // likewise
+    cluster::NodeId last_successor_ = 0;                     // likewise
+    std::optional<int64_t> cut_off_since_ms_;                // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
+    std::atomic<bool> lacks_broker_{false};
+    std::atomic<KafkaReach> kafka_reach_{KafkaReach::uncertain};
     IngestionGap ingestion_gap_{parts_.files, parts_.clock, parts_.directory + "/ingestion-gap"};
 
     std::mutex adopt_mutex_;       // keeps the stages in order

@@ -35,6 +35,10 @@ def check_a_leader_without_kafka_steps_down(backends):
         leader = cluster.leader()
         with blocked([(leader, types.SimpleNamespace(port=backends.brokers.rpartition(":")[2]))]):
             wait("another leader", lambda: cluster.leader() is not leader, 90)
+            successor = cluster.leader()
+            wait("the report", lambda: "cannot reach all Kafka brokers" in status_text(successor))
+            wait("the hold", lambda: b"Ingestion was blocked" in successor.request("GET", "/api/v1/belfry/status")[1])
+        wait_for_balance(cluster)
 
 
 def check_an_isolated_node_hands_its_shards_to_the_majority(backends):

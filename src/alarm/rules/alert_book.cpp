@@ -69,7 +69,8 @@ Status AlertBook::update(const promql::QueryResult& result,
                          const AlertTextContext& context,
                          std::vector<RuleSample>& samples,
                          std::vector<std::pair<AlertState, Alert>>& changed) {
-    const std::vector<Seen> rows = TRY(rows_of(result));
+    std::vector<Seen> rows = TRY(rows_of(result));
+    if (round.is_paused) rows.clear();
     const templates::Functions functions = rows.empty() ? templates::Functions() : alert_functions(context);
     std::map<std::string, Alert> now;
     for (const Seen& row : rows) {
@@ -106,7 +107,7 @@ Status AlertBook::update(const promql::QueryResult& result,
     for (auto at = alerts_.begin(); at != alerts_.end();) {
         Alert& alert = at->second;
         const AlertState before = alert.state;
-        if (now.find(at->first) == now.end()) {
+        if (now.find(at->first) == now.end() && !(round.is_paused && alert.state == AlertState::pending)) {
             bool keeps_firing = alert.state == AlertState::firing && round.is_data_missing;
             if (!keeps_firing && alert.state == AlertState::firing && rule_->keep_firing_for_ms > 0) {
                 if (alert.keep_firing_since_ms == 0) alert.keep_firing_since_ms = round.at_ms;
@@ -126,7 +127,8 @@ Status AlertBook::update(const promql::QueryResult& result,
             }
         }
         ++active;
-        if (alert.state == AlertState::pending && round.at_ms - alert.active_at_ms >= rule_->for_ms) {
+        const bool may_fire = !round.is_data_missing || rule_->for_ms == 0;
+        if (may_fire && alert.state == AlertState::pending && round.at_ms - alert.active_at_ms >= rule_->for_ms) {
             alert.state = AlertState::firing;
             alert.fired_at_ms = round.at_ms;
             touched.note(at->first, before, alert);

@@ -34,7 +34,8 @@ class AlertBook {
         int64_t sample_ms = 0;         // of its samples: at_ms less the query offset
         uint64_t limit = 0;            // 0: none
         bool write_samples = true;     // not before the states of an earlier run are known
-        bool is_data_missing = false;  // no alert resolves
+        bool is_data_missing = false;  // no alert resolves, and no `for` period ends
+        bool is_paused = false;        // the result is ignored as well
     };
     /// What the expression gave, into states: samples of ALERTS and ALERTS_FOR_STATE are appended to `samples`, changes
     /// to `changed` (from, alert after). An error leaves no alert active when the limit is passed, else everything as

@@ -191,6 +191,9 @@ Status GroupRun::evaluate_rule(RuleRun& run,
                                std::vector<RuleSample>& samples,
                                std::vector<std::pair<AlertState, Alert>>& changed) {
     const int64_t sample_ms = at_ms - offset_ms();
+    run.is_data_missing = run.book && parts_.gaps != nullptr && parts_.gaps->affects(run.rule->expr.get());
+    const bool is_paused = run.is_data_missing && fires_on_missing_data(*run.rule);
+    // A paused rule is evaluated too, because its stored alerts can be restored only while queries succeed.
     promql::QueryResult result = TRY(ask(*run.rule, sample_ms));
     if (!run.book) return record(run, result, sample_ms, samples);
     if (result.series.size() > parts_.config.alerts_max)
@@ -208,7 +211,8 @@ Status GroupRun::evaluate_rule(RuleRun& run,
                              .sample_ms = sample_ms,
                              .limit = group_->limit,
                              .write_samples = !run.awaits_restore,
-                             .is_data_missing = is_data_missing_},
+                             .is_data_missing = run.is_data_missing,
+                             .is_paused = is_paused},
                             context, samples, changed);
 }
 
@@ -234,6 +238,11 @@ void GroupRun::tell(const RuleRun& run, int64_t at_ms, std::vector<std::pair<Ale
     }
     changed.clear();
     if (parts_.changed) parts_.changed(out);
+}
+
+void GroupRun::note_failure(const RuleRun& run, const Error& error) const {
+    if (!run.book && parts_.gaps != nullptr && (error.code == Code::try_again || error.code == Code::unavailable))
+        parts_.gaps->note_missed_sample(run.rule->name, 2 * std::max(interval_ms_, parts_.config.interval_ms));
 }
 
 // One write for all samples that wait, with the stale markers of the series that are no longer there.
@@ -291,12 +300,10 @@ void GroupRun::evaluate(int64_t at_ms) {
     if (stopped_.load()) return;
     group_iterations.add();
     const int64_t start_ns = parts_.clock.monotonic_ns();
-    is_data_missing_ = parts_.is_data_missing && parts_.is_data_missing();
     Pending pending;
     uint64_t samples_total = 0;
     for (RuleRun& run : rules_) {
         if (stopped_.load()) break;
-        if (is_data_missing_ && run.book && fires_on_missing_data(*run.rule)) continue;
         const bool depends =
             run.reads_anything || std::any_of(run.reads.begin(), run.reads.end(),
                                               [&](const std::string& name) { return pending.names.count(name) > 0; });
@@ -317,6 +324,7 @@ void GroupRun::evaluate(int64_t at_ms) {
             rule_failures.add();
             run.health = Health::bad;
             run.last_error = done.error().message;
+            note_failure(run, done.error());
             if (!run.awaits_restore) tell(run, at_ms, entry.changed);
             continue;  // its series are not ended: nobody knows whether they are
         }
@@ -440,7 +448,7 @@ void GroupRun::restore(RuleRun& run, int64_t at_ms) {
                  {{"rule", run.rule->name}, {"error", stored.error().message}});
     std::vector<std::pair<AlertState, Alert>> changed;
     run.book->restore(stored.ok() ? *stored : std::vector<StoredForState>(), at_ms,
-                      parts_.took_over ? 0 : parts_.config.grace_ms, changed, is_data_missing_);
+                      parts_.took_over ? 0 : parts_.config.grace_ms, changed, run.is_data_missing);
     if (stored.ok()) {
         // series of the earlier run that do not go on are ended by the next evaluation
         for (const StoredForState& s : *stored) {

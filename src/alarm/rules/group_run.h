@@ -1,6 +1,7 @@
 #pragma once
 
 #include "alarm/rules/alert_book.h"
+#include "alarm/rules/data_gaps.h"
 #include "alarm/rules/rules_config.h"
 #include "alarm/rules/schedule.h"
 #include "base/clock.h"
@@ -55,8 +56,7 @@ struct RuleParts {
     std::string external_url;
     const query::LogSource* lines = nullptr;  // for rules in LogQL
     bool took_over = false;                   // another node evaluated them until now: nothing was missed
-    /// Recent data may be missing. Alarms then do not resolve, and fire only if that cannot be the cause. May be empty.
-    std::function<bool()> is_data_missing;
+    DataGaps* gaps = nullptr;                 // null without shards
 };
 
 /// A group while it is evaluated: states, what it wrote last, its measures. `evaluate` and `take_over` by one thread at
@@ -98,8 +98,9 @@ class GroupRun final : public Turn {
         uint64_t samples = 0;
         std::set<std::string> reads;  // metric names, when it reads certain names only
         bool reads_anything = false;
-        bool awaits_restore = false;  // the alert state from before the restart is not known yet
-        bool was_evaluated = false;   // successfully, in the current round
+        bool awaits_restore = false;   // the alert state from before the restart is not known yet
+        bool is_data_missing = false;  // in the current round
+        bool was_evaluated = false;    // successfully, in the current round
     };
     struct Gauges;
     struct Pending;  // samples of rules that wait for the next write
@@ -116,6 +117,7 @@ class GroupRun final : public Turn {
     [[nodiscard]] Result<promql::QueryResult> ask(const Rule& rule, int64_t time_ms);
     [[nodiscard]] Result<promql::QueryResult> with_context(
         const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run);
+    void note_failure(const RuleRun& run, const Error& error) const;
     void flush(Pending& pending, int64_t at_ms);
     void restore(RuleRun& run, int64_t at_ms);
     [[nodiscard]] Result<std::vector<StoredForState>> stored_states(const Rule& rule, int64_t at_ms);
@@ -139,7 +141,6 @@ class GroupRun final : public Turn {
     double duration_s_ = 0;
     uint64_t missed_ = 0;
     bool settled_ = false;
-    bool is_data_missing_ = false;  // in the current round
     double pending_counted_ = 0;
     double firing_counted_ = 0;
     std::unique_ptr<Gauges> gauges_;

@@ -33,8 +33,8 @@ Bias bias_of_operation(query::BinaryOp op, Bias left, Bias right) {
         case mul:
         case and_:
         case or_: return both;
-        case sub: return difference;
-        case div: return left.falls ? both : difference;
+        case sub:
+        case div: return difference;
         case gt:
         case ge: return difference.rises ? UNKNOWN_BIAS : both;
         case lt:
@@ -54,8 +54,8 @@ Bias bias_of_function(std::string_view name) {
     if (is_in({"sum", "count", "max", "topk", "rate", "increase", "changes", "resets", "bytes", "bytes_rate"}))
         return DOWNWARD_BIAS;
     if (is_in({"min", "bottomk"})) return UPWARD_BIAS;
-    const bool is_neutral = is_in({"avg", "last", "quantile", "group", "irate", "histogram_quantile", "histogram_count",
-                                   "histogram_sum", "label_replace", "label_join", "round", "ceil", "floor"});
+    const bool is_neutral = is_in(
+        {"last", "group", "histogram_count", "histogram_sum", "label_replace", "label_join", "round", "ceil", "floor"});
     return is_neutral ? Bias() : UNKNOWN_BIAS;
 }
 
@@ -65,9 +65,6 @@ Bias bias_of(const promql::Expr& expr) {
                                    : bias_of_operation(binary->op, bias_of(*binary->lhs), bias_of(*binary->rhs));
     if (const auto* number = promql::try_as<promql::NumberLiteral>(expr))
         return number->value < 0 ? UNKNOWN_BIAS : Bias();
-    // Earlier data is complete, so a ratio with it shows the outage.
-    if (const auto* selector = promql::try_as<promql::VectorSelector>(expr))
-        return selector->offset.ms != 0 || selector->offset.expr ? UNKNOWN_BIAS : Bias();
     if (expr.kind == promql::ExprKind::unary || expr.kind == promql::ExprKind::subquery) return UNKNOWN_BIAS;
     Bias out;
     if (const auto* call = promql::try_as<promql::Call>(expr)) out = bias_of_function(call->function->name);
@@ -81,8 +78,7 @@ Bias bias_of(const promql::Expr& expr) {
 Bias bias_of(const logql::Series& series) {
     using enum logql::Series::Kind;
     switch (series.kind) {
-        case range:
-            return series.range->offset_ms != 0 ? UNKNOWN_BIAS : bias_of_function(to_string(series.range->function));
+        case range: return bias_of_function(to_string(series.range->function));
         case aggregation: return bias_of_function(to_string(series.function)) | bias_of(*series.left);
         case binary:
             return series.operation.return_bool

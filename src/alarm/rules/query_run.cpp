@@ -201,7 +201,8 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing) {
     if (rows.size() > parts_.config.definition_alarms_max)
         return make_error(Code::exhausted, "{} alarms, more than the limit of {} (alarm.definition_alarms_max)",
                           rows.size(), parts_.config.definition_alarms_max);
-    const Patience patience = patience_of(*definition_);
+    Patience patience = patience_of(*definition_);
+    if (is_data_missing && patience.for_ms > 0) patience.for_ms = INT64_MAX;  // the sample may be outdated
     const auto advance = [&](TriState& machine, Seen seen) {
         const bool is_firing = machine.state == AlarmState::alarm || machine.is_unresolved;
         if (!is_data_missing || seen == Seen::bad || (seen == Seen::good && !is_firing))
@@ -410,12 +411,13 @@ void QueryRun::clock_was_set(int64_t by_ms) {
 
 void QueryRun::evaluate(int64_t at_ms) {
     if (stopped_.load()) return;
-    const bool is_data_missing = parts_.is_data_missing && parts_.is_data_missing();
-    if (is_data_missing && condition_.ok() && fires_on_missing_data(*condition_)) return;
+    const bool is_data_missing =
+        parts_.gaps != nullptr && condition_.ok() && parts_.gaps->affects(condition_->whole.get());
+    if (is_data_missing && fires_on_missing_data(*condition_)) return;
     const int64_t start_ns = parts_.clock.monotonic_ns();
     const Status done = see(at_ms, is_data_missing);
     if (stopped_.load()) return;
-    if (done.ok()) tell(at_ms);
+    if (done.ok() && !(is_data_missing && definition_->for_ms > 0)) tell(at_ms);
     const int64_t took_ns = parts_.clock.monotonic_ns() - start_ns;
     query_evaluations.add();
     query_duration.observe_ns(took_ns);

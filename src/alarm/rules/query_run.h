@@ -3,6 +3,7 @@
 #include "alarm/rules/alarm_outbox.h"
 #include "alarm/rules/alert_text.h"
 #include "alarm/rules/ask.h"
+#include "alarm/rules/data_gaps.h"
 #include "alarm/rules/group_run.h"
 #include "alarm/rules/query_config.h"
 #include "alarm/rules/schedule.h"
@@ -33,8 +34,7 @@ struct QueryParts {
     const query::TraceSource* traces = nullptr;  // for expressions in TraceQL
     const query::LogSource* lines = nullptr;     // for those in LogQL
     bool took_over = false;                      // another node evaluated them until now: nothing was missed
-    /// Recent data may be missing. Alarms then do not resolve, and fire only if that cannot be the cause. May be empty.
-    std::function<bool()> is_data_missing;
+    DataGaps* gaps = nullptr;                    // null without shards
 };
 
 /// How a definition does. Times are 0 before the first evaluation.

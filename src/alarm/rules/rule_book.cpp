@@ -177,6 +177,7 @@ void RuleBook::refresh_texts(model::Alarm& alarm) const {
         if (!rule.rule->alerting || rule.rule->name != alarm.name) continue;
         const auto alert = std::find_if(rule.alerts.begin(), rule.alerts.end(), same_labels);
         if (alert == rule.alerts.end()) continue;
+        if (alert->annotations.size() < rule.rule->annotations.size()) return;  // restored, and not seen since
         alarm.annotations = alert->annotations;
         alarm.value = alert->value;
         return;

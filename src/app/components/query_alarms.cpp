@@ -19,7 +19,7 @@ Status QueryAlarmComponent::open() {
                           .traces = &traces_.source(),
                           .lines = &queries_.lines(),
                           .took_over = shared_.leadership.took_over(),
-                          .is_data_missing = shared_.is_data_missing},
+                          .gaps = shared_.data_gaps.get()},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ALARM_DEFINITION); });
     notifications_.take_texts_from(model::AlarmSource::query,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });

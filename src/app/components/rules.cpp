@@ -66,7 +66,7 @@ Status RuleComponent::open() {
             .external_url = schedule_.external_url(),
             .lines = &queries_.lines(),
             .took_over = shared_.leadership.took_over(),
-            .is_data_missing = shared_.is_data_missing},
+            .gaps = shared_.data_gaps.get()},
         schedule_.schedule(),
         [this] {
             std::vector<std::string> more = rule_files_of(shared_.config.scrape.config_file);

@@ -1,5 +1,6 @@
 #include "app/components/shards.h"
 
+#include "alarm/rules/data_gaps.h"
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
 #include "base/hash.h"
@@ -48,8 +49,10 @@ Status ShardComponent::open() {
          .leader = [this] { return node_context(shared_).wal().leadership().leader; },
          .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); }}));
     shared_.sharded_metrics = &node_->metrics();
-    shared_.is_metric_incomplete = [this](std::string_view metric) { return node_->is_incomplete(metric); };
-    shared_.is_data_missing = [this] { return node_->is_data_missing(); };
+    shared_.is_metric_incomplete = [this](std::string_view metric) {
+        return node_->is_incomplete(metric) || shared_.data_gaps->affects_metric(metric);
+    };
+    shared_.data_gaps = std::make_shared<alarm::DataGaps>(shared_.clock, [this] { return node_->is_data_missing(); });
     shared_.shard_health = [this] {
         return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value())};
     };

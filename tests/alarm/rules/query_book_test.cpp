@@ -44,7 +44,7 @@ struct World {
                                                       .external_url = "http://x",
                                                       .traces = &traces,
                                                       .lines = &logs,
-                                                      .is_data_missing = [this] { return is_data_missing; }},
+                                                      .gaps = &gaps},
                                            *schedule, [this] { return documents; });
         book->sync();
     }
@@ -71,6 +71,7 @@ struct World {
     promql::Engine engine{source, workers};
     QueryAlarmConfig config;
     bool is_data_missing = false;
+    DataGaps gaps{clock, [this] { return is_data_missing; }};
     test::MemoryAlarms alarms;
     std::shared_ptr<const catalog::Documents> documents = std::make_shared<const catalog::Documents>();
     std::unique_ptr<Schedule> schedule;
@@ -472,6 +473,19 @@ TEST_CASE("while data is missing, a query alarm fires on the data that has arriv
     w.sample("a", 1);
     w.sample("b", 9);
     CHECK(w.minute() == Lines{"transition Load ALARM->OK a"});
+}
+
+TEST_CASE("a gap in a recorded series holds only its own alarms, whose `for` period does not end in it") {
+    auto d = definition("x > 5");
+    d.for_ms = 60'000;
+    World w(d);
+    w.sample("a", 9);
+    w.minute();
+    w.gaps.note_missed_sample("x", 150'000);
+    w.gaps.note_missed_sample("y", 900'000);
+    CHECK(w.minute().empty());
+    CHECK(w.minute().empty());
+    CHECK(w.minute() == Lines{"transition Load OK->ALARM a"});
 }
 
 }  // namespace belfry::alarm

@@ -52,7 +52,7 @@ struct World {
                           },
                       .external_url = "http://x",
                       .lines = &logs,
-                      .is_data_missing = [this] { return is_data_missing; }},
+                      .gaps = &gaps},
             *schedule, nullptr);
         loaded = book->load();
     }
@@ -88,6 +88,7 @@ struct World {
     size_t writes = 0;
     bool fails = false;
     bool is_data_missing = false;
+    DataGaps gaps{clock, [this] { return is_data_missing; }};
 };
 
 using Lines = std::vector<std::string>;
@@ -459,6 +460,21 @@ TEST_CASE("while data is missing, an alerting rule fires on the data that has ar
     w.sample("x", "b", 9);
     w.minute();
     CHECK(w.take_changes() == Lines{"High firing->inactive a"});
+}
+
+TEST_CASE("while data is missing, a pending alert waits, and a paused rule keeps firing across a failover") {
+    World w(std::string(ALERT) + "  - {alert: Gone, expr: absent(x)}\n");
+    for (int minute = 0; minute < 3; ++minute)
+        w.minute();
+    w.is_data_missing = true;
+    w.book.reset();
+    w.schedule = std::make_unique<Schedule>(w.clock, 1);
+    w.open();
+    w.sample("up", "a", 0);
+    for (int minute = 0; minute < 4; ++minute)
+        w.minute();
+    CHECK(w.rule(0).state() == AlertState::pending);
+    CHECK(w.rule(1).state() == AlertState::firing);
 }
 
 }  // namespace belfry::alarm
