@@ -2,7 +2,7 @@
 
 #include "base/ascii.h"
 #include "capture/protocol/row_text.h"
-#include "capture/redactor.h"
+#include "ingest/traces/secret_prefilter.h"
 
 #include <algorithm>
 
@@ -56,7 +56,13 @@ std::string_view yaml_value(std::string_view text, size_t indentation) {
 }
 
 std::string_view value_of_field(std::string_view before, std::string_view name, std::string_view after) {
-    if (before.ends_with("; name=\"") || before.ends_with(";name=\"")) {
+    if ((before.ends_with('"') || before.ends_with('\'')) && after.starts_with(before.back())) {
+        const bool may_be_json = after.starts_with("\":");
+        before.remove_suffix(1);
+        after.remove_prefix(1);
+        if (may_be_json && !before.empty() && !before.ends_with('\n')) return {};
+    }
+    if (before.ends_with("; name=") || before.ends_with(";name=")) {
         after = after_marker(after, "\r\n\r\n");
         return after.substr(0, after.find("\r\n--"));
     }
@@ -67,12 +73,15 @@ std::string_view value_of_field(std::string_view before, std::string_view name, 
         if (after.substr(0, after.find('>')).ends_with('/')) return {};
         after = after_marker(after, ">");
         const size_t end = after.find(std::string("</").append(before.substr(opening.size())).append(name));
-        return end != after.npos || has_truncation_marker(after) ? after.substr(0, end) : std::string_view();
+        // The text may be truncated, but in "use <password> here", no element begins.
+        const bool is_element =
+            end != after.npos || !after.starts_with(' ') || without_leading(after, " \r\n").starts_with('<');
+        return is_element ? after.substr(0, end) : std::string_view();
     }
     const size_t line = before.find_last_not_of(" -") + 1;
     const bool has_colon = after.starts_with(": ") || after.starts_with(":\n") || after.starts_with(":\r");
     if (has_colon && (line == 0 || before[line - 1] == '\n')) return yaml_value(after.substr(1), before.size() - line);
-    after = without_leading(after, before.ends_with('\'') ? "' " : " ");
+    after = without_leading(after, " ");
     if (!after.starts_with(':') && !after.starts_with('=')) return {};
     after = without_leading(after, ":=> ");
     const bool is_enclosed = after.substr(0, 1).find_first_of("\"'[{") == 0 && !after.starts_with(REDACTED_VALUE);
@@ -90,7 +99,6 @@ bool is_secret_field(std::string_view name) {
     if (!is_secret_name(last) && !is_secret_path(name)) return false;
     const std::string plain = lower(last);
     if (plain.ends_with('s')) return !plain.ends_with("allow-credentials");  // of CORS
-    if (plain.ends_with("password") || plain.ends_with("secret")) return true;
     // For these words, the rules for spans tell a secret from `SecretId` and from the shell's directory.
     return last != "PWD" && std::ranges::none_of(std::array{"token", "secret", "pass"},
                                                  [&](const char* word) { return plain.find(word) != plain.npos; });
@@ -100,12 +108,13 @@ std::string_view trailing_field_name(std::string_view text) {
     return {std::find_if_not(text.rbegin(), text.rend(), is_field_name_byte).base(), text.end()};
 }
 
-std::optional<std::string> redact_secret_fields(std::string_view text) {
+std::optional<std::string> redact_secret_fields(std::string_view text,
+                                                const std::function<bool(std::string_view name)>& is_secret) {
     std::string out;
     size_t copied = 0;
-    for (size_t at = 0; (at = text.find_first_of(":=>\"' ", at)) != text.npos; at = std::max(at + 1, copied)) {
+    for (size_t at = 0; (at = text.find_first_of(":=>\"' \r", at)) != text.npos; at = std::max(at + 1, copied)) {
         const std::string_view name = trailing_field_name(text.substr(0, at));
-        if (name.empty() || !is_secret_field(name)) continue;
+        if (!ingest::may_contain_secret(text.substr(at - name.size(), name.size() + 1)) || !is_secret(name)) continue;
         const std::string_view value = value_of_field(text.substr(0, at - name.size()), name, text.substr(at));
         const std::string_view content = without_leading(value, "'\"");
         const bool is_redacted = content.starts_with(REDACTED_VALUE) && content.size() <= REDACTED_VALUE.size() + 1;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,7 +13,8 @@ namespace belfry::capture {
 /// The end of `text` that can be a field's name.
 [[nodiscard]] std::string_view trailing_field_name(std::string_view text);
 
-/// Redacts the values of such fields in multipart forms, XML, YAML and source text such as GraphQL.
-[[nodiscard]] std::optional<std::string> redact_secret_fields(std::string_view text);
+/// Redacts the values of secret fields in multipart forms, XML, YAML and source text such as GraphQL.
+[[nodiscard]] std::optional<std::string> redact_secret_fields(
+    std::string_view text, const std::function<bool(std::string_view name)>& is_secret);
 
 }  // namespace belfry::capture

@@ -24,6 +24,13 @@ constexpr std::string_view REDACTED_JSON = R"("[token]")";
 constexpr std::string_view TRUNCATED_LABEL = " [TRUNCATED]";  // follows "..." in the database parsers
 constexpr std::string_view JSON_SEPARATORS = "{}[],: \t\r\n";
 
+/// Captured bodies have more secret names than spans and logs, in every syntax that the rules for those know.
+std::string captured_secret_words() {
+    return fmt::format(R"((?:{}|(?:jwt|otp|cvv|cvc|session[_.-]?key)s?|(?:[_.]|\b)credentials?|passwords|secrets)"
+                       R"(|(?:api|private|access)[_.-]?keys|(?:access|refresh|auth)[_.-]?tokens))",
+                       ingest::SECRET_WORDS);
+}
+
 template <typename T>
 T built_in(Result<T> result) {
     INVARIANT(result.ok(), "the built-in patterns compile");
@@ -112,7 +119,9 @@ bool is_json_literal(std::string_view word) {
 
 /// A number in `"tokens": 100`, or as the `session_id` of Kafka's Fetch, is not a credential.
 bool names_count_or_id(std::string_view name) {
-    return (name.ends_with('s') && !name.ends_with("ss") && !name.ends_with("ials")) || name == "session_id";
+    return (name.ends_with('s') && !name.ends_with("ss") && !name.ends_with("ials") && name != "otps" &&
+            name != "cvvs") ||
+           name == "session_id";
 }
 
 /// Secrets only as the whole name of a member. The prefilter has each of them with its closing quote.
@@ -126,8 +135,13 @@ bool is_short_secret_name(std::string_view name) {
 }  // namespace
 
 struct Redactor::Rules {
-    ingest::SpanRules secrets = built_in(ingest::SpanRules::make({.secrets = {"card", "token"}}, &capture_redactions));
-    ingest::TruncatedSecrets truncated = built_in(ingest::TruncatedSecrets::make());
+    ingest::SpanRules secrets =
+        built_in(ingest::SpanRules::make({.secrets = {"card", "token"}}, &capture_redactions, captured_secret_words()));
+    ingest::TruncatedSecrets truncated = built_in(ingest::TruncatedSecrets::make(captured_secret_words()));
+
+    [[nodiscard]] bool names_secret(std::string_view name) const {
+        return secrets.names_secret(name) || is_secret_field(name);
+    }
 
     /// `name`: of the JSON member whose value the text is.
     [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name = {}) const {
@@ -166,7 +180,8 @@ class Redactor::JsonPass {
                                                                   bool decodes = true) {
         const auto redact = [&rules](std::string_view plain) {
             std::optional<std::string> out = JsonPass(rules, plain, false).take_embedded();
-            std::optional<std::string> clean = redact_secret_fields(out ? std::string_view(*out) : plain);
+            std::optional<std::string> clean = redact_secret_fields(out ? std::string_view(*out) : plain,
+                                                                    std::bind_front(&Rules::names_secret, &rules));
             return clean ? clean : out;
         };
         std::optional<std::string> out = redact(text);
@@ -230,14 +245,13 @@ class Redactor::JsonPass {
         const size_t next = after_blanks(rest, token.size());
         const bool is_key = next < rest.size() && rest[next] == ':';
         const bool is_secret = !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_);
+        const bool is_suspect = ingest::may_contain_secret(token);  // it knows some names only with their closing quote
         if (is_secret) {
             if (!content.empty() && token != REDACTED_JSON) replace_secret(token);
-        } else if (ingest::may_contain_secret(content) || has_truncation_marker(content)) {
+        } else if (is_suspect || has_truncation_marker(content)) {
             inspect_string(token, content, is_key);
         }
-        // The prefilter knows some names only with their closing quote.
-        if (is_key && !secret_depth_ && ingest::may_contain_secret(token) &&
-            (is_short_secret_name(content) || is_secret_field(content))) {
+        if (is_key && !secret_depth_ && is_suspect && (is_short_secret_name(content) || is_secret_field(content))) {
             secret_depth_ = depth_;
             keeps_numbers_ = names_count_or_id(content);
         }
@@ -255,7 +269,7 @@ class Redactor::JsonPass {
             keeps_numbers_ = true;
         }
         if (!is_key && (text.starts_with('-') || is_pair_name(token)))
-            follows_secret_name_ = rules_.secrets.names_secret(text);
+            follows_secret_name_ = rules_.names_secret(text.substr(text.rfind('/') + 1));
 
         std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
         if (auto inner = redact_within(rules_, clean ? std::string_view(*clean) : text, decodes_))
@@ -275,7 +289,8 @@ class Redactor::JsonPass {
         if (strip_last(before, '['))
             return strip_last(before, '[') || (strip_last(before, ',') && strip_last(before, ']'));
         const size_t comma = after_blanks(json_, at_ + token.size());
-        return (key_ == "name" || key_ == "key") && json_.substr(comma).starts_with(',') &&
+        return (key_ == "name" || key_ == "key" || key_ == "path" || key_ == "type") &&
+               json_.substr(comma).starts_with(',') &&
                json_.substr(after_blanks(json_, comma + 1)).starts_with(R"("value")");
     }
 

@@ -51,14 +51,14 @@ std::string external_name(const ObservedRequest& request, const ServiceMetrics::
 
 }  // namespace
 
-ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink)
+ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms)
     : node_(std::move(node)),
       routes_max_(routes_max),
       span_budget_{.max = ROWS_MAX},
       edge_budget_{.max = ROWS_MAX},
       spans_(trend::span_family(), span_budget_),
       edges_(trend::edge_family(), edge_budget_),
-      writer_(std::move(sink), INTERVAL_MS) {}
+      writer_(std::move(sink), INTERVAL_MS, start_ms) {}
 
 bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
     if (exchange.operation.empty()) return false;

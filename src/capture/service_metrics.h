@@ -39,7 +39,7 @@ class ServiceMetrics {
         std::function<std::optional<std::string>(std::string_view address)> host;
     };
 
-    ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink);
+    ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms);
 
     /// Queues a request, and never waits for the other methods. Returns whether `count` is urgent. Any thread.
     bool observe(const ExchangeSide& side, const Exchange& exchange);

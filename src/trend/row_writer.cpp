@@ -18,8 +18,8 @@ LogLimiter write_log;
 
 }  // namespace
 
-RowWriter::RowWriter(ingest::MetricSink sink, int64_t interval_ms)
-    : sink_(std::move(sink)), interval_ms_(interval_ms) {}
+RowWriter::RowWriter(ingest::MetricSink sink, int64_t interval_ms, int64_t start_ms)
+    : sink_(std::move(sink)), interval_ms_(interval_ms), start_ms_(start_ms) {}
 
 void RowWriter::add_series(uint8_t family, size_t column, const std::string& key) {
     const size_t begin = wires_.size();
@@ -36,7 +36,7 @@ bool RowWriter::is_full(const Family& family, const std::string& key) const {
 }
 
 int64_t RowWriter::zero_time_ms(const Row& row, int64_t time_ms) const {
-    if (!row.written) return time_ms - interval_ms_;
+    if (!row.written) return std::max(time_ms - interval_ms_, std::min(start_ms_, time_ms - 1));
     const int64_t age_ms = time_ms - row.unconfirmed_zero_ms;
     return age_ms > 0 && age_ms <= ZERO_REPEAT_MS ? row.unconfirmed_zero_ms : 0;
 }

@@ -12,7 +12,8 @@ namespace belfry::trend {
 /// Writes rows as samples, by the way in that all samples take.
 class RowWriter {
   public:
-    RowWriter(ingest::MetricSink sink, int64_t interval_ms);
+    /// No zero precedes `start_ms`, where it would look like a reset among an earlier process's samples.
+    RowWriter(ingest::MetricSink sink, int64_t interval_ms, int64_t start_ms = INT64_MIN);
 
     /// What all rows have counted up to `time_ms`. A row's first samples stand behind zeros one interval earlier, so that
     /// `rate` and `increase` see its first spans, too. False when some were not written: the next call has their counts.
@@ -41,6 +42,7 @@ class RowWriter {
 
     const ingest::MetricSink sink_;
     const int64_t interval_ms_;
+    const int64_t start_ms_;
     ingest::WireBatch batch_;
     std::string wires_;                              // the batch refers to it: never grows past its first size
     std::vector<std::pair<Row*, bool>> batch_rows_;  // with or without an exemplar

@@ -283,9 +283,13 @@ TEST_CASE("redactor: every secret name is redacted in every encoding, and the ne
                                       "api.key.prod",   "session_ids",      "user.session_id", "sessionKey",
                                       "secrets.stripe", "credentials[aws]", "token%5B%5D",     "db.pass",
                                       "user[tokens]",   "cardCvv",          "user.jwt",        "otps",
-                                      "user_pwd"};
+                                      "user_pwd",       "access_token"};
     const std::string_view encodings[] = {
         "NAME=kiwi&a=plum",
+        "<b>plum</b><NAME><i>kiwi</i><c",
+        "\"NAME\": kiwi\nb: plum",
+        "--b\r\nContent-Disposition: form-data; name=NAME\r\n\r\nkiwi\r\n--b\r\n\r\nplum",
+        R"([{"path":"/a/NAME","value":"kiwi"},{"type":"NAME","value":"kiwi"},"plum"])",
         "/a?b=c&NAME=kiwi&a=plum",
         R"({"NAME":"kiwi","a":"plum"})",
         R"({"NAME":["kiwi"],"a":"plum"})",
@@ -306,4 +310,11 @@ TEST_CASE("redactor: every secret name is redacted in every encoding, and the ne
             CHECK_MESSAGE((clean.find("kiwi") == clean.npos && clean.find("plum") != clean.npos), clean);
         }
     CHECK(shared_redactor().redact("max_tokens=5&ids[]=1&class=a") == "max_tokens=5&ids[]=1&class=a");
+}
+
+TEST_CASE("redactor: the names of captured data apply to the syntaxes of spans and logs") {
+    for (const std::string text :
+         {R"({"Env":["DB_CREDENTIALS=kiwi"]})", "a=1\nAPI_KEYS=kiwi", R"(<add key="jwt" value="kiwi"/>)",
+          "- name: OTP\n  value: kiwi", "<name>cvv</name>\n<value><string>kiwi</string></value>"})
+        CHECK_MESSAGE(shared_redactor().redact(text).find("kiwi") == text.npos, text);
 }

@@ -21,7 +21,7 @@ constexpr Endpoint OUTSIDE{AF_INET, 5432, {192, 0, 2, 1}};
 
 struct Rig {
     tests::RecordingSink sink;
-    ServiceMetrics metrics{"node-a", 3, sink.sink()};
+    ServiceMetrics metrics{"node-a", 3, sink.sink(), NOW_MS - 2'000};
     table::Metadata metadata;
     bool remote_traced = true;  // of captured peers
 
@@ -212,4 +212,11 @@ TEST_CASE("a burst asks for counting before the queue overflows") {
             rig.write({}, earlier_ms += 5'000);
     rig.write();
     CHECK(rig.total(CALLS) == 70'000);
+}
+
+TEST_CASE("the leading zeros of a counter do not reach back to the samples of an earlier process") {
+    Rig rig;
+    rig.serve("/");
+    rig.write();
+    CHECK(std::ranges::min(rig.sink.rows, {}, [](const auto& row) { return row.time_ms; }).time_ms == NOW_MS - 2'000);
 }

@@ -9,6 +9,8 @@ namespace {
 
 constexpr size_t BATCH_EVENTS_MAX = 10'000;
 
+LogLimiter transition_write_log;
+
 /// What people said about an alarm is theirs: an engine knows nothing of it.
 void keep_what_people_set(model::Alarm& alarm, const model::Alarm& stored) {
     alarm.lifecycle_state = stored.lifecycle_state;
@@ -109,8 +111,9 @@ bool AlarmOutbox::flush() {
         }
         events_waiting.set(static_cast<double>(waiting_.size()));
         events_refused.add();
-        log_warn("alarm", "could not write alarm transitions; retrying",
-                 {{"events", waiting_.size()}, {"error", taken.error().message}});
+        if (uint64_t more = 0; transition_write_log.allow(&more))
+            log_warn("alarm", "could not write alarm transitions; retrying",
+                     {{"events", waiting_.size()}, {"error", taken.error().message}, {"more", more}});
         return false;
     }
 }

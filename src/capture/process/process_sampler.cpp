@@ -1,5 +1,7 @@
 #include "capture/process/process_sampler.h"
 
+#include "base/number.h"
+#include "capture/probe/procfs.h"
 #include "capture/process/hsperfdata.h"
 #include "ingest/host/proc_file.h"
 
@@ -41,8 +43,15 @@ void ProcessSampler::sample() {
 
 void ProcessSampler::sample_process(const RunningProcess& process, int64_t now_ns) {
     static const auto page_bytes = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-    const ingest::host::ProcessStat& stat = process.stat;
+    ingest::host::ProcessStat stat = process.stat;
     const uint32_t pid = table::pid_of(process.upid);
+    if (stat.virtual_bytes == 0 && stat.threads > 1) {  // its main thread has exited
+        const std::string statm = paths_.read_process_file(other_thread_of(pid, paths_.proc), "statm");
+        if (const auto pages = split_nonempty(statm, ' '); pages.size() > 1) {
+            stat.virtual_bytes = parse_uint(pages[0]).value_or(0) * page_bytes;
+            stat.rss_pages = parse_uint(pages[1]).value_or(0);
+        }
+    }
     // Without CAP_SYS_PTRACE, the I/O counters of other users' processes are 0. After an exit, zeros would look like a reset.
     const std::string io = paths_.read_process_file(pid, "io");
     if (io.empty() && ::access(paths_.process_file(pid, "stat").c_str(), F_OK) != 0) return;

@@ -41,7 +41,7 @@ constexpr FormText FORMS[] = {
     {R"re((PAIR"NAME"\s*,\s*(?:\[\s*)?b?")(?:[^"\\]|\\.)+)re", "$1[token]"},
     {R"re((PAIR'NAME'\s*,\s*(?:\[\s*)?b?')(?:[^'\\]|\\.)+)re", "$1[token]"},
     {R"re((PAIR\\"NAME\\"\s*,\s*(?:\[\s*)?\\")(?:[^"\\]|\\\\(?:\\["\\]|[^"\\])|\\/)+)re", "$1[token]"},
-    {R"re(("(?:name|key)"\s*:\s*"NAME"\s*,\s*"value"\s*:\s*(?:\{\s*"stringValue"\s*:\s*)?")(?:[^"\\]|\\.)+)re",
+    {R"re(("(?:name|key|path|type)"\s*:\s*"(?:[^"]*/)?NAME"\s*,\s*"value"\s*:\s*(?:\{\s*"stringValue"\s*:\s*)?")(?:[^"\\]|\\.)+)re",
      "$1[token]"},
     {R"re((\{\s*"value"\s*:\s*")(?:[^"\\]|\\.)+("\s*,\s*"(?:name|key)"\s*:\s*"NAME"))re", "$1[token]$2"},
     // A database statement as a field within the text.
@@ -82,10 +82,12 @@ constexpr FormText FORMS[] = {
      "$1[token]"},  // not the shell's PWD=/home
     {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)(<\\?/))re",
      "$1[token]$2"},
+    {R"re((<(?:name|key)>NAME</\w+>\s*(?:<(?:value|string|int|i4)>\s*)+)[^<\s][^<]*)re", "$1[token]"},  // XML-RPC
     // XML in Go's JSON, or in other XML
     {R"re(((?:\\u003c|&lt;)(?:[\w.-]+:)?(?:NAME|pwd)(?:\\u003e|&gt;))[^"<]+?((?:\\u003c|&lt;)\\?/))re", "$1[token]$2"},
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
-    {R"re((; ?name="(?:[^"]*WORDS\]?|token|pass)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re", "$1[token]"},  // multipart
+    {R"re((; ?name=(?:"(?:[^"]*WORDS\]?|token|pass)"|NAME)\r?\n(?:[^\r\n]+\r?\n)*\r?\n)[^\r\n]+)re",
+     "$1[token]"},  // multipart
     {R"re(([?&;](?:(?:x-amz-|x-goog-)?signature|sig)=)[^\s"'&<\\]+)re", "$1[token]"},
     {R"re((hooks\.slack\.com/services/\w+/\w+/|discord(?:app)?\.com/api/webhooks/[0-9]+/)[\w-]+)re", "$1[token]"},
     {R"re((api\.telegram\.org/(?:file/)?bot[0-9]+:)[\w-]+)re", "$1[token]"},
@@ -133,7 +135,7 @@ constexpr std::string_view UNMASKED = R"re((?:;|[? ]*(?:[^?;\s\["'\\]|\\[^n"]|\[
 constexpr std::string_view REDIS_CREDENTIALS = R"re(((?:^ *|\n|; ?)REDIS)(?:\\?["']|UNMASKED)[^\r\n]*)re";
 constexpr std::string_view HINT =
     R"(WORDS|BARE["'\\=>:\x1b]|[<:]token\s|\bpass\b|(?:\b|_)pwd|[?&;-]sig(?:nature)?=|:\\*/\\*/[^/\s@]*@|@(?:tcp|unix)\(|identified )"
-    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass |&lt;token|u003ctoken|"tokens")"
+    R"(|\bauth\\?["']?:|hooks[./]|telegram\.org/|;jsessionid=|\bcurl[ "]|\bmysql\w* |\bsshpass |&lt;token|u003ctoken|"tokens"|>token<)"
     R"(|STATEMENT.*(?:auth2?|requirepass|setuser) )";
 
 /// Anchored at the end, so RE2 reads the text backwards. The groups hold what precedes the secret.
@@ -149,14 +151,14 @@ constexpr std::string_view TRUNCATED =
     R"re(|\b[2-6](?:[ -]?[0-9]){8,17}[ -]?(?:\.\.\.)?)$)re";  // more than the issuer's digits of a card number
 
 /// A regular expression that knows no capitals, with the words filled in.
-Result<model::Pattern> make_pattern(std::string_view regex) {
+Result<model::Pattern> make_pattern(std::string_view regex, std::string_view words = SECRET_WORDS) {
     std::string out = "(?is)" + std::string(regex);
-    constexpr std::pair<std::string_view, std::string_view> MEANINGS[] = {
-        {"BLOCK", BLOCK},        {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},
-        {"VALUE", VALUE},        {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
-        {"PAIR", PAIR},          {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
-        {"WORDS", SECRET_WORDS}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
-    for (const auto& [word, meaning] : MEANINGS)
+    const std::pair<std::string_view, std::string_view> meanings[] = {
+        {"BLOCK", BLOCK}, {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},
+        {"VALUE", VALUE}, {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
+        {"PAIR", PAIR},   {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
+        {"WORDS", words}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
+    for (const auto& [word, meaning] : meanings)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);
     return model::Pattern::make(out);
@@ -164,11 +166,11 @@ Result<model::Pattern> make_pattern(std::string_view regex) {
 
 }  // namespace
 
-Result<NamedSecrets> NamedSecrets::make() {
-    NamedSecrets out(TRY(make_pattern(HINT)), TRY(make_pattern("^NAME$")), TRY(make_pattern("STATEMENT$")),
-                     {TRY(make_pattern(REDIS_CREDENTIALS)), "$1[token]"});
+Result<NamedSecrets> NamedSecrets::make(std::string_view words) {
+    NamedSecrets out(TRY(make_pattern(HINT, words)), TRY(make_pattern("^NAME$", words)),
+                     TRY(make_pattern("STATEMENT$")), {TRY(make_pattern(REDIS_CREDENTIALS)), "$1[token]"});
     for (const FormText& form : FORMS)
-        out.forms_.push_back({TRY(make_pattern(form.regex)), form.replacement});
+        out.forms_.push_back({TRY(make_pattern(form.regex, words)), form.replacement});
     return out;
 }
 
@@ -189,8 +191,8 @@ std::optional<std::string> NamedSecrets::scrub(std::string_view text, std::strin
     return out;
 }
 
-Result<TruncatedSecrets> TruncatedSecrets::make() {
-    return TruncatedSecrets(TRY(make_pattern(TRUNCATED)));
+Result<TruncatedSecrets> TruncatedSecrets::make(std::string_view words) {
+    return TruncatedSecrets(TRY(make_pattern(TRUNCATED, words)));
 }
 
 std::optional<std::string> TruncatedSecrets::scrub(std::string_view text) const {

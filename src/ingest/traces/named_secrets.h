@@ -23,7 +23,7 @@ inline constexpr std::string_view SECRET_WORDS =
 /// signatures of URLs. Immutable; any thread.
 class NamedSecrets {
   public:
-    [[nodiscard]] static Result<NamedSecrets> make();
+    [[nodiscard]] static Result<NamedSecrets> make(std::string_view words = SECRET_WORDS);
     /// The text with `[token]` in their place, when it has some. If `name`, the text's attribute name, denotes a
     /// database statement, the credentials of Redis commands are redacted too.
     [[nodiscard]] std::optional<std::string> scrub(std::string_view text, std::string_view name) const;
@@ -50,7 +50,7 @@ class NamedSecrets {
 /// Immutable; any thread.
 class TruncatedSecrets {
   public:
-    [[nodiscard]] static Result<TruncatedSecrets> make();
+    [[nodiscard]] static Result<TruncatedSecrets> make(std::string_view words = SECRET_WORDS);
     /// The text with `[token]` in place of its end, if that looks like the beginning of a secret.
     [[nodiscard]] std::optional<std::string> scrub(std::string_view text) const;
 

@@ -26,7 +26,7 @@ constexpr std::string_view KEYWORDS[] = {
     "credential",    "hooks",        "auth\"",      "jwt",         "otp",          "pin\"",       "cvv",
     "cvc",           "session_id\"", "sessionid\"", "telegram",    "auth:",        "auth'",       "auth\\",
     "options_auth",  "options.auth", "csrf",        "pin\\",       "session_id\\", "sessionid\\", "session_ids",
-    "sessionids",    "session_id>",  "sessionid>",  "session_id:", "sessionid:"};
+    "sessionids",    "session_id>",  "sessionid>",  "session_id:", "sessionid:",   "session_id\r"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = ByteClasses::LONG_NUMBER_BYTES_MIN;
 

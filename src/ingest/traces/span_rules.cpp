@@ -87,7 +87,7 @@ struct SpanRules::Place {
     std::string_view operation;
 };
 
-Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redactions) {
+Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redactions, std::string_view words) {
     SpanRules out;
     out.redactions_ = redactions != nullptr ? redactions : &span_secrets;
     const auto add = [&](const std::string& regex, std::string_view kind) -> Status {
@@ -104,7 +104,7 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redacti
             out.secret_names_ = TRY(model::Pattern::make(fmt::format(
                 R"((?i)(?:^token|^pass|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|options[_.]auth|{}\]?)(?:[_.][0-9]+)?$)",
                 SECRET_WORDS)));
-            out.named_ = TRY(NamedSecrets::make());
+            out.named_ = TRY(NamedSecrets::make(words));
         }
     }
     for (const std::string& regex : config.secret_patterns)

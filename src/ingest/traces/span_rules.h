@@ -20,8 +20,11 @@ namespace belfry::ingest {
 class SpanRules {
   public:
     SpanRules() = default;  // none
-    /// `redactions` counts by kind and must outlive the rules. The default is the counter for spans.
-    [[nodiscard]] static Result<SpanRules> make(SpanRulesConfig config, CounterFamily* redactions = nullptr);
+    /// `redactions` counts by kind and must outlive the rules. The default is the counter for spans. `words` are the
+    /// secret names within texts.
+    [[nodiscard]] static Result<SpanRules> make(SpanRulesConfig config,
+                                                CounterFamily* redactions = nullptr,
+                                                std::string_view words = SECRET_WORDS);
 
     /// True when `batch` was changed. It refers to `texts` then.
     [[nodiscard]] bool apply(model::SpanBatch& batch, std::deque<std::string>& texts) const;
