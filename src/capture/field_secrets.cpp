@@ -74,8 +74,8 @@ std::string_view value_of_field(std::string_view before, std::string_view name, 
         after = after_marker(after, ">");
         const size_t end = after.find(std::string("</").append(before.substr(opening.size())).append(name));
         // The text may be truncated, but in "use <password> here", no element begins.
-        const bool is_element =
-            end != after.npos || !after.starts_with(' ') || without_leading(after, " \r\n").starts_with('<');
+        const size_t previous = opening.substr(0, opening.size() - 1).find_last_not_of(" \t\r\n");
+        const bool is_element = end != after.npos || previous == opening.npos || opening[previous] == '>';
         return is_element ? after.substr(0, end) : std::string_view();
     }
     const size_t line = before.find_last_not_of(" -") + 1;
@@ -99,6 +99,7 @@ bool is_secret_field(std::string_view name) {
     if (!is_secret_name(last) && !is_secret_path(name)) return false;
     const std::string plain = lower(last);
     if (plain.ends_with('s')) return !plain.ends_with("allow-credentials");  // of CORS
+    if (plain.ends_with("secret_id")) return true;                           // of Vault
     // For these words, the rules for spans tell a secret from `SecretId` and from the shell's directory.
     return last != "PWD" && std::ranges::none_of(std::array{"token", "secret", "pass"},
                                                  [&](const char* word) { return plain.find(word) != plain.npos; });
@@ -114,7 +115,9 @@ std::optional<std::string> redact_secret_fields(std::string_view text,
     size_t copied = 0;
     for (size_t at = 0; (at = text.find_first_of(":=>\"' \r", at)) != text.npos; at = std::max(at + 1, copied)) {
         const std::string_view name = trailing_field_name(text.substr(0, at));
-        if (!ingest::may_contain_secret(text.substr(at - name.size(), name.size() + 1)) || !is_secret(name)) continue;
+        if (!ingest::may_contain_secret(text.substr(at - name.size(), name.size() + 1)) || name == "PASS" ||
+            !is_secret(name))
+            continue;
         const std::string_view value = value_of_field(text.substr(0, at - name.size()), name, text.substr(at));
         const std::string_view content = without_leading(value, "'\"");
         const bool is_redacted = content.starts_with(REDACTED_VALUE) && content.size() <= REDACTED_VALUE.size() + 1;

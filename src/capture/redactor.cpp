@@ -26,9 +26,10 @@ constexpr std::string_view JSON_SEPARATORS = "{}[],: \t\r\n";
 
 /// Captured bodies have more secret names than spans and logs, in every syntax that the rules for those know.
 std::string captured_secret_words() {
-    return fmt::format(R"((?:{}|(?:jwt|otp|cvv|cvc|session[_.-]?key)s?|(?:[_.]|\b)credentials?|passwords|secrets)"
-                       R"(|(?:api|private|access)[_.-]?keys|(?:access|refresh|auth)[_.-]?tokens))",
-                       ingest::SECRET_WORDS);
+    return fmt::format(
+        R"((?:{}|(?:jwt|otp|cvv|cvc|(?:session|master|app)[_.-]?key|secret_id)s?|(?:[_.]|\b)credentials?|passwords|secrets)"
+        R"(|(?:api|private|access)[_.-]?keys|(?:access|refresh|auth)[_.-]?tokens))",
+        ingest::SECRET_WORDS);
 }
 
 template <typename T>
@@ -117,6 +118,12 @@ bool is_json_literal(std::string_view word) {
     return ingest::may_contain_secret(text, classes);
 }
 
+bool ends_with_word(std::string_view name, std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(words, [name](std::string_view word) {
+        return name.size() >= word.size() && equals_ignoring_case(name.substr(name.size() - word.size()), word);
+    });
+}
+
 /// A number in `"tokens": 100`, or as the `session_id` of Kafka's Fetch, is not a credential.
 bool names_count_or_id(std::string_view name) {
     return (name.ends_with('s') && !name.ends_with("ss") && !name.ends_with("ials") && name != "otps" &&
@@ -126,7 +133,7 @@ bool names_count_or_id(std::string_view name) {
 
 /// Secrets only as the whole name of a member. The prefilter has each of them with its closing quote.
 bool is_short_secret_name(std::string_view name) {
-    constexpr std::string_view NAMES[] = {"pass", "auth", "pin", "csrf"};
+    constexpr std::string_view NAMES[] = {"pass", "pw", "auth", "pin", "csrf"};
     return std::ranges::any_of(NAMES, [&](std::string_view known) {
         return known.size() == name.size() && equals_ignoring_case(known, name);
     });
@@ -227,6 +234,8 @@ class Redactor::JsonPass {
     void read_separator(char c) {
         ++at_;
         if (c == '{' || c == '[') ++depth_;
+        if (c == '{') object_starts_.push_back(at_);
+        if (c == '}' && !object_starts_.empty()) object_starts_.pop_back();
         if (c == '}' || c == ']') {
             --depth_;
             follows_secret_name_ = false;
@@ -255,6 +264,9 @@ class Redactor::JsonPass {
             secret_depth_ = depth_;
             keeps_numbers_ = names_count_or_id(content);
         }
+        if (is_key && !secret_depth_ && ends_with_word(content, {"value"}) && !object_starts_.empty() &&
+            object_names_secret())
+            secret_depth_ = depth_;
         if (is_key) key_ = content;
         at_ += token.size();
     }
@@ -268,8 +280,7 @@ class Redactor::JsonPass {
             secret_depth_ = depth_;
             keeps_numbers_ = true;
         }
-        if (!is_key && (text.starts_with('-') || is_pair_name(token)))
-            follows_secret_name_ = rules_.names_secret(text.substr(text.rfind('/') + 1));
+        if (!is_key && (text.starts_with('-') || is_pair_name())) follows_secret_name_ = rules_.names_secret(text);
 
         std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
         if (auto inner = redact_within(rules_, clean ? std::string_view(*clean) : text, decodes_))
@@ -283,15 +294,33 @@ class Redactor::JsonPass {
         replace(token, quoted);
     }
 
-    /// Whether the current string is the name in [["name", "x"]] or {"name": "name", "value": "x"}.
-    [[nodiscard]] bool is_pair_name(std::string_view token) const {
+    /// Whether the current string is the name in [["name", "x"]].
+    [[nodiscard]] bool is_pair_name() const {
         std::string_view before = json_.substr(0, at_);
-        if (strip_last(before, '['))
-            return strip_last(before, '[') || (strip_last(before, ',') && strip_last(before, ']'));
-        const size_t comma = after_blanks(json_, at_ + token.size());
-        return (key_ == "name" || key_ == "key" || key_ == "path" || key_ == "type") &&
-               json_.substr(comma).starts_with(',') &&
-               json_.substr(after_blanks(json_, comma + 1)).starts_with(R"("value")");
+        return strip_last(before, '[') &&
+               (strip_last(before, '[') || (strip_last(before, ',') && strip_last(before, ']')));
+    }
+
+    /// Whether a member of the current object, in any position, says that its `value` is a secret: `"Name": "/db/password"`.
+    [[nodiscard]] bool object_names_secret() const {
+        constexpr size_t EXAMINED_BYTES_MAX = 4 << 10;  // per member, which bounds the work on nested objects
+        const std::string_view object = json_.substr(object_starts_.back(), EXAMINED_BYTES_MAX);
+        bool is_name = false;
+        int depth = 0;
+        for (size_t at = 0; depth >= 0 && (at = object.find_first_of("\"{}[]", at)) != object.npos; ++at) {
+            if (object[at] != '"') {
+                depth += object[at] == '{' || object[at] == '[' ? 1 : -1;
+                continue;
+            }
+            const std::string_view text = object.substr(at + 1, closing_quote(object.substr(at)) - 1);
+            at += text.size() + 1;
+            if (depth > 0 || at >= object.size()) continue;
+            if (object.substr(after_blanks(object, at + 1)).starts_with(':'))
+                is_name = ends_with_word(text, {"name", "key", "path", "type", "field"});
+            else if (is_name && rules_.names_secret(text.substr(text.rfind('/') + 1)))
+                return true;
+        }
+        return false;
     }
 
     bool read_word() {
@@ -327,6 +356,7 @@ class Redactor::JsonPass {
     size_t copied_ = 0;  // bytes of `json_` that `out_` covers
     std::string out_;
     std::string_view key_;
+    std::vector<size_t> object_starts_;  // after the brace of each open object
     int64_t depth_ = 0;
     std::optional<int64_t> secret_depth_;  // of the member whose values are all secret
     bool keeps_numbers_ = false;           // that member's name is a plural, as in "max_tokens": 100

@@ -318,3 +318,14 @@ TEST_CASE("redactor: the names of captured data apply to the syntaxes of spans a
           "- name: OTP\n  value: kiwi", "<name>cvv</name>\n<value><string>kiwi</string></value>"})
         CHECK_MESSAGE(shared_redactor().redact(text).find("kiwi") == text.npos, text);
 }
+
+TEST_CASE("redactor: name-value objects in any order and case") {
+    for (const std::string text :
+         {R"({"type":"password","temporary":true,"value":"7351"})", R"({"Name":"/db/password","Value":"7351"})",
+          R"([{"value":7351,"tags":{"a":"}"},"name":"otp"}])", "P.1.Key=DBPassword&P.1.Value=7351", "{'cvv': 7351}",
+          R"({"secret_id":"7351","pw":"7351"})", "RAILS_MASTER_KEY=7351"})
+        CHECK_MESSAGE(shared_redactor().redact(text).find("7351") == text.npos, text);
+    for (const std::string text : {R"([{"name":"password"},{"name":"a","value":1,"b":{"key":"token"}}])",
+                                   "Send a <token>. See the manual", "PASS: a"})
+        CHECK(shared_redactor().redact(text) == text);
+}

@@ -12,9 +12,9 @@ namespace {
 // Names are compared in lower case and without separators.
 constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "passcode", "secret"};
 constexpr std::string_view SECRET_NAME_ENDINGS[] = {
-    "pwd",        "token",      "apikey", "privatekey", "accesskey",     "encryptionkey",        "requirepass",
-    "masterauth", "credential", "cookie", "jwt",        "authorization", "authenticationstring", "saltedhash",
-    "sessionkey", "sessionid"};
+    "pwd",        "token",      "apikey",    "privatekey", "accesskey",     "encryptionkey",        "requirepass",
+    "masterauth", "credential", "cookie",    "jwt",        "authorization", "authenticationstring", "saltedhash",
+    "sessionkey", "sessionid",  "masterkey", "appkey"};
 /// Too short to be searched for in binary values.
 constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
 /// The usage of a language model.

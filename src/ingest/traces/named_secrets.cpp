@@ -36,7 +36,7 @@ constexpr FormText FORMS[] = {
     {R"re(((?:["`\[]NAME["`\]] *= *|"NAME": *(?:\w+\()+|<<"NAME">> *(?:=>|,) *<<))STRING)re", "$1[token]"},
     // Objects as Node.js, Python, Ruby, Go and PHP print them
     {R"re(((?:\bNAME|'NAME'|"NAME")(?: *=> *| ?: *|=))(?:\[\s*STRING(?:\s*,\s*STRING)*,?\s*\]|OBJECT))re", "$1[token]"},
-    {R"re(('NAME'\s*:\s*)\[[^\]]+\])re", "$1'[token]'"},
+    {R"re(('NAME'\s*:\s*)(?:\[[^\]]+\]|[0-9]+))re", "$1'[token]'"},
     // Name-value pairs. A lone ["password","email"] is more likely a list of field names.
     {R"re((PAIR"NAME"\s*,\s*(?:\[\s*)?b?")(?:[^"\\]|\\.)+)re", "$1[token]"},
     {R"re((PAIR'NAME'\s*,\s*(?:\[\s*)?b?')(?:[^'\\]|\\.)+)re", "$1[token]"},
@@ -44,6 +44,7 @@ constexpr FormText FORMS[] = {
     {R"re(("(?:name|key|path|type)"\s*:\s*"(?:[^"]*/)?NAME"\s*,\s*"value"\s*:\s*(?:\{\s*"stringValue"\s*:\s*)?")(?:[^"\\]|\\.)+)re",
      "$1[token]"},
     {R"re((\{\s*"value"\s*:\s*")(?:[^"\\]|\\.)+("\s*,\s*"(?:name|key)"\s*:\s*"NAME"))re", "$1[token]$2"},
+    {R"re(((?:name|key)=NAME&[\w.]*value=)[^\s&"'\\]+)re", "$1[token]"},
     // A database statement as a field within the text.
     {R"re((STATEMENT\\?"?\s*[:=]\s*\\?"(?:[^"]*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^"\\]|\\.)*)re", "$1[token]"},
     {R"re((STATEMENT'?\s*[:=]\s*'(?:[^']*?(?:\\n|; ?))??REDIS)UNMASKED(?:[^'\\]|\\.)*)re", "$1[token]"},

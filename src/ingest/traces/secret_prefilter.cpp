@@ -18,15 +18,15 @@ namespace {
 
 /// Every match of the patterns of SpanRules and capture::Redactor contains one of these, or an `@`.
 constexpr std::string_view KEYWORDS[] = {
-    "authorization", "cookie",       "pass",        "secret",      "key",          "token",       "pwd",
-    "sig=",          "signature=",   "identified",  "eyj",         "bearer",       "basic",       "ghp_",
-    "gho_",          "ghu_",         "ghs_",        "ghr_",        "github_pat_",  "glpat-",      "xox",
-    "akia",          "asia",         "aiza",        "sk-",         "k_live",       "k_test",      "bf_",
-    "auth ",         "auth2 ",       "setuser",     "jsessionid=", "curl ",        "curl\"",      "mysql",
-    "credential",    "hooks",        "auth\"",      "jwt",         "otp",          "pin\"",       "cvv",
-    "cvc",           "session_id\"", "sessionid\"", "telegram",    "auth:",        "auth'",       "auth\\",
-    "options_auth",  "options.auth", "csrf",        "pin\\",       "session_id\\", "sessionid\\", "session_ids",
-    "sessionids",    "session_id>",  "sessionid>",  "session_id:", "sessionid:",   "session_id\r"};
+    "authorization", "cookie",       "pass",         "secret",      "key",         "token",        "pwd",
+    "sig=",          "signature=",   "identified",   "eyj",         "bearer",      "basic",        "ghp_",
+    "gho_",          "ghu_",         "ghs_",         "ghr_",        "github_pat_", "glpat-",       "xox",
+    "akia",          "asia",         "aiza",         "sk-",         "k_live",      "k_test",       "bf_",
+    "auth ",         "auth2 ",       "setuser",      "jsessionid=", "curl ",       "curl\"",       "mysql",
+    "credential",    "hooks",        "auth\"",       "jwt",         "otp",         "pin\"",        "\"pw\"",
+    "cvv",           "cvc",          "session_id\"", "sessionid\"", "telegram",    "auth:",        "auth'",
+    "auth\\",        "options_auth", "options.auth", "csrf",        "pin\\",       "session_id\\", "sessionid\\",
+    "session_ids",   "sessionids",   "session_id>",  "sessionid>",  "session_id:", "sessionid:",   "session_id\r"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = ByteClasses::LONG_NUMBER_BYTES_MIN;
 
