@@ -7,16 +7,34 @@ namespace {
 
 constexpr uint64_t MARKER_BYTES_MAX = 1'024;
 
+Status record_retention(s3::Client& bucket, const std::string& retention, bool may_change) {
+    constexpr uint64_t RETENTION_BYTES_MAX = 1 << 20;
+    Result<s3::Object> found = bucket.read(RETENTION_KEY, RETENTION_BYTES_MAX);
+    if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
+    if (found.ok() && found->content == retention) return {};
+    if (found.ok() && !may_change)
+        return make_error(
+            Code::conflict,
+            "its data has other retention settings; configure those in {}, or delete that object to apply yours",
+            bucket.options().url_of(RETENTION_KEY));
+    TRY(bucket.put(RETENTION_KEY, retention));
+    return {};
+}
+
 }  // namespace
 
-Status claim_bucket(s3::Client& bucket, const std::string& installation, const std::string& previous) {
+Status claim_bucket(s3::Client& bucket,
+                    const std::string& installation,
+                    const std::string& previous,
+                    const std::string& retention) {
     Result<s3::Object> found = bucket.read(INSTALLATION_KEY, MARKER_BYTES_MAX);
     if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
-    if (found.ok() && found->content == installation) return {};
+    if (found.ok() && found->content == installation) return record_retention(bucket, retention, true);
     if (found.ok() && found->content != previous)
         return make_error(Code::conflict,
                           "it belongs to another cluster or server; to take it over, stop that one and delete {}",
                           bucket.options().url_of(INSTALLATION_KEY));
+    TRY(record_retention(bucket, retention, found.ok()));
     const std::string etag = found.ok() ? found->etag : "";
     const auto written = bucket.put(INSTALLATION_KEY, installation, {.if_match = etag, .if_absent = !found.ok()});
     return written.ok() ? Status() : Error(Code::try_again, written.error().message);  // a peer may have been faster

@@ -9,10 +9,15 @@
 namespace belfry::shard {
 
 inline constexpr const char* INSTALLATION_KEY = "shards/installation";
+inline constexpr const char* RETENTION_KEY = "shards/retention";
 inline constexpr const char* FINAL_ADOPTION_KEY = "shards/adopted/final";
 
 /// Fails if the bucket belongs to another cluster or server. `previous`: this node's identity before it created a cluster.
-[[nodiscard]] Status claim_bucket(s3::Client& bucket, const std::string& installation, const std::string& previous);
+/// A takeover also fails if `retention`, a line per setting, is not its predecessor's, because it could delete what no backup has.
+[[nodiscard]] Status claim_bucket(s3::Client& bucket,
+                                  const std::string& installation,
+                                  const std::string& previous,
+                                  const std::string& retention);
 /// Whether it has no object of any shard, and no marker.
 [[nodiscard]] Result<bool> is_unused(s3::Client& bucket);
 

@@ -1,6 +1,7 @@
 #include "shard/checkpoints.h"
 
 #include "base/file_copy.h"
+#include "base/log.h"
 #include "base/number.h"
 #include "datapath/snapshot_files.h"
 #include "s3/digest.h"
@@ -154,7 +155,15 @@ Status Checkpoints::restore(const std::string& target) {
             !has_complete_copy(file))
             continue;
         const std::string path = fmt::format("{}/{}", parts_.directory, file.name);
-        TRY(update_local_copy(file, path));
+        if (Status updated = update_local_copy(file, path); !updated.ok()) {
+            const bool is_lost = updated.error().code == Code::damaged || updated.error().code == Code::not_found;
+            if (!is_lost || file.name.ends_with("manifest")) return updated;
+            if (!accepts_data_loss_)
+                return make_error(updated.error().code, "{}; restore it, or set shards.accept_data_loss",
+                                  updated.error().message);
+            log_error("shard", "skipped a lost file of the checkpoint", {{"error", updated.error().message}});
+            continue;
+        }
         const std::string restored = fmt::format("{}/{}", target, file.name);
         TRY(parts_.files.make_dirs(parent_dir(restored)));
         TRY(link_or_copy(parts_.files, path, restored));

@@ -230,9 +230,11 @@ Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& ch
     Status removed =
         consumer.store().origin().replace_corrupt_objects(std::bind_front(&Checkpoints::upload_again, &checkpoints));
     if (removed.ok()) removed = checkpoints.remove_unreferenced();
-    if (removed.ok() || removed.error().code == Code::damaged) {
+    constexpr int CLEANUP_FAILURES_REPORTED = 3;
+    cleanup_failures_ = removed.ok() ? 0 : cleanup_failures_ + 1;
+    if (removed.ok() || removed.error().code == Code::damaged || cleanup_failures_ >= CLEANUP_FAILURES_REPORTED) {
         const std::lock_guard lock(mutex_);
-        missing_object_ = removed.ok() ? "" : removed.error().message;
+        cleanup_error_ = removed.ok() ? "" : removed.error().message;
     }
     if (!removed.ok())
         log_warn("shard", "the cleanup of the bucket has failed",
@@ -279,7 +281,7 @@ ShardReport ShardOwner::report() const {
     const int64_t watermark_ms = consumer_->store().watermark_ms();
     out.lag_ms = parts_.store.clock.now_ms() - watermark_ms;
     if (!progress.error.empty()) out.error = progress.error;
-    if (out.error.empty()) out.error = missing_object_;
+    if (out.error.empty()) out.error = cleanup_error_;
     if (out.error.empty()) out.error = storage_error_;
     if (out.error.empty() && parts_.breaker->has_timed_out(shard_))
         out.error = "downloads from shards.bucket time out; see the server log";

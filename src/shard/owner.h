@@ -84,6 +84,7 @@ class ShardOwner {
     std::atomic<bool> is_assigned_{true};
     std::atomic<bool> was_reassigned_{false};  // another node may have claimed the shard in between
     std::atomic<uint64_t> cached_bytes_{0};
+    int cleanup_failures_ = 0;  // in a row
     bool has_discarded_corrupt_files_ = false;
     std::optional<Adoption> adoption_;  // of the adopted shard
 
@@ -91,7 +92,7 @@ class ShardOwner {
     std::condition_variable changed_;
     std::shared_ptr<ShardConsumer> consumer_;
     ShardReport report_;
-    std::string missing_object_;  // as of the last listing
+    std::string cleanup_error_;  // as of the last listing
     std::string storage_error_;
     bool is_leaving_ = false;
     bool has_ended_ = false;

@@ -98,7 +98,8 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     if (failing > 0)
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
     if (!facts.problems.empty())
-        report(facts.problems.front().is_error, "The shards' Kafka topic or bucket has a problem");
+        report(facts.problems.front().is_error,
+               "The shards' Kafka topic, their bucket or a connection to them has a problem");
     if (facts.has_ingestion_gap)
         out.problems.push_back(
             {false, "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data."});

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "cluster/config_files.h"
+#include "cluster/shared_settings.h"
 #include "datapath/snapshot_files.h"
 #include "http/url.h"
 #include "shard/bucket_markers.h"
@@ -36,6 +37,15 @@ Status check_shard_config(const config::Config& config) {
         if (outlet.from == "belfry.metrics" || outlet.from == "belfry.spans" || outlet.from == "belfry.logs")
             return make_error(Code::invalid, "kafka.send from {} is not supported with [shards]", outlet.from);
     return {};
+}
+
+std::string retention_settings(const config::Config& config) {
+    std::string out;
+    for (const auto& [key, value] : cluster::shared_settings(config))
+        if ((key.find(".retention") != key.npos && !key.starts_with("kafka.")) || key.starts_with("trace.keep") ||
+            key == "metric.downsample")
+            out += fmt::format("{} = {}\n", key, value);
+    return out;
 }
 
 std::vector<uint32_t> all_shards(uint32_t count) {
@@ -225,7 +235,7 @@ Status ShardNode::check_bucket() const {
             Code::conflict,
             "its checkpoints belong to another Kafka topic, and shards.topic is in use with another "
             "bucket; correct one of the two settings or, if the topic was created again, set shards.accept_data_loss");
-    TRY(claim_bucket(bucket, parts_.installation, parts_.single_node));
+    TRY(claim_bucket(bucket, parts_.installation, parts_.single_node, retention_settings(parts_.config)));
     const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket));
     if (!final_id || Adoption::is_known(parts_.catalog, *final_id)) return {};
     return make_error(Code::conflict,
@@ -269,6 +279,8 @@ void ShardNode::tick_topic() {
     if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
     if (may_join.ok()) topic_->set_verified();
+    if (may_join.ok() && cut_off_since_ms_)
+        may_join = make_error(Code::unavailable, "it cannot reach all Kafka brokers");
     lock.lock();
     if (!may_join.ok()) {
         const bool is_new = std::exchange(join_error_, may_join.error().message) != may_join.error().message;
@@ -321,9 +333,10 @@ void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usabl
 void ShardNode::check_kafka_reach(bool is_topic_usable) {
     constexpr int64_t CUT_OFF_MS = IngestionGap::OUTAGE_MS_MIN + 3'000;  // so the next leader knows of the gap
     const bool is_member = has_joined();
-    lacks_broker_ = !is_topic_usable || (is_member && !topic_->end_offsets(parts_.clock.monotonic_ms()).ok());
     auto others = directory_.nodes_with(KafkaReach::complete);
     others.erase(self_);
+    const bool has_leaders = is_member || !others.empty();  // unlike a topic that was just created
+    lacks_broker_ = !is_topic_usable || (has_leaders && !topic_->end_offsets(parts_.clock.monotonic_ms()).ok());
     if (!lacks_broker_ || others.empty()) {
         kafka_reach_ = is_member && !lacks_broker_ ? KafkaReach::complete : KafkaReach::uncertain;
         return cut_off_since_ms_.reset();
@@ -443,8 +456,9 @@ void ShardNode::tick_report() {
         for (const cluster::LinkState& peer : parts_.links->states())
             if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
     }
-    // The leader scrapes, so its outage leaves a gap for its successor.
-    ingestion_gap_.update(report.is_blocked || (parts_.links != nullptr && directory_.is_blocked(parts_.leader())));
+    // All nodes follow the leader, so its successor knows of the gap, and one broken follower cannot suspend all alarms.
+    const cluster::NodeId leader = parts_.links != nullptr ? parts_.leader() : self_;
+    ingestion_gap_.update(directory_.has_report_of(leader) ? directory_.is_blocked(leader) : report.is_blocked);
     directory_.update(self_, std::move(report));
     std::vector<uint32_t> shards = all_shards(shard_config_.shards.count);
     const bool is_behind = std::ranges::any_of(shards, [this](uint32_t shard) {

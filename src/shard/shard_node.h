@@ -82,7 +82,9 @@ class ShardNode {
     /// `with_lag` asks Kafka for the end offsets.
     [[nodiscard]] Facts facts(bool with_lag) const;
     /// Stays true in an outage of Kafka or the bucket, which affects all nodes alike.
-    [[nodiscard]] bool is_writable() const { return topic_->check_writable().ok(); }
+    [[nodiscard]] bool is_writable() const {
+        return topic_->check_writable().ok() && kafka_reach_ != KafkaReach::cut_off;
+    }
 
     /// During an ingestion gap, and until the recording rules have run again.
     [[nodiscard]] bool is_data_missing() const { return ingestion_gap_.is_open(2 * parts_.config.rules.interval_ms); }

@@ -9,7 +9,8 @@ from cluster_test import wait
 from fleet_rig import new_key
 from harness import BINARY, Server, check
 from shards_adoption_test import stored_lines, write_line
-from shards_rig import own_backends, wait_for_shards
+from shards_rig import own_backends, wait_for_checkpoints, wait_for_shards
+from shards_test import status_text
 
 
 def test_a_lost_server_is_restored_from_its_scheduled_backup():
@@ -59,3 +60,38 @@ def test_a_shutdown_during_a_prune_releases_the_lock():
         check(pruning.wait(60), "no prune has started")
         server.stop()
         check(not [key for key in backends.bucket.objects if "/locks/" in key], "the lock is left")
+
+
+def test_a_takeover_with_another_retention_is_refused():
+    with own_backends() as backends:
+        with Server(env={**backends.env(count=1), "BELFRY_SERVER__RETENTION": "365d"}) as server:
+            wait_for_shards(server)
+            server.stop()
+            del backends.bucket.objects[f"{backends.topic}/shards/installation"]
+            del server.env["BELFRY_SERVER__RETENTION"]
+            server.start()
+            wait("the cause is named", lambda: "shards/retention" in status_text(server))
+            settings = backends.bucket.objects.pop(f"{backends.topic}/shards/retention")
+            check(b"server.retention = " in settings, settings)
+            wait_for_shards(server)
+
+
+def test_corrupt_auxiliary_objects_can_be_given_up_and_failing_deletions_are_reported():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1s")) as server:
+        wait_for_shards(server)
+        write_line(server, "kept")
+        wait_for_checkpoints(server)
+        server.stop()
+        shutil.rmtree(server.data + "/shards")
+        for key in list(backends.bucket.objects):
+            if key.endswith(("/recent_logs", "/counts", "/last_record", "/log_count_times")):
+                backends.bucket.objects[key] += b"!"
+        server.start()
+        wait("the remedy is named", lambda: "shards.accept_data_loss" in status_text(server))
+        server.stop()
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
+        wait_for_shards(server.start())
+        check(stored_lines(server) == ["kept"], stored_lines(server))
+        wait("a healthy shard", lambda: not status_text(server))
+        backends.bucket.fault = lambda method, key: "throttle" if method == "DELETE" else None
+        wait("the failing cleanup is reported", lambda: "SlowDown" in status_text(server))

@@ -14,25 +14,27 @@ struct Bias {
     bool falls = false;
     bool rises = false;
     bool adds_series = false;
+    bool reads_data = false;
 
     Bias operator|(Bias other) const {
-        return {falls || other.falls, rises || other.rises, adds_series || other.adds_series};
+        return {falls || other.falls, rises || other.rises, adds_series || other.adds_series,
+                reads_data || other.reads_data};
     }
-    [[nodiscard]] Bias inverted() const { return {rises, falls, adds_series}; }
+    [[nodiscard]] Bias inverted() const { return {rises, falls, adds_series, reads_data}; }
 };
 constexpr Bias DOWNWARD_BIAS{.falls = true};
 constexpr Bias UPWARD_BIAS{.rises = true};
-constexpr Bias UNKNOWN_BIAS{true, true, true};
+constexpr Bias UNKNOWN_BIAS{true, true, true, true};
 
 Bias bias_of_operation(query::BinaryOp op, Bias left, Bias right) {
     using enum query::BinaryOp;
+    if (left.reads_data && right.reads_data && op != and_) return UNKNOWN_BIAS;  // one of them can be outdated
     const Bias both = left | right;
     const Bias difference = left | right.inverted();
     switch (op) {
         case add:
         case mul:
-        case and_:
-        case or_: return both;
+        case and_: return both;
         case sub:
         case div: return difference;
         case gt:
@@ -66,7 +68,7 @@ Bias bias_of(const promql::Expr& expr) {
     if (const auto* number = promql::try_as<promql::NumberLiteral>(expr))
         return number->value < 0 ? UNKNOWN_BIAS : Bias();
     if (expr.kind == promql::ExprKind::unary || expr.kind == promql::ExprKind::subquery) return UNKNOWN_BIAS;
-    Bias out;
+    Bias out{.reads_data = expr.kind == promql::ExprKind::vector_selector};
     if (const auto* call = promql::try_as<promql::Call>(expr)) out = bias_of_function(call->function->name);
     if (const auto* aggregate = promql::try_as<promql::Aggregate>(expr))
         out = bias_of_function(query::to_string(aggregate->op));
@@ -78,7 +80,7 @@ Bias bias_of(const promql::Expr& expr) {
 Bias bias_of(const logql::Series& series) {
     using enum logql::Series::Kind;
     switch (series.kind) {
-        case range: return bias_of_function(to_string(series.range->function));
+        case range: return bias_of_function(to_string(series.range->function)) | Bias{.reads_data = true};
         case aggregation: return bias_of_function(to_string(series.function)) | bias_of(*series.left);
         case binary:
             return series.operation.return_bool

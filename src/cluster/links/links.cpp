@@ -178,9 +178,11 @@ net::Address Links::Impl::next_address(Other& other) const {
         return one.second->link != nullptr && !one.second->connecting;
     });
     const bool has_majority = 2 * (static_cast<size_t>(connected) + 1) > others.size() + 1;
+    // A leader would announce the address, but the unreachable node may be the leader.
+    const bool searches = !has_majority || other.opened_ms == 0;
     for (const net::Address& seed : parts.seeds) {
         const auto is_at_seed = [&](const auto& one) { return one.second->address() == seed; };
-        if (!has_majority && seed.to_string() != parts.self.address &&
+        if (searches && seed.to_string() != parts.self.address &&
             std::none_of(others.begin(), others.end(), is_at_seed))
             alternatives.push_back(seed);
     }
