@@ -187,5 +187,20 @@ TEST_CASE("a node that wants to join may ask for that only") {
     CHECK(!fresh.links().call(Links::ASKED, Call::status, "!", 5'000).ok());
 }
 
+TEST_CASE("a node that has a majority still searches the seeds for a peer that it has never reached") {
+    const LinkedNode two(greeting_of(2));
+    const LinkedNode three(greeting_of(3));
+    const auto one = Links::start({.clock = system_clock(),
+                                   .secret = std::string(LinkedNode::SECRET),
+                                   .self = greeting_of(1),
+                                   .seeds = {three.address()}})
+                         .value();
+    const auto open_links = [&] { return std::ranges::count(one->states(), true, &LinkState::open); };
+    one->set_peers({{2, two.address()}});
+    REQUIRE(eventually([&] { return open_links() == 1; }));
+    one->set_peers({{2, two.address()}, {3, two.address()}});
+    CHECK(eventually([&] { return open_links() == 2; }));
+}
+
 }  // namespace
 }  // namespace belfry::cluster

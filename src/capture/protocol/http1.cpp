@@ -31,7 +31,7 @@ class Http1Parser final : public Parser {
             const Event event = (sender == Sender::client ? requests_ : responses_).next(rest);
             responses_in_gap_ |= responses_.unframed() && !pipeline_.empty();
             if (event == Event::need_more) return State::parsing;
-            if (event == Event::invalid) return State::lost;
+            if (event == Event::invalid) return on_invalid_bytes(sender, sink);
             if (sender == Sender::client) {
                 on_request_event(event, sink);
             } else if (const State state = on_response_event(event, sink); state != State::parsing) {
@@ -82,6 +82,15 @@ class Http1Parser final : public Parser {
   private:
     using Event = Http1Reader::Event;
 
+    State on_invalid_bytes(Sender sender, ExchangeSink& sink) {
+        if (sender == Sender::client && has_request_) {  // as after a wrong Content-Length; the server still responds
+            requests_.abandon();
+            return State::parsing;
+        }
+        if (responses_.in_head()) discard_requests(sink, &ExchangeSink::count_lost);
+        return State::lost;
+    }
+
     void on_request_event(Event event, ExchangeSink& sink) {
         if (event == Event::start || event == Event::gap) {
             if (responses_.unframed()) {  // a client that does not pipeline has seen the end of the response
@@ -125,6 +134,10 @@ class Http1Parser final : public Parser {
 
     State on_response_head(ExchangeSink& sink) {
         const int status = responses_.message().status;
+        if (status >= 400 && requests_.in_head() && pipeline_.empty() && skipped_ == 0) {  // rejected before its end
+            requests_.abandon();
+            has_request_ = true;
+        }
         is_paired_ = !pipeline_.empty() || skipped_ > 0 || has_request_;
         const HttpMessage* request = oldest_request();
         const std::string_view method = request != nullptr ? std::string_view(request->method) : "";

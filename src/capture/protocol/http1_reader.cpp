@@ -199,7 +199,7 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
     }
     if (line_.empty()) {  // RFC 9112, 6.3
         left_bytes_ = framing_.content_length.value_or(0);
-        const bool until_close = sender_ == Sender::server && !framing_.content_length;
+        const bool until_close = sender_ == Sender::server && !framing_.content_length && !framing_.has_invalid_length;
         step_ = framing_.chunked  ? Step::chunk_size
                 : until_close     ? Step::until_close
                 : left_bytes_ > 0 ? Step::content
@@ -211,14 +211,15 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
     if (line_[0] == ' ' || line_[0] == '\t') return std::nullopt;  // obsolete line folding
     const size_t colon = line_.find(':');
     if (colon == line_.npos) {
-        // Servers skip such a line or respond with 400.
-        const bool is_tolerated = sender_ == Sender::client && match_start_line(line_) != Match::from_client &&
-                                  ++framing_.invalid_headers <= INVALID_HEADERS_MAX;
+        // Peers skip such a line, or reject the message.
+        const bool is_tolerated =
+            match_start_line(line_) != (sender_ == Sender::client ? Match::from_client : Match::from_server) &&
+            ++framing_.invalid_headers <= INVALID_HEADERS_MAX;
         return is_tolerated ? std::nullopt : std::optional(Event::invalid);
     }
     const std::string_view name = line_.substr(0, colon);
     const std::string_view value = trim_blanks(line_.substr(colon + 1));
-    if (!update_framing(name, value)) return Event::invalid;
+    update_framing(name, value);
     message_.add_header(name, value, options_);
     return std::nullopt;
 }
@@ -239,20 +240,19 @@ std::optional<Http1Reader::Event> Http1Reader::on_header_line() {
             ++value_at;
         const std::string_view name(&text[begin], colon - begin);
         const std::string_view value(&text[value_at], end - value_at);
-        if (!update_framing(name, value) || !writer.add(name, value)) break;
+        update_framing(name, value);
+        if (!writer.add(name, value)) break;
         begin = end + 2;
     }
     writer.finish();
     chunk.bytes.remove_prefix(begin);
 }
 
-bool Http1Reader::update_framing(std::string_view name, std::string_view value) {
+void Http1Reader::update_framing(std::string_view name, std::string_view value) {
     if (is_header(name, "content-length")) {
         framing_.content_length = parse_uint({value.begin(), std::ranges::find(value, ',')});
         framing_.has_invalid_length = !framing_.content_length;
-        return framing_.content_length || sender_ == Sender::client;
-    }
-    if (is_header(name, "transfer-encoding")) {
+    } else if (is_header(name, "transfer-encoding")) {
         framing_.chunked = lower(value).ends_with("chunked");
     } else if (is_header(name, "expect")) {
         framing_.expects_continue = true;
@@ -262,7 +262,6 @@ bool Http1Reader::update_framing(std::string_view name, std::string_view value) 
         framing_.h2c = equals_ignoring_case(value, "h2c");
         framing_.websocket = equals_ignoring_case(value, "websocket");
     }
-    return true;
 }
 
 std::optional<Http1Reader::Event> Http1Reader::on_chunk_size_line() {

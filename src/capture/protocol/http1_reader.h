@@ -37,6 +37,7 @@ class Http1Reader {
 
     [[nodiscard]] HttpMessage& message() { return message_; }
     [[nodiscard]] bool between_messages() const { return step_ == Step::start_line; }
+    [[nodiscard]] bool in_head() const { return step_ == Step::header; }
     [[nodiscard]] bool in_body() const { return step_ > Step::header; }
     /// A gap has hidden the framing of the current message, so only the beginning of another shows its end.
     [[nodiscard]] bool unframed() const { return step_ == Step::unframed; }
@@ -84,8 +85,7 @@ class Http1Reader {
     [[nodiscard]] std::optional<Event> on_chunk_size_line();
     /// The fast path: consumes the complete header lines at the start of the chunk that need no escaping in JSON.
     void read_plain_headers(Chunk& chunk);
-    /// False if the header is invalid.
-    [[nodiscard]] bool update_framing(std::string_view name, std::string_view value);
+    void update_framing(std::string_view name, std::string_view value);
     void begin_message();
     void read_content(Chunk& chunk);
     void read_unframed(Chunk& chunk);

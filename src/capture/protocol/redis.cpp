@@ -104,11 +104,13 @@ class RedisParser final : public FramedParser {
     State on_command(int64_t end_ns, ExchangeSink& sink) {
         RedisCommand command = std::exchange(command_, RedisCommand(options_));
         const std::string json = command.finish();
-        const Secrecy secrecy = secrecy_of(command);
+        const Secrecy secrecy =
+            std::max(secrecy_of(command), options_.redact && command.name() == "UNKNOWN" ? arguments : none);
         PendingRequest request{command_ns_, command.argument_count(), static_cast<int32_t>(command.name().size()),
                                secrecy,     command.operation(),      command.name() + json};
-        // The replication stream that follows has another framing.
+        // The replication stream that follows has no requests.
         const bool replication = request.operation == "PSYNC" || request.operation == "SYNC";
+        if (command.name() == "REPLCONF" && upper(json).starts_with(R"(["ACK")")) return leave_replication_link();
         if (replication || !expects_reply(command.name(), json)) {
             report(request, "", {end_ns}, sink);
         } else if (discarded_ > 0 || !pending_.push(std::move(request))) {
@@ -116,7 +118,13 @@ class RedisParser final : public FramedParser {
             ++discarded_;
             sink.count_lost();
         }
-        return replication ? State::switched : State::parsing;
+        return replication ? State::opaque : State::parsing;
+    }
+
+    /// A replica's acknowledgment identifies a link that predates capture, whichever side was taken for the client.
+    State leave_replication_link() {
+        pending_ = {};
+        return State::opaque;
     }
 
     bool expects_reply(std::string_view name, std::string_view json) {
@@ -127,12 +135,14 @@ class RedisParser final : public FramedParser {
             return !skip_next_reply_ && !replies_off_;
         }
         if (name == "RESET") replies_off_ = subscribed_ = monitoring_ = false;
-        return !skipped && !replies_off_ && !(name == "REPLCONF" && upper(json).starts_with(R"(["ACK")"));
+        return !skipped && !replies_off_;
     }
 
     State on_reply_element(const Frame& frame, ExchangeSink& sink) {
         if (reply_.type() == 0) reply_ns_ = frame.first_ns;
         const RedisReply::Step step = reply_.add(read_resp_element(frame));
+        if (reply_.type() == '*' && reply_.kind() == "REPLCONF" && frame.bytes == "$3\r\nACK\r\n")
+            return leave_replication_link();
         if (step == RedisReply::Step::complete) on_reply(frame.last_ns, sink);
         return step == RedisReply::Step::too_deep ? State::lost : State::parsing;
     }

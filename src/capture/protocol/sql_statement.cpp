@@ -278,6 +278,32 @@ std::string_view sql_operation(std::string_view sql, SqlDialect dialect) {
     return operation.empty() ? OTHER_OPERATION : operation;
 }
 
+/// Whether a string is not closed or runs into a word, as in `'O'Brien'`. Strings and code cannot be told apart after that.
+bool has_quoting_error(std::string_view sql, bool truncated, SqlDialect dialect) {
+    if (sql.find('\'') == sql.npos) return false;
+    for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;) {
+        if (token.kind != SqlToken::Kind::string || token.text.substr(0, 2).find('\'') == sql.npos) continue;
+        const bool is_closed = token.text.ends_with('\'') && token.text.find('\'') + 1 < token.text.size();
+        if (sql.empty() ? !truncated && !is_closed : std::isalnum(static_cast<unsigned char>(sql[0])) != 0) return true;
+    }
+    return false;
+}
+
+/// Where a password without single quotes begins in a statement such as `ALTER USER a PASSWORD x`; `npos` if none does.
+size_t find_unquoted_password(std::string_view sql, SqlDialect dialect) {
+    constexpr std::string_view ACCOUNTS[] = {"USER", "ROLE"};
+    constexpr std::string_view BEFORE[] = {"PASSWORD", "BY"};
+    constexpr std::string_view OPTIONS[] = {"NULL", "PASSWORD", "RANDOM", "EXPIRE", "HISTORY", "REUSE", "REQUIRE", "U"};
+    std::string_view rest = sql;
+    (void)next_sql_token(rest, dialect);
+    SqlToken previous = next_sql_token(rest, dialect);
+    if (!is_sql_keyword(previous, ACCOUNTS)) return sql.npos;
+    for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != SqlToken::Kind::end; previous = token)
+        if (is_sql_keyword(previous, BEFORE) && is_sql_identifier(token) && !is_sql_keyword(token, OPTIONS))
+            return sql.size() - rest.size() - token.text.size();
+    return sql.npos;
+}
+
 SqlStatement redact_statement(
     std::string_view sql, bool truncated, SqlDialect dialect, const ParserOptions& options, bool all_values) {
     using Kind = SqlToken::Kind;
@@ -333,7 +359,17 @@ SqlStatement read_sql_statement(std::string_view sql,
                                 bool truncated,
                                 SqlDialect dialect,
                                 const ParserOptions& options) {
-    return redact_statement(sql, truncated, dialect, options, false);
+    SqlStatement out = redact_statement(sql, truncated, dialect, options, false);
+    if (!options.redact) return out;
+    size_t end =
+        out.operation == "CREATE" || out.operation == "ALTER" ? find_unquoted_password(sql, dialect) : sql.npos;
+    if (has_quoting_error(sql, truncated, dialect) && (out.has_secrets || contains_secret_name(sql)))
+        end = std::min(end, sql.find('\''));
+    if (end == sql.npos) return out;
+    out.text = redact_statement(sql.substr(0, end), false, dialect, options, false).text.append(REDACTED_VALUE);
+    out.secret_parameters = PositionSet::all();
+    out.has_secrets = true;
+    return out;
 }
 
 SqlStatement statement_prepared_earlier(std::string_view name, const ParserOptions& options) {

@@ -37,7 +37,7 @@ class Links final : public Transport {
         /// Of a node that greets, beyond what links look at themselves; null: every one.
         std::function<Status(const Greeting&)> admits = {};
         size_t call_threads = 16;  // calls of others that may wait for the log at the same time
-        /// More addresses at which members may be found. They are tried while no majority is connected.
+        /// More addresses at which members may be found. They are tried for one that was never reached, and while no majority is connected.
         std::vector<net::Address> seeds = {};
         /// A member reports that this node was removed. Runs on the links' thread, possibly more than once.
         std::function<void()> on_removed = {};

@@ -192,5 +192,15 @@ TEST_CASE("pgsql: the operands of array and JSON operators on a secret are redac
     }
 }
 
+TEST_CASE("sql: a quoting error exposes no password") {
+    for (const SqlDialect dialect : {SqlDialect::pgsql, SqlDialect::mysql})
+        for (const std::string sql :
+             {"select 1 where a='O'Brien' and password='kiwi'", "insert into u(a,password) values('Jones' ','kiwi')",
+              "alter user p password \"kiwi\"", "create user a identified by kiwi", "alter user p password 'a'kiwi'"}) {
+            const SqlStatement read = read_sql_statement(sql, false, dialect, {});
+            CHECK_MESSAGE((read.has_secrets && read.text.find("kiwi") == sql.npos), read.text);
+        }
+}
+
 }  // namespace
 }  // namespace belfry::capture
