@@ -143,7 +143,8 @@ Result<std::string> Node::join(NodeId from, const std::string& greeting) {
         return context_.links().call(*leader, Call::join, greeting, JOIN_MS);
     }
     const Greeting asks = TRY(decode_greeting(greeting));
-    if (asks.shards != greeting_of(context_.node, context_.config).shards)
+    const bool announces_address = from != 0 && asks.node != 0;  // its links have compared the sections
+    if (!announces_address && asks.shards != greeting_of(context_.node, context_.config).shards)
         return make_error(Code::conflict, "the node's [shards] section differs from the cluster's");
     const Member member = TRY(membership_.admit(from, asks));
     const std::string& id = context_.node.file.cluster;

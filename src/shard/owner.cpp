@@ -113,8 +113,9 @@ Status ShardOwner::own() {
     if (adoption_) own_client = TRY(FetchClient::open(config_));
     const ShardConsumer::Parts source{config_, parts_.topic, own_client ? *own_client : parts_.fetcher, clock,
                                       partition_of(shard_)};
-    const int64_t saved_until_ms =
-        state.checkpoint_ms == 0 ? clock.now_ms() : std::min(state.checkpoint_ms, store->watermark_ms());
+    int64_t saved_until_ms = state.checkpoint_ms == 0 ? clock.now_ms() : state.checkpoint_ms;
+    // A shard that was handed over before its first fetch has no watermark.
+    if (store->watermark_ms() > 0) saved_until_ms = std::min(saved_until_ms, store->watermark_ms());
     // Without it, the threshold engine may count some replayed lines again, which is no reason to stay closed.
     const Result<std::vector<int64_t>> committed = parts_.topic.committed_offsets();
     const int64_t derived_offset = std::max(state.offset, committed.ok() ? (*committed)[partition_of(shard_)] : 0);
@@ -124,6 +125,7 @@ Status ShardOwner::own() {
              {{"shard", shard_name(shard_)}, {"epoch", state.epoch}, {"offset", state.offset}});
     std::unique_lock lock(mutex_);
     consumer_ = consumer;
+    report_.saved_until_ms = saved_until_ms;  // an open shard that reported 0 would block all writes
     lock.unlock();
     record(state, saved_until_ms);
     Status served = serve(*consumer, checkpoints);

@@ -14,16 +14,19 @@ struct ReadHeader {
     std::string_view tenant;
     query::BudgetLimits limits;
     bool takes_warnings = false;
+    uint64_t query_id = 0;  // the same for all shards
 };
 
 void fields(auto& wire, ReadHeader& v) {
     wire(v.shard, v.offset, v.kind, v.tenant, v.limits.samples_max, v.limits.series_max, v.limits.memory_bytes_max,
-         v.limits.wall_ms_max, v.takes_warnings);
+         v.limits.wall_ms_max, v.takes_warnings, v.query_id);
 }
 
 namespace {
 
 constexpr const char* INCOMPLETE = "the result is incomplete: ";
+
+std::atomic<uint32_t> next_query_number{0};
 
 bool was_omitted(Warnings& warnings, uint32_t shard) {
     const std::string prefix = fmt::format("{}shard {} ", INCOMPLETE, shard_name(shard));
@@ -52,6 +55,7 @@ Status ItemWriter::flush() {
 Status serve_read(const Clock& clock,
                   const query::BudgetLimits& limits,
                   const FindDataPath& find,
+                  EvaluationSlots& slots,
                   const ReadExchange::Served& served) {
     constexpr int64_t CATCH_UP_MS = 2'000;
     WireReader in(served.request);
@@ -67,9 +71,19 @@ Status serve_read(const Clock& clock,
         return make_error(Code::try_again, "{} is behind", store.name());
 
     header.limits.all_memory = limits.all_memory;
+    const bool evaluates = header.kind == ReadKind::partial_query || header.kind == ReadKind::partial_range ||
+                           header.kind == ReadKind::partial_series;
+    if (evaluates) header.limits.memory_bytes_max /= slots.per_query();
     const auto warnings = header.takes_warnings ? std::make_shared<Warnings>() : nullptr;
     query::Context context(header.tenant, header.limits, clock, {served.cancelled, warnings});
-    ItemWriter out(served, warnings.get());
+    std::shared_ptr<void> slot;
+    if (evaluates) slot = TRY(slots.take(header.query_id, context));
+    ReadExchange::Served paged = served;
+    paged.write = [&](std::string page) {
+        slot.reset();  // the reader may be waiting for another shard first
+        return served.write(std::move(page));
+    };
+    ItemWriter out(paged, warnings.get());
     const ReadCall call{header.kind, in, *path, context, out, header.shard, clock};
     TRY(header.kind < ReadKind::lines   ? serve_metric_read(call)
         : header.kind < ReadKind::trace ? serve_log_read(call)
@@ -97,7 +111,8 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
     ReadHeader header{.kind = kind,
                       .tenant = context.tenant(),
                       .limits = context.limits(),
-                      .takes_warnings = context.warnings() != nullptr};
+                      .takes_warnings = context.warnings() != nullptr,
+                      .query_id = uint64_t{self} << 32 | next_query_number++};
     if (header.limits.wall_ms_max > 0)
         header.limits.wall_ms_max = std::max<int64_t>(header.limits.wall_ms_max - elapsed_ms, 1);
     ShardStreams out;

@@ -4,6 +4,7 @@
 #include "datapath/data_path.h"
 #include "query/context.h"
 #include "shard/directory.h"
+#include "shard/evaluation_slots.h"
 #include "shard/ingestion_gap.h"
 #include "shard/shard_state.h"
 #include "shard/wire.h"
@@ -104,6 +105,7 @@ using FindDataPath = std::function<Result<std::shared_ptr<datapath::DataPath>>(u
 [[nodiscard]] Status serve_read(const Clock& clock,
                                 const query::BudgetLimits& limits,
                                 const FindDataPath& find,
+                                EvaluationSlots& slots,
                                 const ReadExchange::Served& served);
 
 class ShardStream;

@@ -163,7 +163,8 @@ ShardNode::ShardNode(Parts parts,
                  .serve =
                      [this](const ReadExchange::Served& served) {
                          return serve_read(parts_.clock, parts_.config.query,
-                                           std::bind_front(&ShardNode::find_data_path, this), served);
+                                           std::bind_front(&ShardNode::find_data_path, this), evaluation_slots_,
+                                           served);
                      }}),
       reader_{parts_.clock,
               directory_,

@@ -151,6 +151,7 @@ class ShardNode {
     std::string join_error_;
     bool is_stopping_ = false;
 
+    EvaluationSlots evaluation_slots_{std::clamp(std::thread::hardware_concurrency(), 2U, 8U)};
     ReadExchange exchange_;
     const ShardReader reader_;
     const ShardedMetrics metrics_{reader_};

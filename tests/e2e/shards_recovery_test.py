@@ -11,6 +11,7 @@ from cluster_test import wait
 from harness import Server, check
 from logs_test import push
 from queue_test import ask
+from ports import free_port
 from shards_rig import (
     Backends,
     NumberedLoad,
@@ -280,3 +281,13 @@ def test_a_missing_blob_file_does_not_stop_checkpoints():
         wait_for_checkpoints(server)
         backends.bucket.fault = lambda method, key: None
         check([get(server, "/api/v1/belfry/blobs/" + key)[1] for key in ("old", "new")] == ["a", "b"], "both blobs")
+
+
+def test_a_followers_new_address_is_recorded():
+    with own_backends() as backends, backends.cluster(count=3) as cluster:
+        leader = cluster.leader()
+        moved, address = next(node for node in cluster.nodes if node is not leader), f"127.0.0.1:{free_port()}"
+        moved.stop()
+        moved.flags[moved.flags.index("--listen") + 1] = address
+        moved.start(wait_s=60)
+        wait("the new address", lambda: address in [node["address"] for node in cluster.report(leader)["nodes"]])
