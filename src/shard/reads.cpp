@@ -77,17 +77,22 @@ Status serve_read(const Clock& clock,
     const auto warnings = header.takes_warnings ? std::make_shared<Warnings>() : nullptr;
     query::Context context(header.tenant, header.limits, clock, {served.cancelled, warnings});
     std::shared_ptr<void> slot;
-    if (evaluates) slot = TRY(slots.take(header.query_id, context));
+    bool needs_slot = evaluates || header.kind == ReadKind::lines || header.kind == ReadKind::line_extents ||
+                      header.kind == ReadKind::traces;
+    if (needs_slot) slot = TRY(slots.take(header.query_id, context));
     ReadExchange::Served paged = served;
-    paged.write = [&](std::string page) {
+    paged.write = [&](std::string page) -> Status {
         slot.reset();  // the reader may be waiting for another shard first
-        return served.write(std::move(page));
+        TRY(served.write(std::move(page)));
+        if (needs_slot && !evaluates) slot = TRY(slots.take(header.query_id, context));  // a search continues
+        return {};
     };
     ItemWriter out(paged, warnings.get());
     const ReadCall call{header.kind, in, *path, context, out, header.shard, clock};
     TRY(header.kind < ReadKind::lines   ? serve_metric_read(call)
         : header.kind < ReadKind::trace ? serve_log_read(call)
                                         : serve_trace_read(call));
+    needs_slot = false;
     return out.flush();
 }
 
@@ -145,14 +150,22 @@ ShardStream::~ShardStream() {
 
 void ShardStream::start() {
     read_.reset();
-    if (shard_ == LOCAL_STORES)
+    if (shard_ == LOCAL_STORES) {
         read_.emplace(reader_.exchange, reader_.self, request_);
-    else if (const auto owner = reader_.directory.find(shard_); owner && owner->report.is_open)
-        read_.emplace(reader_.exchange, owner->node, request_);
+    } else if (const auto owner = reader_.directory.find(shard_); owner && owner->report.is_open) {
+        server_ = owner->node;
+        read_.emplace(reader_.exchange, server_, request_);
+    }
 }
 
 Result<std::optional<std::string>> ShardStream::receive_page() {
-    if (read_) return read_->next([this] { return context_.check(); });
+    // Otherwise a partial response would wait for each shard of a frozen node in turn.
+    const auto check = [this]() -> Status {
+        if (may_be_omitted_ && !has_pages_ && shard_ != LOCAL_STORES && !reader_.directory.has_report_of(server_))
+            return make_error(Code::unavailable, "its node does not respond");
+        return context_.check();
+    };
+    if (read_) return read_->next(check);
     const auto owner = reader_.directory.find(shard_);
     if (!owner) return make_error(Code::unavailable, "no reachable node owns it (see `belfry shards status`)");
     if (owner->report.error.empty()) return make_error(Code::unavailable, "{} is opening it", owner->node_name);
@@ -186,6 +199,8 @@ Result<bool> ShardStream::load_page() {
         TRY(context_.check());
         const Code code = page.error().code;
         if (shard_ == LOCAL_STORES || (code != Code::unavailable && code != Code::try_again)) return page.take_error();
+        // The shard itself is healthy, so it must not be omitted.
+        if (page.error().message.find("query.all_memory_bytes_max") != std::string::npos) return page.take_error();
         const std::string text = fmt::format("shard {} is unavailable: {}", shard_name(shard_), page.error().message);
         is_omitted_ = may_be_omitted_ && !has_pages_ && context_.warnings()->add(INCOMPLETE + text);
         if (is_omitted_) return false;

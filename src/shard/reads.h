@@ -177,6 +177,7 @@ class ShardStream {
     const std::string request_;
     const int64_t retry_until_ms_;            // monotonic
     std::optional<ReadExchange::Read> read_;  // empty while the shard has no owner
+    cluster::NodeId server_ = 0;              // of `read_`
     std::string page_;
     WireReader in_{std::string_view()};
     uint64_t charged_bytes_ = 0;

@@ -455,7 +455,10 @@ void ShardNode::tick_report() {
     if (parts_.links != nullptr) {
         const std::string message = report.encode();
         for (const cluster::LinkState& peer : parts_.links->states())
-            if (peer.open) parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
+            if (peer.open)
+                parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
+            else
+                exchange_.cancel_reads_of(peer.node);
     }
     // All nodes follow the leader, so its successor knows of the gap, and one broken follower cannot suspend all alarms.
     const cluster::NodeId leader = parts_.links != nullptr ? parts_.leader() : self_;

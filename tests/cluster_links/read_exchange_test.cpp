@@ -69,6 +69,16 @@ TEST_CASE("a remote read waits for a slow reader, and ends when the reader has g
     CHECK(f.written == 1 + ReadExchange::WINDOW_PAGES);
 }
 
+TEST_CASE("the reads of a node that is gone are canceled, and no others") {
+    TwoExchanges f;
+    ReadExchange::Read read(f.reader, 2, "1000000");
+    f.server.cancel_reads_of(3);
+    for (int page = 0; page < 5; ++page)
+        CHECK(read.next(f.no_deadline).ok());
+    f.server.cancel_reads_of(1);
+    CHECK_FALSE(f.served.get_future().get().ok());
+}
+
 TEST_CASE("a lost message never shortens a remote read") {
     for (int lost = 0; lost < 6; ++lost) {
         TwoExchanges f;

@@ -100,6 +100,16 @@ void ReadExchange::stop() {
         job->thread.join();
 }
 
+void ReadExchange::cancel_reads_of(NodeId reader) {
+    std::vector<std::shared_ptr<ReadJob>> orphans;
+    std::unique_lock lock(mutex_);
+    for (const auto& [key, job] : jobs_)
+        if (key.first == reader) orphans.push_back(job);
+    lock.unlock();
+    for (const auto& job : orphans)
+        job->cancel();
+}
+
 void ReadExchange::send(NodeId to, std::string message) {
     if (to == parts_.self)
         receive(to, message);

@@ -40,6 +40,8 @@ class ReadExchange {
 
     /// Does not block.
     void receive(NodeId from, std::string_view message);
+    /// Cancels the reads that it serves for a node that is gone.
+    void cancel_reads_of(NodeId reader);
     /// Cancels the reads that it serves, waits for them, and rejects further ones.
     void stop();
 
