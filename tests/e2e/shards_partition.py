@@ -4,7 +4,7 @@ import subprocess
 import types
 
 from cluster_test import Cluster, wait
-from harness import BINARY
+from harness import BINARY, check
 from shards_rig import NumberedLoad, shard_status, wait_for_balance
 from shards_test import status_text
 
