@@ -38,7 +38,7 @@ def check_a_leader_without_kafka_steps_down(backends):
             successor = cluster.leader()
             wait("the report", lambda: "cannot reach all Kafka brokers" in status_text(successor))
             check(leader.request("GET", "/-/writable")[0] == 503, "load balancers avoid it")
-            wait("the hold", lambda: b"Ingestion was blocked" in successor.request("GET", "/api/v1/belfry/status")[1])
+            wait("the hold", lambda: b"was blocked" in successor.request("GET", "/api/v1/query?query=up")[1])
         wait_for_balance(cluster)
 
 
