@@ -61,10 +61,19 @@ constexpr auto KEYWORD_SETS = [] {
     return sets;
 }();
 
+/// These occur in random text too often, and count only at the end of a name.
+bool continues_abbreviation(std::string_view word, std::string_view rest) {
+    if (word != "jwt" && word != "otp" && word != "cvv" && word != "cvc") return false;
+    if (!rest.empty() && (rest[0] | 0x20) == 's') rest.remove_prefix(1);
+    return !rest.empty() && std::isalpha(static_cast<unsigned char>(rest[0])) != 0;
+}
+
 bool starts_with_keyword(std::string_view text) {
     for (uint64_t set = KEYWORD_SETS[0][text[0] & 0x1f] & KEYWORD_SETS[1][text[1] & 0x1f]; set != 0; set &= set - 1) {
         const std::string_view word = KEYWORDS[std::countr_zero(set)];
-        if (equals_ignoring_case(text.substr(0, word.size()), word)) return true;
+        if (equals_ignoring_case(text.substr(0, word.size()), word) &&
+            !continues_abbreviation(word, text.substr(word.size())))
+            return true;
     }
     return false;
 }
