@@ -83,6 +83,8 @@ Parser::State CqlSegmentReader::read_header(Chunk& rest, ExchangeSink& sink) {
 
 // A large envelope is split into segments of equal size. The checksum of the next captured header confirms that.
 Parser::State CqlSegmentReader::skip_missing_header(int64_t time_ns, ExchangeSink& sink) {
+    constexpr uint64_t REPEATED_BYTES_MIN = 1024;  // bounds the work per gap
+    if (segment_.payload_bytes < REPEATED_BYTES_MIN) return give_up(time_ns, sink);
     payload_left_ = std::min(segment_.payload_bytes, envelopes_.remaining_bytes(sender_));
     if (payload_left_ == 0 || segment_.decompressed_bytes > 0 || buffer_.size() >= segment_.header_bytes)
         return give_up(time_ns, sink);
