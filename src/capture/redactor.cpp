@@ -185,6 +185,9 @@ class Redactor::JsonPass {
     [[nodiscard]] static std::optional<std::string> redact_within(const Rules& rules,
                                                                   std::string_view text,
                                                                   bool decodes = true) {
+        // Both passes need one of these bytes, and a search for each is much faster than they are.
+        const auto has = [text](char byte) { return text.find(byte) != text.npos; };
+        if (std::ranges::none_of(std::string_view(":=>[{%"), has)) return std::nullopt;
         const auto redact = [&rules](std::string_view plain) {
             std::optional<std::string> out = JsonPass(rules, plain, false).take_embedded();
             std::optional<std::string> clean = redact_secret_fields(out ? std::string_view(*out) : plain,
