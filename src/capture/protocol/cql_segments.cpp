@@ -23,16 +23,6 @@ uint64_t cql_crc24(std::string_view bytes) {
     return crc;
 }
 
-/// Removes up to `left` bytes, captured or not, from `rest`.
-Chunk take_segment_part(Chunk& rest, uint64_t& left) {
-    Chunk part{rest.bytes.substr(0, left), 0, rest.time_ns};
-    part.missing_bytes = std::min(rest.missing_bytes, left - part.bytes.size());
-    rest.bytes.remove_prefix(part.bytes.size());
-    rest.missing_bytes -= part.missing_bytes;
-    left -= part.bytes.size() + part.missing_bytes;
-    return part;
-}
-
 }  // namespace
 
 std::optional<CqlSegmentHeader> CqlSegmentHeader::parse(std::string_view bytes) {
@@ -54,7 +44,7 @@ Parser::State CqlSegmentReader::feed(Chunk chunk, ExchangeSink& sink) {
     while (state == Parser::State::parsing && (!chunk.bytes.empty() || chunk.missing_bytes > 0)) {
         if (layout_ == Layout::envelopes) return envelopes_.feed(sender_, chunk, sink);
         if (skipped_left_ > 0)
-            take_segment_part(chunk, skipped_left_);
+            skipped_left_ -= chunk.take(skipped_left_).size();
         else
             state = payload_left_ > 0 ? read_payload(chunk, sink) : read_header(chunk, sink);
     }
@@ -94,7 +84,8 @@ Parser::State CqlSegmentReader::skip_missing_header(int64_t time_ns, ExchangeSin
 }
 
 Parser::State CqlSegmentReader::read_payload(Chunk& rest, ExchangeSink& sink) {
-    const Chunk part = take_segment_part(rest, payload_left_);
+    const Chunk part = rest.take(payload_left_);
+    payload_left_ -= part.size();
     if (payload_left_ == 0) skipped_left_ = CQL_SEGMENT_TRAILER_BYTES;
     if (segment_.decompressed_bytes == 0) return envelopes_.feed(sender_, part, sink);
     // Of a large envelope, only the first segment is examined.

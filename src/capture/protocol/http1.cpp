@@ -224,6 +224,7 @@ class Http1Parser final : public Parser {
 }  // namespace
 
 Match match_http1(std::string_view bytes, Transport transport) {
+    if (bytes.size() > 2 && bytes.starts_with("\r\n")) bytes.remove_prefix(2);  // RFC 9112, 2.2
     return transport == Transport::stream ? match_start_line(bytes) : Match::no;
 }
 

@@ -276,14 +276,10 @@ std::optional<Http1Reader::Event> Http1Reader::on_chunk_size_line() {
 }
 
 void Http1Reader::read_content(Chunk& chunk) {
-    const uint64_t limit = step_ == Step::until_close ? UINT64_MAX : left_bytes_;
-    const std::string_view bytes = chunk.bytes.substr(0, limit);
-    const uint64_t missing_bytes = std::min(chunk.missing_bytes, limit - bytes.size());
-    message_.add_body(bytes, missing_bytes, options_);
-    chunk.bytes.remove_prefix(bytes.size());
-    chunk.missing_bytes -= missing_bytes;
+    const Chunk part = chunk.take(step_ == Step::until_close ? UINT64_MAX : left_bytes_);
+    message_.add_body(part.bytes, part.missing_bytes, options_);
     if (step_ == Step::until_close) return;
-    left_bytes_ -= bytes.size() + missing_bytes;
+    left_bytes_ -= part.size();
     if (left_bytes_ == 0) step_ = step_ == Step::content ? Step::complete : Step::chunk_size;
 }
 

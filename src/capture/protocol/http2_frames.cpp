@@ -106,11 +106,8 @@ Http2FrameReader::Event Http2FrameReader::skip_chunk(Chunk& chunk) {
 }
 
 Chunk Http2FrameReader::take(Chunk& chunk, uint64_t bytes_max) {
-    Chunk part{.bytes = chunk.bytes.substr(0, bytes_max), .time_ns = chunk.time_ns};
-    part.missing_bytes = std::min(chunk.missing_bytes, bytes_max - part.bytes.size());
-    chunk.bytes.remove_prefix(part.bytes.size());
-    chunk.missing_bytes -= part.missing_bytes;
-    position_ += part.bytes.size() + part.missing_bytes;
+    const Chunk part = chunk.take(bytes_max);
+    position_ += part.size();
     return part;
 }
 

@@ -3,6 +3,7 @@
 #include "capture/events.h"
 #include "table/schemas.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -35,6 +36,16 @@ struct Chunk {
     std::string_view bytes;
     uint64_t missing_bytes = 0;  // follow `bytes` in the stream, but were not captured
     int64_t time_ns = 0;
+
+    [[nodiscard]] uint64_t size() const { return bytes.size() + missing_bytes; }
+    /// Removes and returns up to that many bytes, captured or not.
+    Chunk take(uint64_t bytes_max) {
+        Chunk part{.bytes = bytes.substr(0, bytes_max), .time_ns = time_ns};
+        part.missing_bytes = std::min(missing_bytes, bytes_max - part.bytes.size());
+        bytes.remove_prefix(part.bytes.size());
+        missing_bytes -= part.missing_bytes;
+        return part;
+    }
 };
 
 /// A request with its response. Views are valid during the call.

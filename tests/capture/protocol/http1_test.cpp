@@ -349,3 +349,8 @@ TEST_CASE("captured HTTP/1: a busy connection reuses its buffers until a flush, 
     rig.tracker.flush(rig.now_ns);
     CHECK(rig.tracker.stats().memory_bytes == idle_bytes);
 }
+
+TEST_CASE("captured HTTP/1: an empty line may precede the first request") {
+    CHECK(replay_http({from_client("\r\n" + http_get("/a").bytes), http_ok("1")}) == "GET /a 200 1 1");
+}
+
