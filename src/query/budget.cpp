@@ -2,6 +2,18 @@
 
 namespace belfry::query {
 
+constexpr std::string_view POOL_EXHAUSTED = "concurrent queries reached their shared memory limit";
+
+BudgetLimits background_limits(BudgetLimits limits) {
+    if (limits.all_memory) limits.all_memory = std::make_shared<MemoryPool>(limits.all_memory->bytes_max() / 4);
+    limits.is_background = true;
+    return limits;
+}
+
+bool is_pool_exhausted(const Error& error) {
+    return error.code == Code::try_again && error.message.find(POOL_EXHAUSTED) != std::string::npos;
+}
+
 Budget::Budget(const BudgetLimits& limits, const Clock& clock, std::shared_ptr<const std::atomic<bool>> cancel_flag)
     : limits_(limits), clock_(clock), start_ms_(clock.monotonic_ms()), cancel_flag_(std::move(cancel_flag)) {}
 
@@ -23,11 +35,12 @@ Status Budget::charge_series(uint64_t count) {
 }
 
 Budget::~Budget() {
-    if (limits_.all_memory) limits_.all_memory->give_back(memory_bytes_.load(std::memory_order_relaxed));
+    release_memory(memory_bytes_.load(std::memory_order_relaxed));
 }
 
 Status Budget::charge_memory(uint64_t bytes) {
-    const uint64_t held = memory_bytes_.load(std::memory_order_relaxed);
+    std::atomic<uint64_t>* const shared = limits_.shared_memory_bytes.get();
+    const uint64_t held = (shared != nullptr ? *shared : memory_bytes_).load(std::memory_order_relaxed);
     MemoryPool* const all = limits_.all_memory.get();
     uint64_t bytes_max = limits_.memory_bytes_max == 0 ? UINT64_MAX : limits_.memory_bytes_max;
     if (all != nullptr) bytes_max = std::min(bytes_max, all->bytes_max());
@@ -39,16 +52,16 @@ Status Budget::charge_memory(uint64_t bytes) {
                           bytes_max >> 20, own_limit ? "query.memory_bytes_max" : "query.all_memory_bytes_max");
     }
     if (all != nullptr && !all->take(bytes)) {
-        return make_error(Code::try_again,
-                          "concurrent queries reached their shared memory limit of {} MiB "
-                          "(query.all_memory_bytes_max). Retry shortly",
+        return make_error(Code::try_again, "{} of {} MiB (query.all_memory_bytes_max). Retry shortly", POOL_EXHAUSTED,
                           all->bytes_max() >> 20);
     }
+    if (shared != nullptr) shared->fetch_add(bytes, std::memory_order_relaxed);
     memory_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     return check();
 }
 
 void Budget::release_memory(uint64_t bytes) {
+    if (limits_.shared_memory_bytes) limits_.shared_memory_bytes->fetch_sub(bytes, std::memory_order_relaxed);
     memory_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
     if (limits_.all_memory) limits_.all_memory->give_back(bytes);
 }

@@ -37,7 +37,15 @@ struct BudgetLimits {
     int64_t wall_ms_max = 120'000;
     uint64_t all_memory_bytes_max = 0;       // of all queries together; 0: a share of the machine's memory
     std::shared_ptr<MemoryPool> all_memory;  // made of that at the start; null: no common limit
+    bool is_background = false;              // a rule or an alarm, whose memory pool is separate from that of clients
+    /// The memory of all budgets that share `memory_bytes_max`, as the shards of one query do. May be null.
+    std::shared_ptr<std::atomic<uint64_t>> shared_memory_bytes;
 };
+
+/// With a new pool, a quarter the size of the clients' pool.
+[[nodiscard]] BudgetLimits background_limits(BudgetLimits limits);
+/// The query failed because of the memory that other queries hold.
+[[nodiscard]] bool is_pool_exhausted(const Error& error);
 
 /// What a query may use and has used. Shared by all threads of the query; every `charge_*` answers `exhausted` (too much),
 /// `try_again` (others use the memory) or `timeout` once a limit is passed, with a sentence for the user; `cancel` makes

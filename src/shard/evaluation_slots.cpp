@@ -2,18 +2,37 @@
 
 namespace belfry::shard {
 
-Result<std::shared_ptr<void>> EvaluationSlots::take(uint64_t query_id, const query::Budget& budget) {
-    std::unique_lock lock(mutex_);
-    while (taken_[query_id] >= per_query_) {
+EvaluationSlots::Ticket::Ticket(EvaluationSlots& slots, uint64_t query_id, uint32_t position) : slots_(slots) {
+    const std::lock_guard lock(slots_.mutex_);
+    query_ = slots_.queries_.try_emplace(query_id).first;
+    position_ = query_->second.positions.insert(position);
+}
+
+EvaluationSlots::Ticket::~Ticket() {
+    const std::lock_guard lock(slots_.mutex_);
+    Query& query = query_->second;
+    query.positions.erase(position_);
+    if (has_slot_) --query.taken;
+    if (query.positions.empty()) slots_.queries_.erase(query_);
+    slots_.released_.notify_all();
+}
+
+Status EvaluationSlots::Ticket::take(Hold hold, const query::Budget& budget) {
+    constexpr auto POLL = std::chrono::milliseconds(100);
+    std::unique_lock lock(slots_.mutex_);
+    Query& query = query_->second;
+    bool may_exceed = false;  // not at once, because earlier tickets may still be arriving
+    const auto is_granted = [&] {
+        const auto ahead = static_cast<size_t>(std::distance(query.positions.begin(), position_));
+        return std::max(ahead, query.taken) < slots_.per_query_ || (may_exceed && ahead == 0);
+    };
+    while (!slots_.released_.wait_for(lock, POLL, is_granted)) {
         TRY(budget.check());
-        released_.wait_for(lock, std::chrono::milliseconds(200));
+        may_exceed = hold == Hold::until_read;
     }
-    ++taken_[query_id];
-    return std::shared_ptr<void>(nullptr, [this, query_id](void*) {
-        const std::lock_guard releasing(mutex_);
-        if (--taken_[query_id] == 0) taken_.erase(query_id);
-        released_.notify_all();
-    });
+    ++query.taken;
+    has_slot_ = true;
+    return {};
 }
 
 }  // namespace belfry::shard

@@ -5,24 +5,52 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <set>
 
 namespace belfry::shard {
 
 /// Limits how many of a node's shards evaluate one query at a time, so that its CPU and memory do not grow with their number.
-/// Any thread.
+/// Slots are granted in the order in which the query reads the results. Any thread.
 class EvaluationSlots {
   public:
     explicit EvaluationSlots(size_t per_query) : per_query_(per_query) {}
 
-    [[nodiscard]] size_t per_query() const { return per_query_; }
-    /// Waits until a slot is free, or `budget` is canceled or times out. The result holds it, and must not outlive this.
-    [[nodiscard]] Result<std::shared_ptr<void>> take(uint64_t query_id, const query::Budget& budget);
+    class Ticket;
 
   private:
+    struct Query {
+        std::multiset<uint32_t> positions;  // of its tickets
+        size_t taken = 0;
+        std::shared_ptr<std::atomic<uint64_t>> memory_bytes = std::make_shared<std::atomic<uint64_t>>(0);
+    };
     const size_t per_query_;
     std::mutex mutex_;
     std::condition_variable released_;
-    std::map<uint64_t, size_t> taken_;  // by query
+    std::map<uint64_t, Query> queries_;
+};
+
+/// A read's place in the queue, and then its slot. One thread.
+class EvaluationSlots::Ticket {
+  public:
+    /// `slots` outlives this.
+    Ticket(EvaluationSlots& slots, uint64_t query_id, uint32_t position);
+    ~Ticket();
+    Ticket(const Ticket&) = delete;
+    Ticket& operator=(const Ticket&) = delete;
+
+    /// `until_read`: the holders block until the query has read their results. The first ticket then exceeds the limit if
+    /// later ones have overtaken it, because the query waits for it.
+    enum class Hold : uint8_t { while_running, until_read };
+    /// Waits for a slot, or until `budget` is canceled or times out. Call it once.
+    [[nodiscard]] Status take(Hold hold, const query::Budget& budget);
+    /// For `BudgetLimits::shared_memory_bytes`.
+    [[nodiscard]] std::shared_ptr<std::atomic<uint64_t>> memory_bytes() const { return query_->second.memory_bytes; }
+
+  private:
+    EvaluationSlots& slots_;
+    std::map<uint64_t, Query>::iterator query_;
+    std::multiset<uint32_t>::iterator position_;
+    bool has_slot_ = false;
 };
 
 }  // namespace belfry::shard

@@ -1,5 +1,6 @@
 #include "shard/ingestion_gap.h"
 
+#include "base/checksummed_file.h"
 #include "base/log.h"
 #include "base/number.h"
 
@@ -9,8 +10,8 @@ namespace belfry::shard {
 
 IngestionGap::IngestionGap(FileSystem& files, const Clock& clock, std::string path)
     : files_(files), clock_(clock), path_(std::move(path)) {
-    constexpr uint64_t FILE_BYTES_MAX = 32;
-    const Result<std::string> text = read_file(files_, path_, FILE_BYTES_MAX);
+    constexpr uint64_t FILE_BYTES_MAX = 64;
+    const Result<std::string> text = read_checksummed_file(files_, path_, FILE_BYTES_MAX, TextFormat::text);
     const int64_t end_ms = text.ok() ? parse_int(*text).value_or(0) : 0;
     if (end_ms > 0) until_ms_ = clock_.monotonic_ms() + std::min(end_ms - clock_.now_ms(), RECOVERY_MS_MAX);
 }
@@ -25,8 +26,8 @@ void IngestionGap::update(bool is_blocked) {
     until_ms_ = std::max(until_ms_.load(), now_ms + std::min(2 * outage_ms, RECOVERY_MS_MAX));
     if (until_ms_ <= saved_until_ms_) return;
     saved_until_ms_ = until_ms_ + SAVE_AHEAD_MS;
-    const Status saved =
-        write_file_atomically(files_, path_, std::to_string(clock_.now_ms() + saved_until_ms_ - now_ms));
+    const Status saved = write_checksummed_file(
+        files_, path_, std::to_string(clock_.now_ms() + saved_until_ms_ - now_ms), TextFormat::text);
     if (!saved.ok())
         log_warn("shard", "cannot record the ingestion outage; alarms may flap after a restart",
                  {{"error", saved.error().message}});

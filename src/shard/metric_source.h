@@ -35,8 +35,9 @@ class ShardedMetrics final : public query::MetricSource,
     [[nodiscard]] Result<std::vector<query::SeriesExemplars>> query(query::Context& context,
                                                                     const model::Matchers& matchers,
                                                                     model::TimeRange range) const override;
-    [[nodiscard]] Result<std::optional<promql::PartialResults>> evaluate(
-        query::Context& context, const promql::PartialQuery& partial) const override;
+    [[nodiscard]] Result<bool> evaluate(query::Context& context,
+                                        const promql::PartialQuery& partial,
+                                        const promql::PartialSink& sink) const override;
     /// As `api::MetricAdmin::metrics`.
     [[nodiscard]] Result<api::MetricList> list(query::Context& context, std::string_view prefix, size_t limit) const;
     /// Of one metric, or of all when `name` is empty; sorted by name.

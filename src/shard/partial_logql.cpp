@@ -56,6 +56,7 @@ Status ShardedLogs::evaluate(query::Context& context,
             std::partial_sum(columns.times_ns.begin(), columns.times_ns.end(), columns.times_ns.begin());
             TRY(cells.empty() ? sink.add_values(columns) : sink.add_row(labels, cells));
         }
+        TRY(context.charge_log_lines(stream->usage().samples));
     }
     return {};
 }

@@ -45,9 +45,11 @@ Status ShardedTraces::evaluate(query::Context& context,
                                const std::string& text,
                                const traceql::SeriesRequest& request,
                                const std::function<Status(const traceql::PartialSeries&)>& merge) const {
-    for (const auto& stream : TRY(reader_.open(context, ReadKind::partial_series, to_wire(text, request))))
+    for (const auto& stream : TRY(reader_.open(context, ReadKind::partial_series, to_wire(text, request)))) {
         for (traceql::PartialSeries partial; TRY(stream->next(partial));)
             TRY(merge(partial));
+        TRY(context.charge_spans(stream->usage().samples));
+    }
     return {};
 }
 

@@ -15,18 +15,38 @@ struct ReadHeader {
     query::BudgetLimits limits;
     bool takes_warnings = false;
     uint64_t query_id = 0;  // the same for all shards
+    uint32_t position = 0;  // among the streams of the query
 };
 
 void fields(auto& wire, ReadHeader& v) {
     wire(v.shard, v.offset, v.kind, v.tenant, v.limits.samples_max, v.limits.series_max, v.limits.memory_bytes_max,
-         v.limits.wall_ms_max, v.takes_warnings, v.query_id);
+         v.limits.wall_ms_max, v.limits.is_background, v.takes_warnings, v.query_id, v.position);
 }
 
 namespace {
 
 constexpr const char* INCOMPLETE = "the result is incomplete: ";
+constexpr size_t FIRST_PAGE_BYTES = 8 << 10;
+constexpr size_t READ_PAGE_BYTES_MAX = 256 << 10;
 
 std::atomic<uint32_t> next_query_number{0};
+
+bool is_aggregation(ReadKind kind) {
+    return kind == ReadKind::partial_query || kind == ReadKind::partial_range || kind == ReadKind::partial_series;
+}
+
+bool is_search(ReadKind kind) {
+    return kind == ReadKind::lines || kind == ReadKind::line_extents || kind == ReadKind::traces;
+}
+
+/// Every node's first shard, then every node's second, so that no node waits for another one's results to be read.
+void interleave_by_owner(std::vector<uint32_t>& shards, const ShardDirectory& directory) {
+    std::map<cluster::NodeId, uint32_t> counts;
+    std::map<uint32_t, uint32_t> rounds;
+    for (const uint32_t shard : shards)
+        if (const auto owner = directory.find(shard)) rounds[shard] = counts[owner->node]++;
+    std::ranges::stable_sort(shards, {}, [&](uint32_t shard) { return rounds[shard]; });
+}
 
 bool was_omitted(Warnings& warnings, uint32_t shard) {
     const std::string prefix = fmt::format("{}shard {} ", INCOMPLETE, shard_name(shard));
@@ -43,56 +63,67 @@ const datapath::StoreComponent& store_of(ReadKind kind, datapath::DataPath& path
 
 }  // namespace
 
-// Every page starts with the warnings so far, because its reader may not wait for another one.
+ItemWriter::ItemWriter(const ReadExchange::Served& served, const query::Context& context, ReadKind kind)
+    : served_(served),
+      context_(context),
+      always_reports_usage_(is_aggregation(kind)),
+      page_bytes_(is_aggregation(kind) ? READ_PAGE_BYTES_MAX : FIRST_PAGE_BYTES) {}
+
+// Every page starts with the warnings and the usage so far, because its reader may not wait for another one.
 Status ItemWriter::flush() {
-    constexpr size_t PAGE_BYTES_MAX = 256 << 10;
-    page_bytes_ = std::min(2 * page_bytes_, PAGE_BYTES_MAX);
-    const std::vector<std::string> warnings = warnings_ != nullptr ? warnings_->peek() : std::vector<std::string>();
-    if (page_.empty() && warnings.empty()) return {};
-    return served_.write(to_wire(warnings) + std::exchange(page_, {}));
+    page_bytes_ = std::min(2 * page_bytes_, READ_PAGE_BYTES_MAX);
+    const auto warnings = context_.warnings() ? context_.warnings()->peek() : std::vector<std::string>();
+    if (page_.empty() && warnings.empty() && !always_reports_usage_) return {};
+    return served_.write(to_wire(warnings, context_.series(), context_.samples()) + std::exchange(page_, {}));
 }
 
-Status serve_read(const Clock& clock,
-                  const query::BudgetLimits& limits,
-                  const FindDataPath& find,
-                  EvaluationSlots& slots,
-                  const ReadExchange::Served& served) {
+ReadServer::ReadServer(const Clock& clock, const query::BudgetLimits& limits, FindDataPath find)
+    : clock_(clock),
+      client_memory_(limits.all_memory),
+      background_memory_(query::background_limits(limits).all_memory),
+      find_(std::move(find)),
+      slots_(std::clamp(std::thread::hardware_concurrency(), 2U, 8U)) {}
+
+Status ReadServer::serve(const ReadExchange::Served& served) {
+    using Ticket = EvaluationSlots::Ticket;
     constexpr int64_t CATCH_UP_MS = 2'000;
     WireReader in(served.request);
     ReadHeader header;
     TRY(in.read(header));
     if (header.kind > ReadKind::trace_blobs)
         return make_error(Code::invalid, "its node's version does not support this read");
-    const std::shared_ptr<datapath::DataPath> path = TRY(find(header.shard, header.offset));
+    std::optional<Ticket> ticket;
+    if (is_aggregation(header.kind))
+        header.limits.shared_memory_bytes = ticket.emplace(slots_, header.query_id, header.position).memory_bytes();
+    const std::shared_ptr<datapath::DataPath> path = TRY(find_(header.shard, header.offset));
     const datapath::StoreComponent& store = store_of(header.kind, *path);
     if (header.shard == LOCAL_STORES)
         store.settle();
     else if (!store.topic_consumer().catch_up(CATCH_UP_MS))
         return make_error(Code::try_again, "{} is behind", store.name());
 
-    header.limits.all_memory = limits.all_memory;
-    const bool evaluates = header.kind == ReadKind::partial_query || header.kind == ReadKind::partial_range ||
-                           header.kind == ReadKind::partial_series;
-    if (evaluates) header.limits.memory_bytes_max /= slots.per_query();
-    const auto warnings = header.takes_warnings ? std::make_shared<Warnings>() : nullptr;
-    query::Context context(header.tenant, header.limits, clock, {served.cancelled, warnings});
-    std::shared_ptr<void> slot;
-    bool needs_slot = evaluates || header.kind == ReadKind::lines || header.kind == ReadKind::line_extents ||
-                      header.kind == ReadKind::traces;
-    if (needs_slot) slot = TRY(slots.take(header.query_id, context));
+    header.limits.all_memory = header.limits.is_background ? background_memory_ : client_memory_;
+    query::Context context(header.tenant, header.limits, clock_,
+                           {served.cancelled, header.takes_warnings ? std::make_shared<Warnings>() : nullptr});
+    if (ticket) TRY(ticket->take(Ticket::Hold::until_read, context));
+    bool is_searching = is_search(header.kind);
+    const auto resume_search = [&]() -> Status {
+        if (!is_searching) return {};
+        return ticket.emplace(slots_, header.query_id, header.position).take(Ticket::Hold::while_running, context);
+    };
+    TRY(resume_search());
     ReadExchange::Served paged = served;
     paged.write = [&](std::string page) -> Status {
-        slot.reset();  // the reader may be waiting for another shard first
+        if (is_search(header.kind)) ticket.reset();  // the reader merges the streams, and may need another one first
         TRY(served.write(std::move(page)));
-        if (needs_slot && !evaluates) slot = TRY(slots.take(header.query_id, context));  // a search continues
-        return {};
+        return resume_search();
     };
-    ItemWriter out(paged, warnings.get());
-    const ReadCall call{header.kind, in, *path, context, out, header.shard, clock};
+    ItemWriter out(paged, context, header.kind);
+    const ReadCall call{header.kind, in, *path, context, out, header.shard, clock_};
     TRY(header.kind < ReadKind::lines   ? serve_metric_read(call)
         : header.kind < ReadKind::trace ? serve_log_read(call)
                                         : serve_trace_read(call));
-    needs_slot = false;
+    is_searching = false;
     return out.flush();
 }
 
@@ -126,12 +157,17 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
     const auto add = [&](uint32_t shard, int64_t offset) {
         header.shard = shard;
         header.offset = offset;
+        header.position = static_cast<uint32_t>(out.size());
         out.push_back(std::make_unique<ShardStream>(*this, context, shard, to_wire(header) + arguments));
         if (may_omit) out.back()->allow_omission();
     };
     add(earlier_data(), (*ends)[ADOPTED_PARTITION]);
+    std::vector<uint32_t> shards;
     for (uint32_t shard = 0; shard < shard_count; ++shard)
-        if (only.value_or(shard) == shard) add(shard, (*ends)[shard]);
+        if (only.value_or(shard) == shard) shards.push_back(shard);
+    if (is_aggregation(kind)) interleave_by_owner(shards, directory);
+    for (const uint32_t shard : shards)
+        add(shard, (*ends)[shard]);
     return out;
 }
 
@@ -173,9 +209,9 @@ Result<std::optional<std::string>> ShardStream::receive_page() {
     return make_error(Code::unavailable, "{} cannot serve it; see `belfry shards status`", owner->node_name);
 }
 
-Status ShardStream::pass_warnings() {
+Status ShardStream::read_page_header() {
     std::vector<std::string> warnings;
-    TRY(in_.read(warnings));
+    TRY(in_.read(warnings, usage_.series, usage_.samples));
     for (const std::string& warning : warnings) {
         const std::string text =
             shard_ == LOCAL_STORES ? warning : fmt::format("shard {}: {}", shard_name(shard_), warning);
@@ -185,8 +221,13 @@ Status ShardStream::pass_warnings() {
 }
 
 Result<bool> ShardStream::load_page() {
+    const auto omit = [this] {
+        is_omitted_ = true;
+        read_.reset();  // it would keep its slot
+        return false;
+    };
     // One request can make hundreds of reads, and only the first one waits for a shard.
-    if (is_omitted_ || (may_be_omitted_ && !has_pages_ && was_omitted(*context_.warnings(), shard_))) return false;
+    if (is_omitted_ || (may_be_omitted_ && !has_pages_ && was_omitted(*context_.warnings(), shard_))) return omit();
     Result<std::optional<std::string>> page = receive_page();
     while (!page.ok() && page.error().code == Code::unavailable && !has_pages_ && !may_be_omitted_ &&
            reader_.clock.monotonic_ms() < retry_until_ms_) {
@@ -200,20 +241,22 @@ Result<bool> ShardStream::load_page() {
         const Code code = page.error().code;
         if (shard_ == LOCAL_STORES || (code != Code::unavailable && code != Code::try_again)) return page.take_error();
         // The shard itself is healthy, so it must not be omitted.
-        if (page.error().message.find("query.all_memory_bytes_max") != std::string::npos) return page.take_error();
+        if (query::is_pool_exhausted(page.error())) return page.take_error();
         const std::string text = fmt::format("shard {} is unavailable: {}", shard_name(shard_), page.error().message);
-        is_omitted_ = may_be_omitted_ && !has_pages_ && context_.warnings()->add(INCOMPLETE + text);
-        if (is_omitted_) return false;
+        if (may_be_omitted_ && !has_pages_ && context_.warnings()->add(INCOMPLETE + text)) return omit();
         return Error(Code::try_again, text);
     }
-    if (!*page) return false;
+    context_.release_memory(std::exchange(charged_bytes_, 0));
+    if (!*page) {
+        std::string().swap(page_);
+        return false;
+    }
     has_pages_ = true;
     page_ = **std::move(page);
     in_ = WireReader(page_);
-    TRY(pass_warnings());
+    TRY(read_page_header());
     shard_read_bytes_total.add(page_.size());
     context_.count_bytes_read(page_.size());
-    context_.release_memory(std::exchange(charged_bytes_, 0));
     // The inbox holds up to a window of further pages.
     const uint64_t bytes = page_.size() * (keeps_charges_ ? 1 : 1 + ReadExchange::WINDOW_PAGES);
     TRY(context_.charge_memory(bytes));

@@ -53,11 +53,18 @@ enum class ReadKind : uint8_t {
     trace_blobs,
 };
 
-/// Collects the items of a result into pages. They start small, so that a reader that needs few items causes little work.
+/// What a shard has read so far.
+struct ReadUsage {
+    uint64_t series = 0;
+    uint64_t samples = 0;  // or log lines, or spans
+};
+
+/// Collects the items of a result into pages. Except for an aggregation, they start small, so that a reader that needs few items
+/// causes little work.
 class ItemWriter {
   public:
-    /// Both outlive this. `warnings` may be null.
-    ItemWriter(const ReadExchange::Served& served, Warnings* warnings) : served_(served), warnings_(warnings) {}
+    /// The references outlive this.
+    ItemWriter(const ReadExchange::Served& served, const query::Context& context, ReadKind kind);
 
     template <typename... T>
     [[nodiscard]] Status add(const T&... item) {
@@ -74,9 +81,10 @@ class ItemWriter {
 
   private:
     const ReadExchange::Served& served_;
-    Warnings* const warnings_;
+    const query::Context& context_;
+    const bool always_reports_usage_;
     std::string page_;
-    size_t page_bytes_ = 8 << 10;
+    size_t page_bytes_;
 };
 
 /// A read on the node that has the data.
@@ -102,11 +110,22 @@ struct ReadCall {
 
 /// Returns the data path of a shard, or `LOCAL_STORES`, once it has applied the records below `offset`.
 using FindDataPath = std::function<Result<std::shared_ptr<datapath::DataPath>>(uint32_t shard, int64_t offset)>;
-[[nodiscard]] Status serve_read(const Clock& clock,
-                                const query::BudgetLimits& limits,
-                                const FindDataPath& find,
-                                EvaluationSlots& slots,
-                                const ReadExchange::Served& served);
+
+/// Serves the reads of a node's shards. Any thread.
+class ReadServer {
+  public:
+    /// `clock` outlives this.
+    ReadServer(const Clock& clock, const query::BudgetLimits& limits, FindDataPath find);
+
+    [[nodiscard]] Status serve(const ReadExchange::Served& served);
+
+  private:
+    const Clock& clock_;
+    const std::shared_ptr<query::MemoryPool> client_memory_;
+    const std::shared_ptr<query::MemoryPool> background_memory_;
+    const FindDataPath find_;
+    EvaluationSlots slots_;
+};
 
 class ShardStream;
 using ShardStreams = std::vector<std::unique_ptr<ShardStream>>;
@@ -126,7 +145,8 @@ struct ShardReader {
     std::function<uint32_t()> earlier_data;
 
     /// One stream for `earlier_data`, then one for each shard, or for `only`. They contain all that was acknowledged before the
-    /// query began. If Kafka cannot confirm that, or during an ingestion gap, the query gets a warning, or fails if it cannot carry one.
+    /// query began. Those of an aggregation must be read to their end, in the order given.
+    /// If Kafka cannot confirm the offsets, or during an ingestion gap, the query gets a warning, or fails if it cannot carry one.
     [[nodiscard]] Result<ShardStreams> open(query::Context& context,
                                             ReadKind kind,
                                             const std::string& arguments,
@@ -160,6 +180,7 @@ class ShardStream {
         return true;
     }
     [[nodiscard]] uint32_t shard() const { return shard_; }
+    [[nodiscard]] const ReadUsage& usage() const { return usage_; }
     /// From now on, the pages stay charged to the query, because the caller keeps their items.
     void keep_charges() { keeps_charges_ = true; }
     /// An unavailable shard returns no items, and the query gets a warning.
@@ -169,7 +190,7 @@ class ShardStream {
     void start();
     [[nodiscard]] Result<bool> load_page();
     [[nodiscard]] Result<std::optional<std::string>> receive_page();
-    [[nodiscard]] Status pass_warnings();
+    [[nodiscard]] Status read_page_header();
 
     const ShardReader& reader_;
     query::Context& context_;
@@ -180,6 +201,7 @@ class ShardStream {
     cluster::NodeId server_ = 0;              // of `read_`
     std::string page_;
     WireReader in_{std::string_view()};
+    ReadUsage usage_;
     uint64_t charged_bytes_ = 0;
     bool has_pages_ = false;
     bool keeps_charges_ = false;

@@ -100,9 +100,10 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     if (!facts.problems.empty())
         report(facts.problems.front().is_error,
                "The shards' Kafka topic, their bucket or a connection to them has a problem");
-    if (facts.has_ingestion_gap)
+    if (facts.has_ingestion_gap)  // an error would hide a warning
         out.problems.push_back(
-            {false, "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data."});
+            {std::ranges::any_of(out.problems, &api::ProblemFacts::is_error),
+             "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data."});
     for (const std::string& name : lossy_destinations)
         out.problems.push_back(
             {false,

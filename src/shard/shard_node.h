@@ -109,6 +109,7 @@ class ShardNode {
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
     void remove_unassigned_files();
+    [[nodiscard]] std::vector<uint32_t> all_shards() const;
     [[nodiscard]] std::vector<uint32_t> unassigned_shards() const;
     void remove_checkpoint_copy(uint32_t shard) const;
     [[nodiscard]] std::vector<std::shared_ptr<ShardConsumer>> consumers() const;
@@ -151,7 +152,8 @@ class ShardNode {
     std::string join_error_;
     bool is_stopping_ = false;
 
-    EvaluationSlots evaluation_slots_{std::clamp(std::thread::hardware_concurrency(), 2U, 8U)};
+    ReadServer read_server_{parts_.clock, parts_.config.query,
+                            [this](uint32_t shard, int64_t offset) { return find_data_path(shard, offset); }};
     ReadExchange exchange_;
     const ShardReader reader_;
     const ShardedMetrics metrics_{reader_};

@@ -137,6 +137,7 @@ class WireReader {
         uint64_t count = 0;
         if (!get(count) || count > in_.left()) return false;
         list.clear();
+        if constexpr (std::is_arithmetic_v<T>) list.reserve(count);
         while (list.size() < count)
             if (!get(list.emplace_back())) return false;
         return true;

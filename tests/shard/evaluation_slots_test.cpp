@@ -5,15 +5,44 @@
 namespace belfry::shard {
 namespace {
 
-TEST_CASE("a query waits for its own evaluation slots only") {
-    EvaluationSlots slots(1);
-    query::Budget canceled({}, system_clock());
-    canceled.cancel();
-    std::shared_ptr<void> first = slots.take(1, canceled).value();
-    CHECK_FALSE(slots.take(1, canceled).ok());
-    CHECK(slots.take(2, canceled).ok());
+struct SlotFixture {
+    using Ticket = EvaluationSlots::Ticket;
+    using enum Ticket::Hold;
+    SlotFixture() { canceled.cancel(); }
+    EvaluationSlots slots{1};
+    query::Budget canceled{{}, system_clock()};  // fails instead of waiting
+};
+
+TEST_CASE_FIXTURE(SlotFixture, "a query waits for its own evaluation slots only, in the order of its reads") {
+    std::optional<Ticket> first(std::in_place, slots, 1, 0);
+    Ticket second(slots, 1, 1);
+    CHECK_FALSE(second.take(until_read, canceled).ok());
+    CHECK(first->take(until_read, canceled).ok());
+    CHECK(Ticket(slots, 2, 5).take(until_read, canceled).ok());
     first.reset();
-    CHECK(slots.take(1, canceled).ok());
+    CHECK(second.take(until_read, canceled).ok());
+}
+
+TEST_CASE_FIXTURE(SlotFixture,
+                  "an overtaken aggregation exceeds the slots instead of deadlocking, and a search waits") {
+    Ticket later(slots, 1, 7);
+    REQUIRE(later.take(until_read, canceled).ok());
+    CHECK_FALSE(Ticket(slots, 1, 0).take(while_running, {{.wall_ms_max = 250}, system_clock()}).ok());
+    CHECK(Ticket(slots, 1, 0).take(until_read, {{}, system_clock()}).ok());
+}
+
+TEST_CASE_FIXTURE(SlotFixture, "the shards of one query share its memory limit") {
+    const Ticket first(slots, 1, 0);
+    const auto budget_of = [&](uint64_t query_id) {
+        return query::Budget(
+            {.memory_bytes_max = 100, .shared_memory_bytes = Ticket(slots, query_id, 1).memory_bytes()},
+            system_clock());
+    };
+    query::Budget running = budget_of(1);
+    CHECK(budget_of(1).charge_memory(90).ok());
+    CHECK(running.charge_memory(90).ok());
+    CHECK(budget_of(1).charge_memory(20).error().code == Code::exhausted);
+    CHECK(budget_of(2).charge_memory(90).ok());
 }
 
 }  // namespace

@@ -1,7 +1,5 @@
 #include "support/partitioned_sources.h"
 
-#include "query/promql/engine.h"
-
 namespace belfry::test {
 namespace {
 
@@ -15,22 +13,17 @@ struct PartitionSpace {
 
 }  // namespace
 
-Result<std::optional<promql::PartialResults>> PartitionedMetrics::evaluate(query::Context& context,
-                                                                           const promql::PartialQuery& partial) const {
+Result<bool> PartitionedMetrics::evaluate(query::Context& context,
+                                          const promql::PartialQuery& partial,
+                                          const promql::PartialSink& sink) const {
     std::vector<MemorySource> partitions(count_);
     for (size_t index = 0; const auto& [labels, samples] : all_series())
         partitions[index++ % count_].add(labels, samples);
-    promql::PartialResults out;
     for (const MemorySource& partition : partitions) {
         PartitionSpace own(context);
-        const query::QueryRange range{partial.grid.start_ms, partial.grid.end_ms(), partial.grid.step_ms};
-        auto result = promql::Engine(partition, own.workers)
-                          .run_range(partial.text, range, {.lookback_ms = partial.lookback_ms}, own.context);
-        if (!result.ok() || !result->warnings.empty()) return std::optional<promql::PartialResults>();
-        out.infos.insert(out.infos.end(), result->infos.begin(), result->infos.end());
-        out.by_partition.push_back(std::move(result->series));
+        if (!TRY(promql::evaluate_partition(partition, partial, own.context, sink))) return false;
     }
-    return std::optional(std::move(out));
+    return true;
 }
 
 PartitionedLogs::PartitionedLogs(const std::vector<NewLine>& lines, size_t count) : own_(count) {

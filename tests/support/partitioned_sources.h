@@ -15,8 +15,9 @@ namespace belfry::test {
 class PartitionedMetrics final : public MemorySource, public promql::PartitionedSource {
   public:
     PartitionedMetrics(const MemorySource& all, size_t count) : MemorySource(all), count_(count) {}
-    [[nodiscard]] Result<std::optional<promql::PartialResults>> evaluate(
-        query::Context& context, const promql::PartialQuery& partial) const override;
+    [[nodiscard]] Result<bool> evaluate(query::Context& context,
+                                        const promql::PartialQuery& partial,
+                                        const promql::PartialSink& sink) const override;
 
   private:
     const size_t count_;

@@ -60,9 +60,7 @@ void QueryComponent::add_routes(http::Router& router) {
 }
 
 query::BudgetLimits QueryComponent::own_limits() const {
-    query::BudgetLimits out = shared_.config.query;
-    if (out.all_memory) out.all_memory = std::make_shared<query::MemoryPool>(out.all_memory->bytes_max() / 4);
-    return out;
+    return query::background_limits(shared_.config.query);
 }
 
 void QueryComponent::add_status(api::StatusFacts& out) const {

@@ -1,10 +1,10 @@
 #include "query/promql/pushdown.h"
 
 #include "query/promql/exec.h"
+#include "query/promql/parser.h"
+#include "query/promql/partial_merge.h"
 #include "query/promql/print.h"
 #include "query/vector/aggregate.h"
-
-#include <map>
 
 namespace belfry::promql {
 namespace {
@@ -73,8 +73,8 @@ const Expr* selector_of_series_expression(const Expr& expr) {
 std::optional<AggregateOp> combining_op(const Aggregate& node) {
     if (std::ranges::find(node.grouping, model::METRIC_NAME) != node.grouping.end()) return std::nullopt;
     switch (node.op) {
-        case AggregateOp::avg:
         case AggregateOp::count: return AggregateOp::sum;
+        case AggregateOp::avg:
         case AggregateOp::group:
         case AggregateOp::max:
         case AggregateOp::min:
@@ -85,52 +85,21 @@ std::optional<AggregateOp> combining_op(const Aggregate& node) {
     }
 }
 
-/// Replaces each partition's means by their shares of the overall mean. False if there are histograms, or if the two results do
-/// not cover the same cells because samples have arrived in between.
-bool weigh_means(PartialResults& means, const PartialResults& counts) {
-    std::map<std::string_view, std::map<int64_t, double>> totals;
-    for (const auto& partition : counts.by_partition)
-        for (const ResultSeries& series : partition)
-            for (size_t i = 0; i < series.samples.size(); ++i)
-                totals[series.labels.bytes()][series.samples.times_ms[i]] += series.samples.values[i];
-    const auto weigh = [&](ResultSeries& mean, const ResultSeries& count) {
-        if (mean.labels != count.labels || mean.samples.times_ms != count.samples.times_ms ||
-            !mean.samples.histograms.empty())
-            return false;
-        std::map<int64_t, double>& total = totals[count.labels.bytes()];
-        for (size_t i = 0; i < mean.samples.size(); ++i)
-            mean.samples.values[i] *= count.samples.values[i] / total[mean.samples.times_ms[i]];
-        return true;
-    };
-    for (size_t partition = 0; partition < means.by_partition.size(); ++partition) {
-        std::vector<ResultSeries>& rows = means.by_partition[partition];
-        if (rows.size() != counts.by_partition[partition].size()) return false;
-        for (size_t row = 0; row < rows.size(); ++row)
-            if (!weigh(rows[row], counts.by_partition[partition][row])) return false;
-    }
-    return true;
-}
-
-/// In the order of their labels, like selected series.
-Result<RowsPtr> table_of_partials(Exec& exec, PartialResults partials, const Grid& grid) {
-    std::vector<ResultSeries> all;
-    for (std::vector<ResultSeries>& partition : partials.by_partition)
-        std::ranges::move(partition, std::back_inserter(all));
-    query::sort_by_labels(all);
-    TRY(exec.budget().charge_memory(all.size() * grid.count * sizeof(double)));
-    auto table = std::make_unique<Table>(grid);
-    LabelIndex labels(exec.arena());
-    for (const ResultSeries& series : all) {
-        const Cells cells = table->cells(table->add({labels.labels(labels.find_or_add(series.labels.bytes()))}));
-        for (size_t i = 0; i < series.samples.size(); ++i) {
-            const auto step = static_cast<size_t>((series.samples.times_ms[i] - grid.start_ms) / grid.step_ms);
-            if (step >= grid.count) return make_error(Code::internal, "a partial result is outside the query's range");
-            cells.values[step] = series.samples.values[i];
-            if (!series.samples.histograms.empty() && series.samples.histograms[i])
-                cells.set(step, series.samples.histograms[i]);
-        }
-    }
-    return RowsPtr(std::move(table));
+/// Sums and `counts` for a mean.
+Result<std::unique_ptr<Table>> aggregate_partition(Exec& exec, const Expr& expr, std::vector<uint32_t>& counts) {
+    constexpr double SUM_MAX = 1e300;  // so that the total of all partitions is finite
+    const Grid& grid = exec.setup().query_grid;
+    const auto* node = try_as<Aggregate>(expr);
+    if (node == nullptr || node->op != AggregateOp::avg) return exec.table(expr, grid);
+    const query::Aggregation what{.by = {node->grouping, node->without}, .counts = &counts};
+    RowsPtr rows = TRY(query::aggregate(exec, what, TRY(exec.vector(*node->expr, grid))));
+    std::unique_ptr<Table> sums(static_cast<Table*>(rows.release()));
+    const auto is_too_large = [](double sum) { return std::fabs(sum) > SUM_MAX; };
+    for (size_t row = 0; row < sums->count(); ++row)
+        if (!sums->histograms(row).empty() ||
+            std::ranges::any_of(std::span(sums->values(row), grid.count), is_too_large))
+            return make_error(Code::internal, "the mean does not follow from sums");
+    return sums;
 }
 
 /// "PromQL info: TEXT (1:5)" without its prefix and its position, which refers to the partial query.
@@ -141,6 +110,38 @@ std::string text_of_info(std::string_view info) {
 
 }  // namespace
 
+Result<bool> evaluate_partition(const query::MetricSource& source,
+                                const PartialQuery& partial,
+                                query::Context& context,
+                                const PartialSink& sink) {
+    const Grid& grid = partial.grid;
+    Result<ExprPtr> expr = parse(partial.text);
+    if (!expr.ok()) return false;  // the canonical text can exceed a limit
+    query::Workers workers(0);     // the partitions already run in parallel
+    const QueryOptions options{.lookback_ms = partial.lookback_ms};
+    Exec exec(context, workers, {source, options, grid, grid.end_ms(), grid.step_ms});
+    const ExprPtr tree = prepare(*std::move(expr), grid.start_ms, grid.end_ms());
+    std::vector<uint32_t> counts;
+    Result<std::unique_ptr<Table>> result = aggregate_partition(exec, *tree, counts);
+    // The caller finds an evaluation error again, and reports it with the user's own query.
+    if (!result.ok() && result.error().code != Code::internal && result.error().code != Code::invalid)
+        return result.take_error();
+    if (!result.ok() || !exec.annotations().warnings("PromQL", partial.text).empty()) return false;
+    TRY(sink.add_infos(exec.annotations().infos("PromQL", partial.text)));
+    Table& table = **result;
+    for (size_t row = 0; row < table.count(); ++row) {
+        if (table.row_empty(row)) continue;
+        PartialRow out{.labels = model::Labels(table.head(row).labels),
+                       .drop_name = table.head(row).drop_name,
+                       .values = {table.values(row), table.values(row) + grid.count},
+                       .histograms = std::move(table.histograms(row))};
+        if (!counts.empty())
+            out.counts.assign(counts.data() + row * grid.count, counts.data() + (row + 1) * grid.count);
+        TRY(sink.add_row(std::move(out)));
+    }
+    return true;
+}
+
 Result<RowsPtr> eval_pushed_down(Exec& exec, const Aggregate& node, const Grid& grid) {
     const auto* source = query::pushdown_source<PartitionedSource>(exec.setup().source);
     if (source == nullptr || exec.observe_resets() || grid.count > static_cast<size_t>(STEPS_MAX)) return RowsPtr();
@@ -148,21 +149,20 @@ Result<RowsPtr> eval_pushed_down(Exec& exec, const Aggregate& node, const Grid& 
     const std::optional<AggregateOp> op = combining_op(node);
     if (selector == nullptr || !op) return RowsPtr();
 
-    const auto evaluate = [&](AggregateOp partial_op) {
-        const ExprPtr partial = clone(node);
-        as<Aggregate>(*partial).op = partial_op;
-        return source->evaluate(exec.context(), {print(*partial), grid, exec.setup().options.lookback_ms});
+    PartialMerge merge(exec, *op, grid);
+    Annotations notes;
+    const auto add_infos = [&](const std::vector<std::string>& infos) {
+        for (const std::string& info : infos)
+            notes.info(text_of_info(info), selector->at);
+        return Status();
     };
-    std::optional<PartialResults> partials = TRY(evaluate(node.op));
-    if (!partials) return RowsPtr();
-    if (node.op == AggregateOp::avg) {
-        const std::optional<PartialResults> counts = TRY(evaluate(AggregateOp::count));
-        if (!counts || !weigh_means(*partials, *counts)) return RowsPtr();
-    }
-    for (const std::string& info : partials->infos)
-        exec.annotations().info(text_of_info(info), selector->at);
+    const PartialQuery partial{print(node), grid, exec.setup().options.lookback_ms};
+    if (!TRY(source->evaluate(exec.context(), partial, {add_infos, std::bind_front(&PartialMerge::add, &merge)})))
+        return RowsPtr();
+    exec.annotations().merge(notes);
+    RowsPtr rows = TRY(merge.take_table());
+    if (!merge.has_unmerged_rows()) return rows;
     const query::Aggregation what{.op = *op, .by = {node.grouping, node.without}, .at = node.expr->at};
-    RowsPtr rows = TRY(table_of_partials(exec, *std::move(partials), grid));
     if (!node.param) return query::aggregate(exec, what, std::move(rows));
     return query::aggregate(exec, what, std::move(rows), TRY(exec.scalar(*node.param, grid)));
 }

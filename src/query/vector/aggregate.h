@@ -16,6 +16,8 @@ struct Aggregation {
     GroupBy by;
     TextSpan at;        // of what is aggregated, for annotations
     TextSpan param_at;  // of the parameter
+    /// If set, receives the number of floats behind each cell of a sum, row by row. The result then keeps its empty rows.
+    std::vector<uint32_t>* counts = nullptr;
 };
 
 /// sum, avg, min, max, count, group, stddev, stdvar: one accumulator a group and step, rows read once and forgotten.

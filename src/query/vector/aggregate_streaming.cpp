@@ -261,7 +261,10 @@ Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr row
             if (const size_t at = group * grid.count + i; acc.counts[at] > 0)
                 table->values(group)[i] = finish(op, acc, at);
     if (!acc.histograms.empty()) finish_histograms(what, acc, *table, space.annotations());
-    table->drop_empty_rows();
+    if (what.counts != nullptr)
+        *what.counts = std::move(accumulators[0].counts);
+    else
+        table->drop_empty_rows();
     return RowsPtr(std::move(table));
 }
 

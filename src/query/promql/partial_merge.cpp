@@ -1,0 +1,88 @@
+#include "query/promql/partial_merge.h"
+
+#include "query/vector/sum.h"
+
+namespace belfry::promql {
+
+PartialMerge::PartialMerge(query::Workspace& space, query::AggregateOp op, const query::Grid& grid)
+    : space_(space), op_(op), grid_(grid), groups_(space.arena()) {}
+
+PartialMerge::~PartialMerge() {
+    space_.budget().release_memory(charged_bytes_);
+}
+
+Status PartialMerge::add(PartialRow&& row) {
+    using enum query::AggregateOp;
+    if (row.values.size() != grid_.count || row.counts.size() != (op_ == avg ? grid_.count : 0) ||
+        (!row.histograms.empty() && row.histograms.size() != grid_.count))
+        return make_error(Code::internal, "a partial result does not match the query's range");
+    Merged added{.head = {.drop_name = row.drop_name}};
+    if (op_ == topk || op_ == bottomk || !row.histograms.empty()) {
+        has_unmerged_rows_ = true;
+        added.head.labels = space_.arena().put(row.labels);
+    } else if (const uint32_t number = groups_.find_or_add(row.labels.bytes()); number < row_of_group_.size()) {
+        merge(rows_[row_of_group_[number]], row);
+        return {};
+    } else {
+        row_of_group_.push_back(rows_.size());
+        added.head.labels = groups_.labels(number);
+        if (op_ == sum || op_ == avg) added.lost.resize(grid_.count);
+    }
+    uint64_t kept_bytes = row.labels.bytes().size();  // they pass to the table
+    for (const query::HistogramPtr& histogram : row.histograms)
+        kept_bytes += histogram ? histogram->memory_bytes() : 0;
+    const uint64_t bytes =
+        sizeof(Merged) + (grid_.count + added.lost.size()) * sizeof(double) + row.counts.size() * sizeof(uint32_t);
+    TRY(space_.budget().charge_memory(kept_bytes + bytes));
+    charged_bytes_ += bytes;
+    row.labels = {};
+    added.cells = std::move(row);
+    rows_.push_back(std::move(added));
+    return {};
+}
+
+void PartialMerge::merge(Merged& into, const PartialRow& row) const {
+    into.head.drop_name |= row.drop_name;
+    for (size_t i = 0; i < row.counts.size(); ++i)
+        into.cells.counts[i] += row.counts[i];
+    for (size_t i = 0; i < grid_.count; ++i) {
+        const double value = row.values[i];
+        double& cell = into.cells.values[i];
+        if (query::is_absent(value)) continue;
+        if (query::is_absent(cell)) {
+            cell = value;
+        } else if (into.lost.empty()) {
+            cell = op_ == query::AggregateOp::min ? std::fmin(cell, value) : std::fmax(cell, value);
+        } else {
+            query::CompensatedSum total{cell, into.lost[i]};
+            total.add(value);
+            cell = total.sum;
+            into.lost[i] = total.lost;
+        }
+    }
+}
+
+Result<query::RowsPtr> PartialMerge::take_table() {
+    TRY(space_.budget().charge_memory(rows_.size() * grid_.count * sizeof(double)));
+    std::ranges::stable_sort(
+        rows_, [](const Merged& a, const Merged& b) { return model::compare(a.head.labels, b.head.labels) < 0; });
+    std::vector<query::Rows::Head> heads;
+    std::ranges::transform(rows_, std::back_inserter(heads), &Merged::head);
+    auto table = std::make_unique<query::Table>(grid_);
+    table->assign(std::move(heads));
+    for (size_t index = 0; index < rows_.size(); ++index) {
+        Merged row = std::move(rows_[index]);
+        for (size_t i = 0; i < row.lost.size(); ++i) {
+            double& cell = row.cells.values[i];
+            if (query::is_absent(cell)) continue;
+            const double count = row.cells.counts.empty() ? 1 : row.cells.counts[i];
+            cell = query::CompensatedSum{cell / count, row.lost[i] / count}.value();
+        }
+        std::ranges::copy(row.cells.values, table->values(index));
+        table->histograms(index) = std::move(row.cells.histograms);
+    }
+    space_.budget().release_memory(std::exchange(charged_bytes_, 0));
+    return query::RowsPtr(std::move(table));
+}
+
+}  // namespace belfry::promql
