@@ -53,6 +53,7 @@ class Collector final : private EventSink {
     void on_socket(const SocketEvent& event) override { tracker_.on_event(event); }
     void on_process(const ProcessEvent& event) override {
         processes_.on_event(event);
+        sampler_.on_event(event);
         tracker_.on_process(event);
         has_process_events_ = true;
     }

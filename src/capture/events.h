@@ -59,6 +59,7 @@ struct ProcessEvent {
     std::string_view name;   // valid during the call
     int exit_code = 0;
     int signal = 0;
+    int64_t cpu_ns = 0;  // at an exit; it can miss threads that are still exiting
 };
 
 }  // namespace belfry::capture

@@ -214,6 +214,11 @@ std::vector<Schema> process_schemas(const SharedColumns& shared) {
          joined({shared.time,
                  {percent("system_percent", "Time in kernel mode"), percent("user_percent", "Time in user mode"),
                   percent("idle_percent", "Idle time")}})},
+        {TableId::process_cpu, "process_cpu",
+         "CPU time per process and sampling period, including short-lived processes",
+         joined({shared.process,
+                 {gauge("cpu_ns", "CPU time in the period", Semantic::duration_ns),
+                  integer("period", "Time since the previous sample", Semantic::duration_ns)}})},
     };
 }
 

@@ -34,6 +34,7 @@ enum class TableId : uint8_t {
     stirling_error,
     probe_status,
     proc_stat,
+    process_cpu,
 };
 
 struct Schema {

@@ -24,6 +24,7 @@ const Redactor& shared_redactor() {
 constexpr std::string_view SECRET_SAMPLES[] = {
     "user=ann&password=hunter2hunter2&n=1",
     "pass%77ord=hunter2hunter2",
+    "user=ann&pass1=hunter2hunter2&dbpass=hunter2hunter2",
     "next=%2Fa%3Faccess_token%3Dhunter2hunter2",
     R"({"user":"ann","clientSecret": "hunter2\"hunter2","n":1})",
     R"({"pass\u0077ord":"hunter2hunter2"})",

@@ -207,3 +207,20 @@ def test_the_profile_needs_a_credential_and_valid_parameters():
         for query in ("start=soon", "pid=-1", "start=-1m&end=-2m"):
             status, body, _ = server.request("GET", f"/api/v1/capture/profile?{query}", headers=server.admin())
             check(status == 400, f"{query}: {status} {body}")
+
+
+@in_namespace
+def test_the_cpu_time_of_short_lived_processes_is_counted():
+    source = "#include <time.h>\nint main(void) { while (clock() < CLOCKS_PER_SEC / 10); }"
+    with compiled("burner.c", source, "cc") as program, CaptureServer("capture.stats_interval=1s") as server:
+        for _ in range(10):
+            subprocess.run([program], check=True)
+
+        def cpu_seconds():
+            rows = server.pxl(name="processes", args={"service": "burner"})["processes"]
+            return sum(row["cpu_time"] for row in rows) / 1e9
+
+        eventually(lambda: 0.95 < cpu_seconds() < 1.5, "a second of CPU time")
+        check(
+            any(row["cpu"] > 0 for row in server.pxl(name="processes", args={"service": "burner"})["usage"]), "a rate"
+        )

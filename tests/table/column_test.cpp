@@ -31,7 +31,7 @@ TEST_CASE("a UPID has the form of a UUID") {
 }
 
 TEST_CASE("every captured table starts with time_ and has distinct column names") {
-    CHECK(schemas().back().id == TableId::proc_stat);
+    CHECK(schemas().back().id == TableId::process_cpu);
     for (const Schema& schema : schemas()) {
         CHECK(&schema_of(schema.id) == &schema);
         CHECK(schema.relation[0].name == "time_");

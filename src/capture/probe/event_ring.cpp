@@ -132,6 +132,7 @@ void EventRing::deliver_process(std::string_view bytes) {
         .name = std::string_view(record.name, ::strnlen(record.name, sizeof(record.name))),
         .exit_code = WEXITSTATUS(status),
         .signal = WTERMSIG(status),
+        .cpu_ns = static_cast<int64_t>(record.cpu_ns),
     });
 }
 

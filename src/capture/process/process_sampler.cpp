@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <ctime>
 #include <utility>
 
 namespace belfry::capture {
@@ -21,7 +22,24 @@ table::Cell counter_cell(uint64_t value) {
     return static_cast<int64_t>(value);
 }
 
+int64_t time_since_boot_ns() {
+    timespec now{};
+    ::clock_gettime(CLOCK_BOOTTIME, &now);
+    return now.tv_sec * 1'000'000'000 + now.tv_nsec;
+}
+
 }  // namespace
+
+ProcessSampler::ProcessSampler(const Clock& clock, table::RowSink& sink, ProcessRegistry& registry)
+    : clock_(clock),
+      sink_(sink),
+      registry_(registry),
+      paths_(registry.options().paths),
+      cpu_(sink, time_since_boot_ns()) {}
+
+void ProcessSampler::on_event(const ProcessEvent& event) {
+    if (event.kind == ProcessEvent::Kind::exit) cpu_.observe_exit(event.upid, event.cpu_ns, event.time_ns);
+}
 
 void ProcessSampler::sample() {
     const int64_t now_ns = clock_.now_ns();
@@ -31,6 +49,7 @@ void ProcessSampler::sample() {
     std::set<uint64_t> namespaces;
     for (const RunningProcess& process : registry_.scan()) {
         sample_process(process, now_ns);
+        cpu_.observe(process.upid, static_cast<int64_t>(process.stat.cpu_ticks * PROC_TICK_NS));
         const bool may_be_jvm = process.name == "java" || known_jvms.contains(process.upid) ||
                                 (search_jvms && process.stat.threads >= JVM_THREADS_MIN);
         if (may_be_jvm && sample_jvm(process, now_ns)) jvms_.insert(process.upid);
@@ -38,6 +57,7 @@ void ProcessSampler::sample() {
         if (process.network_namespace != 0 && namespaces.insert(process.network_namespace).second)
             sample_network(process, now_ns);
     }
+    cpu_.flush(now_ns, time_since_boot_ns());
     sample_host_cpu(now_ns);
 }
 

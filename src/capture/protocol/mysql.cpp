@@ -34,6 +34,14 @@ bool is_mysql_login(std::string_view payload) {
            filler.find_first_not_of('\0') == std::string_view::npos;
 }
 
+/// Whether the packet is an error in place of the greeting, such as "Too many connections".
+bool is_mysql_refusal(std::string_view payload) {
+    FieldReader in(payload);
+    const bool is_error = in.u8() == 0xff;
+    const uint64_t code = in.le(2);
+    return is_error && code >= 1000 && code < 10'000 && in.rest().size() >= 8 && is_printable(in.rest().substr(0, 8));
+}
+
 /// Pending requests have their command as `code`, `has_secrets` as `detail`, and their secret parameters as `id`.
 class MysqlParser final : public FramedParser {
   public:
@@ -70,6 +78,10 @@ class MysqlParser final : public FramedParser {
         if (continuation) return State::parsing;
         if (command) return on_command(packet, frame, sink);
         if (sender == Sender::client) return logged_in_ ? State::parsing : on_login(packet, frame.first_ns, sink);
+        if (!logged_in_ && packet.sequence == 0 && is_mysql_refusal(packet.payload)) {
+            enqueue_login("", frame.first_ns, sink);
+            return on_response(packet, frame.last_ns, sink);
+        }
         // What does not begin a response is a greeting, a trailing EOF or the rest of an earlier response.
         const bool begins = packet.sequence == 1 || (packet.sequence == expected && after_client_packet_);
         after_client_packet_ = false;
@@ -86,12 +98,16 @@ class MysqlParser final : public FramedParser {
         after_client_packet_ = true;
         compressed_ = (capabilities & MYSQL_CLIENT_COMPRESS) != 0;
         in.bytes(MYSQL_LOGIN_BYTES_MIN - 4);
+        enqueue_login(in.c_string(), time_ns, sink);
+        return State::parsing;
+    }
+
+    void enqueue_login(std::string_view user, int64_t time_ns, ExchangeSink& sink) {
         enqueue({.start_ns = time_ns,
                  .code = static_cast<int32_t>(MysqlCommand::connect),
                  .operation = "CONNECT",
-                 .text = limit_text(in.c_string(), limit())},
+                 .text = limit_text(user, limit())},
                 sink);
-        return State::parsing;
     }
 
     State on_command(const Packet& packet, const Frame& frame, ExchangeSink& sink) {
@@ -316,6 +332,9 @@ Match match_mysql(std::string_view bytes, Transport transport) {
         return is_mysql_login(payload) ? Match::from_client : Match::no;
     }
     if (payload.empty()) return Match::need_more;
+    constexpr uint64_t error_bytes_max = 600;
+    if (payload.front() == '\xff' && size <= error_bytes_max)
+        return !in.ok() ? Match::need_more : is_mysql_refusal(payload) ? Match::from_server : Match::no;
     const Match match = match_mysql_command(FieldReader(payload), size);
     return match == Match::need_more && in.ok() ? Match::no : match;
 }

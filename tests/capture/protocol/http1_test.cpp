@@ -353,4 +353,3 @@ TEST_CASE("captured HTTP/1: a busy connection reuses its buffers until a flush, 
 TEST_CASE("captured HTTP/1: an empty line may precede the first request") {
     CHECK(replay_http({from_client("\r\n" + http_get("/a").bytes), http_ok("1")}) == "GET /a 200 1 1");
 }
-

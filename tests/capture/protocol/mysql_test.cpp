@@ -138,5 +138,14 @@ TEST_CASE("mysql: a login that times out fails, but one that ends at a password 
     }
 }
 
+TEST_CASE("mysql: an error in place of the greeting is a failed login") {
+    const std::string refusal = my(0, {'\xff' + little_endian(1040, 2) + "Too many connections"});
+    CHECK(match_mysql(refusal.substr(0, 6), Transport::stream) == Match::need_more);
+    CHECK(match_mysql(refusal, Transport::stream) == Match::from_server);
+    ParserReplay replay(make_mysql_parser);
+    replay.server(refusal);
+    CHECK(replay.rows == ReplayRows{"11 |  | 3 | ERROR 1040: Too many connections (CONNECT failed)"});
+}
+
 }  // namespace
 }  // namespace belfry::capture

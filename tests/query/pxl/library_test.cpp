@@ -71,6 +71,8 @@ std::shared_ptr<const pxl::TableSource> seeded_table(const table::Schema& schema
                                 {"ssl", int64_t{0}},
                                 {"counted_since", int64_t{0}},
                                 {"conn_active", ROWS_PER_SIDE + 2 - i},
+                                {"period", side.role == 1 ? 5 * SECOND_NS : 0},
+                                {"cpu_ns", side.role == 1 ? 5 * SECOND_NS / 4 : 0},
                                 {"cpu_utime_ns", i * SECOND_NS},
                                 {"cpu_ktime_ns", i * SECOND_NS / 4}};
             given.insert(fixed.begin(), fixed.end());
@@ -314,10 +316,10 @@ TEST_CASE("the library shows the latest number of active connections") {
     CHECK(run_library_script("connections", {})["connections"]["active"] == std::vector<std::string>(4, "3"));
 }
 
-TEST_CASE("the library derives CPU use from the counters of a process") {
+TEST_CASE("the library derives CPU use from the CPU time of a process") {
     Tables tables = run_library_script("processes", {{"service", "api"}});
     CHECK(tables["processes"]["cpu"] == std::vector<std::string>{"0.25"});
-    CHECK(tables["usage"]["cpu"] == std::vector<std::string>(9, "0.25"));
+    CHECK(tables["usage"]["cpu"] == std::vector<std::string>(10, "0.25"));
 }
 
 }  // namespace belfry::library_test

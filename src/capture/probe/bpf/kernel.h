@@ -103,6 +103,7 @@ struct css_set {
 struct signal_struct {
     atomic_t live;
     int group_exit_code;
+    unsigned long long sum_sched_runtime;  // of the threads that are gone
 };
 
 struct inode {
@@ -128,7 +129,12 @@ struct thread_info {
     __u32 status;  // x86-64 only
 };
 
+struct sched_entity {
+    __u64 sum_exec_runtime;
+};
+
 struct task_struct {
+    struct sched_entity se;
     struct thread_info thread_info;
     unsigned int flags;
     int exit_code;

@@ -27,6 +27,8 @@ GLOBAL_FUNCTION int emit_process(const struct ProcessKey* process) {
     record->start_ns = process->start_ns;
     record->time_ns = bpf_ktime_get_ns();
     record->cgroup_id = task->cgroups->dfl_cgrp->kn->id;
+    record->cpu_ns = task->signal->sum_sched_runtime + task->group_leader->se.sum_exec_runtime;
+    if ((int)bpf_get_current_pid_tgid() != task->tgid) record->cpu_ns += task->se.sum_exec_runtime;
     record->wait_status = task->signal->group_exit_code ?: task->exit_code;
     bpf_core_read(record->name, sizeof(record->name), &task->group_leader->comm);
     submit_record(record, sizeof(*record));

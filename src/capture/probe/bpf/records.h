@@ -61,6 +61,7 @@ struct ProcessRecord {
     __u64 start_ns;
     __u64 time_ns;
     __u64 cgroup_id;
+    __u64 cpu_ns;
     char name[16];
     __u32 wait_status;  // as from waitpid
 };

@@ -18,24 +18,17 @@ export interface Suggestion {
 }
 
 const KEYWORDS = ['import', 'from', 'def', 'return', 'and', 'or', 'not', 'True', 'False', 'None'];
-const METHODS = [
-  'agg',
-  'append',
-  'ctx',
-  'drop',
-  'groupby',
-  'head',
-  'merge',
-  'rolling',
-  'sort',
-  'stream',
-];
+const METHODS = ['agg', 'append', 'ctx', 'drop', 'groupby', 'head', 'merge', 'sort', 'stream'];
 const CONTEXT_KEYS = ['service', 'pod', 'namespace', 'node', 'container', 'cmdline', 'pid'];
 /** By module, the members that the schema does not list. */
 const MEMBERS: Record<string, string> = {
   px:
-    'DataFrame display debug export equals_any script_reference otel plugin now seconds minutes hours days ' +
+    'DataFrame display debug export equals_any script_reference otel plugin now milliseconds seconds minutes hours days ' +
     'parse_duration parse_time Bytes DurationNanos Percent Service Pod Namespace Node',
+  pxviews:
+    'http_outcomes http_graph inbound_http_summary container_process_summary pod_resource_stats ' +
+    'pod_network_summary connection_throughput_stats processes stacktraces one_side peer_totals',
+  pxtrace: 'UpsertTracepoint DeleteTracepoint TraceProgram kprobe',
   'px.otel': 'Data Endpoint metric trace',
   'px.otel.metric': 'Gauge Summary',
   'px.otel.trace': 'Span',
@@ -99,7 +92,13 @@ function inCode(before: string, script: string, schema: Schema): Suggestion[] {
   if (before.endsWith('.')) return [...columnsIn(script, schema), ...plain(METHODS, 'method')];
   if (/DataFrame\(([^()]|\([^()]*\))*,\s*$/.test(before))
     return plain(['start_time=', 'end_time=', 'select=']);
-  return plain([...KEYWORDS, 'px', ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm)]);
+  return plain([
+    ...KEYWORDS,
+    'px',
+    'pxviews',
+    'pxtrace',
+    ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm),
+  ]);
 }
 
 /** What can replace the text between `from` and the cursor. Null in a comment or a number. */

@@ -55,7 +55,7 @@ export function CaptureNotice({ status }: { status: CaptureStatus }) {
       </p>
     );
   if (!status.enable_command)
-    return <p class="small faint">Only the default tenant sees this server’s captured data.</p>;
+    return <p class="panel px-notice">Only the default tenant sees this server’s captured data.</p>;
   return (
     <section class="panel px-notice" aria-label="Capture status">
       <h2 class="h2">{status.enabled ? 'Requests are not being captured' : 'Capture is off'}</h2>
