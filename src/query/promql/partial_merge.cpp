@@ -1,6 +1,6 @@
 #include "query/promql/partial_merge.h"
 
-#include "query/vector/sum.h"
+#include "query/vector/histogram.h"
 
 namespace belfry::promql {
 
@@ -17,16 +17,19 @@ Status PartialMerge::add(PartialRow&& row) {
         (!row.histograms.empty() && row.histograms.size() != grid_.count))
         return make_error(Code::internal, "a partial result does not match the query's range");
     Merged added{.head = {.drop_name = row.drop_name}};
-    if (op_ == topk || op_ == bottomk || !row.histograms.empty()) {
-        has_unmerged_rows_ = true;
+    if (op_ == topk || op_ == bottomk) {
+        needs_aggregation_ = true;
         added.head.labels = space_.arena().put(row.labels);
-    } else if (const uint32_t number = groups_.find_or_add(row.labels.bytes()); number < row_of_group_.size()) {
-        merge(rows_[row_of_group_[number]], row);
-        return {};
-    } else {
+    } else if (const uint32_t number = groups_.find_or_add(row.labels.bytes()); number == row_of_group_.size()) {
         row_of_group_.push_back(rows_.size());
         added.head.labels = groups_.labels(number);
         if (op_ == sum || op_ == avg) added.lost.resize(grid_.count);
+    } else if (Merged& into = rows_[row_of_group_[number]]; TRY(merge_histograms(into.cells, row))) {
+        merge(into, row);
+        return {};
+    } else {
+        needs_aggregation_ = true;
+        added.head.labels = groups_.labels(number);
     }
     uint64_t kept_bytes = row.labels.bytes().size();  // they pass to the table
     for (const query::HistogramPtr& histogram : row.histograms)
@@ -39,6 +42,25 @@ Status PartialMerge::add(PartialRow&& row) {
     added.cells = std::move(row);
     rows_.push_back(std::move(added));
     return {};
+}
+
+Result<bool> PartialMerge::merge_histograms(PartialRow& into, const PartialRow& row) const {
+    if (into.histograms.empty() || row.histograms.empty()) return into.histograms.size() == row.histograms.size();
+    std::vector<query::HistogramPtr> sums = into.histograms;
+    uint64_t added_bytes = 0;
+    for (size_t i = 0; i < grid_.count; ++i) {
+        const query::HistogramPtr& other = row.histograms[i];
+        if ((sums[i] && !query::is_absent(row.values[i])) || (other && !query::is_absent(into.values[i]))) return false;
+        if (!other) continue;
+        const size_t bytes = sums[i] ? sums[i]->memory_bytes() : 0;
+        query::HistogramNotes notes;
+        sums[i] = sums[i] ? query::sum_of_histograms(std::array{sums[i], other}, notes) : other;
+        if (notes.incompatible || notes.reconciled || notes.collision) return false;
+        added_bytes += std::max(sums[i]->memory_bytes(), bytes) - bytes;
+    }
+    TRY(space_.budget().charge_memory(added_bytes));
+    into.histograms = std::move(sums);
+    return true;
 }
 
 void PartialMerge::merge(Merged& into, const PartialRow& row) const {
@@ -63,6 +85,7 @@ void PartialMerge::merge(Merged& into, const PartialRow& row) const {
 }
 
 Result<query::RowsPtr> PartialMerge::take_table() {
+    space_.budget().release_memory(std::exchange(charged_bytes_, 0));  // each row is freed once it is copied
     TRY(space_.budget().charge_memory(rows_.size() * grid_.count * sizeof(double)));
     std::ranges::stable_sort(
         rows_, [](const Merged& a, const Merged& b) { return model::compare(a.head.labels, b.head.labels) < 0; });
@@ -81,7 +104,6 @@ Result<query::RowsPtr> PartialMerge::take_table() {
         std::ranges::copy(row.cells.values, table->values(index));
         table->histograms(index) = std::move(row.cells.histograms);
     }
-    space_.budget().release_memory(std::exchange(charged_bytes_, 0));
     return query::RowsPtr(std::move(table));
 }
 

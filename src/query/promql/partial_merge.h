@@ -5,7 +5,7 @@
 
 namespace belfry::promql {
 
-/// Combines the partitions' rows as they arrive, so that a group of floats takes one row however many partitions have it.
+/// Combines the partitions' rows as they arrive, so that a group takes one row however many partitions have it.
 class PartialMerge {
   public:
     /// `op` combines the rows; for `avg`, they have sums and counts. `space` outlives this.
@@ -15,8 +15,8 @@ class PartialMerge {
     PartialMerge& operator=(const PartialMerge&) = delete;
 
     [[nodiscard]] Status add(PartialRow&& row);
-    /// Rows with histograms and the candidates of `topk` are kept apart. The caller then has to aggregate the table.
-    [[nodiscard]] bool has_unmerged_rows() const { return has_unmerged_rows_; }
+    /// The table has candidates of `topk`, or rows whose sum needs an annotation.
+    [[nodiscard]] bool needs_aggregation() const { return needs_aggregation_; }
     /// Sorted by labels. Call it once.
     [[nodiscard]] Result<query::RowsPtr> take_table();
 
@@ -26,6 +26,8 @@ class PartialMerge {
         PartialRow cells;
         std::vector<double> lost;  // the rounding errors of sums
     };
+    /// False, without a change, if the sum needs an annotation.
+    [[nodiscard]] Result<bool> merge_histograms(PartialRow& into, const PartialRow& row) const;
     void merge(Merged& into, const PartialRow& row) const;
 
     query::Workspace& space_;
@@ -35,7 +37,7 @@ class PartialMerge {
     std::vector<size_t> row_of_group_;
     std::vector<Merged> rows_;
     uint64_t charged_bytes_ = 0;
-    bool has_unmerged_rows_ = false;
+    bool needs_aggregation_ = false;
 };
 
 }  // namespace belfry::promql

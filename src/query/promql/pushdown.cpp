@@ -91,10 +91,10 @@ Result<std::unique_ptr<Table>> aggregate_partition(Exec& exec, const Expr& expr,
     const Grid& grid = exec.setup().query_grid;
     const auto* node = try_as<Aggregate>(expr);
     if (node == nullptr || node->op != AggregateOp::avg) return exec.table(expr, grid);
-    const query::Aggregation what{.by = {node->grouping, node->without}, .counts = &counts};
+    const query::Aggregation what{.op = node->op, .by = {node->grouping, node->without}, .counts = &counts};
     RowsPtr rows = TRY(query::aggregate(exec, what, TRY(exec.vector(*node->expr, grid))));
     std::unique_ptr<Table> sums(static_cast<Table*>(rows.release()));
-    const auto is_too_large = [](double sum) { return std::fabs(sum) > SUM_MAX; };
+    const auto is_too_large = [](double sum) { return std::isfinite(sum) && std::fabs(sum) > SUM_MAX; };
     for (size_t row = 0; row < sums->count(); ++row)
         if (!sums->histograms(row).empty() ||
             std::ranges::any_of(std::span(sums->values(row), grid.count), is_too_large))
@@ -161,7 +161,7 @@ Result<RowsPtr> eval_pushed_down(Exec& exec, const Aggregate& node, const Grid& 
         return RowsPtr();
     exec.annotations().merge(notes);
     RowsPtr rows = TRY(merge.take_table());
-    if (!merge.has_unmerged_rows()) return rows;
+    if (!merge.needs_aggregation()) return rows;
     const query::Aggregation what{.op = *op, .by = {node.grouping, node.without}, .at = node.expr->at};
     if (!node.param) return query::aggregate(exec, what, std::move(rows));
     return query::aggregate(exec, what, std::move(rows), TRY(exec.scalar(*node.param, grid)));

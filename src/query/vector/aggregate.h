@@ -16,7 +16,8 @@ struct Aggregation {
     GroupBy by;
     TextSpan at;        // of what is aggregated, for annotations
     TextSpan param_at;  // of the parameter
-    /// If set, receives the number of floats behind each cell of a sum, row by row. The result then keeps its empty rows.
+    /// If set, `avg` stores the number of floats behind each cell here, row by row, and returns their sums, with its empty rows.
+    /// A sum of finite values that overflows is the largest double.
     std::vector<uint32_t>* counts = nullptr;
 };
 

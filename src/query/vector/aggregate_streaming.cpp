@@ -1,5 +1,5 @@
 #include "query/vector/aggregate.h"
-#include "query/vector/histogram.h"
+#include "query/vector/histogram_total.h"
 #include "query/vector/sum.h"
 
 namespace belfry::query {
@@ -12,8 +12,7 @@ struct Accumulators {
     std::vector<uint32_t> counts;  // floats seen
     std::vector<uint8_t> running;  // avg: the sum has overflowed, `first` is a running mean (empty while nowhere)
 
-    // Histograms by cell, where there are any: kept until the end, because what they sum to depends on all of them.
-    std::unordered_map<size_t, std::vector<HistogramPtr>> histograms;
+    std::unordered_map<size_t, HistogramTotal> histograms;  // by cell, where there are any
 
     void prepare(AggregateOp op, size_t cells) {
         counts.assign(cells, 0);
@@ -103,10 +102,8 @@ void accumulate(AggregateOp op, Accumulators& acc, size_t base, const double* va
 
 // `from` saw the later rows.
 void merge(AggregateOp op, Accumulators& into, Accumulators& from) {
-    for (auto& [cell, histograms] : from.histograms) {
-        std::vector<HistogramPtr>& own = into.histograms[cell];
-        own.insert(own.end(), histograms.begin(), histograms.end());
-    }
+    for (auto& [cell, histograms] : from.histograms)
+        into.histograms[cell].merge(std::move(histograms));
     for (size_t at = 0; at < into.counts.size(); at++) {
         if (from.counts[at] == 0) continue;
         const auto own = static_cast<double>(into.counts[at]);
@@ -182,6 +179,12 @@ double finish(AggregateOp op, const Accumulators& acc, size_t at) {
     }
 }
 
+double sum_of_mean(const Accumulators& acc, size_t at) {
+    const double value = CompensatedSum{acc.first[at], acc.second[at]}.value();
+    const bool has_overflowed = !acc.running.empty() && acc.running[at] && std::isfinite(value);
+    return has_overflowed ? std::numeric_limits<double>::max() : value;
+}
+
 bool combines_histograms(AggregateOp op) {
     return op == AggregateOp::sum || op == AggregateOp::avg;
 }
@@ -190,24 +193,25 @@ bool counts_histograms(AggregateOp op) {
 }
 
 // The histograms of a row: kept, counted, or left out with a note.
-void accumulate_histograms(
-    const Aggregation& what, Accumulators& acc, size_t base, Cells row, Annotations& annotations) {
+Status accumulate_histograms(const Aggregation& what, Accumulators& acc, size_t base, Cells row, Reader& reader) {
+    uint64_t bytes = 0;
     for (size_t i = 0; i < row.count; i++) {
         HistogramPtr& histogram = (*row.histograms)[i];
         if (!histogram) continue;
         if (combines_histograms(what.op))
-            acc.histograms[base + i].push_back(std::move(histogram));
+            bytes += acc.histograms[base + i].add(std::move(histogram));
         else if (counts_histograms(what.op))
             acc.counts[base + i]++;
         else
-            note_histogram_ignored(annotations, what);
+            note_histogram_ignored(reader.annotations, what);
     }
+    return reader.budget.charge_memory(bytes);
 }
 
 // Writes the cells that have histograms; a cell with floats too gives nothing.
-void finish_histograms(const Aggregation& what, const Accumulators& acc, Table& table, Annotations& annotations) {
+void finish_histograms(const Aggregation& what, Accumulators& acc, Table& table, Annotations& annotations) {
     const size_t count = table.grid().count;
-    for (const auto& [cell, histograms] : acc.histograms) {
+    for (auto& [cell, histograms] : acc.histograms) {
         const size_t group = cell / count;
         const size_t i = cell % count;
         table.values(group)[i] = ABSENT;
@@ -216,8 +220,7 @@ void finish_histograms(const Aggregation& what, const Accumulators& acc, Table& 
             continue;
         }
         HistogramNotes notes;
-        HistogramPtr result =
-            what.op == AggregateOp::sum ? sum_of_histograms(histograms, notes) : mean_of_histograms(histograms, notes);
+        HistogramPtr result = histograms.finish(what.op == AggregateOp::avg, notes);
         if (notes.incompatible)
             annotations.warn("vector contains a mix of histograms with exponential and custom buckets schemas",
                              what.at);
@@ -247,7 +250,7 @@ Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr row
         TRY(rows->read(row, reader, out));
         const size_t base = grouping.group_of[row] * grid.count;
         accumulate(op, accumulators[part], base, out.values, grid.count);
-        if (out.has_histograms()) accumulate_histograms(what, accumulators[part], base, out, reader.annotations);
+        if (out.has_histograms()) TRY(accumulate_histograms(what, accumulators[part], base, out, reader));
         return {};
     }));
     for (size_t part = 1; part < parts; part++)
@@ -255,14 +258,14 @@ Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr row
 
     auto table = std::make_unique<Table>(grid);
     table->assign(grouping.heads);
-    const Accumulators& acc = accumulators[0];
+    Accumulators& acc = accumulators[0];
     for (size_t group = 0; group < grouping.heads.size(); group++)
         for (size_t i = 0; i < grid.count; i++)
             if (const size_t at = group * grid.count + i; acc.counts[at] > 0)
-                table->values(group)[i] = finish(op, acc, at);
+                table->values(group)[i] = what.counts != nullptr ? sum_of_mean(acc, at) : finish(op, acc, at);
     if (!acc.histograms.empty()) finish_histograms(what, acc, *table, space.annotations());
     if (what.counts != nullptr)
-        *what.counts = std::move(accumulators[0].counts);
+        *what.counts = std::move(acc.counts);
     else
         table->drop_empty_rows();
     return RowsPtr(std::move(table));

@@ -81,6 +81,11 @@ std::vector<double> common_bounds(const std::vector<double>& a, const std::vecto
 }
 
 void add_side(Side& into, const Side& from) {
+    if (std::ranges::equal(into, from, {}, &Cell::index, &Cell::index)) {
+        for (size_t k = 0; k < into.size(); k++)
+            into[k].count.add(from[k].count);
+        return;
+    }
     Side out;
     out.reserve(into.size() + from.size());
     size_t a = 0;
@@ -207,6 +212,14 @@ bool HistogramBuilder::add(const Histogram& other, double factor) {
     add_side(positive_, positive);
     add_side(negative_, negative);
     return true;
+}
+
+void HistogramBuilder::merge(const HistogramBuilder& other) {
+    seen_reset_ |= other.seen_reset_;
+    seen_no_reset_ |= other.seen_no_reset_;
+    notes_.incompatible |= other.notes_.incompatible;
+    notes_.reconciled |= other.notes_.reconciled;
+    add(*other.build());
 }
 
 void HistogramBuilder::scale(double factor) {

@@ -30,6 +30,8 @@ class HistogramBuilder {
     explicit HistogramBuilder(const model::Histogram& first, double factor = 1);
     /// Adds `factor` times the other. False when the two are incompatible (then nothing changed).
     bool add(const model::Histogram& other, double factor = 1);
+    /// Adds the other with its notes.
+    void merge(const HistogramBuilder& other);
     void scale(double factor);
     [[nodiscard]] bool overflowed() const;
     [[nodiscard]] const HistogramNotes& notes() const { return notes_; }

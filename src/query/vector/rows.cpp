@@ -139,8 +139,13 @@ Result<std::unique_ptr<Table>> materialise(Workspace& space, RowsPtr rows) {
     // More parts than threads: rows differ in cost, and the result does not depend on the split.
     const size_t parts =
         parts_for(*rows, space.workers()) == 1 ? 1 : std::min(rows->count(), space.workers().width() * 4);
-    TRY(for_each_row(space, *rows, parts,
-                     [&](Reader& reader, size_t row, size_t) { return rows->read(row, reader, table->cells(row)); }));
+    TRY(for_each_row(space, *rows, parts, [&](Reader& reader, size_t row, size_t) -> Status {
+        TRY(rows->read(row, reader, table->cells(row)));
+        uint64_t bytes = 0;
+        for (const HistogramPtr& histogram : table->histograms(row))
+            if (histogram.use_count() == 1) bytes += histogram->memory_bytes();  // stored ones count as samples
+        return bytes == 0 ? Status() : reader.budget.charge_memory(bytes);
+    }));
     table->drop_empty_rows();
     return table;
 }
