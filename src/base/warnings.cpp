@@ -9,6 +9,17 @@ constexpr size_t LISTED_MAX = 10;
 
 }  // namespace
 
+bool Warnings::decide_omission(uint32_t source, bool omits) {
+    const std::lock_guard lock(mutex_);
+    return omissions_.try_emplace(source, omits).first->second;
+}
+
+bool Warnings::is_omitted(uint32_t source) {
+    const std::lock_guard lock(mutex_);
+    const auto found = omissions_.find(source);
+    return found != omissions_.end() && found->second;
+}
+
 bool Warnings::add(std::string warning) {
     const std::lock_guard lock(mutex_);
     if (is_finished_) return warnings_.contains(warning);

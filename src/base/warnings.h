@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <mutex>
 #include <set>
 #include <string>
@@ -15,6 +17,9 @@ class Warnings {
 
     /// The client prefers a warning to an error when a source is unavailable.
     [[nodiscard]] bool allows_partial_response() const { return allows_partial_response_; }
+    /// A partial response has all reads of a source or none. The first call for a source decides; every call returns that decision.
+    [[nodiscard]] bool decide_omission(uint32_t source, bool omits);
+    [[nodiscard]] bool is_omitted(uint32_t source);
     /// Equal warnings are kept once. False: the response has begun and can no longer carry it.
     [[nodiscard]] bool add(std::string warning);
     /// The first ten so far.
@@ -26,6 +31,7 @@ class Warnings {
     const bool allows_partial_response_ = false;
     std::mutex mutex_;  // guards what follows
     std::set<std::string> warnings_;
+    std::map<uint32_t, bool> omissions_;
     bool is_finished_ = false;
 };
 

@@ -4,6 +4,11 @@ namespace belfry::query {
 
 constexpr std::string_view POOL_EXHAUSTED = "concurrent queries reached their shared memory limit";
 
+uint64_t BudgetLimits::usable_memory_bytes() const {
+    return std::min(memory_bytes_max == 0 ? UINT64_MAX : memory_bytes_max,
+                    all_memory ? all_memory->bytes_max() : UINT64_MAX);
+}
+
 BudgetLimits background_limits(BudgetLimits limits) {
     if (limits.all_memory) limits.all_memory = std::make_shared<MemoryPool>(limits.all_memory->bytes_max() / 4);
     limits.is_background = true;
@@ -39,11 +44,9 @@ Budget::~Budget() {
 }
 
 Status Budget::charge_memory(uint64_t bytes) {
-    std::atomic<uint64_t>* const shared = limits_.shared_memory_bytes.get();
-    const uint64_t held = (shared != nullptr ? *shared : memory_bytes_).load(std::memory_order_relaxed);
+    const uint64_t held = memory_bytes_.load(std::memory_order_relaxed);
     MemoryPool* const all = limits_.all_memory.get();
-    uint64_t bytes_max = limits_.memory_bytes_max == 0 ? UINT64_MAX : limits_.memory_bytes_max;
-    if (all != nullptr) bytes_max = std::min(bytes_max, all->bytes_max());
+    const uint64_t bytes_max = limits_.usable_memory_bytes();
     if (bytes > bytes_max || held > bytes_max - bytes) {
         const bool own_limit = bytes_max == limits_.memory_bytes_max;
         return make_error(Code::exhausted,
@@ -51,17 +54,16 @@ Status Budget::charge_memory(uint64_t bytes) {
                           "longer step, or add a filter",
                           bytes_max >> 20, own_limit ? "query.memory_bytes_max" : "query.all_memory_bytes_max");
     }
+    if (limits_.admit_memory) TRY(limits_.admit_memory(*this, held + bytes));
     if (all != nullptr && !all->take(bytes)) {
         return make_error(Code::try_again, "{} of {} MiB (query.all_memory_bytes_max). Retry shortly", POOL_EXHAUSTED,
                           all->bytes_max() >> 20);
     }
-    if (shared != nullptr) shared->fetch_add(bytes, std::memory_order_relaxed);
     memory_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     return check();
 }
 
 void Budget::release_memory(uint64_t bytes) {
-    if (limits_.shared_memory_bytes) limits_.shared_memory_bytes->fetch_sub(bytes, std::memory_order_relaxed);
     memory_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
     if (limits_.all_memory) limits_.all_memory->give_back(bytes);
 }

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 
@@ -29,6 +30,8 @@ class MemoryPool {
     std::atomic<uint64_t> used_{0};
 };
 
+class Budget;
+
 /// Limits of one query. 0 = no limit.
 struct BudgetLimits {
     uint64_t samples_max = 50'000'000;       // samples, log lines or spans read
@@ -38,8 +41,11 @@ struct BudgetLimits {
     uint64_t all_memory_bytes_max = 0;       // of all queries together; 0: a share of the machine's memory
     std::shared_ptr<MemoryPool> all_memory;  // made of that at the start; null: no common limit
     bool is_background = false;              // a rule or an alarm, whose memory pool is separate from that of clients
-    /// The memory of all budgets that share `memory_bytes_max`, as the shards of one query do. May be null.
-    std::shared_ptr<std::atomic<uint64_t>> shared_memory_bytes;
+    /// If set, it is called with the new total before each charge of memory, and may block.
+    std::function<Status(const Budget& budget, uint64_t bytes)> admit_memory;
+
+    /// The smaller of `memory_bytes_max` and the size of the pool.
+    [[nodiscard]] uint64_t usable_memory_bytes() const;
 };
 
 /// With a new pool, a quarter the size of the clients' pool.

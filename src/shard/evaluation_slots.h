@@ -21,11 +21,10 @@ class EvaluationSlots {
     struct Query {
         std::multiset<uint32_t> positions;  // of its tickets
         size_t taken = 0;
-        std::shared_ptr<std::atomic<uint64_t>> memory_bytes = std::make_shared<std::atomic<uint64_t>>(0);
+        std::condition_variable released;
     };
     const size_t per_query_;
     std::mutex mutex_;
-    std::condition_variable released_;
     std::map<uint64_t, Query> queries_;
 };
 
@@ -43,8 +42,9 @@ class EvaluationSlots::Ticket {
     enum class Hold : uint8_t { while_running, until_read };
     /// Waits for a slot, or until `budget` is canceled or times out. Call it once.
     [[nodiscard]] Status take(Hold hold, const query::Budget& budget);
-    /// For `BudgetLimits::shared_memory_bytes`.
-    [[nodiscard]] std::shared_ptr<std::atomic<uint64_t>> memory_bytes() const { return query_->second.memory_bytes; }
+    /// For `BudgetLimits::admit_memory`. Only the first ticket may hold more than a small share of the limit; another one waits
+    /// until it is the first. Whether a query exceeds the limit therefore does not depend on timing.
+    [[nodiscard]] Status admit_memory(const query::Budget& budget, uint64_t bytes);
 
   private:
     EvaluationSlots& slots_;

@@ -27,6 +27,7 @@ namespace {
 
 constexpr const char* INCOMPLETE = "the result is incomplete: ";
 constexpr size_t FIRST_PAGE_BYTES = 8 << 10;
+constexpr size_t FIRST_AGGREGATE_PAGE_BYTES = 64 << 10;  // most results fit in the window, which frees their slot
 constexpr size_t READ_PAGE_BYTES_MAX = 256 << 10;
 
 std::atomic<uint32_t> next_query_number{0};
@@ -48,12 +49,6 @@ void interleave_by_owner(std::vector<uint32_t>& shards, const ShardDirectory& di
     std::ranges::stable_sort(shards, {}, [&](uint32_t shard) { return rounds[shard]; });
 }
 
-bool was_omitted(Warnings& warnings, uint32_t shard) {
-    const std::string prefix = fmt::format("{}shard {} ", INCOMPLETE, shard_name(shard));
-    return std::ranges::any_of(warnings.peek(),
-                               [&](const std::string& warning) { return warning.starts_with(prefix); });
-}
-
 const datapath::StoreComponent& store_of(ReadKind kind, datapath::DataPath& path) {
     if (kind < ReadKind::lines) return path.metrics();
     if (kind < ReadKind::trace) return path.logs();
@@ -67,7 +62,7 @@ ItemWriter::ItemWriter(const ReadExchange::Served& served, const query::Context&
     : served_(served),
       context_(context),
       always_reports_usage_(is_aggregation(kind)),
-      page_bytes_(is_aggregation(kind) ? READ_PAGE_BYTES_MAX : FIRST_PAGE_BYTES) {}
+      page_bytes_(is_aggregation(kind) ? FIRST_AGGREGATE_PAGE_BYTES : FIRST_PAGE_BYTES) {}
 
 // Every page starts with the warnings and the usage so far, because its reader may not wait for another one.
 Status ItemWriter::flush() {
@@ -94,7 +89,8 @@ Status ReadServer::serve(const ReadExchange::Served& served) {
         return make_error(Code::invalid, "its node's version does not support this read");
     std::optional<Ticket> ticket;
     if (is_aggregation(header.kind))
-        header.limits.shared_memory_bytes = ticket.emplace(slots_, header.query_id, header.position).memory_bytes();
+        header.limits.admit_memory =
+            std::bind_front(&Ticket::admit_memory, &ticket.emplace(slots_, header.query_id, header.position));
     const std::shared_ptr<datapath::DataPath> path = TRY(find_(header.shard, header.offset));
     const datapath::StoreComponent& store = store_of(header.kind, *path);
     if (header.shard == LOCAL_STORES)
@@ -222,12 +218,11 @@ Status ShardStream::read_page_header() {
 
 Result<bool> ShardStream::load_page() {
     const auto omit = [this] {
-        is_omitted_ = true;
         read_.reset();  // it would keep its slot
         return false;
     };
     // One request can make hundreds of reads, and only the first one waits for a shard.
-    if (is_omitted_ || (may_be_omitted_ && !has_pages_ && was_omitted(*context_.warnings(), shard_))) return omit();
+    if (may_be_omitted_ && context_.warnings()->is_omitted(shard_)) return omit();
     Result<std::optional<std::string>> page = receive_page();
     while (!page.ok() && page.error().code == Code::unavailable && !has_pages_ && !may_be_omitted_ &&
            reader_.clock.monotonic_ms() < retry_until_ms_) {
@@ -241,11 +236,14 @@ Result<bool> ShardStream::load_page() {
         const Code code = page.error().code;
         if (shard_ == LOCAL_STORES || (code != Code::unavailable && code != Code::try_again)) return page.take_error();
         // The shard itself is healthy, so it must not be omitted.
-        if (query::is_pool_exhausted(page.error())) return page.take_error();
+        if (query::is_pool_exhausted(page.error()) || ReadExchange::is_overload(page.error())) return page.take_error();
         const std::string text = fmt::format("shard {} is unavailable: {}", shard_name(shard_), page.error().message);
-        if (may_be_omitted_ && !has_pages_ && context_.warnings()->add(INCOMPLETE + text)) return omit();
+        if (may_be_omitted_ && context_.warnings()->decide_omission(shard_, true) &&
+            context_.warnings()->add(INCOMPLETE + text))
+            return omit();
         return Error(Code::try_again, text);
     }
+    if (may_be_omitted_ && context_.warnings()->decide_omission(shard_, false)) return omit();
     context_.release_memory(std::exchange(charged_bytes_, 0));
     if (!*page) {
         std::string().swap(page_);

@@ -59,8 +59,7 @@ struct ReadUsage {
     uint64_t samples = 0;  // or log lines, or spans
 };
 
-/// Collects the items of a result into pages. Except for an aggregation, they start small, so that a reader that needs few items
-/// causes little work.
+/// Collects the items of a result into pages. They start small, so that a reader that needs few items causes little work.
 class ItemWriter {
   public:
     /// The references outlive this.
@@ -206,7 +205,6 @@ class ShardStream {
     bool has_pages_ = false;
     bool keeps_charges_ = false;
     bool may_be_omitted_ = false;
-    bool is_omitted_ = false;
 };
 
 template <typename T>

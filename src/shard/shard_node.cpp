@@ -35,6 +35,13 @@ Status check_shard_config(const config::Config& config) {
     return {};
 }
 
+/// Twice what the HTTP workers and the rules of equal nodes can cause, so that queries wait in the scheduler instead of failing.
+size_t served_reads_limit(const config::Config& config) {
+    constexpr uint64_t BACKGROUND_QUERIES = 16;
+    const uint64_t workers = std::max(config.http.workers, uint64_t{2} * std::thread::hardware_concurrency());
+    return std::clamp<uint64_t>(2 * (workers + BACKGROUND_QUERIES) * (config.shards.count + 1), 1'024, 16'384);
+}
+
 std::vector<uint32_t> with_adopted(std::vector<uint32_t> shards) {
     shards.push_back(ADOPTED_SHARD);
     return shards;
@@ -141,7 +148,8 @@ ShardNode::ShardNode(Parts parts,
                      [this](cluster::NodeId to, std::string message) {
                          parts_.links->send(to, cluster::Channel::shard_reads, std::move(message));
                      },
-                 .serve = std::bind_front(&ReadServer::serve, &read_server_)}),
+                 .serve = std::bind_front(&ReadServer::serve, &read_server_),
+                 .served_reads_max = served_reads_limit(parts_.config)}),
       reader_{parts_.clock,
               directory_,
               exchange_,

@@ -31,18 +31,15 @@ TEST_CASE_FIXTURE(SlotFixture,
     CHECK(Ticket(slots, 1, 0).take(until_read, {{}, system_clock()}).ok());
 }
 
-TEST_CASE_FIXTURE(SlotFixture, "the shards of one query share its memory limit") {
-    const Ticket first(slots, 1, 0);
-    const auto budget_of = [&](uint64_t query_id) {
-        return query::Budget(
-            {.memory_bytes_max = 100, .shared_memory_bytes = Ticket(slots, query_id, 1).memory_bytes()},
-            system_clock());
-    };
-    query::Budget running = budget_of(1);
-    CHECK(budget_of(1).charge_memory(90).ok());
-    CHECK(running.charge_memory(90).ok());
-    CHECK(budget_of(1).charge_memory(20).error().code == Code::exhausted);
-    CHECK(budget_of(2).charge_memory(90).ok());
+TEST_CASE_FIXTURE(SlotFixture, "only the first shard of a query holds more than a share of its memory limit") {
+    std::optional<Ticket> first(std::in_place, slots, 1, 0);
+    Ticket second(slots, 1, 1);
+    const uint64_t limit = canceled.limits().memory_bytes_max;
+    CHECK(first->admit_memory(canceled, limit).ok());
+    CHECK(second.admit_memory(canceled, limit / 2).ok());
+    CHECK_FALSE(second.admit_memory(canceled, limit).ok());
+    first.reset();
+    CHECK(second.admit_memory(canceled, limit).ok());
 }
 
 }  // namespace

@@ -12,6 +12,7 @@ namespace {
 
 constexpr auto READ_POLL = std::chrono::milliseconds(20);
 constexpr int64_t READ_PROBE_MS = 1'000;
+constexpr std::string_view READ_OVERLOAD = "a node is serving too many concurrent reads";
 
 /// Every message is its kind, the number of the read, a page count and a payload.
 enum class ReadMessage : uint8_t {
@@ -157,15 +158,25 @@ void ReadExchange::start_job(const JobKey& key, std::string_view request) {
         entry.second->thread.join();
         return true;
     });
-    if (is_stopping_ || jobs_.size() >= parts_.served_reads_max || jobs_.contains(key)) {
-        const Error busy = is_stopping_ ? Error(Code::unavailable, "its node is shutting down")
-                                        : make_error(Code::try_again, "its node is serving {} reads", jobs_.size());
-        lock.unlock();
-        return send(key.first, read_message(ReadMessage::end, key.second, 0, end_payload(busy)));
+    if (!is_stopping_ && jobs_.size() < parts_.served_reads_max && !jobs_.contains(key)) {
+        ReadJob& job = *(jobs_[key] = std::make_shared<ReadJob>());
+        job.request = request;
+        try {
+            job.thread = std::thread([this, key, &job] { run_job(key, job); });
+            return;
+        } catch (const std::system_error&) {  // a limit on threads, such as the cgroup's pids.max
+            jobs_.erase(key);
+        }
     }
-    ReadJob& job = *(jobs_[key] = std::make_shared<ReadJob>());
-    job.request = request;
-    job.thread = std::thread([this, key, &job] { run_job(key, job); });
+    const Error busy = is_stopping_
+                           ? Error(Code::unavailable, "its node is shutting down")
+                           : make_error(Code::try_again, "{} ({}). Retry shortly", READ_OVERLOAD, jobs_.size());
+    lock.unlock();
+    send(key.first, read_message(ReadMessage::end, key.second, 0, end_payload(busy)));
+}
+
+bool ReadExchange::is_overload(const Error& error) {
+    return error.message.starts_with(READ_OVERLOAD);
 }
 
 void ReadExchange::run_job(const JobKey& key, ReadJob& job) {

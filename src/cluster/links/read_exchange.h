@@ -45,6 +45,9 @@ class ReadExchange {
     /// Cancels the reads that it serves, waits for them, and rejects further ones.
     void stop();
 
+    /// The server had no thread for the read.
+    [[nodiscard]] static bool is_overload(const Error& error);
+
     class Read;
 
     static constexpr uint64_t WINDOW_PAGES = 2;
