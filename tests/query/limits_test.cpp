@@ -197,5 +197,32 @@ TEST_CASE("LogQL metric queries charge the labels of their series") {
     CHECK(f.run(R"(sum(count_over_time({app="shop"} | json | v > 5 [1h])))", ONE_STEP, context).ok());
 }
 
+TEST_CASE("the histograms that a query computes count toward its memory limit, and a sum does not keep them") {
+    const auto histogram = std::make_shared<model::Histogram>();
+    histogram->positive_spans = {{0, 100}};
+    histogram->positive_buckets.assign(100, 1);
+    test::MemorySource source;
+    for (int i = 0; i < 50; ++i)
+        source.add({{"__name__", "h"}, {"i", std::to_string(i)}}, 0, histogram);
+    for (int32_t i = 0; i < 50; ++i) {
+        const auto disjoint = std::make_shared<model::Histogram>(*histogram);
+        disjoint->positive_spans = {{100 * i, 100}};
+        source.add({{"__name__", "disjoint"}, {"i", std::to_string(i)}}, 0, disjoint);
+    }
+    Workers alone(0);
+    const auto fits = [&](std::string_view text) {
+        Context context("default", {.memory_bytes_max = 1 << 20}, system_clock());
+        const auto result = promql::Engine(source, alone).run_range(text, {0, 50'000, 1'000}, {}, context);
+        CHECK((result.ok() || result.error().code == Code::exhausted));
+        return result.ok();
+    };
+    CHECK(fits("h"));
+    CHECK(fits("sum(h * 2)"));
+    CHECK_FALSE(fits("h * 2"));
+    CHECK_FALSE(fits("sum(disjoint)"));
+    CHECK_FALSE(fits("count(h + h)"));
+    CHECK_FALSE(fits("count(sum by (i) (h))"));
+}
+
 }  // namespace
 }  // namespace belfry::query

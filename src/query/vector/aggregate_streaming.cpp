@@ -209,7 +209,8 @@ Status accumulate_histograms(const Aggregation& what, Accumulators& acc, size_t 
 }
 
 // Writes the cells that have histograms; a cell with floats too gives nothing.
-void finish_histograms(const Aggregation& what, Accumulators& acc, Table& table, Annotations& annotations) {
+Status finish_histograms(const Aggregation& what, Accumulators& acc, Table& table, Workspace& space) {
+    Annotations& annotations = space.annotations();
     const size_t count = table.grid().count;
     for (auto& [cell, histograms] : acc.histograms) {
         const size_t group = cell / count;
@@ -226,8 +227,12 @@ void finish_histograms(const Aggregation& what, Accumulators& acc, Table& table,
                              what.at);
         if (notes.reconciled) annotations.info("mismatched custom buckets were reconciled during aggregation", what.at);
         if (notes.collision) annotations.warn("conflicting counter resets during histogram aggregation", what.at);
-        if (result) table.cells(group).set(i, std::move(result));
+        if (!result) continue;
+        if (result->memory_bytes() > histograms.estimated_bytes())
+            TRY(space.budget().charge_memory(result->memory_bytes() - histograms.estimated_bytes()));
+        table.cells(group).set(i, std::move(result));
     }
+    return {};
 }
 
 }  // namespace
@@ -263,7 +268,7 @@ Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr row
         for (size_t i = 0; i < grid.count; i++)
             if (const size_t at = group * grid.count + i; acc.counts[at] > 0)
                 table->values(group)[i] = what.counts != nullptr ? sum_of_mean(acc, at) : finish(op, acc, at);
-    if (!acc.histograms.empty()) finish_histograms(what, acc, *table, space.annotations());
+    if (!acc.histograms.empty()) TRY(finish_histograms(what, acc, *table, space));
     if (what.counts != nullptr)
         *what.counts = std::move(acc.counts);
     else

@@ -74,7 +74,8 @@ class Matcher {
           out_index_(space.arena()),
           out_(std::make_unique<Table>(lhs.grid())),
           result_labels_(result_filter()),
-          annotations_(space.annotations()) {}
+          annotations_(space.annotations()),
+          budget_(space.budget()) {}
 
     Result<RowsPtr> run() {
         const LabelFilter filter = matching_labels(matching_);
@@ -172,6 +173,7 @@ class Matcher {
             out_->values(row)[i] = binary_float(what_.op, lhs.value, rhs.value, what_.return_bool);
         } else {
             const Operand result = binary_operands(what_, lhs, rhs, annotations_);
+            if (result.histogram.use_count() == 1) uncharged_bytes_ += result.histogram->memory_bytes();
             if (result.histogram)
                 out_->cells(row).set(i, result.histogram);
             else
@@ -190,7 +192,11 @@ class Matcher {
         for (const uint32_t row : many)
             TRY(match_row(group, row));
         if (fill_many() && !one.empty()) fill_missing(group, many, one);
-        return {};
+        return charge_histograms();
+    }
+
+    Status charge_histograms() {
+        return uncharged_bytes_ == 0 ? Status() : budget_.charge_memory(std::exchange(uncharged_bytes_, 0));
     }
 
     Status match_row(uint32_t group, uint32_t row) {
@@ -220,7 +226,7 @@ class Matcher {
                 return make_error(Code::internal,
                                   "multiple matches for labels: grouping labels must ensure unique matches");
         }
-        return {};
+        return charge_histograms();
     }
 
     // Steps at which the one side stands alone.
@@ -245,6 +251,8 @@ class Matcher {
     std::unique_ptr<Table> out_;
     LabelFilter result_labels_;
     Annotations& annotations_;
+    Budget& budget_;
+    uint64_t uncharged_bytes_ = 0;        // of new histograms
     std::vector<uint8_t> many_anywhere_;  // a step at which the many side is empty cannot fail
     std::vector<uint32_t> owner_;         // of the current group, by step
     std::vector<uint8_t> matched_;        // one-to-one: steps of the current group that have a match

@@ -352,10 +352,7 @@ HistogramPtr mean_of_histograms(std::span<const HistogramPtr> histograms, Histog
         return nullptr;
     }
     notes = builder.notes();
-    if (!builder.overflowed()) {
-        builder.scale(share);
-        return builder.build();
-    }
+    if (!builder.overflowed()) return divided_histogram(*builder.build(), static_cast<double>(histograms.size()));
     HistogramBuilder scaled(*histograms[0], share);
     for (size_t k = 1; k < histograms.size(); k++)
         (void)scaled.add(*histograms[k], share);

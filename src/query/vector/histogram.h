@@ -34,6 +34,10 @@ class HistogramBuilder {
     void merge(const HistogramBuilder& other);
     void scale(double factor);
     [[nodiscard]] bool overflowed() const;
+    [[nodiscard]] size_t memory_bytes() const {
+        return sizeof *this + (positive_.capacity() + negative_.capacity()) * sizeof(Cell) +
+               bounds_.size() * sizeof(double);
+    }
     [[nodiscard]] const HistogramNotes& notes() const { return notes_; }
     [[nodiscard]] double count() const { return count_.value(); }
     void set_hint(model::Histogram::ResetHint hint) { hint_ = hint; }

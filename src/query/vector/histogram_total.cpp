@@ -3,11 +3,15 @@
 namespace belfry::query {
 
 size_t HistogramTotal::add(HistogramPtr histogram) {
-    constexpr size_t PENDING_MAX = 4;
-    const size_t bytes = ++count_ <= PENDING_MAX ? histogram->memory_bytes() : 0;
+    constexpr size_t BUILDER_SIZE_RATIO = 3;
+    const size_t bytes = histogram->memory_bytes();
+    ++count_;
+    // The steps between two samples share a stored histogram.
+    pending_bytes_ += sizeof(HistogramPtr) + bytes / static_cast<size_t>(histogram.use_count());
     pending_.push_back(std::move(histogram));
-    if (count_ > PENDING_MAX) fold();
-    return bytes;
+    if (folded_ || pending_bytes_ > BUILDER_SIZE_RATIO * bytes) fold();
+    const size_t peak_bytes = std::max({peak_bytes_, bytes, folded_ ? folded_->memory_bytes() : pending_bytes_});
+    return peak_bytes - std::exchange(peak_bytes_, peak_bytes);
 }
 
 void HistogramTotal::scale_down() {
@@ -28,17 +32,15 @@ void HistogramTotal::fold() {
 }
 
 void HistogramTotal::merge(HistogramTotal&& later) {
-    if (count_ == 0) {
-        *this = std::move(later);
-    } else if (!later.folded_) {
-        for (HistogramPtr& histogram : later.pending_)
-            add(std::move(histogram));
-    } else {
-        fold();
-        if (factor_ != later.factor_) (factor_ > later.factor_ ? *this : later).scale_down();
-        folded_->merge(*later.folded_);
-        count_ += later.count_;
-    }
+    count_ += later.count_;
+    peak_bytes_ += later.peak_bytes_;
+    std::ranges::move(later.pending_, std::back_inserter(pending_));
+    if (!later.folded_) return;
+    if (factor_ != later.factor_) (factor_ > later.factor_ ? *this : later).scale_down();
+    if (folded_)
+        folded_->merge(*std::exchange(later.folded_, nullptr));
+    else
+        folded_ = std::move(later.folded_);
 }
 
 HistogramPtr HistogramTotal::finish(bool as_mean, HistogramNotes& notes) {
@@ -46,8 +48,8 @@ HistogramPtr HistogramTotal::finish(bool as_mean, HistogramNotes& notes) {
     const std::unique_ptr<HistogramBuilder> total = std::move(folded_);
     notes = total->notes().incompatible ? HistogramNotes{.incompatible = true} : total->notes();
     if (notes.incompatible) return nullptr;
-    total->scale(1 / factor_ / static_cast<double>(as_mean ? count_ : 1));
-    return total->build();
+    const double divisor = factor_ * static_cast<double>(as_mean ? count_ : 1);
+    return divisor == 1 ? total->build() : divided_histogram(*total->build(), divisor);
 }
 
 }  // namespace belfry::query

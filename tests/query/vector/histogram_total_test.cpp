@@ -28,7 +28,7 @@ TEST_CASE("a running total of histograms equals that of their list, wherever it 
             (i < split ? first : later).add(all[i]);
         }
         first.merge(std::move(later));
-        CHECK(std::ranges::count_if(all, [](const HistogramPtr& one) { return one.use_count() > 1; }) <= 4);
+        CHECK(std::ranges::count_if(all, [](const HistogramPtr& one) { return one.use_count() > 1; }) <= 12);
         HistogramNotes notes;
         const HistogramPtr expected = as_mean ? mean_of_histograms(all, notes) : sum_of_histograms(all, notes);
         CHECK(equal_histograms(*first.finish(as_mean, notes), *expected));
@@ -45,6 +45,24 @@ TEST_CASE("a running mean of histograms does not overflow") {
     small.merge(std::move(large));
     HistogramNotes notes;
     CHECK(small.finish(true, notes)->count == doctest::Approx(5e307));
+}
+
+TEST_CASE("the mean of equal histograms is exact") {
+    const std::vector<HistogramPtr> all(49, one_bucket_histogram(0, 1));
+    HistogramTotal total;
+    for (const HistogramPtr& one : all)
+        total.add(one);
+    HistogramNotes notes;
+    CHECK(total.finish(true, notes)->count == 1);
+    CHECK(mean_of_histograms(all, notes)->count == 1);
+}
+
+TEST_CASE("a running total of histograms reports the growth of its buckets") {
+    HistogramTotal total;
+    size_t bytes = 0;
+    for (int32_t index = 0; index < 1'000; ++index)
+        bytes += total.add(one_bucket_histogram(index, 1));
+    CHECK(bytes > 1'000 * sizeof(double));
 }
 
 }  // namespace
