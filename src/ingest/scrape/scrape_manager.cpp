@@ -348,12 +348,16 @@ void ScrapeManager::run_worker(std::list<std::thread>::iterator self) {
         const Job job = std::move(work_.front());
         work_.pop_front();
         lock.unlock();
+        bool is_done = true;
         if (job.end_series)
-            scraper_->end_series(*job.target, job.time_ms);
+            is_done = scraper_->end_series(*job.target, job.time_ms);
         else if (!parts_.may_scrape || parts_.may_scrape())
             scraper_->scrape(*job.target, job.time_ms);
         job.target->busy = false;
         lock.lock();
+        if (!is_done)
+            leaving_.push_back(
+                {parts_.clock.now_ms() + std::min(PATIENCE_MS, job.target->plan.interval_ms), job.target});
     }
     finished_.splice(finished_.end(), workers_, self);
     threads_now.set(static_cast<double>(workers_.size()));

@@ -31,6 +31,14 @@ int64_t created_ms(double seconds) {
     return std::isfinite(seconds) && seconds > 0 && seconds < 1e11 ? std::llround(seconds * 1000) : 0;
 }
 
+/// After a failed write. Beyond PromQL's default lookback, the series are stale without markers.
+bool keep_markers(Target& target, int64_t now_ms) {
+    constexpr int64_t RETRY_MS_MAX = 300'000;
+    const bool keeps = now_ms - target.stored_ms <= RETRY_MS_MAX;
+    if (keeps) target.cache.revert_end();
+    return keeps;
+}
+
 }  // namespace
 
 std::shared_ptr<const model::MetricMetadata> MetadataPool::share(model::MetricMetadata metadata) {
@@ -126,6 +134,11 @@ class Scraper::Session {
             if (!before.contains(m.get())) batch.metadata.push_back(*m);
         const std::lock_guard lock(target_.mutex);
         target_.metadata = std::make_shared<const MetadataList>(std::move(metadata_));
+    }
+    /// After a failed write, so that the next scrape writes the new metadata.
+    void revert_metadata() {
+        const std::lock_guard lock(target_.mutex);
+        target_.metadata = old_metadata_;
     }
 
   private:
@@ -391,10 +404,12 @@ void Scraper::take(Target& target, int64_t time_ms, int64_t start_ns, const Resu
     const std::string sender = target.plan.server.authority();
     const Result<WriteOutcome> written =
         write(session.batch, std::min(parts_.patience_ms, target.plan.interval_ms / 2));
-    if (!error) target.cache.forget();
+    if (written.ok()) target.stored_ms = time_ms;
+    const bool owes_markers = !written.ok() && keep_markers(target, time_ms);
+    if (!error && !owes_markers) target.cache.forget();
     std::string shown = error ? error->message : "";
     if (!written.ok()) {
-        // The next scrape writes the series' new values; markers that were lost with this one are not repeated.
+        session.revert_metadata();
         parts_.stats.refused(refusal_reason(written.error()), session.batch.samples.size(), written.error().message,
                              sender);
         shown = "scraped, but not stored: " + written.error().message;
@@ -431,7 +446,7 @@ Result<WriteOutcome> Scraper::write(const WireBatch& batch, int64_t patience_ms)
     }
 }
 
-void Scraper::end_series(Target& target, int64_t time_ms) {
+bool Scraper::end_series(Target& target, int64_t time_ms) {
     Session session(target, metadata_, time_ms);
     session.fail();
     const double ended = model::stale_nan();
@@ -439,9 +454,10 @@ void Scraper::end_series(Target& target, int64_t time_ms) {
          {"up", "scrape_duration_seconds", "scrape_samples_scraped", "scrape_samples_post_metric_relabeling",
           "scrape_series_added", "scrape_timeout_seconds", "scrape_sample_limit", "scrape_body_size_bytes"})
         session.report(name, ended);
-    if (const Result<WriteOutcome> written = parts_.sink(session.batch); !written.ok())
-        parts_.stats.refused(refusal_reason(written.error()), session.batch.samples.size(), written.error().message,
-                             "");
+    const Result<WriteOutcome> written = parts_.sink(session.batch);
+    if (written.ok()) return true;
+    parts_.stats.refused(refusal_reason(written.error()), session.batch.samples.size(), written.error().message, "");
+    return !keep_markers(target, parts_.clock.now_ms());
 }
 
 }  // namespace belfry::ingest::scrape

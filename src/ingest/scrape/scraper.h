@@ -30,8 +30,8 @@ class Scraper {
     void scrape(Target& target, int64_t time_ms);
     /// Reads an answer as if the target had given it; what `scrape` does behind the request. Public for tests.
     void take(Target& target, int64_t time_ms, int64_t start_ns, const Result<http::FetchResponse>& answer);
-    /// Marks every series of a target that is gone.
-    void end_series(Target& target, int64_t time_ms);
+    /// Marks every series of a target that is gone. False if the write has failed and should be retried.
+    bool end_series(Target& target, int64_t time_ms);
 
     /// One exchange with a server as a job wants it; follows redirects. Used by HTTP discovery, too.
     [[nodiscard]] static Result<http::FetchResponse> ask(Clock& clock,

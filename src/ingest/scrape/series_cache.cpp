@@ -4,6 +4,7 @@ namespace belfry::ingest::scrape {
 
 void SeriesCache::begin() {
     round_++;
+    ended_.clear();
     last_ = NONE;
     seen_ = 0;
 }
@@ -88,7 +89,7 @@ void SeriesCache::end(const std::function<void(std::string_view)>& ended) {
         if (!series.live || series.round == round_) continue;
         series.live = false;
         live_--;
-        ended(texts_[series.text].text);
+        ended(texts_[ended_.emplace_back(series.text)].text);
     }
 }
 
@@ -96,9 +97,16 @@ void SeriesCache::end_all(const std::function<void(std::string_view)>& ended) {
     for (Series& series : series_) {
         const bool alive = series.round == round_ ? series.before : series.live;
         series.live = false;
-        if (alive) ended(texts_[series.text].text);
+        if (alive) ended(texts_[ended_.emplace_back(series.text)].text);
     }
     live_ = 0;
+}
+
+void SeriesCache::revert_end() {
+    for (const uint32_t text : ended_)
+        series_[texts_[text].series].live = true;
+    live_ += ended_.size();
+    ended_.clear();
 }
 
 void SeriesCache::forget() {

@@ -40,6 +40,8 @@ class SeriesCache {
     void end(const std::function<void(std::string_view text)>& ended);
     /// As `end` of a round in which nothing was seen: gives all that were alive before it.
     void end_all(const std::function<void(std::string_view text)>& ended);
+    /// Reverts this round's `end` or `end_all`, so that the next one gives those series again. Before `forget`.
+    void revert_end();
     /// Forgets what has been away for long; texts given before are no longer valid.
     void forget();
 
@@ -70,6 +72,7 @@ class SeriesCache {
 
     std::vector<Text> texts_;
     std::vector<Series> series_;
+    std::vector<uint32_t> ended_;  // the texts given in this round
     FlatTable by_text_;
     FlatTable by_labels_;
     std::deque<std::string> blocks_;  // texts never move

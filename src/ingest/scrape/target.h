@@ -55,6 +55,7 @@ struct Target {
 
     // of whoever is busy with it
     SeriesCache cache;
+    int64_t stored_ms = 0;       // the time of the last scrape that was stored
     int64_t clock_ahead_ms = 0;  // of ours, as far as start times ahead of a scrape have shown
     std::unique_ptr<http::FetchConnection> connection;
 

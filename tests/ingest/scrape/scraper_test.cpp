@@ -249,3 +249,33 @@ TEST_CASE("a sink that takes nothing shows on the target") {
     bench.take_text("a 1\n");
     CHECK(bench.target.state_now().last_error == "scraped, but not stored: the log is full");
 }
+
+TEST_CASE("staleness markers and metadata are repeated after a failed write") {
+    Bench bench;
+    const auto during_outage = [&](const auto& work) {
+        bench.recorder.error = make_error(Code::exhausted, "the log is full");
+        work();
+        work();
+        bench.recorder.error.reset();
+    };
+    bench.take_text("a 1\nb 2\n");
+    during_outage([&] { bench.take_text("# HELP b Things.\nb 2\n"); });
+    bench.take_text("# HELP b Things.\nb 2\n");
+    CHECK(bench.report("a") == "stale");
+    CHECK(bench.recorder.metadata.size() == 1);
+
+    const Error refused(Code::unavailable, "connection refused");
+    during_outage([&] { bench.take(refused); });
+    bench.take(refused);
+    CHECK(bench.report("b") == "stale");
+    CHECK(bench.report("a").empty());
+
+    bench.take_text("c 3\n");
+    during_outage([&] { CHECK_FALSE(bench.scraper.end_series(bench.target, bench.clock.now_ms())); });
+    bench.recorder.rows.clear();
+    CHECK(bench.scraper.end_series(bench.target, bench.clock.now_ms()));
+    CHECK(bench.report("c") == "stale");
+
+    bench.clock.advance_ms(300'000);
+    during_outage([&] { CHECK(bench.scraper.end_series(bench.target, bench.clock.now_ms())); });
+}
