@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <ctime>
 #include <utility>
 
 namespace belfry::capture {
@@ -22,10 +21,10 @@ table::Cell counter_cell(uint64_t value) {
     return static_cast<int64_t>(value);
 }
 
-int64_t time_since_boot_ns() {
-    timespec now{};
-    ::clock_gettime(CLOCK_BOOTTIME, &now);
-    return now.tv_sec * 1'000'000'000 + now.tv_nsec;
+/// Unlike the monotonic clock, it includes suspensions, as the start times of processes do.
+int64_t time_since_boot_ns(const HostPaths& paths) {
+    const std::string uptime = ingest::host::read_small_file(paths.proc + "/uptime");
+    return static_cast<int64_t>(parse_double(uptime.substr(0, uptime.find(' '))).value_or(0) * 1e9);
 }
 
 }  // namespace
@@ -35,7 +34,7 @@ ProcessSampler::ProcessSampler(const Clock& clock, table::RowSink& sink, Process
       sink_(sink),
       registry_(registry),
       paths_(registry.options().paths),
-      cpu_(sink, time_since_boot_ns()) {}
+      cpu_(sink, time_since_boot_ns(paths_)) {}
 
 void ProcessSampler::on_event(const ProcessEvent& event) {
     if (event.kind == ProcessEvent::Kind::exit) cpu_.observe_exit(event.upid, event.cpu_ns, event.time_ns);
@@ -57,7 +56,7 @@ void ProcessSampler::sample() {
         if (process.network_namespace != 0 && namespaces.insert(process.network_namespace).second)
             sample_network(process, now_ns);
     }
-    cpu_.flush(now_ns, time_since_boot_ns());
+    cpu_.flush(now_ns, time_since_boot_ns(paths_));
     sample_host_cpu(now_ns);
 }
 
