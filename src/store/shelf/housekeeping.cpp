@@ -29,6 +29,11 @@ void Housekeeping::attempt(std::string_view work, const std::function<Status()>&
     failing_.set(static_cast<double>(pauses_.size()));
 }
 
+void Housekeeping::clear_error(std::string_view work) {
+    const std::lock_guard lock(mutex_);
+    if (pauses_.erase(std::string(work)) > 0) failing_.set(static_cast<double>(pauses_.size()));
+}
+
 void Housekeeping::show(std::string work, double done_ratio) {
     const std::lock_guard lock(mutex_);
     work_ = std::move(work);

@@ -24,6 +24,8 @@ class Housekeeping {
 
     /// Runs it unless it pauses. An error that is the first goes to `first_error`, too.
     void attempt(std::string_view work, const std::function<Status()>& run, Status& first_error);
+    /// The work has succeeded outside `attempt`.
+    void clear_error(std::string_view work);
     /// No further attempt begins.
     void stop() { stopped_.store(true, std::memory_order_relaxed); }
     [[nodiscard]] bool stopped() const { return stopped_.load(std::memory_order_relaxed); }

@@ -306,6 +306,7 @@ Status Lifecycle<Api, View, Head>::flush() {
         frozen_bytes_ = 0;
     }
     last_flush_ms_ = clock_.monotonic_ms();
+    housekeeping_.clear_error("seal");
     return {};
 }
 

@@ -288,6 +288,22 @@ TEST_CASE("a disk that is full for a while makes pauses grow, is told, and costs
         CHECK(store->store_status().troubles.empty());
         CHECK(store->covered_offset() == store->applied_offset());
         subject->check(*store);
+
+        full = true;
+        for (int second = 0; second < 300; ++second) {
+            (void)store->maintain();
+            subject->write(clock.now_ms());
+            subject->replay(*store);
+            clock.advance_ms(1'000);
+        }
+        const auto has_flush_error = [&] {
+            return std::ranges::any_of(store->store_status().troubles,
+                                       [](const auto& one) { return one.work == "seal"; });
+        };
+        REQUIRE(has_flush_error());
+        full = false;
+        CHECK(store->seal().ok());  // as a checkpoint or a backup does, during the backoff
+        CHECK_FALSE(has_flush_error());
     });
 }
 
