@@ -92,13 +92,7 @@ function inCode(before: string, script: string, schema: Schema): Suggestion[] {
   if (before.endsWith('.')) return [...columnsIn(script, schema), ...plain(METHODS, 'method')];
   if (/DataFrame\(([^()]|\([^()]*\))*,\s*$/.test(before))
     return plain(['start_time=', 'end_time=', 'select=']);
-  return plain([
-    ...KEYWORDS,
-    'px',
-    'pxviews',
-    'pxtrace',
-    ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm),
-  ]);
+  return plain([...KEYWORDS, 'px', ...captures(script, /^ *(?:def +)?(\w+) *[=(]/gm)]);
 }
 
 /** What can replace the text between `from` and the cursor. Null in a comment or a number. */
