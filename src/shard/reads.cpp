@@ -238,8 +238,8 @@ Result<bool> ShardStream::load_page() {
         // The shard itself is healthy, so it must not be omitted.
         if (query::is_pool_exhausted(page.error()) || ReadExchange::is_overload(page.error())) return page.take_error();
         const std::string text = fmt::format("shard {} is unavailable: {}", shard_name(shard_), page.error().message);
-        if (may_be_omitted_ && context_.warnings()->decide_omission(shard_, true) &&
-            context_.warnings()->add(INCOMPLETE + text))
+        if (may_be_omitted_ && context_.warnings()->add(INCOMPLETE + text) &&
+            context_.warnings()->decide_omission(shard_, true))
             return omit();
         return Error(Code::try_again, text);
     }
