@@ -105,6 +105,14 @@ async function sharedView({ browser, server }) {
   await a.keyboard.press('Escape');
   await a.getByRole('link', { name: 'Alarm on this' }).click();
   const condition = a.getByLabel('Query', { exact: true });
+  await condition.evaluate(async (field) => {
+    // Two edits within one frame
+    for (const text of ['sum', 'sum(']) {
+      field.value = text;
+      field.dispatchEvent(new Event('input', { bubbles: true }));
+      await Promise.resolve();
+    }
+  });
   await condition.fill('sum(count_ov');
   await a.getByRole('option', { name: 'count_over_time(' }).click();
   assert.equal(await condition.inputValue(), 'sum(count_over_time(');

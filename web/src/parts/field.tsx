@@ -2,7 +2,7 @@
 // saved: it would save another value than it shows.
 import { createContext } from 'preact';
 import { signal, type Signal } from '@preact/signals';
-import { useContext, useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { plainNumber } from '../lib/alarm_words.ts';
 import { durationText, parseDuration, parseNumber } from '../lib/timespec.ts';
 
@@ -75,7 +75,7 @@ export function NumberInput({
   };
   const { wrong } = read(text);
   useWrong(wrong);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (read(text).n !== value) setText(written);
   }, [value, format?.id]);
   return (
@@ -122,7 +122,7 @@ export function Duration({
         ? `${label}: enter a number and a unit, such as 90s, 5m or 1h30m.`
         : `${label}: enter a duration.`;
   useWrong(wrong);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (read(text) !== ms) setText(ms ? durationText(ms) : '');
   }, [ms]);
   return (

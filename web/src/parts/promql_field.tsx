@@ -1,5 +1,5 @@
 // A field for a query: a plain textarea until it has the focus, then the editor with completion in the same place.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { labelNames, labelValues } from '../api/prom.ts';
 import type { Editor } from '../lib/editor_types.ts';
 import { tokenize } from '../lib/parse/promql.ts';
@@ -72,7 +72,7 @@ export function PromqlField({
     setDraft(t);
     latest.current.onInput(t);
   };
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (text !== latest.current.draft) {
       setDraft(text);
       editor.current?.set(text);

@@ -1,5 +1,5 @@
 // The arguments of a script as a form, with suggestions for services, pods, namespaces and nodes.
-import { useEffect, useId, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useState } from 'preact/hooks';
 import type { Schema } from '../lib/pxl/language.ts';
 import type { Arguments, Variable } from '../lib/pxl/vis.ts';
 import { useAsk } from '../state/live.ts';
@@ -75,7 +75,7 @@ function Argument({
   const id = useId(),
     // A refresh renders the form again, and must not reset what is being typed.
     [draft, setDraft] = useState(value);
-  useEffect(() => setDraft(value), [value]);
+  useLayoutEffect(() => setDraft(value), [value]);
   return (
     <label class="field" for={id} title={v.description}>
       {v.name}

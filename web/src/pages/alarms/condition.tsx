@@ -1,5 +1,5 @@
 // The condition: in words, as Monasca's text, or as a query with its limit apart.
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Draft, Part } from '../../api/definitions.ts';
 import { newPart, OPS, partsText } from '../../lib/alarm_words.ts';
 import { hasOpenBracket, joinCondition, splitCondition } from '../../lib/parse/condition.ts';
@@ -182,7 +182,8 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
     [held, setHeld] = useState(c ?? { query: d.expression, op: '>', threshold: 0 }),
     typing = d.expression === joinCondition(held) && hasOpenBracket(held.query),
     apart = !whole && (c || typing || !d.expression.trim());
-  useEffect(() => {
+  // A deferred effect could run after the next edit, and undo it.
+  useLayoutEffect(() => {
     if (c) setHeld(c);
     else if (d.expression.trim() && !whole && !typing) setWhole(true);
   }, [d.expression]);

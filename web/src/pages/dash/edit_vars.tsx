@@ -1,5 +1,5 @@
 // The drawers of the whole dashboard: its name and time, its variables, its JSON, its older versions.
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { dashboardVersion, dashboardVersions } from '../../api/dashboards.ts';
 import { messageOf } from '../../api/http.ts';
 import { readDashboard, readVariable, writeDashboard } from '../../lib/dash/model.ts';
@@ -329,7 +329,7 @@ function One({
     re = compileRegex(v.regex),
     options = r?.options[v.name] ?? [],
     fault = r?.faults[v.name];
-  useEffect(() => setQuery(v.query), [v.query]);
+  useLayoutEffect(() => setQuery(v.query), [v.query]);
   const list = v.type === 'query' || v.type === 'custom',
     self = namesIn(v.query).includes(v.name),
     odd = v.type === 'query' && query.trim() !== '' && !parseAsk(query);

@@ -1,6 +1,6 @@
 // Labelled fields of the drawers; a number field keeps what is typed until it is a number.
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { parseNumber } from '../../lib/timespec.ts';
 
 export const Field = ({
@@ -111,7 +111,7 @@ export function NumberField({
   whole?: boolean;
 }) {
   const [draft, setDraft] = useState(value === null ? '' : String(value));
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (parseNumber(draft) !== value) setDraft(value === null ? '' : String(value));
   }, [value]);
   const bad = draft.trim() !== '' && parseNumber(draft) == null;

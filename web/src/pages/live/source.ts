@@ -1,5 +1,5 @@
 // The script that the page runs: a stored one, or the user's edit of it. An edit is kept in the URL if it fits.
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { getScript, type Script } from '../../api/pxl.ts';
 import { parseVis, type Source } from '../../lib/pxl/vis.ts';
 import { formatQuery } from '../../lib/query_string.ts';
@@ -76,7 +76,7 @@ export function useSource(name: string): SourceState {
   const applied = useMemo(() => textsOf(source), [source]),
     draft = { ...applied, ...typed };
   // Back and Forward replace the text in the editor.
-  useEffect(() => setTyped({}), [script, vis]);
+  useLayoutEffect(() => setTyped({}), [script, vis]);
 
   const apply = (): Source | Error => {
     const layout = parseVis(draft.vis);

@@ -1,5 +1,5 @@
 // The query, what is known of its metric, what it cost, and what can be done with it.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { format } from '../../api/prom.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import { fmt, plural } from '../../lib/units.ts';
@@ -29,7 +29,7 @@ export function QueryBox({
     field = useRef<FieldHandle | null>(null),
     latest = useRef(draft);
   latest.current = draft;
-  useEffect(() => setDraft(text), [text]);
+  useLayoutEffect(() => setDraft(text), [text]);
   const run = (): void => onRun(latest.current);
   useKeys({ editor: () => field.current?.focus(), run });
 
