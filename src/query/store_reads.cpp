@@ -17,9 +17,7 @@ store::ReadContext read_context(Context& context) {
     store::ReadContext out;
     out.charge_memory = [&context](uint64_t bytes) { return context.charge_memory(bytes); };
     out.release_memory = [&context](uint64_t bytes) { context.release_memory(bytes); };
-    const BudgetLimits& limits = context.limits();
-    if (limits.memory_bytes_max != 0) out.memory_bytes_max = limits.memory_bytes_max;
-    if (limits.all_memory) out.memory_bytes_max = std::min(out.memory_bytes_max, limits.all_memory->bytes_max());
+    out.memory_bytes_max = context.limits().usable_memory_bytes();
     if (!context.warnings()) return out;
     out.on_damage = [warnings = context.warnings()](const store::Damage& damage) -> Status {
         const bool is_lost = damage.effect == store::Damage::Effect::lost;

@@ -222,6 +222,13 @@ TEST_CASE("the histograms that a query computes count toward its memory limit, a
     CHECK_FALSE(fits("sum(disjoint)"));
     CHECK_FALSE(fits("count(h + h)"));
     CHECK_FALSE(fits("count(sum by (i) (h))"));
+
+    // Each term takes half of the limit, and frees it.
+    for (const std::string term : {R"(count(h{i=~"."} + h{i=~"."}))", R"(count(sum by (i) (h{i=~"."})))",
+                                   R"(count(h{i=~"."} * 2 and h{i=~"."}))"}) {
+        CAPTURE(term);
+        CHECK(fits(fmt::format("{0} + {0} + {0} + {0}", term)));
+    }
 }
 
 }  // namespace

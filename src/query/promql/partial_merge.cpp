@@ -8,7 +8,7 @@ PartialMerge::PartialMerge(query::Workspace& space, query::AggregateOp op, const
     : space_(space), op_(op), grid_(grid), groups_(space.arena()) {}
 
 PartialMerge::~PartialMerge() {
-    space_.budget().release_memory(charged_bytes_);
+    space_.budget().release_memory(charged_bytes_ + histogram_bytes_);
 }
 
 Status PartialMerge::add(PartialRow&& row) {
@@ -31,12 +31,13 @@ Status PartialMerge::add(PartialRow&& row) {
         needs_aggregation_ = true;
         added.head.labels = groups_.labels(number);
     }
-    uint64_t kept_bytes = row.labels.bytes().size();  // they pass to the table
+    uint64_t histogram_bytes = 0;
     for (const query::HistogramPtr& histogram : row.histograms)
-        kept_bytes += histogram ? histogram->memory_bytes() : 0;
+        histogram_bytes += histogram ? histogram->memory_bytes() : 0;
     const uint64_t bytes =
         sizeof(Merged) + (grid_.count + added.lost.size()) * sizeof(double) + row.counts.size() * sizeof(uint32_t);
-    TRY(space_.budget().charge_memory(kept_bytes + bytes));
+    TRY(space_.budget().charge_memory(row.labels.bytes().size() + histogram_bytes + bytes));
+    histogram_bytes_ += histogram_bytes;
     charged_bytes_ += bytes;
     row.labels = {};
     added.cells = std::move(row);
@@ -44,7 +45,7 @@ Status PartialMerge::add(PartialRow&& row) {
     return {};
 }
 
-Result<bool> PartialMerge::merge_histograms(PartialRow& into, const PartialRow& row) const {
+Result<bool> PartialMerge::merge_histograms(PartialRow& into, const PartialRow& row) {
     if (into.histograms.empty() || row.histograms.empty()) return into.histograms.size() == row.histograms.size();
     std::vector<query::HistogramPtr> sums = into.histograms;
     uint64_t added_bytes = 0;
@@ -59,6 +60,7 @@ Result<bool> PartialMerge::merge_histograms(PartialRow& into, const PartialRow& 
         added_bytes += std::max(sums[i]->memory_bytes(), bytes) - bytes;
     }
     TRY(space_.budget().charge_memory(added_bytes));
+    histogram_bytes_ += added_bytes;
     into.histograms = std::move(sums);
     return true;
 }
@@ -93,6 +95,7 @@ Result<query::RowsPtr> PartialMerge::take_table() {
     std::ranges::transform(rows_, std::back_inserter(heads), &Merged::head);
     auto table = std::make_unique<query::Table>(grid_);
     table->assign(std::move(heads));
+    table->own_histogram_charge(space_.budget(), std::exchange(histogram_bytes_, 0));
     for (size_t index = 0; index < rows_.size(); ++index) {
         Merged row = std::move(rows_[index]);
         for (size_t i = 0; i < row.lost.size(); ++i) {

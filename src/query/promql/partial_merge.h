@@ -27,7 +27,7 @@ class PartialMerge {
         std::vector<double> lost;  // the rounding errors of sums
     };
     /// False, without a change, if the sum needs an annotation.
-    [[nodiscard]] Result<bool> merge_histograms(PartialRow& into, const PartialRow& row) const;
+    [[nodiscard]] Result<bool> merge_histograms(PartialRow& into, const PartialRow& row);
     void merge(Merged& into, const PartialRow& row) const;
 
     query::Workspace& space_;
@@ -37,6 +37,7 @@ class PartialMerge {
     std::vector<size_t> row_of_group_;
     std::vector<Merged> rows_;
     uint64_t charged_bytes_ = 0;
+    uint64_t histogram_bytes_ = 0;  // also charged; they pass to the table
     bool needs_aggregation_ = false;
 };
 

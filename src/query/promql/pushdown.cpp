@@ -91,9 +91,10 @@ Result<std::unique_ptr<Table>> aggregate_partition(Exec& exec, const Expr& expr,
     const Grid& grid = exec.setup().query_grid;
     const auto* node = try_as<Aggregate>(expr);
     if (node == nullptr || node->op != AggregateOp::avg) return exec.table(expr, grid);
-    const query::Aggregation what{.op = node->op, .by = {node->grouping, node->without}, .counts = &counts};
-    RowsPtr rows = TRY(query::aggregate(exec, what, TRY(exec.vector(*node->expr, grid))));
-    std::unique_ptr<Table> sums(static_cast<Table*>(rows.release()));
+    const query::Aggregation what{.op = node->op, .by = {node->grouping, node->without}};
+    query::CountedTable result = TRY(query::sums_for_mean(exec, what, TRY(exec.vector(*node->expr, grid))));
+    std::unique_ptr<Table> sums = std::move(result.table);
+    counts = std::move(result.counts);
     const auto is_too_large = [](double sum) { return std::isfinite(sum) && std::fabs(sum) > SUM_MAX; };
     for (size_t row = 0; row < sums->count(); ++row)
         if (!sums->histograms(row).empty() ||

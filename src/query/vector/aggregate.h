@@ -16,10 +16,14 @@ struct Aggregation {
     GroupBy by;
     TextSpan at;        // of what is aggregated, for annotations
     TextSpan param_at;  // of the parameter
-    /// If set, `avg` stores the number of floats behind each cell here, row by row, and returns their sums, with its empty rows.
-    /// A sum of finite values that overflows is the largest double.
-    std::vector<uint32_t>* counts = nullptr;
 };
+
+struct CountedTable {
+    std::unique_ptr<Table> table;
+    std::vector<uint32_t> counts;  // of the floats behind each cell, row by row
+};
+/// `avg` before its division, with its empty rows. A sum of finite values that overflows is the largest double.
+[[nodiscard]] Result<CountedTable> sums_for_mean(Workspace& space, const Aggregation& what, RowsPtr rows);
 
 /// sum, avg, min, max, count, group, stddev, stdvar: one accumulator a group and step, rows read once and forgotten.
 [[nodiscard]] Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr rows);

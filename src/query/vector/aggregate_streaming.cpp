@@ -227,17 +227,18 @@ Status finish_histograms(const Aggregation& what, Accumulators& acc, Table& tabl
                              what.at);
         if (notes.reconciled) annotations.info("mismatched custom buckets were reconciled during aggregation", what.at);
         if (notes.collision) annotations.warn("conflicting counter resets during histogram aggregation", what.at);
+        space.budget().release_memory(histograms.estimated_bytes());
         if (!result) continue;
-        if (result->memory_bytes() > histograms.estimated_bytes())
-            TRY(space.budget().charge_memory(result->memory_bytes() - histograms.estimated_bytes()));
+        TRY(space.budget().charge_memory(result->memory_bytes()));
+        table.own_histogram_charge(space.budget(), result->memory_bytes());
         table.cells(group).set(i, std::move(result));
     }
     return {};
 }
 
-}  // namespace
-
-Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr rows) {
+// With its empty rows. `finish_cell` gives the value of a cell that has floats.
+template <typename Finish>
+Result<CountedTable> aggregate_cells(Workspace& space, const Aggregation& what, RowsPtr rows, Finish finish_cell) {
     const Grid grid = rows->grid();
     const Grouping grouping = TRY(group_rows(space, what.by, rows->heads()));
     const size_t cells = grouping.heads.size() * grid.count;
@@ -267,13 +268,22 @@ Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr row
     for (size_t group = 0; group < grouping.heads.size(); group++)
         for (size_t i = 0; i < grid.count; i++)
             if (const size_t at = group * grid.count + i; acc.counts[at] > 0)
-                table->values(group)[i] = what.counts != nullptr ? sum_of_mean(acc, at) : finish(op, acc, at);
+                table->values(group)[i] = finish_cell(acc, at);
     if (!acc.histograms.empty()) TRY(finish_histograms(what, acc, *table, space));
-    if (what.counts != nullptr)
-        *what.counts = std::move(acc.counts);
-    else
-        table->drop_empty_rows();
-    return RowsPtr(std::move(table));
+    return CountedTable{std::move(table), std::move(acc.counts)};
+}
+
+}  // namespace
+
+Result<RowsPtr> aggregate(Workspace& space, const Aggregation& what, RowsPtr rows) {
+    const auto finish_cell = [op = what.op](const Accumulators& acc, size_t at) { return finish(op, acc, at); };
+    CountedTable result = TRY(aggregate_cells(space, what, std::move(rows), finish_cell));
+    result.table->drop_empty_rows();
+    return RowsPtr(std::move(result.table));
+}
+
+Result<CountedTable> sums_for_mean(Workspace& space, const Aggregation& what, RowsPtr rows) {
+    return aggregate_cells(space, what, std::move(rows), sum_of_mean);
 }
 
 }  // namespace belfry::query

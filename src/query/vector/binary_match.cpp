@@ -196,7 +196,10 @@ class Matcher {
     }
 
     Status charge_histograms() {
-        return uncharged_bytes_ == 0 ? Status() : budget_.charge_memory(std::exchange(uncharged_bytes_, 0));
+        if (uncharged_bytes_ == 0) return {};
+        TRY(budget_.charge_memory(uncharged_bytes_));
+        out_->own_histogram_charge(budget_, std::exchange(uncharged_bytes_, 0));
+        return {};
     }
 
     Status match_row(uint32_t group, uint32_t row) {

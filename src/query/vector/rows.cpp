@@ -24,7 +24,23 @@ class RepeatRows : public Rows {
     std::unique_ptr<Table> once_;
 };
 
+// A histogram with another owner is a stored one, which counts as a sample, or belongs to another table.
+uint64_t unshared_bytes(std::span<const HistogramPtr> histograms) {
+    uint64_t bytes = 0;
+    for (const HistogramPtr& histogram : histograms)
+        if (histogram.use_count() == 1) bytes += histogram->memory_bytes();
+    return bytes;
+}
+
 }  // namespace
+
+Table::~Table() {
+    if (histogram_bytes_ == 0) return;
+    uint64_t freed_bytes = 0;
+    for (const std::vector<HistogramPtr>& row : histograms_)
+        freed_bytes += unshared_bytes(row);
+    budget_->release_memory(std::min(freed_bytes, histogram_bytes_));
+}
 
 size_t Table::add(Head head) {
     heads_.push_back(head);
@@ -139,13 +155,15 @@ Result<std::unique_ptr<Table>> materialise(Workspace& space, RowsPtr rows) {
     // More parts than threads: rows differ in cost, and the result does not depend on the split.
     const size_t parts =
         parts_for(*rows, space.workers()) == 1 ? 1 : std::min(rows->count(), space.workers().width() * 4);
+    std::atomic<uint64_t> histogram_bytes{0};
     TRY(for_each_row(space, *rows, parts, [&](Reader& reader, size_t row, size_t) -> Status {
         TRY(rows->read(row, reader, table->cells(row)));
-        uint64_t bytes = 0;
-        for (const HistogramPtr& histogram : table->histograms(row))
-            if (histogram.use_count() == 1) bytes += histogram->memory_bytes();  // stored ones count as samples
-        return bytes == 0 ? Status() : reader.budget.charge_memory(bytes);
+        const uint64_t bytes = unshared_bytes(table->histograms(row));
+        if (bytes == 0) return {};
+        histogram_bytes += bytes;
+        return reader.budget.charge_memory(bytes);
     }));
+    table->own_histogram_charge(space.budget(), histogram_bytes);
     table->drop_empty_rows();
     return table;
 }

@@ -99,6 +99,14 @@ using RowsPtr = std::unique_ptr<Rows>;
 class Table : public Rows {
   public:
     explicit Table(const Grid& grid) : Rows(grid) {}
+    ~Table() override;
+
+    /// Takes over a charge for the histograms in the table. The destructor releases it for those that it frees.
+    /// `budget` outlives this.
+    void own_histogram_charge(Budget& budget, uint64_t bytes) {
+        budget_ = &budget;
+        histogram_bytes_ += bytes;
+    }
 
     /// Adds a row of absent cells.
     size_t add(Head head);
@@ -131,6 +139,8 @@ class Table : public Rows {
   private:
     std::vector<double> values_;
     std::vector<std::vector<HistogramPtr>> histograms_;  // one a row
+    Budget* budget_ = nullptr;
+    uint64_t histogram_bytes_ = 0;
 };
 
 /// Calls `visit(reader, row, part)` for every row, rows split into `parts` runs that work at the same time; the first
