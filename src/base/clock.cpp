@@ -1,5 +1,6 @@
 #include "base/clock.h"
 
+#include "base/boot_time.h"
 #include "base/cpu_time.h"
 
 #include <time.h>
@@ -23,6 +24,10 @@ class SystemClock : public Clock {
 
 int64_t thread_cpu_ns() {
     return read_clock(CLOCK_THREAD_CPUTIME_ID);
+}
+
+int64_t time_since_boot_ns() {
+    return read_clock(CLOCK_BOOTTIME);
 }
 
 Clock& system_clock() {

@@ -1,5 +1,6 @@
 #include "capture/process/process_sampler.h"
 
+#include "base/boot_time.h"
 #include "base/number.h"
 #include "capture/probe/procfs.h"
 #include "capture/process/hsperfdata.h"
@@ -21,12 +22,6 @@ table::Cell counter_cell(uint64_t value) {
     return static_cast<int64_t>(value);
 }
 
-/// Unlike the monotonic clock, it includes suspensions, as the start times of processes do.
-int64_t time_since_boot_ns(const HostPaths& paths) {
-    const std::string uptime = ingest::host::read_small_file(paths.proc + "/uptime");
-    return static_cast<int64_t>(parse_double(uptime.substr(0, uptime.find(' '))).value_or(0) * 1e9);
-}
-
 }  // namespace
 
 ProcessSampler::ProcessSampler(const Clock& clock, table::RowSink& sink, ProcessRegistry& registry)
@@ -34,7 +29,7 @@ ProcessSampler::ProcessSampler(const Clock& clock, table::RowSink& sink, Process
       sink_(sink),
       registry_(registry),
       paths_(registry.options().paths),
-      cpu_(sink, time_since_boot_ns(paths_)) {}
+      cpu_(sink, time_since_boot_ns()) {}
 
 void ProcessSampler::on_event(const ProcessEvent& event) {
     if (event.kind == ProcessEvent::Kind::exit) cpu_.observe_exit(event.upid, event.cpu_ns, event.time_ns);
@@ -56,7 +51,7 @@ void ProcessSampler::sample() {
         if (process.network_namespace != 0 && namespaces.insert(process.network_namespace).second)
             sample_network(process, now_ns);
     }
-    cpu_.flush(now_ns, time_since_boot_ns(paths_));
+    cpu_.flush(now_ns, time_since_boot_ns());
     sample_host_cpu(now_ns);
 }
 

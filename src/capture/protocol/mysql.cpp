@@ -14,6 +14,7 @@
 namespace belfry::capture {
 namespace {
 
+constexpr size_t MYSQL_ERROR_BYTES_MAX = 600;  // of a packet; the longest message is 512 bytes
 constexpr size_t MYSQL_HEADER_BYTES = 4;
 constexpr uint64_t MYSQL_PAYLOAD_BYTES_MAX = 0xffffff;        // a payload of this size continues in the next packet
 constexpr size_t MYSQL_LOGIN_BYTES_MIN = 32;                  // also the size of the SSL request
@@ -55,7 +56,6 @@ class MysqlParser final : public FramedParser {
     };
 
     [[nodiscard]] FrameHeader measure(Sender sender, std::string_view bytes) const override {
-        constexpr size_t response_bytes_max = 600;  // the longest error message is 512 bytes
         FieldReader in(bytes);
         const uint64_t size = in.le(3);
         const uint8_t sequence = in.u8();
@@ -63,7 +63,7 @@ class MysqlParser final : public FramedParser {
         if (sender == Sender::client) return FrameHeader::of(MYSQL_HEADER_BYTES + size);
         // Within a response the numbers are consecutive, which reveals a capture that began inside a packet.
         const bool in_order = !response_.started() || sequence == next_sequence_;
-        return in_order ? FrameHeader::of(MYSQL_HEADER_BYTES + size, response_bytes_max) : FrameHeader::invalid();
+        return in_order ? FrameHeader::of(MYSQL_HEADER_BYTES + size, MYSQL_ERROR_BYTES_MAX) : FrameHeader::invalid();
     }
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
@@ -332,8 +332,7 @@ Match match_mysql(std::string_view bytes, Transport transport) {
         return is_mysql_login(payload) ? Match::from_client : Match::no;
     }
     if (payload.empty()) return Match::need_more;
-    constexpr uint64_t error_bytes_max = 600;
-    if (payload.front() == '\xff' && size <= error_bytes_max)
+    if (payload.front() == '\xff' && size <= MYSQL_ERROR_BYTES_MAX)
         return !in.ok() ? Match::need_more : is_mysql_refusal(payload) ? Match::from_server : Match::no;
     const Match match = match_mysql_command(FieldReader(payload), size);
     return match == Match::need_more && in.ok() ? Match::no : match;

@@ -94,6 +94,8 @@ constexpr FormText FORMS[] = {
     {R"re((api\.telegram\.org/(?:file/)?bot[0-9]+:)[\w-]+)re", "$1[token]"},
     {R"re((NAME\\?";s:[0-9]+:\\?").+?(\\?";(?:[sibdaO]:|\}|$)))re", "$1[token]$2"},  // PHP's serialize()
     {R"re((NAME\|s:[0-9]+:\\?")(?:[^"\\]|\\[^"]|\\?"[^;])+)re", "$1[token]"},        // PHP's sessions
+    // Their values are not escaped, so only the `";` before the next name ends one.
+    {R"re((NAME\|s:[0-9]+:\\?")(?:\[token\])?\\?";(?:[^|\r\n]*[^|\r\n\\])?(\\?";))re", "$1[token]$2"},
     {R"re((;jsessionid=)[^\s"'&<\\?;#]+)re", "$1[token]"},
     {R"re((\bcurl[ "](?:[^\n|;&]*?[ "])??(?-i:-u|--user)[ =",']+[^\s:"']*:)[^\s"'\\]+)re", "$1[token]"},
     {R"re((\bmysql(?:dump|admin)?(?: [^\n|;&"]*?)?? (?-i:-p))(?:'[^']*'|[^\s"'\\]+))re", "$1[token]"},

@@ -18,14 +18,11 @@ void Housekeeping::attempt(std::string_view work, const std::function<Status()>&
     }
     Status done = run();
     if (stopped()) return;  // canceled work has not failed
+    if (done.ok()) return clear_error(work);
     const std::lock_guard lock(mutex_);
-    if (done.ok()) {
-        pauses_.erase(std::string(work));
-    } else {
-        Backoff& pauses = pauses_.try_emplace(std::string(work), FIRST_PAUSE_MS, PAUSE_MS_MAX).first->second;
-        pauses.failed(clock_.monotonic_ms(), done.error().message);
-        if (first_error.ok()) first_error = std::move(done);
-    }
+    Backoff& pauses = pauses_.try_emplace(std::string(work), FIRST_PAUSE_MS, PAUSE_MS_MAX).first->second;
+    pauses.failed(clock_.monotonic_ms(), done.error().message);
+    if (first_error.ok()) first_error = std::move(done);
     failing_.set(static_cast<double>(pauses_.size()));
 }
 

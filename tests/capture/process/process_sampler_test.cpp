@@ -57,6 +57,17 @@ TEST_CASE("the sampler writes process and network statistics for its scope only"
     CHECK(host.rows(table::TableId::network_stats) == registry.find(owner)->workload->pod_id + " 11 2 3 4 5 6 7 8\n");
 }
 
+TEST_CASE("without /proc/uptime, the CPU time that a process used before capture is not counted") {
+    tests::ProcTree host;
+    host.add({.pid = 11, .name = "nginx", .start_ticks = 1});
+    ProcessRegistry registry(host.clock, host.tables, host.options());
+    ProcessSampler sampler(host.clock, host.tables, registry);
+    sampler.sample();
+    CHECK(host.rows(table::TableId::process_cpu).empty());
+    sampler.sample();
+    CHECK(host.rows(table::TableId::process_cpu).starts_with("11 0 "));
+}
+
 TEST_CASE("proc_stat has the CPU shares since the previous sample") {
     tests::ProcTree host;
     ProcessRegistry registry(host.clock, host.tables, host.options());

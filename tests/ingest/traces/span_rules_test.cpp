@@ -176,6 +176,8 @@ TEST_CASE("secrets are found in the forms in which instrumentation sends them") 
         {"https://api.telegram.org/bot12:ki-wi/sendMessage", "https://api.telegram.org/bot12:[token]/sendMessage"},
         {R"(a:2:{s:8:"password";s:5:"ki"wi";s:1:"a";i:1;})", R"(a:2:{s:8:"password";s:5:"[token]";s:1:"a";i:1;})"},
         {R"(s:5:\"token\";s:4:\"kiwi\";})", R"(s:5:\"token\";s:4:\"[token]\";})"},
+        {R"(password|s:8:"ki";wi";";token|s:1:"k";a.b|N;)", R"(password|s:8:"[token]";token|s:1:"[token]";a.b|N;)"},
+        {R"({"s":"password|s:6:\"ki\";wi\";","n":1})", R"({"s":"password|s:6:\"[token]\";","n":1})"},
         {R"(token|s:5:"ki"wi";password|s:1:"k";n|i:1;)", R"(token|s:5:"[token]";password|s:1:"[token]";n|i:1;)"},
         {"password:   kiwi", "password:   [token]"},
         {"password= kiwi a", "password= [token] a"},
