@@ -1,19 +1,47 @@
 #include "shard/record.h"
 
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "codec/lz4.h"
 
 namespace belfry::shard {
 
+constexpr size_t SHARD_RECORD_HEADER_BYTES = 2;
+
 Result<RecordView> parse_record(std::string_view bytes) {
-    if (bytes.size() < 2 || bytes[0] != SHARD_RECORD_VERSION ||
-        static_cast<uint8_t>(bytes[1]) > static_cast<uint8_t>(RecordKind::logs))
+    if (bytes.size() < SHARD_RECORD_HEADER_BYTES || bytes[0] != SHARD_RECORD_VERSION ||
+        static_cast<uint8_t>(bytes[1]) > static_cast<uint8_t>(RecordKind::compressed_samples))
         return make_error(Code::corrupt, "the record was written by a newer version of Belfry, or by another program");
-    return RecordView{static_cast<RecordKind>(bytes[1]), bytes.substr(2)};
+    return RecordView{static_cast<RecordKind>(bytes[1]), bytes.substr(SHARD_RECORD_HEADER_BYTES)};
 }
 
 Piece::Piece(uint32_t to, RecordKind kind, std::string_view payload)
     : shard(to), bytes{static_cast<char>(SHARD_RECORD_VERSION), static_cast<char>(kind)} {
     bytes += payload;
+}
+
+void compress_samples(Piece& piece) {
+    const RecordView record = *parse_record(piece.bytes);
+    if (record.kind != RecordKind::samples) return;
+    Piece compressed(piece.shard, RecordKind::compressed_samples, "");
+    put_le(compressed.bytes, narrow<uint32_t>(record.payload.size()));
+    codec::compress_lz4_block(record.payload, compressed.bytes);
+    if (compressed.bytes.size() < piece.bytes.size()) piece.bytes = compressed.bytes;
+}
+
+Result<std::string_view> samples_of(const RecordView& record, std::string& buffer) {
+    if (record.kind == RecordKind::samples) return record.payload;
+    if (record.payload.size() < sizeof(uint32_t)) return make_error(Code::corrupt, "the record is truncated");
+    TRY(codec::decompress_lz4_block(record.payload.substr(sizeof(uint32_t)), get_le<uint32_t>(record.payload.data()),
+                                    buffer));
+    return std::string_view(buffer);
+}
+
+uint64_t expanded_bytes(std::string_view record) {
+    const Result<RecordView> view = parse_record(record);
+    if (!view.ok() || view->kind != RecordKind::compressed_samples || view->payload.size() < sizeof(uint32_t))
+        return record.size();
+    return SHARD_RECORD_HEADER_BYTES + get_le<uint32_t>(view->payload.data());
 }
 
 Status check_request_bytes(uint64_t bytes) {

@@ -15,10 +15,11 @@ namespace belfry::shard {
 inline constexpr uint8_t SHARD_RECORD_VERSION = 1;
 
 enum class RecordKind : uint8_t {
-    samples,          // cluster/forwarding/forwarded_samples.h
-    sample_deletion,  // model::MetricDeletion, as in wire_types.h
-    spans,            // a record of the WAL topic `spans`: spans, a blob or a deletion
-    logs,             // a record of the WAL topic `logs`: lines or a deletion
+    samples,             // cluster/forwarding/forwarded_samples.h
+    sample_deletion,     // model::MetricDeletion, as in wire_types.h
+    spans,               // a record of the WAL topic `spans`: spans, a blob or a deletion
+    logs,                // a record of the WAL topic `logs`: lines or a deletion
+    compressed_samples,  // u32 size | LZ4 block of a `samples` payload
 };
 
 struct RecordView {
@@ -27,6 +28,13 @@ struct RecordView {
 };
 /// `corrupt` for an unknown version or kind.
 [[nodiscard]] Result<RecordView> parse_record(std::string_view bytes);
+[[nodiscard]] inline bool has_samples(const RecordView& record) {
+    return record.kind == RecordKind::samples || record.kind == RecordKind::compressed_samples;
+}
+/// The uncompressed payload of a record that has samples. It refers to the record or to `buffer`.
+[[nodiscard]] Result<std::string_view> samples_of(const RecordView& record, std::string& buffer);
+/// The size of a record before `compress_samples`.
+[[nodiscard]] uint64_t expanded_bytes(std::string_view record);
 
 /// An encoded record and its destination.
 struct Piece {
@@ -35,6 +43,10 @@ struct Piece {
     std::string bytes;
 };
 using Pieces = std::vector<Piece>;
+
+/// Compresses a `samples` record if that makes it smaller. Spans and lines are compressed when they are encoded.
+/// Kafka's compression would run on one thread per broker, with a fixed cost per batch that grows with the number of nodes.
+void compress_samples(Piece& piece);
 
 /// The size of the producer's queue.
 inline constexpr uint64_t REQUEST_BYTES_MAX = 128 << 20;

@@ -110,7 +110,7 @@ Status ShardConsumer::consume() {
             has_new_leader = leader_epoch && epoch > *leader_epoch;
             if (has_new_leader || !leader_epoch) leader_epoch = epoch;
             if (has_new_leader) break;
-            bytes += messages.emplace_back(std::exchange(*next, nullptr))->len;
+            bytes += expanded_bytes(payload_of(*messages.emplace_back(std::exchange(*next, nullptr))));
             if (bytes >= CONSUME_BATCH_BYTES) break;
         }
         TRY(apply_all(messages));
@@ -181,7 +181,7 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     for (const kafka::ExternalMessage& message : messages.first(count)) {
         last.offset = message->offset;
         last.newest_ms = std::max(last.newest_ms, time_of(message));
-        bytes += message->len;
+        bytes += expanded_bytes(payload_of(*message));
     }
     last.hash = hash64(payloads[count - 1]);
     shard_consumed_bytes_total.add(bytes);

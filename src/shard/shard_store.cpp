@@ -180,8 +180,13 @@ Status ShardStore::append(queue::Topic topic, std::string_view payload) {
     return {};
 }
 
-Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<const std::string_view> later) {
-    cluster::ForwardedSamples samples = TRY(cluster::decode_samples(payload, cluster::SampleLabels::validated));
+Result<size_t> ShardStore::apply_samples(const RecordView& head, std::span<const std::string_view> later) {
+    std::deque<std::string> buffers;  // the batch refers to them
+    const auto decode = [&](const RecordView& record) -> Result<cluster::ForwardedSamples> {
+        return cluster::decode_samples(TRY(samples_of(record, buffers.emplace_back())),
+                                       cluster::SampleLabels::validated);
+    };
+    cluster::ForwardedSamples samples = TRY(decode(head));
     samples.batch.tenant = samples.tenant;
     // Records tend to be alike. The bound holds when they are not.
     const auto expected = [&](size_t first) { return std::min(first * (later.size() + 2), RESERVED_ROWS_MAX); };
@@ -189,9 +194,8 @@ Result<size_t> ShardStore::apply_samples(std::string_view payload, std::span<con
     samples.batch.samples.reserve(expected(samples.batch.samples.size()));
     for (const std::string_view record : later) {
         const Result<RecordView> view = parse_record(record);
-        if (!view.ok() || view->kind != RecordKind::samples) break;
-        const Result<cluster::ForwardedSamples> next =
-            cluster::decode_samples(view->payload, cluster::SampleLabels::validated);
+        if (!view.ok() || !has_samples(*view)) break;
+        const Result<cluster::ForwardedSamples> next = decode(*view);
         if (!next.ok() || next->tenant != samples.tenant || next->receiver != samples.receiver) break;
         samples.batch.append_request(next->batch);
     }
@@ -222,7 +226,8 @@ Result<size_t> ShardStore::apply(std::span<const std::string_view> records) {
     has_applied_ = true;
     if (applies_only_deletions_ && !deletes_data(view)) return size_t{1};
     switch (view.kind) {
-        case RecordKind::samples: return apply_samples(view.payload, records.subspan(1));
+        case RecordKind::samples:
+        case RecordKind::compressed_samples: return apply_samples(view, records.subspan(1));
         case RecordKind::sample_deletion: TRY(apply_sample_deletion(view.payload)); break;
         case RecordKind::spans: TRY(append(queue::Topic::spans, view.payload)); break;
         case RecordKind::logs: TRY(apply_logs(view.payload)); break;

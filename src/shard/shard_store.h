@@ -6,6 +6,7 @@
 #include "shard/derived_backlog.h"
 #include "shard/file_cache.h"
 #include "shard/recent_pieces.h"
+#include "shard/record.h"
 
 #include <memory>
 #include <string>
@@ -85,7 +86,7 @@ class ShardStore {
         : files_(parts.files), clock_(parts.clock), layout_(std::move(directory)) {}
     [[nodiscard]] std::string name_of(const std::string& path) const { return path.substr(layout_.path().size() + 1); }
     [[nodiscard]] Status open_forwarder(const Parts& parts, uint32_t shard);
-    [[nodiscard]] Result<size_t> apply_samples(std::string_view payload, std::span<const std::string_view> later);
+    [[nodiscard]] Result<size_t> apply_samples(const RecordView& head, std::span<const std::string_view> later);
     [[nodiscard]] Status apply_sample_deletion(std::string_view payload);
     [[nodiscard]] Status apply_logs(std::string_view payload);
     [[nodiscard]] Status append(queue::Topic topic, std::string_view payload);

@@ -130,7 +130,6 @@ Status ShardTopic::open_producer() {
                                 {"allow.auto.create.topics", "false"},
                                 {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
                                {{"client.id", "belfry"},
-                                {"compression.type", "lz4"},
                                 {"linger.ms", "10"},
                                 {"batch.size", std::to_string(PRODUCE_BATCH_BYTES)},
                                 {"socket.nagle.disable", "true"},
@@ -386,6 +385,7 @@ Status ShardTopic::produce(Pieces pieces) {
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
     std::unique_lock probing(probe_mutex_, std::defer_lock);
     if (is_likely_to_time_out(pieces) && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
+    std::ranges::for_each(pieces, compress_samples);
     Delivery delivery;
     delivery.pending = pieces.size();
     std::vector<PendingRecord> records;

@@ -41,6 +41,23 @@ TEST_CASE("stored data keeps its shard in every version") {
     CHECK(shard::parse_record("\x02\x01").error().code == Code::corrupt);
 }
 
+TEST_CASE("a record of samples is compressed if that saves space, and its truncation is detected") {
+    std::string buffer;
+    for (const std::string& payload : {std::string(), std::string("short"), std::string(5'000, 'x')}) {
+        shard::Piece piece(0, shard::RecordKind::samples, payload);
+        const size_t bytes = piece.bytes.size();
+        shard::compress_samples(piece);
+        CHECK(piece.bytes.size() <= std::min<size_t>(bytes, 100));
+        CHECK(shard::expanded_bytes(piece.bytes) == bytes);
+        shard::RecordView record = shard::parse_record(piece.bytes).value();
+        CHECK(shard::samples_of(record, buffer).value() == payload);
+        while (piece.bytes.size() < bytes && !record.payload.empty()) {
+            record.payload.remove_suffix(1);
+            CHECK(shard::samples_of(record, buffer).error().code == Code::corrupt);
+        }
+    }
+}
+
 TEST_CASE("every span goes to the shard of its trace, and survives a read from there") {
     for (uint64_t seed = 0; seed < 30; ++seed) {
         CAPTURE(seed);
