@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/field_secrets.h"
+#include "capture/protocol/embedded_sql.h"
 #include "capture/redactor_rules.h"
 #include "capture/tracker_stats.h"
 #include "ingest/traces/encoded_secrets.h"
@@ -112,11 +113,12 @@ class Redactor::JsonPass {
     [[nodiscard]] static std::optional<std::string> redact_within(const Rules& rules,
                                                                   std::string_view text,
                                                                   bool decodes = true) {
-        // Both passes need one of these bytes, and a search for each is much faster than they are.
+        // The passes need one of these bytes, and a search for each is much faster than they are.
         const auto has = [text](char byte) { return text.find(byte) != text.npos; };
-        if (std::ranges::none_of(std::string_view(":=>[{%"), has)) return std::nullopt;
+        if (std::ranges::none_of(std::string_view(":=>[{%'"), has)) return std::nullopt;
         const auto redact = [&rules](std::string_view plain) {
             std::optional<std::string> out = JsonPass(rules, plain, false).take_embedded();
+            if (auto sql = redact_embedded_sql(out ? std::string_view(*out) : plain)) out = std::move(sql);
             std::optional<std::string> clean = redact_secret_fields(out ? std::string_view(*out) : plain,
                                                                     std::bind_front(&Rules::names_secret, &rules));
             return clean ? clean : out;

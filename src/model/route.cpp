@@ -31,7 +31,10 @@ bool looks_like_id(std::string_view segment) {
         capitals += c >= 'A' && c <= 'Z';
     }
     const bool is_token = segment.size() >= 16 && capitals * 3 >= segment.size();
-    return is_token || (digits > 0 && digits == segment.size()) || digits >= 4 || (digits >= 3 && segment.size() >= 12);
+    const bool is_number =
+        digits > 0 && (digits == segment.size() ||  // or with an extension: `7.json`
+                       (segment[digits] == '.' && segment.find_first_not_of("0123456789") == digits));
+    return is_token || is_number || digits >= 4 || (digits >= 3 && segment.size() >= 12);
 }
 
 /// `api`, a version such as `v2` or `v1beta1`, or a gRPC service such as `shop.CartService`.

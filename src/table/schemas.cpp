@@ -215,10 +215,12 @@ std::vector<Schema> process_schemas(const SharedColumns& shared) {
                  {percent("system_percent", "Time in kernel mode"), percent("user_percent", "Time in user mode"),
                   percent("idle_percent", "Idle time")}})},
         {TableId::process_cpu, "process_cpu",
-         "CPU time per process and sampling period, including short-lived processes",
+         "CPU time and disk I/O per process and sampling period, including short-lived processes",
          joined({shared.process,
                  {gauge("cpu_ns", "CPU time in the period", Semantic::duration_ns),
-                  integer("period", "Time since the previous sample", Semantic::duration_ns)}})},
+                  integer("period", "Time since the previous sample", Semantic::duration_ns),
+                  gauge("read_bytes", "Bytes read from storage in the period", Semantic::bytes),
+                  gauge("write_bytes", "Bytes written to storage in the period", Semantic::bytes)}})},
     };
 }
 

@@ -3,6 +3,7 @@
 #include "capture/probe/detach.h"
 #include "capture/probe/procfs.h"
 #include "capture/probe/uretprobe_safety.h"
+#include "capture/process/program_name.h"
 #include "ingest/host/proc_file.h"
 
 #include <algorithm>
@@ -78,8 +79,12 @@ std::vector<std::string> TlsProbes::programs() {
 
 bool TlsProbes::is_selected(uint32_t pid) const {
     const std::string comm = ingest::host::read_small_file(fmt::format("/proc/{}/comm", pid));
-    return std::any_of(names_.begin(), names_.end(),
-                       [&](const std::string& name) { return comm == name.substr(0, PROCESS_NAME_BYTES_MAX); });
+    const std::string arguments =
+        is_interpreter(comm) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
+    const std::string_view program = interpreted_program(split_nonempty(arguments, '\0'), comm);
+    return std::any_of(names_.begin(), names_.end(), [&](const std::string& name) {
+        return (!program.empty() && program == name) || comm == name.substr(0, PROCESS_NAME_BYTES_MAX);
+    });
 }
 
 Result<std::vector<UprobeLink>> TlsProbes::attach(uint32_t pid, const std::string& path) const {

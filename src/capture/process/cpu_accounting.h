@@ -2,21 +2,24 @@
 
 #include "table/schemas.h"
 
+#include <array>
 #include <mutex>
 #include <unordered_map>
 
 namespace belfry::capture {
 
-/// Writes `process_cpu`: the CPU time of each process per sampling period, including the processes that have started or exited
+/// Writes `process_cpu`: the CPU time and disk I/O of each process per sampling period, including the processes that have started or exited
 /// in it. Times since boot are on the clock of a UPID's start time. Any thread.
 class CpuAccounting {
   public:
+    using Counters = std::array<int64_t, 3>;  // CPU time in ns, bytes read and bytes written
+
     /// `sink` outlives this.
     CpuAccounting(table::RowSink& sink, int64_t since_boot_ns)
         : sink_(sink), flushed_ns_(since_boot_ns), new_since_ns_(since_boot_ns) {}
 
-    /// `total_ns` is the CPU time since the process started.
-    void observe(const table::Uint128& upid, int64_t total_ns);
+    /// The totals count from the start of the process.
+    void observe(const table::Uint128& upid, const Counters& totals);
     void observe_exit(const table::Uint128& upid, int64_t total_ns, int64_t time_ns);
     /// Ends a period. The first one has a length of 0, because the running processes have no earlier sample.
     void flush(int64_t time_ns, int64_t since_boot_ns);
@@ -26,12 +29,12 @@ class CpuAccounting {
 
   private:
     struct Account {
-        int64_t total_ns = 0;
-        int64_t written_ns = 0;
+        Counters totals{};
+        Counters reported{};
         int unobserved_periods = 0;
     };
     /// With the mutex held.
-    Account& update(const table::Uint128& upid, int64_t total_ns);
+    Account& update(const table::Uint128& upid, const Counters& totals);
     void write(const table::Uint128& upid, Account& account, int64_t time_ns, int64_t period_ns);
 
     table::RowSink& sink_;

@@ -1,5 +1,6 @@
 #include "capture/process/process_registry.h"
 
+#include "base/boot_time.h"
 #include "base/number.h"
 #include "base/time_units.h"
 #include "capture/process/node_identity.h"
@@ -144,7 +145,10 @@ void ProcessRegistry::identify(RunningProcess& process, bool refresh) {
     std::unique_lock lock(mutex_);
     std::shared_ptr<const table::Process> known = processes_.find(process.upid);
     const bool running = processes_.is_running(process.upid);
-    if (refresh || !running || known->name != process.name) {
+    // A script sets its title soon after it starts, without an event.
+    const bool is_young =
+        time_since_boot_ns() - static_cast<int64_t>(process.upid.low * PROC_TICK_NS) < METADATA_REFRESH_INTERVAL_NS;
+    if (refresh || (is_young && is_interpreter(process.name)) || !running || known->name != process.name) {
         lock.unlock();
         std::optional<ProcessIdentity> identity = resolver_.read(process.upid, 0);
         if (!identity && !known) identity = resolver_.infer(process.upid, 0, process.name);

@@ -95,7 +95,7 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
     std::replace(command_line.begin(), command_line.end(), '\0', ' ');
     const std::vector<std::string_view> words = split_nonempty(arguments, '\0');
     if (redact_) command_line = redact_(words.empty() ? command_line : join_without_secrets(words));
-    std::string_view program = interpreted_program(words);
+    std::string_view program = interpreted_program(words, stat->name);
     // The value of an unknown option looks like a script, and must not become a name if it is a secret.
     const std::string_view name = without_arguments(stat->name);
     if (program.empty() || command_line.find(program) == std::string::npos) program = name;

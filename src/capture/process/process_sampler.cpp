@@ -43,7 +43,6 @@ void ProcessSampler::sample() {
     std::set<uint64_t> namespaces;
     for (const RunningProcess& process : registry_.scan()) {
         sample_process(process, now_ns);
-        cpu_.observe(process.upid, static_cast<int64_t>(process.stat.cpu_ticks * PROC_TICK_NS));
         const bool may_be_jvm = process.name == "java" || known_jvms.contains(process.upid) ||
                                 (search_jvms && process.stat.threads >= JVM_THREADS_MIN);
         if (may_be_jvm && sample_jvm(process, now_ns)) jvms_.insert(process.upid);
@@ -69,6 +68,8 @@ void ProcessSampler::sample_process(const RunningProcess& process, int64_t now_n
     // Without CAP_SYS_PTRACE, the I/O counters of other users' processes are 0. After an exit, zeros would look like a reset.
     const std::string io = paths_.read_process_file(pid, "io");
     if (io.empty() && ::access(paths_.process_file(pid, "stat").c_str(), F_OK) != 0) return;
+    const auto read_bytes = static_cast<int64_t>(proc_field(io, "read_bytes:"));
+    const auto written_bytes = static_cast<int64_t>(proc_field(io, "write_bytes:"));
     const std::array<table::Cell, 13> row = {now_ns,
                                              process.upid,
                                              counter_cell(stat.major_faults),
@@ -80,9 +81,10 @@ void ProcessSampler::sample_process(const RunningProcess& process, int64_t now_n
                                              counter_cell(stat.rss_pages * page_bytes),
                                              counter_cell(proc_field(io, "rchar:")),
                                              counter_cell(proc_field(io, "wchar:")),
-                                             counter_cell(proc_field(io, "read_bytes:")),
-                                             counter_cell(proc_field(io, "write_bytes:"))};
+                                             read_bytes,
+                                             written_bytes};
     sink_.append(table::TableId::process_stats, row);
+    cpu_.observe(process.upid, {static_cast<int64_t>(stat.cpu_ticks * PROC_TICK_NS), read_bytes, written_bytes});
 }
 
 bool ProcessSampler::sample_jvm(const RunningProcess& process, int64_t now_ns) {

@@ -63,6 +63,14 @@ std::string_view first_operand(const Interpreter& interpreter, std::span<const s
     return {};
 }
 
+const Interpreter* find_interpreter(std::string_view path) {
+    std::string_view name = last_path_component(path);
+    name = name.substr(0, name.find_last_not_of("0123456789.") + 1);
+    for (const Interpreter& interpreter : INTERPRETERS)
+        if (list_has(interpreter.names, name)) return &interpreter;
+    return nullptr;
+}
+
 }  // namespace
 
 std::string_view without_arguments(std::string_view title) {
@@ -70,13 +78,17 @@ std::string_view without_arguments(std::string_view title) {
     return title.substr(0, std::min(symbol == title.npos ? symbol : title.rfind(' ', symbol), title.find('=', 1)));
 }
 
-std::string_view interpreted_program(std::span<const std::string_view> arguments) {
+bool is_interpreter(std::string_view name) {
+    return find_interpreter(name) != nullptr;
+}
+
+std::string_view interpreted_program(std::span<const std::string_view> arguments, std::string_view name) {
     if (arguments.empty()) return {};
-    std::string_view name = last_path_component(arguments[0]);
-    name = name.substr(0, name.find_last_not_of("0123456789.") + 1);
-    for (const Interpreter& interpreter : INTERPRETERS)
-        if (list_has(interpreter.names, name)) return first_operand(interpreter, arguments.subspan(1));
-    return {};
+    if (const Interpreter* interpreter = find_interpreter(arguments[0]))
+        return first_operand(*interpreter, arguments.subspan(1));
+    const bool has_title = is_interpreter(name) && !arguments[0].starts_with('-');  // a login shell is "-bash"
+    return has_title ? last_path_component(arguments[0].substr(0, arguments[0].find_first_of(" :=@")))
+                     : std::string_view();
 }
 
 }  // namespace belfry::capture

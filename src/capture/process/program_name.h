@@ -5,9 +5,13 @@
 
 namespace belfry::capture {
 
+[[nodiscard]] bool is_interpreter(std::string_view name);
+
 /// The script, module, JAR file or main class that an interpreter runs, without its directory. Empty if the first argument is
 /// not a known interpreter, or if the code is on the command line. Valid as long as the arguments.
-[[nodiscard]] std::string_view interpreted_program(std::span<const std::string_view> arguments);
+/// If the process `name` is that of an interpreter whose script has replaced the arguments with a title, the first word of that.
+[[nodiscard]] std::string_view interpreted_program(std::span<const std::string_view> arguments,
+                                                   std::string_view name = {});
 
 /// A process can make its command line its name, and names are neither redacted nor restricted.
 [[nodiscard]] std::string_view without_arguments(std::string_view title);

@@ -95,7 +95,8 @@ void RedisReply::write(const RespElement& element) {
         return;
     }
     // Maps and the replies of HGETALL and CONFIG GET alternate between names and values.
-    const bool names_secret = is_name && (element.missing_bytes > 0 || is_secret_path(element.text));
+    const bool names_secret =
+        is_name && !element.text.starts_with(R"({")") && (element.missing_bytes > 0 || is_secret_path(element.text));
     const bool secret = std::exchange(after_secret_name_, redact_ && names_secret);
     const size_t room = limit_ - std::min(limit_, json_.text().size());
     if (room == 0 && !open_.empty()) {

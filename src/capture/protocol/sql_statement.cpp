@@ -2,7 +2,9 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
+#include "capture/protocol/embedded_sql.h"
 #include "capture/protocol/row_text.h"
+#include "capture/protocol/sql_secret_finder.h"
 #include "capture/redactor.h"
 
 #include <span>
@@ -17,40 +19,6 @@ constexpr std::string_view SQL_OPERATIONS[] = {
     "MERGE",   "COPY",      "LOAD",    "USE",    "GRANT",    "REVOKE",  "EXPLAIN",  "ANALYZE",  "VACUUM",
     "PREPARE", "EXECUTE",   "DECLARE", "FETCH",  "CLOSE",    "LOCK",    "UNLOCK",   "LISTEN",   "NOTIFY",
     "DO",      "SAVEPOINT", "RELEASE", "RESET",  "DESCRIBE", "DISCARD", "VALUES",   "REFRESH",  "DEALLOCATE"};
-/// Keywords between a secret's name and its value.
-constexpr std::string_view SQL_COMPARISONS[] = {"LIKE", "ILIKE", "IN", "NOT", "TO", "IS", "CONTAINS"};
-/// Keywords that end the value.
-constexpr std::string_view SQL_CLAUSES[] = {"AND",   "OR",    "WHERE",     "FROM", "LIMIT",
-                                            "ORDER", "GROUP", "RETURNING", "VALID"};
-/// Keywords between a list of columns and their values.
-constexpr std::string_view SQL_ROW_SOURCES[] = {"VALUES", "VALUE", "OVERRIDING", "IN"};
-
-/// Functions whose arguments include a password or a key.
-constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
-                                                 "HMAC",
-                                                 "ENCRYPT",
-                                                 "DECRYPT",
-                                                 "AES_ENCRYPT",
-                                                 "AES_DECRYPT",
-                                                 "PGP_SYM_ENCRYPT",
-                                                 "PGP_SYM_DECRYPT",
-                                                 "PGP_SYM_ENCRYPT_BYTEA",
-                                                 "PGP_SYM_DECRYPT_BYTEA"};
-
-std::string_view find_sql_keyword(std::span<const std::string_view> keywords, std::string_view word) {
-    for (const std::string_view keyword : keywords)
-        if (keyword.size() == word.size() && equals_ignoring_case(keyword, word)) return keyword;
-    return {};
-}
-
-bool is_sql_keyword(const SqlToken& token, std::span<const std::string_view> keywords) {
-    return token.kind == SqlToken::Kind::word && !find_sql_keyword(keywords, token.text).empty();
-}
-
-bool is_sql_keyword(const SqlToken& token, std::string_view keyword) {
-    return is_sql_keyword(token, std::span(&keyword, 1));
-}
-
 /// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
 bool embeds_credential(std::string_view text) {
     for (size_t at = 0; at + 8 < text.size(); ++at) {
@@ -62,14 +30,6 @@ bool embeds_credential(std::string_view text) {
             return true;
     }
     return false;
-}
-
-bool is_sql_identifier(const SqlToken& token) {
-    return token.kind == SqlToken::Kind::word || token.kind == SqlToken::Kind::quoted_name;
-}
-
-bool is_one_of(const SqlToken& token, std::string_view symbols) {
-    return token.kind == SqlToken::Kind::symbol && symbols.find(token.text[0]) != std::string_view::npos;
 }
 
 /// Whether the value before `rest` is compared with a secret or named as one: `md5($1) = u.password`, `'x' AS token`.
@@ -103,152 +63,6 @@ bool renames_secret(std::string_view rest, SqlDialect dialect) {
     if (is_sql_keyword(token, "AS")) token = next_sql_token(rest, dialect);
     return !is_sql_identifier(token) || !is_secret_name(token.text);
 }
-
-/// Follows the tokens of a statement and says which values are credentials. It errs on the side of redaction.
-class SqlSecretFinder {
-  public:
-    /// Whether `token` is a literal or placeholder that holds a credential.
-    bool is_secret(const SqlToken& token) {
-        if (token.is(';')) {
-            *this = {};
-            return false;
-        }
-        const bool extends_name = after_secret_name_ && extends_secret_name(token);
-        if (!extends_name) follow_named_value(token);
-        follow_secret_expression(token);
-        follow_columns(token);
-        if (is_sql_keyword(token, "IDENTIFIED") || (after_set_ && is_sql_keyword(token, "PASSWORD")))
-            rest_is_secret_ = true;
-        after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
-        const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
-        const bool secret_name = is_name(token) && is_secret_name(token.text);
-        after_secret_name_ = secret_name || extends_name || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
-        follow_select_list(token, secret_name);
-        follow_brackets(token, secret_name);
-        return secret;
-    }
-
-    /// Whether the last token was a secret name among the columns of a result.
-    [[nodiscard]] bool selects_secret() const { return selects_secret_; }
-
-    [[nodiscard]] bool follows_secret_name() const { return after_secret_name_; }
-    static bool is_value(const SqlToken& token) {
-        return token.kind == Kind::string || token.kind == Kind::number || token.kind == Kind::placeholder;
-    }
-
-  private:
-    using Kind = SqlToken::Kind;
-    /// How far the tokens are past parentheses that contain a secret name.
-    enum class Expression : uint8_t { none, closed, compared, equated };
-
-    /// A string counts as a name in a map literal and with MySQL's ANSI_QUOTES.
-    static bool is_name(const SqlToken& token) {
-        return token.kind == Kind::word || token.kind == Kind::quoted_name || token.kind == Kind::string;
-    }
-
-    /// `lower(password) = ...`, `settings['password'][1] = ...` and `CAST(password AS text) = ...` compare the secret too.
-    bool extends_secret_name(const SqlToken& token) {
-        if (value_depth_ >= 0) return false;
-        if (token.is('[')) ++subscript_depth_;
-        if (subscript_depth_ > 0) {
-            if (token.is(']')) --subscript_depth_;
-            return true;
-        }
-        const bool is_qualifier = is_sql_keyword(token, "AS") || is_sql_keyword(token, "COLLATE");
-        return (std::exchange(after_qualifier_, is_qualifier) && is_sql_identifier(token)) || is_qualifier ||
-               is_one_of(token, ")]");
-    }
-
-    /// `PASSWORD 'x'`, `token = lower($1)`
-    void follow_named_value(const SqlToken& token) {
-        // The FROM of IS DISTINCT FROM begins no clause.
-        if (std::exchange(after_distinct_, is_sql_keyword(token, "DISTINCT")) && is_sql_keyword(token, "FROM")) return;
-        if (value_depth_ == depth_ && (is_one_of(token, ",)]}") || is_sql_keyword(token, SQL_CLAUSES)))
-            value_depth_ = -1;
-        if (!after_secret_name_ || value_depth_ >= 0) return;
-        const bool prefix = is_sql_keyword(token, "U") || (token.kind == Kind::word && token.text[0] == '_');
-        if (is_value(token) || prefix || is_one_of(token, "=<>!~:(+-@&?#|") || is_sql_keyword(token, SQL_COMPARISONS))
-            value_depth_ = depth_;
-    }
-
-    /// `lower(password::text) = 'x'`, `coalesce(token, '') IN ('x', 'y')`
-    void follow_secret_expression(const SqlToken& token) {
-        const Expression before = std::exchange(expression_, Expression::none);
-        if (token.is(')') && depth_ > 0 && depth_ == secret_name_depth_) {
-            --secret_name_depth_;
-            expression_ = Expression::closed;
-        } else if (before != Expression::none &&
-                   (is_one_of(token, "=<>!~:@&?#") || is_sql_keyword(token, SQL_COMPARISONS))) {
-            expression_ = token.is('=') ? Expression::equated : Expression::compared;
-        } else if (before > Expression::closed && value_depth_ < 0) {
-            // `follow_columns` tells the members of a tuple apart.
-            if (before != Expression::equated || !token.is('(')) value_depth_ = depth_;
-        }
-    }
-
-    /// `(name, password) VALUES ('a', 'x'), ('b', 'y')`
-    void follow_columns(const SqlToken& token) {
-        const PositionSet names = std::exchange(closed_list_, {});
-        const bool query = is_sql_keyword(token, "SELECT") || is_sql_keyword(token, "WITH");
-        if (!names.empty() && (query || is_one_of(token, "=(") || is_sql_keyword(token, SQL_ROW_SOURCES))) {
-            secret_columns_ = names;
-            row_depth_ = depth_ + 1;
-        }
-        // The columns of a query cannot be told apart without parsing it.
-        if (query && !secret_columns_.empty()) rest_is_secret_ = true;
-    }
-
-    void follow_select_list(const SqlToken& token, bool secret_name) {
-        if (is_sql_keyword(token, "SELECT") || is_sql_keyword(token, "RETURNING")) in_select_list_ = true;
-        if (is_sql_keyword(token, "FROM")) in_select_list_ = false;
-        selects_secret_ = in_select_list_ && secret_name;
-        // `set_config('app.secret', 'x', false)`
-        if (is_sql_keyword(token, "SET_CONFIG")) sets_config_ = true;
-        if (sets_config_ && secret_name) rest_is_secret_ = true;
-    }
-
-    void follow_brackets(const SqlToken& token, bool secret_name) {
-        if (secret_name) {
-            open_list_.add(list_index_);
-            secret_name_depth_ = depth_;
-        }
-        if (is_one_of(token, "([{")) {
-            if (++depth_ == row_depth_) column_ = 0;
-            open_list_ = {};
-            list_index_ = 0;
-        } else if (is_one_of(token, ")]}")) {
-            if (depth_ > 0) --depth_;
-            closed_list_ = std::exchange(open_list_, {});
-        } else if (token.is(',')) {
-            if (depth_ == row_depth_) ++column_;
-            ++list_index_;
-        }
-    }
-
-    [[nodiscard]] bool in_secret_column() const { return depth_ >= row_depth_ && secret_columns_.has(column_); }
-
-    int depth_ = 0;
-    bool at_start_ = true;
-    bool after_set_ = false;  // a statement that begins with SET, unlike the clause of UPDATE
-    bool after_secret_name_ = false;
-    bool after_qualifier_ = false;  // AS or COLLATE after a secret name
-    int subscript_depth_ = 0;       // after a secret name
-    int secret_name_depth_ = 0;     // of the innermost open brackets around the last secret name
-    Expression expression_ = Expression::none;
-    bool after_distinct_ = false;
-    bool in_select_list_ = false;
-    bool selects_secret_ = false;
-    bool sets_config_ = false;
-    bool rest_is_secret_ = false;
-    int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one
-
-    PositionSet open_list_;    // secret names in the innermost brackets
-    PositionSet closed_list_;  // the same, if the previous token closed them
-    uint64_t list_index_ = 0;
-    PositionSet secret_columns_;
-    int row_depth_ = 0;
-    uint64_t column_ = 0;
-};
 
 /// Whether a value can reach a secret column through a table in the statement: `SET password = v.p FROM (VALUES ...) v`.
 bool derives_secret(std::string_view sql, SqlDialect dialect) {
@@ -332,7 +146,7 @@ SqlStatement redact_statement(
             continue;
         }
         if (options.redact && (token.kind == Kind::string || token.kind == Kind::comment))
-            secret = secret || embeds_credential(token.text);
+            secret = secret || embeds_credential(token.text) || has_nested_sql_secret(token);
         if (options.redact && (token.kind == Kind::string || token.text.starts_with("0x")))
             secret = secret || Redactor().has_encoded_secret(token.text);
         if (!secret) continue;

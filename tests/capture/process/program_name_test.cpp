@@ -12,4 +12,15 @@ TEST_CASE("a process title loses everything that can be an argument") {
         CHECK(without_arguments(name) == name);
 }
 
+TEST_CASE("a script that replaces its arguments with a title is named after the title's first word") {
+    const auto program = [](std::string_view title, std::string_view name) {
+        return interpreted_program({&title, 1}, name);
+    };
+    CHECK(program("puma 5.6.5 (tcp://0.0.0.0:80) [shop]", "ruby3.1") == "puma");
+    CHECK(program("puma: cluster worker 0", "ruby") == "puma");
+    CHECK(program("/usr/sbin/spamd -d", "perl") == "spamd");
+    CHECK(program("-bash", "bash").empty());
+    CHECK(program("postgres: checkpointer", "postgres").empty());
+}
+
 }  // namespace belfry::capture

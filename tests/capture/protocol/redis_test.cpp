@@ -29,6 +29,13 @@ TEST_CASE("redis: pushes and attributes do not shift the replies") {
                                     R"(HGETALL | {"key":"b"} | ["f","t","g",[]] (HGETALL))"});
 }
 
+TEST_CASE("redis: a JSON value is not the name of the next element") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("HGETALL job\r\n");
+    replay.server("*4\r\n+data\r\n+{\"password\":1}\r\n+delay\r\n+0\r\n");
+    CHECK(replay.rows.at(0).ends_with(R"("delay","0"] (HGETALL))"));
+}
+
 TEST_CASE("redis: EXEC fails if one of its commands does") {
     ParserReplay replay(make_redis_parser);
     replay.client("MULTI\r\nINCR a\r\nINCR b\r\nEXEC\r\n");

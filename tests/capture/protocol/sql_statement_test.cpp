@@ -22,6 +22,12 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "ALTER ROLE ann PASSWORD 'a'\n'zzz'"},
     {SqlDialect::pgsql, R"(SELECT 'C:\'; ALTER ROLE ann PASSWORD 'zzz')"},
     {SqlDialect::pgsql, "DO $$ BEGIN CREATE ROLE ann PASSWORD 'zzz'; END $$"},
+    {SqlDialect::pgsql,
+     R"(CREATE FUNCTION f() AS $f_1$ BEGIN INSERT INTO "t" ("a","password") VALUES (DEFAULT,'zzz'); END $f_1$)"},
+    {SqlDialect::pgsql, "DO $$ BEGIN PERFORM 1 FROM t WHERE api_key IN ('zzz'); END $$"},
+    {SqlDialect::pgsql, "DO 'BEGIN INSERT INTO t (a, pwd) VALUES (''a'', ''zzz''); END'"},
+    {SqlDialect::pgsql, "/* INSERT INTO t (a, pwd) VALUES ('a', 'zzz') */ SELECT 1"},
+    {SqlDialect::mysql, R"sql(PREPARE s FROM 'INSERT INTO t (a, pwd) VALUES (\'a\', \'zzz\')')sql"},
     {SqlDialect::pgsql, "CREATE SUBSCRIPTION s CONNECTION 'host=a password=zzz' PUBLICATION p"},
     {SqlDialect::pgsql, "CREATE USER MAPPING FOR ann SERVER s OPTIONS (user 'ann', password 'zzz')"},
     {SqlDialect::pgsql, R"(INSERT INTO t ("a", "api_key") VALUES (ARRAY[1, 2], 'zzz'), (f(1, 2), crypt('zzz', s())))"},
@@ -200,6 +206,23 @@ TEST_CASE("sql: a quoting error exposes no password") {
             const SqlStatement read = read_sql_statement(sql, false, dialect, {});
             CHECK_MESSAGE((read.has_secrets && read.text.find("kiwi") == sql.npos), read.text);
         }
+}
+
+TEST_CASE("sql: a statement within other text is redacted too") {
+    const Redactor redactor;
+    CHECK(redactor.redact("psql -c insert into u(n,password) values('a','zzz');select 'b'") ==
+          "psql -c insert into u(n,password) values('a','[token]');select 'b'");
+    for (const std::string text : {
+             R"x({"sql":"INSERT INTO `u` (n, api_key) VALUES ('O\\'B', 'zzz')"})x",
+             "q=SET+PASSWORD+FOR+a+%3D+%27zzz%27&db=a",
+             "query\nDO 'BEGIN INSERT INTO t (a, password) VALUES (''a'', ''zzz''); END'\nSELECT 1",
+             "query=[SELECT run($1)] params=[INSERT INTO t (secret) VALUES ('zzz')]",
+             "where it's slow: INSERT INTO t (a, password) VALUES (1, 'zzz')",
+         })
+        CHECK_MESSAGE(redactor.redact(text).find("zzz") == text.npos, text);
+    for (const std::string text : {"Set your password where you can't be seen",
+                                   "query=[INSERT INTO t (a, password, b) VALUES (1, $1, $2)] params=[[token], O'B]"})
+        CHECK(redactor.redact(text) == text);
 }
 
 }  // namespace
