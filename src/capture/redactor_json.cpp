@@ -75,6 +75,21 @@ bool is_short_secret_name(std::string_view name) {
     });
 }
 
+/// Also where they are percent-encoded. It precedes the rules for spans, which can replace a statement's quotes.
+std::optional<std::string> redact_statements(std::string_view text) {
+    std::optional<std::string> out = redact_embedded_sql(text);
+    if (text.find('%') == text.npos && text.find('+') == text.npos) return out;
+    std::string encoded;
+    bool is_encoded_word = false;
+    for (const char c : out ? std::string_view(*out) : text) {
+        is_encoded_word = c == '%' || c == '+' || (is_encoded_word && c != ' ' && c != '\n');
+        // JavaScript's encodeURIComponent leaves this quote, at which the decoder would stop.
+        encoded += is_encoded_word && c == '\'' ? "%27" : std::string_view(&c, 1);
+    }
+    std::optional<std::string> clean = ingest::redact_encoded(encoded, redact_embedded_sql);
+    return clean ? clean : out;
+}
+
 }  // namespace
 
 std::string unescape_json_string(std::string_view content) {
@@ -113,12 +128,11 @@ class Redactor::JsonPass {
     [[nodiscard]] static std::optional<std::string> redact_within(const Rules& rules,
                                                                   std::string_view text,
                                                                   bool decodes = true) {
-        // The passes need one of these bytes, and a search for each is much faster than they are.
+        // Both passes need one of these bytes, and a search for each is much faster than they are.
         const auto has = [text](char byte) { return text.find(byte) != text.npos; };
-        if (std::ranges::none_of(std::string_view(":=>[{%'"), has)) return std::nullopt;
+        if (std::ranges::none_of(std::string_view(":=>[{%"), has)) return std::nullopt;
         const auto redact = [&rules](std::string_view plain) {
             std::optional<std::string> out = JsonPass(rules, plain, false).take_embedded();
-            if (auto sql = redact_embedded_sql(out ? std::string_view(*out) : plain)) out = std::move(sql);
             std::optional<std::string> clean = redact_secret_fields(out ? std::string_view(*out) : plain,
                                                                     std::bind_front(&Rules::names_secret, &rules));
             return clean ? clean : out;
@@ -214,7 +228,8 @@ class Redactor::JsonPass {
         }
         if (!is_key && (text.starts_with('-') || is_pair_name())) follows_secret_name_ = rules_.names_secret(text);
 
-        std::optional<std::string> clean = rules_.secrets.scrub(text, key_);
+        std::optional<std::string> clean = redact_statements(text);
+        if (auto scrubbed = rules_.secrets.scrub(clean ? *clean : text, key_)) clean = std::move(scrubbed);
         if (auto inner = redact_within(rules_, clean ? std::string_view(*clean) : text, decodes_))
             clean = std::move(inner);
         const bool is_closed = token.size() == content.size() + 2;
@@ -300,6 +315,7 @@ std::optional<std::string> Redactor::apply_span_rules(std::string_view text) con
     const bool is_json = (text.starts_with('{') || text.starts_with('[')) && json.run();
     std::optional<std::string> out = json.take();  // also if only the beginning is JSON
     if (is_json) return out;
+    if (auto clean = redact_statements(out ? std::string_view(*out) : text)) out = std::move(clean);
     if (auto clean = rules_->scrub_plain(out ? std::string_view(*out) : text)) out = std::move(clean);
     if (auto clean = JsonPass::redact_within(*rules_, out ? std::string_view(*out) : text)) out = std::move(clean);
     return out;

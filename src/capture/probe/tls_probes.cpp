@@ -12,8 +12,6 @@
 namespace belfry::capture {
 namespace {
 
-constexpr size_t PROCESS_NAME_BYTES_MAX = 15;  // the kernel truncates longer names
-
 struct OpenSslHook {
     const char* function;
     const char* program;
@@ -80,7 +78,7 @@ std::vector<std::string> TlsProbes::programs() {
 bool TlsProbes::is_selected(uint32_t pid) const {
     const std::string comm = ingest::host::read_small_file(fmt::format("/proc/{}/comm", pid));
     const std::string arguments =
-        is_interpreter(comm) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
+        may_run_script(comm) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
     const std::string_view program = interpreted_program(split_nonempty(arguments, '\0'), comm);
     return std::any_of(names_.begin(), names_.end(), [&](const std::string& name) {
         return (!program.empty() && program == name) || comm == name.substr(0, PROCESS_NAME_BYTES_MAX);

@@ -148,7 +148,7 @@ void ProcessRegistry::identify(RunningProcess& process, bool refresh) {
     // A script sets its title soon after it starts, without an event.
     const bool is_young =
         time_since_boot_ns() - static_cast<int64_t>(process.upid.low * PROC_TICK_NS) < METADATA_REFRESH_INTERVAL_NS;
-    if (refresh || (is_young && is_interpreter(process.name)) || !running || known->name != process.name) {
+    if (refresh || (is_young && may_run_script(process.name)) || !running || known->name != process.name) {
         lock.unlock();
         std::optional<ProcessIdentity> identity = resolver_.read(process.upid, 0);
         if (!identity && !known) identity = resolver_.infer(process.upid, 0, process.name);

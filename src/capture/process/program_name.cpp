@@ -78,17 +78,22 @@ std::string_view without_arguments(std::string_view title) {
     return title.substr(0, std::min(symbol == title.npos ? symbol : title.rfind(' ', symbol), title.find('=', 1)));
 }
 
-bool is_interpreter(std::string_view name) {
-    return find_interpreter(name) != nullptr;
+bool may_run_script(std::string_view name) {
+    return name.size() == PROCESS_NAME_BYTES_MAX || name.find(' ') != name.npos || find_interpreter(name) != nullptr;
 }
 
 std::string_view interpreted_program(std::span<const std::string_view> arguments, std::string_view name) {
     if (arguments.empty()) return {};
-    if (const Interpreter* interpreter = find_interpreter(arguments[0]))
+    const std::string_view title = arguments[0];
+    if (const Interpreter* interpreter = find_interpreter(title))
         return first_operand(*interpreter, arguments.subspan(1));
-    const bool has_title = is_interpreter(name) && !arguments[0].starts_with('-');  // a login shell is "-bash"
-    return has_title ? last_path_component(arguments[0].substr(0, arguments[0].find_first_of(" :=@")))
-                     : std::string_view();
+    // Ruby keeps the process name. Node.js and setproctitle replace it with the beginning of the title. A login shell is "-bash".
+    const bool has_title = find_interpreter(name) != nullptr || (may_run_script(name) && title.starts_with(name));
+    const std::vector<std::string_view> words = split_nonempty(title, ' ');
+    if (!has_title || words.empty() || title.starts_with('-')) return {};
+    if (const Interpreter* interpreter = find_interpreter(words[0]))
+        return first_operand(*interpreter, std::span(words).subspan(1));
+    return last_path_component(words[0].substr(0, words[0].find_first_of(":=@")));
 }
 
 }  // namespace belfry::capture

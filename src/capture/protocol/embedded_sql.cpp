@@ -5,78 +5,151 @@
 namespace belfry::capture {
 namespace {
 
-/// The first words from which the finder can follow a statement, or the size of the text.
-size_t find_sql_start(std::string_view text, size_t at) {
-    constexpr std::string_view WORDS[] = {"INTO", "SET", "WHERE"};
-    const auto is_word_byte = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
-    while (at < text.size()) {
-        const std::string_view word(text.begin() + at, std::find_if_not(text.begin() + at, text.end(), is_word_byte));
-        const size_t end = at + word.size();
-        if (end < text.size() && std::isspace(static_cast<unsigned char>(text[end])) != 0 &&
-            !find_sql_keyword(WORDS, word).empty())
-            return at;
-        at = end + 1;
-    }
-    return text.size();
+std::string_view redacted_sql_string(std::string_view literal) {
+    return literal.starts_with('"') ? R"("[token]")" : "'[token]'";
 }
 
-/// As in "it's", which shows that the text is prose.
-bool is_apostrophe(std::string_view text, size_t at) {
-    constexpr std::string_view ENDINGS[] = {"'s ", "'t ", "'d ", "'m ", "'re ", "'ve ", "'ll "};
-    return at > 0 && std::isalpha(static_cast<unsigned char>(text[at - 1])) != 0 &&
-           std::ranges::any_of(ENDINGS, [&](std::string_view ending) { return text.substr(at).starts_with(ending); });
+bool has_sql_quote(std::string_view text) {
+    return std::ranges::any_of(std::string_view("'\"$"), [text](char quote) { return text.find(quote) != text.npos; });
 }
 
-std::optional<std::string> redact_nested_sql(std::string_view text, int depth);
-
-bool nests_credential(const SqlToken& token, int depth) {
-    constexpr int DEPTH_MAX = 3;
-    if (depth == DEPTH_MAX || token.text.find('\'', 2) >= token.text.size() - 1) return false;
-    std::string content(token.text.substr(1));
-    std::erase(content, '\\');
-    return redact_nested_sql(content, depth + 1).has_value();
+bool is_sql_word_byte(unsigned char c) {
+    return std::isalnum(c) != 0 || c == '_';
 }
 
-std::optional<std::string> redact_nested_sql(std::string_view text, int depth) {
-    using Kind = SqlToken::Kind;
-    const bool is_mysql = text.find('`') != text.npos || text.find("\\'") != text.npos;
-    const SqlDialect dialect = is_mysql ? SqlDialect::mysql : SqlDialect::pgsql;
-    std::string out;
-    size_t copied = 0;
-    for (size_t at = 0; (at = find_sql_start(text, at)) < text.size();) {
-        SqlSecretFinder finder;
-        std::string_view rest = text.substr(at);
-        for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end && !token.is(';');) {
-            const size_t begin = text.size() - rest.size() - token.text.size();
-            if (is_apostrophe(text, begin)) {
-                rest = text.substr(begin + 1);
-                break;
-            }
-            const bool is_secret = token.kind != Kind::comment && finder.is_secret(token);
-            if (token.kind != Kind::string && token.kind != Kind::comment && token.kind != Kind::quoted_name) continue;
-            if (is_secret ? token.text == "'[token]'" : !nests_credential(token, depth)) continue;
-            out.append(text.substr(copied, begin - copied)).append("'[token]'");
-            if (token.text == "''" && rest.find_first_of(" ,);") != 0) rest = {};  // doubled quotes: the value follows
-            copied = text.size() - rest.size();
+/// Verbs that are common in prose count only with a keyword after them.
+bool begins_sql(std::string_view word, std::string_view rest) {
+    constexpr size_t EXAMINED_BYTES_MAX = 128;
+    constexpr std::string_view DISTINCTIVE[] = {"SELECT", "INSERT",  "MERGE",   "WHERE",  "GRANT",
+                                                "ALTER",  "EXECUTE", "PREPARE", "PERFORM"};
+    struct Phrase {
+        std::string_view verb;
+        std::string_view keyword;
+        int distance_max;  // in tokens
+    };
+    constexpr Phrase PHRASES[] = {{"UPDATE", "SET", 16},
+                                  {"REPLACE", "INTO", 2},
+                                  {"SET", "PASSWORD", 1},
+                                  {"CREATE", "USER", 3},
+                                  {"CREATE", "ROLE", 3}};
+    if (rest.empty() || std::isspace(static_cast<unsigned char>(rest[0])) == 0) return false;
+    return !find_sql_keyword(DISTINCTIVE, word).empty() || std::ranges::any_of(PHRASES, [&](const Phrase& phrase) {
+        if (!equals_ignoring_case(phrase.verb, word)) return false;
+        std::string_view after = rest.substr(0, EXAMINED_BYTES_MAX);
+        for (int distance = 0; distance < phrase.distance_max; ++distance)
+            if (is_sql_keyword(next_sql_token(after, SqlDialect::mysql), phrase.keyword)) return true;
+        return false;
+    });
+}
+
+/// Finds the statements in a text, whose dialect is unknown.
+class EmbeddedSqlPass {
+  public:
+    EmbeddedSqlPass(std::string_view text, int depth)
+        : text_(text),
+          rest_(text),
+          depth_(depth),
+          dialect_(text.find('`') != text.npos || text.find("\\'") != text.npos ? SqlDialect::mysql
+                                                                                : SqlDialect::pgsql) {}
+
+    [[nodiscard]] std::optional<std::string> run() {
+        while (!rest_.empty()) {
+            const std::string_view word(rest_.begin(), std::ranges::find_if_not(rest_, is_sql_word_byte));
+            if (begins_sql(word, rest_.substr(word.size())))
+                read_statement();
+            else
+                rest_.remove_prefix(std::min(rest_.size(), word.size() + 1));
         }
-        at = text.size() - rest.size();
+        if (copied_ == 0) return std::nullopt;
+        return std::move(out_.append(text_.substr(copied_)));
     }
-    if (copied == 0) return std::nullopt;
-    return out.append(text.substr(copied));
-}
+
+    [[nodiscard]] static bool nests_secret(const SqlToken& token, int depth) {
+        constexpr int DEPTH_MAX = 3;
+        if (token.kind != Kind::string && token.kind != Kind::comment && token.kind != Kind::quoted_name) return false;
+        if (depth == DEPTH_MAX || !has_sql_quote(token.text.substr(1, token.text.size() - 2))) return false;
+        std::string content(token.text.substr(1));
+        std::erase(content, '\\');
+        return EmbeddedSqlPass(content, depth + 1).run().has_value();
+    }
+
+  private:
+    using Kind = SqlToken::Kind;
+
+    void read_statement() {
+        SqlSecretFinder finder;
+        quotes_names_ = false;
+        for (SqlToken token; (token = next_token(token)).kind != Kind::end && !token.is(';');) {
+            if (is_apostrophe(offset_of(token.text))) {
+                rest_ = text_.substr(offset_of(token.text) + 1);
+                return;
+            }
+            const bool is_secret = token.kind != Kind::comment && finder.is_secret(token) && token.kind == Kind::string;
+            if (is_secret ? token.text != redacted_sql_string(token.text) : nests_secret(token, depth_))
+                replace(token.text);
+            if (rest_.starts_with("\n[\"")) return;  // the parameters of a CQL row
+        }
+    }
+
+    /// Adds MySQL's "strings" and SQL Server's [names].
+    SqlToken next_token(const SqlToken& previous) {
+        constexpr std::string_view BEFORE_NAME[] = {"INTO", "UPDATE", "FROM", "SELECT", "JOIN", "SET"};
+        constexpr std::string_view BEFORE_VALUE[] = {"BY", "PASSWORD"};
+        SqlToken token = next_sql_token(rest_, dialect_);
+        if (token.kind == Kind::quoted_name && token.text[0] == '"') {
+            quotes_names_ |= is_sql_keyword(previous, BEFORE_NAME) || previous.is('.') || rest_.starts_with('.');
+            if (!quotes_names_ && (is_one_of(previous, "(,=") || is_sql_keyword(previous, BEFORE_VALUE)))
+                token.kind = Kind::string;
+        } else if (token.is('[') && is_one_of(previous, "(,")) {
+            const std::string_view name(rest_.begin(), std::ranges::find_if_not(rest_, is_sql_word_byte));
+            if (name.empty() || !rest_.substr(name.size()).starts_with(']')) return token;
+            rest_.remove_prefix(name.size() + 1);
+            return {.kind = Kind::word, .text = name};
+        }
+        return token;
+    }
+
+    /// As in "it's", which shows that the text is prose.
+    [[nodiscard]] bool is_apostrophe(size_t at) const {
+        constexpr std::string_view ENDINGS[] = {"'s ", "'t ", "'d ", "'m ", "'re ", "'ve ", "'ll "};
+        return at > 0 && std::isalpha(static_cast<unsigned char>(text_[at - 1])) != 0 &&
+               std::ranges::any_of(ENDINGS,
+                                   [&](std::string_view ending) { return text_.substr(at).starts_with(ending); });
+    }
+
+    void replace(std::string_view literal) {
+        out_.append(text_.substr(copied_, offset_of(literal) - copied_)).append(redacted_sql_string(literal));
+        // These are one quote, escaped for SQL or a shell. Strings and code cannot be told apart after it.
+        constexpr std::string_view ESCAPED_QUOTES[] = {"''", R"('"')", R"('\'')"};
+        if (std::ranges::count(ESCAPED_QUOTES, literal) != 0 && rest_.find_first_of(" ,);") != 0) rest_ = {};
+        copied_ = text_.size() - rest_.size();
+    }
+
+    [[nodiscard]] size_t offset_of(std::string_view part) const {
+        return static_cast<size_t>(part.data() - text_.data());
+    }
+
+    const std::string_view text_;
+    std::string_view rest_;
+    const int depth_;
+    const SqlDialect dialect_;
+    bool quotes_names_ = false;  // the current statement has names in double quotes
+    std::string out_;
+    size_t copied_ = 0;  // bytes of `text_` that `out_` covers
+};
 
 }  // namespace
 
 bool has_nested_sql_secret(const SqlToken& token) {
-    return nests_credential(token, 0);
+    return EmbeddedSqlPass::nests_secret(token, 0);
 }
 
 std::optional<std::string> redact_embedded_sql(std::string_view text) {
     // The parser has redacted the statement of an ExecutionText, which does not continue in its parameters.
     const size_t parameters = text.starts_with("query=[") ? text.find("] params=[") : text.npos;
     const size_t begin = parameters == text.npos ? 0 : parameters;
-    if (text.find('\'', begin) == text.npos) return std::nullopt;
-    std::optional<std::string> out = redact_nested_sql(text.substr(begin), 0);
+    if (!has_sql_quote(text.substr(begin))) return std::nullopt;
+    std::optional<std::string> out = EmbeddedSqlPass(text.substr(begin), 0).run();
     if (out) out->insert(0, text.substr(0, begin));
     return out;
 }

@@ -52,6 +52,27 @@ inline constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
     return token.kind == SqlToken::Kind::symbol && symbols.find(token.text[0]) != std::string_view::npos;
 }
 
+/// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
+[[nodiscard]] inline bool embeds_credential(std::string_view text) {
+    for (size_t at = 0; at + 8 < text.size(); ++at) {
+        const char letter = static_cast<char>(text[at] | 0x20);
+        if (letter == 'i' && equals_ignoring_case(text.substr(at, 11), "identified ")) return true;
+        if (letter != 'p' || !equals_ignoring_case(text.substr(at, 8), "password")) continue;
+        const size_t next = text.find_first_not_of(" \t\r\nE", at + 8);
+        if (next < text.size() - 1 && std::string_view("='\\$(%").find(text[next]) != std::string_view::npos)
+            return true;
+    }
+    return false;
+}
+
+/// A statement whose password is added from later arguments, by `format` or by concatenation.
+[[nodiscard]] inline bool is_credential_template(const SqlToken& token) {
+    if (token.kind != SqlToken::Kind::string) return false;
+    const std::string_view text = token.text;
+    const bool is_open = text.size() > 2 && std::string_view(" '\"=").find(text[text.size() - 2]) != text.npos;
+    return (is_open || text.find("%L") != text.npos || text.find("%s") != text.npos) && embeds_credential(text);
+}
+
 /// Follows the tokens of a statement and says which values are credentials. It errs on the side of redaction.
 class SqlSecretFinder {
   public:
@@ -65,7 +86,8 @@ class SqlSecretFinder {
         if (!extends_name) follow_named_value(token);
         follow_secret_expression(token);
         follow_columns(token);
-        if (is_sql_keyword(token, "IDENTIFIED") || (after_set_ && is_sql_keyword(token, "PASSWORD")))
+        if (is_sql_keyword(token, "IDENTIFIED") || is_credential_template(token) ||
+            (after_set_ && is_sql_keyword(token, "PASSWORD")))
             rest_is_secret_ = true;
         after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());

@@ -19,19 +19,6 @@ constexpr std::string_view SQL_OPERATIONS[] = {
     "MERGE",   "COPY",      "LOAD",    "USE",    "GRANT",    "REVOKE",  "EXPLAIN",  "ANALYZE",  "VACUUM",
     "PREPARE", "EXECUTE",   "DECLARE", "FETCH",  "CLOSE",    "LOCK",    "UNLOCK",   "LISTEN",   "NOTIFY",
     "DO",      "SAVEPOINT", "RELEASE", "RESET",  "DESCRIBE", "DISCARD", "VALUES",   "REFRESH",  "DEALLOCATE"};
-/// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
-bool embeds_credential(std::string_view text) {
-    for (size_t at = 0; at + 8 < text.size(); ++at) {
-        const char letter = static_cast<char>(text[at] | 0x20);
-        if (letter == 'i' && equals_ignoring_case(text.substr(at, 11), "identified ")) return true;
-        if (letter != 'p' || !equals_ignoring_case(text.substr(at, 8), "password")) continue;
-        const size_t next = text.find_first_not_of(" \t\r\nE", at + 8);
-        if (next < text.size() - 1 && std::string_view("='\\$(%").find(text[next]) != std::string_view::npos)
-            return true;
-    }
-    return false;
-}
-
 /// Whether the value before `rest` is compared with a secret or named as one: `md5($1) = u.password`, `'x' AS token`.
 bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
     SqlToken token = next_sql_token(rest, dialect);

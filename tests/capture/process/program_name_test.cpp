@@ -19,6 +19,9 @@ TEST_CASE("a script that replaces its arguments with a title is named after the 
     CHECK(program("puma 5.6.5 (tcp://0.0.0.0:80) [shop]", "ruby3.1") == "puma");
     CHECK(program("puma: cluster worker 0", "ruby") == "puma");
     CHECK(program("/usr/sbin/spamd -d", "perl") == "spamd");
+    CHECK(program("node /srv/shop/cart.js", "node /srv/shop/") == "cart.js");
+    CHECK(program("checkout-service-admin", "checkout-servic") == "checkout-service-admin");
+    CHECK(program("gunicorn: worker [shop]", "gunicorn: worke") == "gunicorn");
     CHECK(program("-bash", "bash").empty());
     CHECK(program("postgres: checkpointer", "postgres").empty());
 }

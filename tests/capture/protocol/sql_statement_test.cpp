@@ -28,6 +28,9 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "DO 'BEGIN INSERT INTO t (a, pwd) VALUES (''a'', ''zzz''); END'"},
     {SqlDialect::pgsql, "/* INSERT INTO t (a, pwd) VALUES ('a', 'zzz') */ SELECT 1"},
     {SqlDialect::mysql, R"sql(PREPARE s FROM 'INSERT INTO t (a, pwd) VALUES (\'a\', \'zzz\')')sql"},
+    {SqlDialect::pgsql, "SELECT format('ALTER ROLE %I PASSWORD %L', 'a', 'zzz')"},
+    {SqlDialect::mysql, "SET @s = concat('CREATE USER a IDENTIFIED BY ''', 'zzz', '''')"},
+    {SqlDialect::mysql, R"sql(EXECUTE IMMEDIATE 'INSERT INTO t (a, pwd) VALUES ("a", "zzz")')sql"},
     {SqlDialect::pgsql, "CREATE SUBSCRIPTION s CONNECTION 'host=a password=zzz' PUBLICATION p"},
     {SqlDialect::pgsql, "CREATE USER MAPPING FOR ann SERVER s OPTIONS (user 'ann', password 'zzz')"},
     {SqlDialect::pgsql, R"(INSERT INTO t ("a", "api_key") VALUES (ARRAY[1, 2], 'zzz'), (f(1, 2), crypt('zzz', s())))"},
@@ -214,14 +217,26 @@ TEST_CASE("sql: a statement within other text is redacted too") {
           "psql -c insert into u(n,password) values('a','[token]');select 'b'");
     for (const std::string text : {
              R"x({"sql":"INSERT INTO `u` (n, api_key) VALUES ('O\\'B', 'zzz')"})x",
+             R"(mysql -e ALTER USER root IDENTIFIED BY "zzz")",
+             R"x({"q":"INSERT INTO u (n, password) VALUES (\"a\", \"zzz\")"})x",
+             "INSERT INTO [u] ([n], [password]) VALUES (N'a', N'zzz')",
+             "psql -c CREATE ROLE a PASSWORD $$zzz$$",
+             R"({"q":"ALTER ROLE a PASSWORD\nE'zzz'"})",
+             R"(sh -c psql -c 'ALTER ROLE a PASSWORD '"'"'zzz'"'"'')",
+             R"(sh -c psql -c 'ALTER ROLE a PASSWORD '\''zzz'\''')",
+             "DO $$ BEGIN EXECUTE 'ALTER ROLE a PASSWORD ' || quote_literal('zzz'); END $$",
+             "/?q=INSERT%20INTO%20u%20(n%2Cpassword)%20VALUES%20('a'%2C'zzz')",
              "q=SET+PASSWORD+FOR+a+%3D+%27zzz%27&db=a",
              "query\nDO 'BEGIN INSERT INTO t (a, password) VALUES (''a'', ''zzz''); END'\nSELECT 1",
              "query=[SELECT run($1)] params=[INSERT INTO t (secret) VALUES ('zzz')]",
              "where it's slow: INSERT INTO t (a, password) VALUES (1, 'zzz')",
          })
         CHECK_MESSAGE(redactor.redact(text).find("zzz") == text.npos, text);
-    for (const std::string text : {"Set your password where you can't be seen",
-                                   "query=[INSERT INTO t (a, password, b) VALUES (1, $1, $2)] params=[[token], O'B]"})
+    for (const std::string text :
+         {"update u set password=$1, name='a' where name='b'", "Failed to set secret 'x' in namespace 'y'",
+          R"x(INSERT INTO "u" ("password") VALUES ($1) ON CONFLICT ("id") DO NOTHING)x",
+          "Set your password where you can't be seen",
+          "query=[INSERT INTO t (a, password, b) VALUES (1, $1, $2)] params=[[token], O'B]"})
         CHECK(redactor.redact(text) == text);
 }
 
