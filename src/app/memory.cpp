@@ -65,6 +65,13 @@ uint64_t group_bytes(const std::string& mount, std::string path, const std::stri
     }
 }
 
+std::shared_ptr<query::MemoryPool> make_query_pool(uint64_t bytes) {
+    const auto trim = [mutex = std::make_shared<std::mutex>(), freed = std::make_shared<FreedMemory>(bytes / 4)] {
+        if (const std::unique_lock lock(*mutex, std::try_to_lock); lock) freed->release();
+    };
+    return std::make_shared<query::MemoryPool>(bytes, trim);
+}
+
 }  // namespace
 
 uint64_t memory_limit_bytes(const std::string& root) {
@@ -151,7 +158,7 @@ config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
     }
     uint64_t all_bytes = c.query.all_memory_bytes_max;
     if (all_bytes == 0 && memory_bytes != NO_LIMIT) all_bytes = memory_bytes / 5 * 2;
-    if (all_bytes != 0) c.query.all_memory = std::make_shared<query::MemoryPool>(all_bytes);
+    if (all_bytes != 0) c.query.all_memory = make_query_pool(all_bytes);
     return loaded;
 }
 

@@ -4,13 +4,19 @@ namespace belfry::query {
 
 constexpr std::string_view POOL_EXHAUSTED = "concurrent queries reached their shared memory limit";
 
+void MemoryPool::trim_if_due() {
+    constexpr uint64_t SHARE = 8;
+    uint64_t bytes = untrimmed_bytes_.load(std::memory_order_relaxed);
+    if (trim_ && bytes >= bytes_max_ / SHARE && untrimmed_bytes_.compare_exchange_strong(bytes, 0)) trim_();
+}
+
 uint64_t BudgetLimits::usable_memory_bytes() const {
     return std::min(memory_bytes_max == 0 ? UINT64_MAX : memory_bytes_max,
                     all_memory ? all_memory->bytes_max() : UINT64_MAX);
 }
 
 BudgetLimits background_limits(BudgetLimits limits) {
-    if (limits.all_memory) limits.all_memory = std::make_shared<MemoryPool>(limits.all_memory->bytes_max() / 4);
+    if (limits.all_memory) limits.all_memory = limits.all_memory->with_size(limits.all_memory->bytes_max() / 4);
     limits.is_background = true;
     return limits;
 }
@@ -20,7 +26,9 @@ bool is_pool_exhausted(const Error& error) {
 }
 
 Budget::Budget(const BudgetLimits& limits, const Clock& clock, std::shared_ptr<const std::atomic<bool>> cancel_flag)
-    : limits_(limits), clock_(clock), start_ms_(clock.monotonic_ms()), cancel_flag_(std::move(cancel_flag)) {}
+    : limits_(limits), clock_(clock), start_ms_(clock.monotonic_ms()), cancel_flag_(std::move(cancel_flag)) {
+    if (limits_.all_memory) limits_.all_memory->trim_if_due();
+}
 
 Status Budget::charge_read(uint64_t count, std::string_view unit) {
     const uint64_t used = samples_.fetch_add(count, std::memory_order_relaxed) + count;

@@ -14,20 +14,33 @@ namespace belfry::query {
 /// The memory of all queries that run at one time, as they estimate it. Any thread.
 class MemoryPool {
   public:
-    explicit MemoryPool(uint64_t bytes_max) : bytes_max_(bytes_max) {}
+    /// `trim`, which may be null, returns freed memory to the kernel. The allocator keeps each thread's peak otherwise.
+    explicit MemoryPool(uint64_t bytes_max, std::function<void()> trim = {})
+        : bytes_max_(bytes_max), trim_(std::move(trim)) {}
+    /// Another pool with the same `trim`.
+    [[nodiscard]] std::shared_ptr<MemoryPool> with_size(uint64_t bytes_max) const {
+        return std::make_shared<MemoryPool>(bytes_max, trim_);
+    }
+    /// Calls `trim` if much was given back since the last time. A query does so as it starts, when earlier results are freed.
+    void trim_if_due();
     /// False: other queries hold too much; nothing was reserved.
     [[nodiscard]] bool take(uint64_t bytes) {
         if (used_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= bytes_max_) return true;
         give_back(bytes);
         return false;
     }
-    void give_back(uint64_t bytes) { used_.fetch_sub(bytes, std::memory_order_relaxed); }
+    void give_back(uint64_t bytes) {
+        used_.fetch_sub(bytes, std::memory_order_relaxed);
+        untrimmed_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+    }
     [[nodiscard]] uint64_t used() const { return used_.load(std::memory_order_relaxed); }
     [[nodiscard]] uint64_t bytes_max() const { return bytes_max_; }
 
   private:
     const uint64_t bytes_max_;
+    const std::function<void()> trim_;
     std::atomic<uint64_t> used_{0};
+    std::atomic<uint64_t> untrimmed_bytes_{0};
 };
 
 class Budget;

@@ -11,7 +11,9 @@ constexpr size_t SHARD_RECORD_HEADER_BYTES = 2;
 Result<RecordView> parse_record(std::string_view bytes) {
     if (bytes.size() < SHARD_RECORD_HEADER_BYTES || bytes[0] != SHARD_RECORD_VERSION ||
         static_cast<uint8_t>(bytes[1]) > static_cast<uint8_t>(RecordKind::compressed_samples))
-        return make_error(Code::corrupt, "the record was written by a newer version of Belfry, or by another program");
+        return make_error(
+            Code::corrupt,
+            "the record was written by another program, or by a newer version of Belfry (if so, upgrade this node)");
     return RecordView{static_cast<RecordKind>(bytes[1]), bytes.substr(SHARD_RECORD_HEADER_BYTES)};
 }
 

@@ -66,8 +66,8 @@ void ShardConsumer::run() {
                         "Kafka no longer has offset {}; set shards.accept_data_loss to continue without the "
                         "lost records",
                         progress().offset)
-                  : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss skips it", progress().offset,
-                                consumed.error().message);
+                  : fmt::format("cannot apply offset {}: {}; shards.accept_data_loss discards it permanently",
+                                progress().offset, consumed.error().message);
     log_error("shard", "a shard has stopped", {{"shard", parts_.shard}, {"error", error}});
     const std::lock_guard lock(mutex_);
     progress_.error = error;

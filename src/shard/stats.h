@@ -10,10 +10,12 @@ inline Gauge shards_failing(
     "Shards of this node whose checkpoints, ingestion or forwarding fail; at least 1 while Kafka rejects its writes.");
 inline Gauge shard_backup_failing("belfry_shard_backup_failing", "1 while the scheduled backup fails on this node.");
 inline Gauge shards_unavailable("belfry_shards_unavailable", "Shards that no node serves.");
-inline Counter shard_produced_bytes_total("belfry_shard_produced_bytes_total",
-                                          "Bytes of records that Kafka has acknowledged, before compression.");
-inline Counter shard_consumed_bytes_total("belfry_shard_consumed_bytes_total",
-                                          "Bytes of records that this node's shards have applied.");
+inline Counter shard_produced_bytes_total(
+    "belfry_shard_produced_bytes_total",
+    "Bytes of records that Kafka has acknowledged, with samples counted before compression.");
+inline Counter shard_consumed_bytes_total(
+    "belfry_shard_consumed_bytes_total",
+    "Bytes of records that this node's shards have applied, with samples counted before compression.");
 inline Counter shard_rejected_samples_total(
     "belfry_shard_rejected_samples_total",
     "Acknowledged samples that a shard has rejected, usually because of a series limit.");

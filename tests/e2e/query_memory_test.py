@@ -5,7 +5,7 @@ import random
 import time
 import urllib.parse
 
-from harness import Server, check
+from harness import WRITE_HEADERS, Server, check, write_request
 from logs_test import push
 
 LIMIT_MIB = 64
@@ -89,3 +89,15 @@ def test_concurrent_metric_queries_stay_near_the_limit():
         check(server.request("POST", "/api/v1/import/prometheus", text)[0] // 100 == 2, "the samples are accepted")
         check_memory(server, "/api/v1/query_range", 200, query="load", start=NOW - 300, end=NOW, step=1)
         check_memory(server, "/api/v1/query_range", 422, query="load", start=NOW - 300, end=NOW, step=0.05)
+
+
+def test_consecutive_queries_do_not_leave_their_peak_with_each_worker():
+    with Server(*FLAGS) as server:
+        series = [({"__name__": "h", "i": str(i)}, [((NOW - 300) * 1000, (1, [1] * 100))]) for i in range(100)]
+        check(server.request("POST", "/api/v1/write", write_request(series), WRITE_HEADERS)[0] == 204, "the write")
+        query = urllib.parse.urlencode({"query": "count(h + h)", "start": NOW - 300, "end": NOW, "step": 1})
+        before = server.memory_mb("RssAnon")
+        for _ in range(2 * CLIENTS):
+            check(server.request("GET", f"/api/v1/query_range?{query}")[0] == 200, "the query succeeds")
+            growth = server.memory_mb("RssAnon") - before
+            check(growth < GROWTH_MIB_MAX or has_sanitizer(server), f"the queries retained {growth:.0f} MiB")

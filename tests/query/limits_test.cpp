@@ -223,9 +223,11 @@ TEST_CASE("the histograms that a query computes count toward its memory limit, a
     CHECK_FALSE(fits("count(h + h)"));
     CHECK_FALSE(fits("count(sum by (i) (h))"));
 
-    // Each term takes half of the limit, and frees it.
-    for (const std::string term : {R"(count(h{i=~"."} + h{i=~"."}))", R"(count(sum by (i) (h{i=~"."})))",
-                                   R"(count(h{i=~"."} * 2 and h{i=~"."}))"}) {
+    // Each term takes about half of the limit, and frees it.
+    for (const std::string term :
+         {R"(count(h{i=~"."} + h{i=~"."}))", R"(count(sum by (i) (h{i=~"."})))",
+          R"(count(h{i=~"."} * 2 and h{i=~"."}))", R"(count(h{i=~"[0-5]"} * 2 or h{i=~"[0-5]"} * 3))",
+          R"(count(h{i=~"[0-5]"} * 2 == h{i=~"[0-5]"} * 2))"}) {
         CAPTURE(term);
         CHECK(fits(fmt::format("{0} + {0} + {0} + {0}", term)));
     }

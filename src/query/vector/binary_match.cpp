@@ -77,7 +77,7 @@ class Matcher {
           annotations_(space.annotations()),
           budget_(space.budget()) {}
 
-    Result<RowsPtr> run() {
+    Result<std::unique_ptr<Table>> run() {
         const LabelFilter filter = matching_labels(matching_);
         const Partners many = find_partners(many_, filter, groups_);
         const Partners one = find_partners(one_, filter, groups_);
@@ -85,7 +85,7 @@ class Matcher {
         for (uint32_t group = 0; group < groups_.count(); group++)
             TRY(match_group(group, many.of(group), one.of(group)));
         out_->drop_empty_rows();
-        return RowsPtr(std::move(out_));
+        return std::move(out_);
     }
 
   private:
@@ -264,11 +264,11 @@ class Matcher {
     model::LabelsBuilder builder_;
 };
 
-Result<RowsPtr> set_operation(Workspace& space,
-                              BinaryOp op,
-                              const VectorMatching& matching,
-                              std::unique_ptr<Table> lhs,
-                              std::unique_ptr<Table> rhs) {
+std::unique_ptr<Table> set_operation(Workspace& space,
+                                     BinaryOp op,
+                                     const VectorMatching& matching,
+                                     std::unique_ptr<Table> lhs,
+                                     std::unique_ptr<Table> rhs) {
     const LabelFilter filter = matching_labels(matching);
     LabelIndex groups(space.arena());
     const Partners left = find_partners(*lhs, filter, groups);
@@ -298,11 +298,12 @@ Result<RowsPtr> set_operation(Workspace& space,
             std::copy_n(rhs->values(row), count, lhs->values(at));
             lhs->histograms(at) = std::move(rhs->histograms(row));
         }
-        return RowsPtr(std::move(lhs));
+    } else {
+        keep_where(*lhs, left, *rhs, right, op == BinaryOp::and_);
+        lhs->drop_empty_rows();
     }
-    keep_where(*lhs, left, *rhs, right, op == BinaryOp::and_);
-    lhs->drop_empty_rows();
-    return RowsPtr(std::move(lhs));
+    lhs->absorb(std::move(rhs));
+    return lhs;
 }
 
 }  // namespace
@@ -311,8 +312,16 @@ Result<RowsPtr> combine(
     Workspace& space, const BinaryOperation& what, const VectorMatching& matching, RowsPtr lhs, RowsPtr rhs) {
     std::unique_ptr<Table> left = TRY(materialise(space, std::move(lhs)));
     std::unique_ptr<Table> right = TRY(materialise(space, std::move(rhs)));
-    if (is_set_operator(what.op)) return set_operation(space, what.op, matching, std::move(left), std::move(right));
-    return Matcher(space, what, matching, *left, *right).run();
+    std::unique_ptr<Table> out;
+    if (is_set_operator(what.op)) {
+        out = set_operation(space, what.op, matching, std::move(left), std::move(right));
+    } else {
+        out = TRY(Matcher(space, what, matching, *left, *right).run());
+        out->absorb(std::move(left));
+        out->absorb(std::move(right));
+    }
+    out->shrink_histogram_charge();
+    return RowsPtr(std::move(out));
 }
 
 }  // namespace belfry::query

@@ -34,12 +34,26 @@ uint64_t unshared_bytes(std::span<const HistogramPtr> histograms) {
 
 }  // namespace
 
-Table::~Table() {
-    if (histogram_bytes_ == 0) return;
-    uint64_t freed_bytes = 0;
+uint64_t Table::held_histogram_bytes() const {
+    uint64_t bytes = 0;
     for (const std::vector<HistogramPtr>& row : histograms_)
-        freed_bytes += unshared_bytes(row);
-    budget_->release_memory(std::min(freed_bytes, histogram_bytes_));
+        bytes += unshared_bytes(row);
+    return std::min(bytes, histogram_bytes_);
+}
+
+Table::~Table() {
+    if (histogram_bytes_ > 0) budget_->release_memory(held_histogram_bytes());
+}
+
+void Table::absorb(std::unique_ptr<Table> operand) {
+    if (operand->histogram_bytes_ > 0)
+        own_histogram_charge(*operand->budget_, std::exchange(operand->histogram_bytes_, 0));
+}
+
+void Table::shrink_histogram_charge() {
+    if (histogram_bytes_ == 0) return;
+    const uint64_t held_bytes = held_histogram_bytes();
+    budget_->release_memory(std::exchange(histogram_bytes_, held_bytes) - held_bytes);
 }
 
 size_t Table::add(Head head) {

@@ -107,6 +107,10 @@ class Table : public Rows {
         budget_ = &budget;
         histogram_bytes_ += bytes;
     }
+    /// Destroys an operand of this table, whose histograms it may share, and takes over its charge.
+    void absorb(std::unique_ptr<Table> operand);
+    /// Releases the charge of the histograms that were removed.
+    void shrink_histogram_charge();
 
     /// Adds a row of absent cells.
     size_t add(Head head);
@@ -137,6 +141,8 @@ class Table : public Rows {
     void reorder(const std::vector<size_t>& order);
 
   private:
+    [[nodiscard]] uint64_t held_histogram_bytes() const;
+
     std::vector<double> values_;
     std::vector<std::vector<HistogramPtr>> histograms_;  // one a row
     Budget* budget_ = nullptr;
