@@ -59,7 +59,8 @@ struct ProcessEvent {
     std::string_view name;   // valid during the call
     int exit_code = 0;
     int signal = 0;
-    int64_t cpu_ns = 0;  // at an exit; it can miss threads that are still exiting
+    int64_t cpu_ns = 0;          // at an exit; it can miss threads that are still exiting
+    table::Uint128 forked_from;  // has PID 0 unless the process still runs its parent's program, in the same cgroup
 };
 
 }  // namespace belfry::capture

@@ -71,6 +71,13 @@ bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
     queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
                                 queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
                                 exchange.failed, exchange.may_lack_route});
+    if (exchange.request_count > 1) {
+        // The count comes from the wire, and must leave room for other connections.
+        const uint64_t room = QUEUE_MAX / 4 - std::min(QUEUE_MAX / 4, queue_->requests.size());
+        const uint64_t copies = std::min(exchange.request_count - 1, room);
+        queue_->requests.insert(queue_->requests.end(), copies, ObservedRequest(queue_->requests.back()));
+        capture_uncounted_requests.add(std::min<uint64_t>(exchange.request_count - 1 - copies, UINT32_MAX));
+    }
     return queue_->requests.size() >= QUEUE_MAX / 2;
 }
 

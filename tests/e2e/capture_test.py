@@ -2,9 +2,11 @@
 import glob
 import json
 import os
+import pathlib
 import socket
 import subprocess
 import sys
+import tempfile
 
 from capture_rig import CLIENT, SERVER, CaptureServer, eventually, in_namespace, output_of, program
 from harness import BINARY, Server, check
@@ -177,3 +179,18 @@ def test_a_process_title_and_path_parameters_need_the_permission_too():
         key = output_of(BINARY, "keys", "create", "reader", "--scope", "read", "--data", server.data).strip()
         rows = server.rows("http_events", TO_SHOP, {"Authorization": f"Bearer {key}"})
         check("hunter" not in json.dumps(rows) and "shop" in [row["program"] for row in rows], rows)
+
+
+@in_namespace
+def test_a_short_lived_fork_belongs_to_the_service_of_its_parent():
+    with tempfile.TemporaryDirectory() as folder:
+        script = pathlib.Path(folder, "cart.py")
+        script.write_text("import socketserver" + SHOP.replace("http.server.ThreadingHTTP", "socketserver.ForkingTCP"))
+        with CaptureServer() as server, program(8080, sys.executable, str(script)):
+            curl("-H", "Connection: close", f"{URL}/[1-20]")
+            server.exactly(40, "http_events", TO_SHOP)
+            rows = server.pxl(
+                script="import px\ndf = px.DataFrame('http_events')\ndf.command = df.ctx['cmdline']\n"
+                "df.service = df.ctx['service']\npx.display(df[df.local_port == 8080].groupby(['command', 'service']).agg())"
+            )["output"]
+            check(len(rows) == 1 and "cart.py" in rows[0]["command"], rows)

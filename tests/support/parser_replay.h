@@ -91,6 +91,7 @@ class ParserReplay final : capture::ExchangeSink {
         }
         if (!exchange.operation.empty() || exchange.failed)
             row.append(" (").append(exchange.operation).append(exchange.failed ? " failed)" : ")");
+        if (exchange.request_count > 1) row += fmt::format(" x{}", exchange.request_count);
         rows.push_back(row);
         times_ns.emplace_back(exchange.start_ns, exchange.end_ns);
     }

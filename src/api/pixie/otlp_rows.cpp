@@ -151,6 +151,9 @@ class OtlpRowWriter {
         write_number("startTimeUnixNano", span.start_time);
         write_number("endTimeUnixNano", span.end_time);
         write_attributes(span.attributes);
+        constexpr int64_t STATUS_CODE_ERROR = 2;
+        if (span.failed && std::get<int64_t>(at(*span.failed).cell_at(row_)) != 0)
+            json_.key("status").begin_object().field("code", STATUS_CODE_ERROR).end_object();
         json_.end_object();
     }
 

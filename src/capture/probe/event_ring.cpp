@@ -133,6 +133,7 @@ void EventRing::deliver_process(std::string_view bytes) {
         .exit_code = WEXITSTATUS(status),
         .signal = WTERMSIG(status),
         .cpu_ns = static_cast<int64_t>(record.cpu_ns),
+        .forked_from = table::make_upid(asid_, record.parent_pid, BpfObject::start_ticks(record.parent_start_ns)),
     });
 }
 

@@ -48,8 +48,11 @@ void ProcessRegistry::add_seen(const ProcessEvent& event) {
     if (!identity) {
         // What was read from /proc earlier is more complete, unless the process has since executed another program.
         const std::shared_ptr<const table::Process> known = find(event.upid);
-        if (known && known->name == event.name) return;
-        identity = resolver_.infer(event.upid, event.cgroup_id, event.name);
+        if (known && known->name == without_arguments(event.name)) return;
+        const std::shared_ptr<const table::Process> parent = find(event.forked_from);
+        identity = parent && parent->name == without_arguments(event.name)
+                       ? ProcessIdentity{parent->name, parent->command_line, *parent->workload}
+                       : resolver_.infer(event.upid, event.cgroup_id, event.name);
     }
     const std::lock_guard lock(mutex_);
     processes_.put(event.upid, std::move(*identity), event.time_ns);

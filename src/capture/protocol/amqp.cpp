@@ -1,6 +1,7 @@
 #include "capture/protocol/amqp.h"
 
 #include "base/json.h"
+#include "capture/protocol/amqp_confirms.h"
 #include "capture/protocol/amqp_methods.h"
 #include "capture/protocol/framer.h"
 #include "capture/protocol/row_text.h"
@@ -38,6 +39,7 @@ class AmqpParser final : public FramedParser {
         uint64_t channel;
         int64_t first_ns;
         int64_t last_ns;
+        uint64_t request_count = 1;
     };
 
     [[nodiscard]] FrameHeader measure(Sender /*sender*/, std::string_view bytes) const override {
@@ -78,10 +80,20 @@ class AmqpParser final : public FramedParser {
         return State::parsing;
     }
 
-    void on_method(const Event& event, FieldReader in, ExchangeSink& sink) {
+    /// Returns the number of requests that the method stands for.
+    uint64_t follow_confirms(const Event& event, std::string_view method, FieldReader in) {
+        if (method == "confirm.select") confirms_.start(event.channel);
+        if (event.sender == Sender::client || (method != "basic.ack" && method != "basic.nack")) return 1;
+        const uint64_t tag = in.be(8);
+        const uint64_t count = confirms_.settle(event.channel, tag, (in.u8() & 1) != 0);
+        return method == "basic.nack" ? count : 1;
+    }
+
+    void on_method(Event event, FieldReader in, ExchangeSink& sink) {
         const uint64_t class_id = in.be(2);
         const AmqpMethod* method = find_amqp_method(class_id, in.be(2));
         if (method == nullptr) return sink.count_discarded();
+        event.request_count = follow_confirms(event, method->name, in);
         AmqpArguments arguments = read_amqp_arguments(*method, in, options_);
         const AmqpSide side{method->class_id, method->method_id, arguments.json};
         const bool failed = arguments.reply_code != 0 && arguments.reply_code != AMQP_REPLY_SUCCESS;
@@ -123,7 +135,8 @@ class AmqpParser final : public FramedParser {
                        AmqpSide response,
                        bool failed,
                        ExchangeSink& sink) {
-        emit_row(sink, table::TableId::amqp_events, origin, {event.last_ns, failed},
+        emit_row(sink, table::TableId::amqp_events, origin,
+                 {.end_ns = event.last_ns, .failed = failed, .request_count = event.request_count},
                  {static_cast<int64_t>(event.type), static_cast<int64_t>(event.channel), request.class_id,
                   request.method_id, response.class_id, response.method_id, request.json, response.json});
     }
@@ -139,11 +152,17 @@ class AmqpParser final : public FramedParser {
         }
     }
 
-    void on_end(ExchangeSink& sink) override { pending_.discard_all(sink); }
-    [[nodiscard]] size_t state_bytes() const override { return sizeof(*this) + pending_.memory_bytes(); }
+    void on_end(ExchangeSink& sink) override {
+        pending_.discard_all(sink);
+        confirms_ = {};
+    }
+    [[nodiscard]] size_t state_bytes() const override {
+        return sizeof(*this) + pending_.memory_bytes() + confirms_.memory_bytes();
+    }
 
     ParserOptions options_;
     PendingRequests pending_;
+    AmqpConfirms confirms_;
 };
 
 }  // namespace

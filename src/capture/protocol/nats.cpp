@@ -93,6 +93,16 @@ bool has_secret_subject(std::string_view subject, std::string_view headers) {
     return is_secret(subject) || is_secret(trim_blanks(headers.substr(0, headers.find('\r'))));
 }
 
+/// The operation under which a reply counts as a failure, or empty. Pull consumers get 404 and 408 in normal operation.
+std::string_view nats_rejection(const NatsLine& line, std::string_view content) {
+    if (!line.operation->name.ends_with("MSG")) return {};
+    if (line.header_bytes > 0 && content.starts_with("NATS/1.0 503")) return "NO_RESPONDERS";
+    content.remove_prefix(std::min<size_t>(content.size(), line.header_bytes));
+    const bool is_failed_ack =
+        content.starts_with(R"({"error":{"code":)") && content.find(R"("err_code":)") != content.npos;
+    return is_failed_ack ? "JETSTREAM_ERROR" : "";
+}
+
 /// Pending operations have their index in NATS_OPERATIONS as `code`.
 class NatsParser final : public FramedParser {
   public:
@@ -119,14 +129,15 @@ class NatsParser final : public FramedParser {
             on_acknowledgment(name, frame.last_ns, sink);
             if (name == "+OK") return State::parsing;
         }
+        const std::string_view rejection = nats_rejection(*line, frame.bytes.substr(end + 1));
         PendingRequest request{.start_ns = frame.first_ns,
                                .code = static_cast<int32_t>(line->operation - std::begin(NATS_OPERATIONS)),
                                .operation = name.ends_with("PUB") ? "PUB"
                                             : is_lone_error       ? name
-                                                                  : "",
+                                                                  : rejection,
                                .text = body_of(*line, frame.bytes.substr(end + 1))};
         if (sender == Sender::server || !verbose_) {
-            report(request, "", {frame.last_ns, name == "-ERR"}, sink);
+            report(request, "", {frame.last_ns, name == "-ERR" || !rejection.empty()}, sink);
         } else if (discarded_ > 0 || !pending_.push(std::move(request))) {
             ++discarded_;
             sink.count_lost();

@@ -64,6 +64,7 @@ struct Exchange {
     bool status_unknown = false;  // it may have failed
     bool is_span_export = false;
     bool may_lack_route = false;  // HTTP 404 or 405
+    uint64_t request_count = 1;   // one AMQP frame can reject many publications
 };
 
 class ExchangeSink {

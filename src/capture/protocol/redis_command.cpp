@@ -176,6 +176,8 @@ std::string RedisCommand::finish() {
 bool RedisCommand::reply_is_secret() const {
     if (!redact_ || damaged_) return redact_;
     if (operation_ == "ACL") return name_ == "ACL GENPASS" || name_ == "ACL GETUSER" || name_ == "ACL LIST";
+    if (name_.starts_with("SLOWLOG") || name_.starts_with("COMMANDLOG"))
+        return !name_.ends_with(" LEN");  // of other commands
     return names_secret_ && operation_.find("GET") != std::string_view::npos;
 }
 

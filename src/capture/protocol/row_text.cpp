@@ -148,7 +148,8 @@ void emit_row(ExchangeSink& sink,
                .cells = {cells.begin(), cells.size()},
                .operation = request.operation,
                .failed = outcome.failed,
-               .status_unknown = outcome.status_unknown});
+               .status_unknown = outcome.status_unknown,
+               .request_count = outcome.request_count});
 }
 
 }  // namespace belfry::capture

@@ -50,6 +50,7 @@ struct RowOutcome {
     int64_t end_ns = 0;
     bool failed = false;
     bool status_unknown = false;
+    uint64_t request_count = 1;
 };
 
 /// The values of `resp_status` in the SQL tables.

@@ -37,6 +37,7 @@ struct ExportSpan {
     std::optional<size_t> trace_id;
     std::optional<size_t> span_id;
     std::optional<size_t> parent_span_id;
+    std::optional<size_t> failed;
     std::vector<ExportAttribute> attributes;
     int64_t kind = 0;
 };

@@ -198,6 +198,7 @@ class ExportBuilder {
         span.kind = is_none(arguments[7]) ? DEFAULT_SPAN_KIND : TRY(as_integer(arguments[7], "'kind'"));
         if (span.kind < 0 || span.kind >= std::ssize(SPAN_KIND_NAMES))
             return make_error(Code::invalid, "'kind' must be a span kind such as px.otel.trace.SPAN_KIND_CLIENT");
+        if (!is_none(arguments[8])) span.failed = TRY(column(arguments[8], "'failed'", Type::boolean));
         spec.spans.push_back(std::move(span));
         return {};
     }
@@ -251,7 +252,7 @@ ScriptScope* make_otel_module(Compilation& compilation) {
          4,
          make_otel_object<summary>},
         {"Span",
-         {"name", "start_time", "end_time", "trace_id", "span_id", "parent_span_id", "attributes", "kind"},
+         {"name", "start_time", "end_time", "trace_id", "span_id", "parent_span_id", "attributes", "kind", "failed"},
          3,
          make_otel_object<span>},
     };

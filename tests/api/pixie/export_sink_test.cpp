@@ -38,14 +38,16 @@ TEST_CASE("px.export repeats a span for each listed service and restricts payloa
     PxlFixture fixture;
     fixture.identity = {.role = http::Role::read, .user = "ann", .roles = {"pxl-export"}};
     fixture.requests->rows = {{.path = R"(["cart","pay"])", .body = "secret"}};
-    const http::Response response = run_export(fixture, "px.otel.trace.Span(df.req_body, df.time_, df.time_ + 5)",
-                                               "None", "{'service.name': px.Service(df.req_path)}");
+    const http::Response response =
+        run_export(fixture, "px.otel.trace.Span(df.req_body, df.time_, df.time_ + 5, failed=df.req_path != '')", "None",
+                   "{'service.name': px.Service(df.req_path)}");
     CHECK(PxlFixture::rows_of(response) == R"([["spans",2,0,""]])");
     REQUIRE(fixture.ingested.size() == 1);
     model::SpanBatch batch;
     REQUIRE(codec::decode_otlp_spans(fixture.ingested[0].body, batch).ok());
     REQUIRE(batch.spans.size() == 2);
     CHECK(batch.spans[0].name == "<restricted>");
+    CHECK(batch.spans[0].status == model::SpanStatus::error);
 }
 
 TEST_CASE("px.export reports partial and complete rejections") {

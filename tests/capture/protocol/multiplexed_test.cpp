@@ -1,5 +1,6 @@
 // Cases of Kafka, MongoDB, AMQP, NATS, CQL and Mux that the recordings do not have.
 #include "capture/protocol/amqp.h"
+#include "capture/protocol/amqp_confirms.h"
 #include "capture/protocol/cql.h"
 #include "capture/protocol/kafka.h"
 #include "capture/protocol/kafka_messages.h"
@@ -154,6 +155,39 @@ TEST_CASE("amqp: a rejected login or publication counts as a failure") {
         CHECK(replay.rows[0].ends_with("(" + name + " failed)"));
         CHECK(replay.discarded == 0);
     }
+}
+
+TEST_CASE("amqp: a nack of several publications counts those that were not confirmed") {
+    AmqpConfirms confirms;
+    CHECK(confirms.settle(1, 500, true) == 1);  // the channel predates capture
+    CHECK(confirms.settle(1, 504, true) == 4);
+    confirms.start(1);
+    for (const uint64_t tag : {1U, 3U, 9U})
+        CHECK(confirms.settle(1, tag, false) == 1);
+    CHECK(confirms.settle(1, 6, true) == 4);
+    CHECK(confirms.settle(1, 10, true) == 3);
+    for (uint64_t tag = 12; tag < 60'000; ++tag)
+        (void)confirms.settle(tag % 2 == 0 ? 1 : tag, tag, tag % 2 == 1);
+    CHECK(confirms.memory_bytes() < PARSER_BYTES_MAX / 2);
+
+    ParserReplay replay(make_amqp_parser);
+    const auto method = [](uint64_t class_id, uint64_t id, const std::string& arguments) {
+        return '\1' + big_endian(1, 2) + size_prefixed(big_endian(class_id, 2) + big_endian(id, 2) + arguments) +
+               '\xce';
+    };
+    replay.client(method(85, 10, "\1"));
+    replay.server(method(60, 80, big_endian(2, 8) + '\1') + method(60, 120, big_endian(7, 8) + '\1'));
+    CHECK(replay.rows.back().ends_with("(basic.nack failed) x5"));
+}
+
+TEST_CASE("nats: a request without responders, or one that JetStream rejects, counts as a failure") {
+    ParserReplay replay(make_nats_parser);
+    const std::string ack = R"({"error":{"code":503,"err_code":10077},"stream":"a","seq":0})";
+    replay.server("HMSG i 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\nHMSG i 1 16 16\r\nNATS/1.0 404\r\n\r\n\r\n");
+    replay.server(fmt::format("MSG i 1 {}\r\n{}\r\n", ack.size(), ack));
+    CHECK(replay.rows.at(0).ends_with("(NO_RESPONDERS failed)"));
+    CHECK_FALSE(replay.rows.at(1).ends_with("failed)"));
+    CHECK(replay.rows.at(2).ends_with("(JETSTREAM_ERROR failed)"));
 }
 
 TEST_CASE("nats: a gap in one direction costs only its own messages") {

@@ -36,6 +36,13 @@ TEST_CASE("redis: a JSON value is not the name of the next element") {
     CHECK(replay.rows.at(0).ends_with(R"("delay","0"] (HGETALL))"));
 }
 
+TEST_CASE("redis: the slow log, which repeats the arguments of other commands, is redacted") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("slowlog get\r\n");
+    replay.server("*1\r\n*4\r\n:0\r\n:1\r\n:9\r\n*4\r\n+SETEX\r\n+auth_token\r\n+60\r\n+zzz\r\n");
+    CHECK(replay.rows.at(0).find("| [token] (") != std::string::npos);
+}
+
 TEST_CASE("redis: EXEC fails if one of its commands does") {
     ParserReplay replay(make_redis_parser);
     replay.client("MULTI\r\nINCR a\r\nINCR b\r\nEXEC\r\n");

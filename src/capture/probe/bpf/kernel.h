@@ -27,6 +27,7 @@ enum {
     S_IFSOCK = 0140000,
     UIO_MAXIOV = 1024,  // the most parts of a vector, and the most messages of sendmmsg
     ERESTARTSYS = 512,  // this and higher codes never reach user space
+    PF_FORKNOEXEC = 0x00000040,
     PF_KTHREAD = 0x00200000,
     MAX_PID_NS_LEVEL = 32,
 };
@@ -139,6 +140,7 @@ struct task_struct {
     unsigned int flags;
     int exit_code;
     int tgid;
+    struct task_struct* real_parent;
     struct task_struct* group_leader;
     struct pid* thread_pid;
     __u64 start_boottime;

@@ -30,6 +30,11 @@ GLOBAL_FUNCTION int emit_process(const struct ProcessKey* process) {
     record->cpu_ns = task->signal->sum_sched_runtime + task->group_leader->se.sum_exec_runtime;
     if ((int)bpf_get_current_pid_tgid() != task->tgid) record->cpu_ns += task->se.sum_exec_runtime;
     record->wait_status = task->signal->group_exit_code ?: task->exit_code;
+    struct task_struct* parent = task->real_parent;
+    const bool is_fork =
+        (task->group_leader->flags & PF_FORKNOEXEC) && parent->cgroups->dfl_cgrp->kn->id == record->cgroup_id;
+    record->parent_pid = is_fork ? visible_pid(parent) : 0;
+    record->parent_start_ns = is_fork ? parent->group_leader->start_boottime : 0;
     bpf_core_read(record->name, sizeof(record->name), &task->group_leader->comm);
     submit_record(record, sizeof(*record));
     return true;

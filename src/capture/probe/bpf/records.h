@@ -64,6 +64,8 @@ struct ProcessRecord {
     __u64 cpu_ns;
     char name[16];
     __u32 wait_status;  // as from waitpid
+    __u32 parent_pid;   // 0 unless the process still runs its parent's program, in the same cgroup
+    __u64 parent_start_ns;
 };
 
 /// The only entry of the map `shared`.
