@@ -106,6 +106,12 @@ void limit_allocator_retention(const config::Config& config) {
     constexpr uint64_t SHARE = 64;  // eight workers together retain at most a quarter of the limit
     if (!config.query.all_memory) return;
     const uint64_t bytes = std::max(config.query.all_memory->bytes_max() / SHARE, THRESHOLD_BYTES_MIN);
+    if (config.shards.is_enabled()) {  // a thread per shard and query would use all of glibc's eight arenas per core
+        constexpr uint64_t ARENAS_MIN = 8;
+        const uint64_t cores = std::max(std::thread::hardware_concurrency(), 1U);
+        ::mallopt(M_ARENA_MAX,
+                  static_cast<int>(ARENAS_MIN * std::clamp<uint64_t>(bytes / THRESHOLD_BYTES_MAX, 1, cores)));
+    }
     if (bytes >= THRESHOLD_BYTES_MAX) return;
     ::mallopt(M_MMAP_THRESHOLD, static_cast<int>(bytes));
     ::mallopt(M_TRIM_THRESHOLD, static_cast<int>(2 * bytes));
@@ -127,13 +133,13 @@ void release_start_code() {
     (void)::dl_iterate_phdr(release, nullptr);
 }
 
-void FreedMemory::release() {
+void FreedMemory::release(bool is_in_use) {
     const uint64_t bytes = allocated_bytes();
     last_bytes_ = std::min(last_bytes_, bytes);
     // last_bytes_ is 0 before the first call, which returns what startup has freed, however little that is
     if (last_bytes_ != 0 && bytes < last_bytes_ + growth_bytes_min_) return;
     ::malloc_trim(0);
-    last_bytes_ = allocated_bytes();
+    if (!is_in_use) last_bytes_ = allocated_bytes();
 }
 
 config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {

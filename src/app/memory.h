@@ -34,7 +34,8 @@ class FreedMemory {
     explicit FreedMemory(uint64_t growth_bytes_min = 32ULL << 20) : growth_bytes_min_(growth_bytes_min) {}
 
     /// Does nothing unless the process has grown by `growth_bytes_min` since the last time. May take some milliseconds.
-    void release();
+    /// `is_in_use` says that queries hold memory now, which a later call must return.
+    void release(bool is_in_use = false);
 
   private:
     uint64_t growth_bytes_min_;

@@ -78,6 +78,7 @@ TEST_CASE("freed memory goes back to the kernel, though something behind it is i
         blocks.emplace_back(BLOCK_BYTES, 'x');
     const std::string last(BLOCK_BYTES, 'x');
     const uint64_t before = app::allocated_bytes();
+    freed.release(true);
     blocks.clear();
     freed.release();
     CHECK(app::allocated_bytes() + BLOCKS * BLOCK_BYTES * 9 / 10 < before);

@@ -54,7 +54,8 @@ void OwnPagesComponent::keep_house(int64_t turn) {
     const api::StatusFacts now = status_.facts();
     history_.sample(now, shared_.clock.now_ms());
     gauges_.show(now, shared_.clock.monotonic_ms());
-    if (turn % MINUTE_TURNS == STARTUP_TURNS) freed_memory_.release();
+    const auto& queries = shared_.config.query.all_memory;
+    if (turn % MINUTE_TURNS == STARTUP_TURNS) freed_memory_.release(queries && queries->used() > 0);
     if (turn == STARTUP_TURNS) release_start_code();  // again, after the first collections and evaluations
     if (!shared_.readiness.reasons().empty()) return;
     all_.for_each([&](Component& component) {
