@@ -51,10 +51,12 @@ class Segments {
         if (const size_t scheme = path.starts_with('/') ? path.npos : path.find("://"); scheme != path.npos)
             path.remove_prefix(std::min(path.find('/', scheme + 3), path.size()));
         while (!path.empty() && count_ <= SEGMENTS_MAX) {
-            const auto length = static_cast<size_t>(std::ranges::find(path, '/') - path.begin());
+            const auto end = static_cast<size_t>(std::ranges::find(path, '/') - path.begin());
+            // Without parameters, as in `cart;jsessionid=1`
+            const auto length = static_cast<size_t>(std::ranges::find(path.substr(0, end), ';') - path.begin());
             if (length > 0) parts_[count_] = count_ == SEGMENTS_MAX ? "**" : path.substr(0, length);
             count_ += length > 0;
-            path.remove_prefix(std::min(length + 1, path.size()));
+            path.remove_prefix(std::min(end + 1, path.size()));
         }
     }
 

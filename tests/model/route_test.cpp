@@ -23,6 +23,7 @@ TEST_CASE("a route template has no IDs and no query") {
     CHECK(route_template("http://proxy.test:8080/a") == "/a");
     CHECK(route_template("/shop.CartService/GetCartItems/xKqPzRtWmNbVcLaSdF") == "/shop.CartService/GetCartItems/*");
     CHECK(route_template("/1.1/users/7.json") == "/1.1/users/*");
+    CHECK(route_template("/shop;v=2/cart;jsessionid=A1") == "/shop/cart");
     CHECK(route_template("") == "/");
     CHECK(route_template("/a/b/c/d/e/f/g/h/i/j") == "/a/b/c/d/e/f/g/h/**");
     CHECK(matches_route("/users/7/posts?x", "/users/*/posts"));

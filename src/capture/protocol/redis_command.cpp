@@ -58,13 +58,13 @@ constexpr RedisCommandGroup REDIS_COMMAND_GROUPS[] = {
      "RANDOMKEY READONLY READWRITE RENAME RENAMENX REPLCONF REPLICAOF RESET RESTORE ROLE RPOPLPUSH SAVE SDIFFSTORE "
      "SELECT SETBIT SETRANGE SHUTDOWN SINTERCARD SINTERSTORE SLAVEOF SMOVE SUNIONSTORE SWAPDB SYNC TIME UNWATCH WAIT "
      "WAITAOF XREAD XREADGROUP ZDIFF ZDIFFSTORE ZINCRBY ZINTER ZINTERCARD ZINTERSTORE ZMPOP ZRANGESTORE "
-     "ZREVRANGEBYLEX ZREVRANGEBYSCORE ZUNION ZUNIONSTORE"},
+     "ZREVRANGEBYLEX ZREVRANGEBYSCORE ZUNION ZUNIONSTORE RESTORE-ASKING"},
 };
 
-/// Commands whose arguments after the key are elements of a collection.
-constexpr std::string_view REDIS_ELEMENT_COMMANDS[] = {
-    "HSET", "HMSET", "HSETNX",    "LPUSH",      "RPUSH", "LPUSHX",  "RPUSHX", "LINSERT", "LSET", "LREM",    "LPOS",
-    "SADD", "SREM",  "SISMEMBER", "SMISMEMBER", "ZADD",  "ZINCRBY", "ZREM",   "ZMSCORE", "XADD", "SETRANGE"};
+/// Commands whose arguments are not secret beyond the value of a secret key: options, ranges or other keys.
+constexpr std::string_view REDIS_SINGLE_VALUE_COMMANDS[] = {"SET",    "MSET",    "MSETNX", "MGET",   "GETEX",
+                                                            "DEL",    "UNLINK",  "EXISTS", "WATCH",  "LRANGE",
+                                                            "EXPIRE", "PEXPIRE", "EVAL",   "EVALSHA"};
 
 std::string_view take_redis_word(std::string_view& words) {
     const std::string_view word = words.substr(0, words.find(' '));
@@ -148,13 +148,12 @@ bool RedisCommand::is_secret(std::string_view argument) {
         return false;
     }
     // A key, hash field or configuration parameter with the name of a secret.
-    if (argument.size() > REDIS_KEY_BYTES_MAX || !(is_secret_path(argument) || argument.ends_with("-pass")))
-        return false;
+    if (argument.size() > REDIS_KEY_BYTES_MAX || !is_secret_path(argument)) return false;
     names_secret_ = true;
-    secrets_ahead_ = operation_.ends_with("SETEX") ? 2 : 1;
+    secrets_ahead_ = 1;
     if (argument_count_ > 0 || operation_ == "KEYS" || operation_ == "CONFIG") return false;
     has_secret_key_ = true;
-    if (std::ranges::count(REDIS_ELEMENT_COMMANDS, operation_) > 0) secrets_ahead_ = UINT64_MAX;
+    if (std::ranges::count(REDIS_SINGLE_VALUE_COMMANDS, operation_) == 0) secrets_ahead_ = UINT64_MAX;
     return false;
 }
 

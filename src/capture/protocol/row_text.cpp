@@ -91,7 +91,7 @@ bool is_secret_name(std::string_view name) {
     if (plain.ends_with('s') && !plain.ends_with("ss") && std::ranges::none_of(TOKEN_COUNT_ENDINGS, is_ending))
         plain.remove_suffix(1);
     return std::ranges::any_of(SECRET_NAME_ABBREVIATIONS, is_ending) || plain == "pass" ||
-           (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") ||
+           (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") || name.ends_with("-pass") ||
            std::ranges::any_of(SECRET_NAME_PARTS, is_part) || std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
 }
 

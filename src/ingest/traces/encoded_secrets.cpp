@@ -24,6 +24,16 @@ std::optional<uint8_t> hex_byte(std::string_view text) {
     return out;
 }
 
+/// In `password%3A+%22x%22`, a literal `+` would be taken for the value.
+bool plus_precedes_value(std::string_view decoded, std::string_view rest) {
+    constexpr size_t EXAMINED_BYTES_MAX = 64;
+    if (decoded.empty() || std::string_view(":=> ").find(decoded.back()) == decoded.npos) return false;
+    const size_t next = rest.substr(0, EXAMINED_BYTES_MAX).find_first_not_of('+');
+    if (next == rest.npos) return false;
+    const char first = rest[next] == '%' ? static_cast<char>(hex_byte(rest.substr(next + 1)).value_or(0)) : rest[next];
+    return std::string_view("\"'`[{\\").find(first) != rest.npos;
+}
+
 /// Malformed escapes stay as they are.
 Decoded decode_word(std::string_view word, bool plus_is_space) {
     Decoded out;
@@ -35,7 +45,7 @@ Decoded decode_word(std::string_view word, bool plus_is_space) {
             out.text += static_cast<char>(*byte);
             at += prefix + 2;
         } else {
-            out.text += plus_is_space && rest[0] == '+' ? ' ' : rest[0];
+            out.text += rest[0] == '+' && (plus_is_space || plus_precedes_value(out.text, rest)) ? ' ' : rest[0];
             ++at;
         }
     }

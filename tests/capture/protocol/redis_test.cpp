@@ -43,6 +43,16 @@ TEST_CASE("redis: the slow log, which repeats the arguments of other commands, i
     CHECK(replay.rows.at(0).find("| [token] (") != std::string::npos);
 }
 
+TEST_CASE("redis: a secret is redacted at any position after its key") {
+    for (const std::string command : {"RESTORE-ASKING auth_token 0 zzz", "SMOVE api_keys old zzz",
+                                      "JSON.SET secret $ zzz", "SENTINEL CONFIG GET *"}) {
+        ParserReplay replay(make_redis_parser);
+        replay.client(command + "\r\n");
+        replay.server("*2\r\n+sentinel-pass\r\n+zzz\r\n");
+        CHECK_MESSAGE(replay.rows.at(0).find("zzz") == std::string::npos, command);
+    }
+}
+
 TEST_CASE("redis: EXEC fails if one of its commands does") {
     ParserReplay replay(make_redis_parser);
     replay.client("MULTI\r\nINCR a\r\nINCR b\r\nEXEC\r\n");

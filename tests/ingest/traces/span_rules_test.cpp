@@ -178,6 +178,7 @@ TEST_CASE("secrets are found in the forms in which instrumentation sends them") 
         {R"(s:5:\"token\";s:4:\"kiwi\";})", R"(s:5:\"token\";s:4:\"[token]\";})"},
         {R"(password|s:8:"ki";wi";";token|s:1:"k";a.b|N;)", R"(password|s:8:"[token]";token|s:1:"[token]";a.b|N;)"},
         {R"({"s":"password|s:6:\"ki\";wi\";","n":1})", R"({"s":"password|s:6:\"[token]\";","n":1})"},
+        {"q=me%28password%3A+%22kiwi%22%2C+a%29", "q=me%28password%3A+[token]%2C+a%29"},
         {R"(token|s:5:"ki"wi";password|s:1:"k";n|i:1;)", R"(token|s:5:"[token]";password|s:1:"[token]";n|i:1;)"},
         {"password:   kiwi", "password:   [token]"},
         {"password= kiwi a", "password= [token] a"},
