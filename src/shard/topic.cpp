@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 #include <pthread.h>
+#include <sys/socket.h>
 #include <condition_variable>
 #include <span>
 
@@ -48,6 +49,15 @@ struct PendingRecord {
         if (--delivery->pending == 0) delivery->ended.notify_one();
     }
 };
+
+/// Closing it discards unsent requests. The kernel would retransmit them for minutes, so that a deletion that has timed out
+/// could follow newer writes.
+int open_abortive_socket(int domain, int type, int protocol, void* /*opaque*/) {
+    const int fd = ::socket(domain, type | SOCK_CLOEXEC, protocol);
+    const linger abortive{.l_onoff = 1, .l_linger = 0};
+    if (fd >= 0) (void)::setsockopt(fd, SOL_SOCKET, SO_LINGER, &abortive, sizeof abortive);
+    return fd;
+}
 
 /// An interceptor runs on librdkafka's own threads. A delivery callback would wake the polling thread for every batch.
 rd_kafka_resp_err_t report_deliveries(rd_kafka_t* client, const rd_kafka_conf_t*, void*, char*, size_t) {
@@ -116,6 +126,7 @@ Status ShardTopic::open_producer() {
     const kafka::ExternalBroker broker{config_.brokers, config_.properties};
     const auto set_callbacks = [&](rd_kafka_conf_t& conf) {
         rd_kafka_conf_set_opaque(&conf, this);
+        rd_kafka_conf_set_socket_cb(&conf, open_abortive_socket);
         rd_kafka_conf_set_error_cb(&conf, [](rd_kafka_t*, int code, const char* reason, void* opaque) {
             auto& topic = *static_cast<ShardTopic*>(opaque);
             const std::lock_guard lock(topic.mutex_);

@@ -1,20 +1,27 @@
 """Network partitions of sharded nodes. shards_kafka.py runs them in its own network namespace."""
 import contextlib
+import random
 import subprocess
+import time
 import types
 
 from cluster_test import Cluster, wait
 from harness import BINARY, check
+from logs_test import push
 from shards_rig import NumberedLoad, shard_status, wait_for_balance
 from shards_test import status_text
 
 FIRST_GROUP_ID = 20_000  # the firewall tells the nodes apart by their group
 
 
-@contextlib.contextmanager
 def blocked(pairs):
     rules = "".join(f"meta skgid {source.group_id} tcp dport {target.port} drop; " for source, target in pairs)
-    table = f"table ip partition {{ chain out {{ type filter hook output priority 0; {rules} }}; }}\n"
+    return firewall("output", rules)
+
+
+@contextlib.contextmanager
+def firewall(hook, rules):
+    table = f"table ip partition {{ chain rules {{ type filter hook {hook} priority 0; {rules} }}; }}\n"
     subprocess.run(["nft", "-f", "-"], input=table, text=True, check=True)
     try:
         yield
@@ -66,3 +73,23 @@ def check_an_isolated_node_hands_its_shards_to_the_majority(backends):
         for node in majority:
             node.kill()
         wait("a minority without peers serves all shards", lambda: states(victim) == {"serving"}, 60)
+
+
+def check_a_request_that_timed_out_is_not_retransmitted(backends):
+    def sockets():
+        port = backends.brokers.rpartition(":")[2]
+        return [
+            line.split()
+            for line in subprocess.check_output(["ss", "-Htnp", f"dport = :{port}"], text=True).splitlines()
+        ]
+
+    with cluster_in_groups(backends) as cluster:
+        wait_for_balance(cluster)
+        node, line = cluster.leader(), random.Random(1).randbytes(10_000).hex()
+        write = lambda: push(node, {"job": "late"}, [[str(time.time_ns()), line]])[0]
+        check(write() == 204, "the producer is connected")
+        own = {fields[3] for fields in sockets() if f"pid={node.process.pid}," in fields[-1]}
+        with firewall("input", "".join(f"tcp sport {address.rpartition(':')[2]} drop; " for address in own)):
+            check(write() in (204, 503), "the write times out, or succeeds on a new connection")
+            queued_bytes = lambda: sum(int(fields[2]) for fields in sockets() if fields[3] in own)
+            wait("the kernel discards the request", lambda: queued_bytes() < 10_000, 5)
