@@ -20,6 +20,7 @@ enum class RecordKind : uint8_t {
     spans,               // a record of the WAL topic `spans`: spans, a blob or a deletion
     logs,                // a record of the WAL topic `logs`: lines or a deletion
     compressed_samples,  // u32 size | LZ4 block of a `samples` payload
+    fenced_deletion,     // DeletionMark and a whole record that deletes, as in wire.h
 };
 
 struct RecordView {

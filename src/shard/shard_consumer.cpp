@@ -170,7 +170,8 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     ShardStore::LastRecord& last = store_->last_record();
     if (store_->is_replaying() && messages[0]->offset >= derived_offset_) store_->end_replay();
     store_->advance_watermark(time_of(messages[0]));
-    Result<size_t> applied = messages[0]->offset == last.offset ? Result<size_t>(size_t{1}) : store_->apply(payloads);
+    Result<size_t> applied =
+        messages[0]->offset == last.offset ? Result<size_t>(size_t{1}) : store_->apply(payloads, messages[0]->offset);
     if (!applied.ok()) {
         if (may_pass(applied.error().code) || !parts_.config.accept_data_loss) return applied;
         log_error("shard", "skipping a record that cannot be applied",

@@ -48,7 +48,7 @@ class WatermarkClock final : public Clock {
 bool deletes_data(const RecordView& record) {
     if (record.kind == RecordKind::logs) return codec::decode_if_log_deletion(record.payload).has_value();
     if (record.kind == RecordKind::spans) return codec::is_span_deletion(record.payload);
-    return record.kind == RecordKind::sample_deletion;
+    return record.kind == RecordKind::sample_deletion || record.kind == RecordKind::fenced_deletion;
 }
 
 }  // namespace
@@ -104,6 +104,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         TRY(in.read(out->last_record_.offset, out->last_record_.hash, out->last_record_.newest_ms));
         int64_t watermark_ms = INT64_MAX;
         if (!in.done()) TRY(in.read(watermark_ms));
+        if (!in.done()) TRY(in.read(out->deletions_.applied));
         out->advance_watermark(watermark_ms);
     }
     if (const auto bytes = TRY(read_saved(DERIVED_BACKLOG_FILE))) TRY(out->derived_backlog_.restore(*bytes));
@@ -221,7 +222,8 @@ Status ShardStore::apply_logs(std::string_view payload) {
     return {};
 }
 
-Result<size_t> ShardStore::apply(std::span<const std::string_view> records) {
+Result<size_t> ShardStore::apply(std::span<const std::string_view> records, int64_t offset) {
+    if (last_record_.offset < 0) deletions_ = {};  // after a gap, Kafka can reuse offsets
     const RecordView view = TRY(parse_record(records.front()));
     has_applied_ = true;
     if (applies_only_deletions_ && !deletes_data(view)) return size_t{1};
@@ -229,10 +231,25 @@ Result<size_t> ShardStore::apply(std::span<const std::string_view> records) {
         case RecordKind::samples:
         case RecordKind::compressed_samples: return apply_samples(view, records.subspan(1));
         case RecordKind::sample_deletion: TRY(apply_sample_deletion(view.payload)); break;
+        case RecordKind::fenced_deletion: TRY(apply_fenced_deletion(view.payload, offset)); break;
         case RecordKind::spans: TRY(append(queue::Topic::spans, view.payload)); break;
         case RecordKind::logs: TRY(apply_logs(view.payload)); break;
     }
     return size_t{1};
+}
+
+Status ShardStore::apply_fenced_deletion(std::string_view payload, int64_t offset) {
+    DeletionMark mark;
+    std::string_view record;
+    TRY(WireReader(payload).read(mark, record));
+    if (TRY(parse_record(record)).kind == RecordKind::fenced_deletion) return WireReader::malformed();
+    if (deletions_.is_superseded(mark)) {
+        log_info("shard", "skipping a deletion whose retry was already applied", {{"offset", offset}});
+        return {};
+    }
+    TRY(apply({&record, 1}, offset));
+    deletions_.add(mark, offset);
+    return {};
 }
 
 Status ShardStore::apply_sample_deletion(std::string_view payload) {
@@ -257,9 +274,9 @@ Status ShardStore::snapshot(const std::string& target) {
     const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));
     TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
-    TRY(write_file_atomically(
-        files_, copy.file(LAST_RECORD_FILE),
-        to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, watermark_ms_.load())));
+    TRY(write_file_atomically(files_, copy.file(LAST_RECORD_FILE),
+                              to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms,
+                                      watermark_ms_.load(), deletions_.applied)));
     ingest::LineCounts* const counts = path_->logs().counts();
     if (const std::string times = counts != nullptr ? counts->encode_used_times() : ""; !times.empty())
         TRY(write_file_atomically(files_, copy.file(LOG_COUNT_TIMES_FILE), times));

@@ -3,6 +3,7 @@
 #include "datapath/data_path.h"
 #include "forward/forwarder.h"
 #include "shard/checkpoints.h"
+#include "shard/deletion_fence.h"
 #include "shard/derived_backlog.h"
 #include "shard/file_cache.h"
 #include "shard/recent_pieces.h"
@@ -46,8 +47,8 @@ class ShardStore {
     ShardStore& operator=(const ShardStore&) = delete;
 
     /// Applies the first record of the Kafka topic, and as many of the others as can share its write. Returns their number. After a
-    /// transient error, apply them again.
-    [[nodiscard]] Result<size_t> apply(std::span<const std::string_view> records);
+    /// transient error, apply them again. `offset` is that of the first.
+    [[nodiscard]] Result<size_t> apply(std::span<const std::string_view> records, int64_t offset);
     /// All records that Kafka received before this time are applied, and the next ones get this time. Span metrics follow it instead of
     /// the clock, so a replay counts spans when they arrived. It never passes the clock. Not during a snapshot.
     void advance_watermark(int64_t time_ms) {
@@ -88,6 +89,7 @@ class ShardStore {
     [[nodiscard]] Status open_forwarder(const Parts& parts, uint32_t shard);
     [[nodiscard]] Result<size_t> apply_samples(const RecordView& head, std::span<const std::string_view> later);
     [[nodiscard]] Status apply_sample_deletion(std::string_view payload);
+    [[nodiscard]] Status apply_fenced_deletion(std::string_view payload, int64_t offset);
     [[nodiscard]] Status apply_logs(std::string_view payload);
     [[nodiscard]] Status append(queue::Topic topic, std::string_view payload);
 
@@ -103,6 +105,7 @@ class ShardStore {
     std::atomic<bool> is_replaying_{true};
     DerivedBacklog derived_backlog_;
     RecentPieces recent_logs_;
+    DeletionFence deletions_;
     LastRecord last_record_;
     std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;

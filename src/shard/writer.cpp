@@ -6,6 +6,7 @@
 #include "codec/log_deletion_record.h"
 #include "codec/log_lines_record.h"
 #include "codec/span_record.h"
+#include "shard/deletion_fence.h"
 #include "shard/split.h"
 #include "shard/stored_samples.h"
 #include "shard/wire_types.h"
@@ -23,6 +24,29 @@ bool is_log_record(const queue::Append& record) {
 bool is_deletion(const queue::Append& record) {
     return is_log_record(record) ? codec::decode_if_log_deletion(record.payload).has_value()
                                  : codec::is_span_deletion(record.payload);
+}
+
+DeletionMark mark_of_deletion(const queue::Append& record) {
+    if (!is_log_record(record)) return {.selector = hash64(record.payload)};
+    codec::LogDeletion deletion = *codec::decode_if_log_deletion(record.payload)->deletion;
+    DeletionMark out{.from = std::exchange(deletion.from_ns, 0), .to = std::exchange(deletion.to_ns, 0)};
+    out.selector = hash64(codec::encode_log_deletion(codec::tenant_of_log_record(record.payload), deletion));
+    return out;
+}
+
+/// One for each shard.
+Result<Pieces> fenced_deletions(const ShardWriter::Parts& parts,
+                                DeletionMark mark,
+                                RecordKind kind,
+                                std::string_view payload) {
+    TRY(parts.topic.check_writable());
+    const std::vector<int64_t> ends = TRY(parts.topic.end_offsets(parts.clock.monotonic_ms()));
+    Pieces out = to_all_shards(parts.config.count, kind, payload);
+    for (Piece& piece : out) {
+        mark.offset = ends[piece.shard];
+        piece = Piece(piece.shard, RecordKind::fenced_deletion, to_wire(mark, piece.bytes));
+    }
+    return out;
 }
 
 }  // namespace
@@ -90,7 +114,9 @@ Result<ingest::WriteOutcome> ShardWriter::write_as_leader(const ingest::WireBatc
 }
 
 Status ShardWriter::erase(const model::MetricDeletion& deletion) {
-    return parts_.topic.produce(to_all_shards(parts_.config.count, RecordKind::sample_deletion, to_wire(deletion)));
+    const DeletionMark mark{hash64(to_wire(deletion.tenant, deletion.matchers)), deletion.range.from_ms,
+                            deletion.range.to_ms};
+    return parts_.topic.produce(TRY(fenced_deletions(parts_, mark, RecordKind::sample_deletion, to_wire(deletion))));
 }
 
 Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {
@@ -114,7 +140,7 @@ Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {
 Result<uint64_t> ShardWriter::write(queue::Append record, const ingest::RecordWriter::Appender& append_locally) {
     if (is_deletion(record)) {
         const RecordKind kind = is_log_record(record) ? RecordKind::logs : RecordKind::spans;
-        Pieces pieces = to_all_shards(parts_.config.count, kind, record.payload);
+        Pieces pieces = TRY(fenced_deletions(parts_, mark_of_deletion(record), kind, record.payload));
         const uint64_t offset = TRY(append_locally(std::move(record)));  // first, so that an adoption cannot miss it
         TRY(parts_.topic.produce(std::move(pieces)));
         return offset;
