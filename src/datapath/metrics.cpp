@@ -114,8 +114,8 @@ void Metrics::seed_dictionary() {
 
 Status Metrics::erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
     if (before_erase_) before_erase_();
-    const uint64_t offset = TRY(writer_->erase(tenant, matchers, range));  // first, because it validates the request
-    if (redirect_.erase) TRY(redirect_.erase({std::string(tenant), matchers, range}));
+    const uint64_t offset = TRY(redirect_.erase ? redirect_.erase({std::string(tenant), matchers, range})
+                                                : writer_->erase(tenant, matchers, range));
     return wait_for_deletion(offset);
 }
 

@@ -41,7 +41,8 @@ class Metrics final : public StoreComponent {
                                                                std::string_view receiver);
     struct Redirect {
         Forward write;
-        std::function<Status(const model::MetricDeletion&)> erase;  // in addition to this store's
+        /// Also deletes through `writer`, and returns that record's offset.
+        std::function<Result<uint64_t>(const model::MetricDeletion&)> erase;
         Forward write_as_leader;
     };
     /// Sends samples to the shards instead. Before the first sample.

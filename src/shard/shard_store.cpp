@@ -223,7 +223,8 @@ Status ShardStore::apply_logs(std::string_view payload) {
 }
 
 Result<size_t> ShardStore::apply(std::span<const std::string_view> records, int64_t offset) {
-    if (last_record_.offset < 0) deletions_ = {};  // after a gap, Kafka can reuse offsets
+    // Offsets are reused after a gap, and in a new topic.
+    if (last_record_.offset < 0 || offset <= last_record_.offset) deletions_ = {};
     const RecordView view = TRY(parse_record(records.front()));
     has_applied_ = true;
     if (applies_only_deletions_ && !deletes_data(view)) return size_t{1};

@@ -34,7 +34,8 @@ DeletionMark mark_of_deletion(const queue::Append& record) {
     return out;
 }
 
-/// One for each shard.
+/// One for each shard. Commit the deletion locally after this and before producing them: that validates it, and proves that this node
+/// was still the leader when it read the offsets, so that they precede any retry.
 Result<Pieces> fenced_deletions(const ShardWriter::Parts& parts,
                                 DeletionMark mark,
                                 RecordKind kind,
@@ -113,10 +114,14 @@ Result<ingest::WriteOutcome> ShardWriter::write_as_leader(const ingest::WireBatc
     return metrics.writer().write(TRY(without_stored_samples(batch, metrics.store(), parts_.clock)), receiver);
 }
 
-Status ShardWriter::erase(const model::MetricDeletion& deletion) {
+Result<uint64_t> ShardWriter::erase(const model::MetricDeletion& deletion) {
     const DeletionMark mark{hash64(to_wire(deletion.tenant, deletion.matchers)), deletion.range.from_ms,
                             deletion.range.to_ms};
-    return parts_.topic.produce(TRY(fenced_deletions(parts_, mark, RecordKind::sample_deletion, to_wire(deletion))));
+    Pieces pieces = TRY(fenced_deletions(parts_, mark, RecordKind::sample_deletion, to_wire(deletion)));
+    const uint64_t offset =
+        TRY(parts_.local_metrics.writer().erase(deletion.tenant, deletion.matchers, deletion.range));
+    TRY(parts_.topic.produce(std::move(pieces)));
+    return offset;
 }
 
 Result<Pieces> ShardWriter::pieces_of(const queue::Append& record) const {

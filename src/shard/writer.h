@@ -23,7 +23,7 @@ class ShardWriter {
     explicit ShardWriter(Parts parts) : parts_(parts) {}
 
     [[nodiscard]] Result<ingest::WriteOutcome> write(const ingest::WireBatch& batch, std::string_view receiver);
-    [[nodiscard]] Status erase(const model::MetricDeletion& deletion);
+    [[nodiscard]] Result<uint64_t> erase(const model::MetricDeletion& deletion);
     /// A record of the WAL topic `spans` or `logs`. Deletions and the read positions of tailed files also go to the cluster's own
     /// WAL through `append_locally`, whose offset is returned; otherwise 0.
     [[nodiscard]] Result<uint64_t> write(queue::Append record, const ingest::RecordWriter::Appender& append_locally);

@@ -15,20 +15,23 @@ def test_a_deletion_that_arrives_after_its_retry_keeps_newer_writes():
         def delete():
             for path in (
                 "/api/v1/admin/tsdb/delete_series?match[]=stock",
-                f"/loki/api/v1/delete?query=%7Bjob=%22stock%22%7D&start={then_s - 1}",
+                f"/loki/api/v1/delete?query=%7Bjob=%22stock%22%7D&start={then_s - 1}&end={then_s + 1}",
             ):
                 check(server.request("POST", path, headers=server.admin())[0] == 204, path)
 
         def counts():
             return len(server.query("stock", then_s)), len(lines_of(server, '{job="stock"}'))
 
+        def write():
+            server.write([({"__name__": "stock"}, [(then_s * 1000, 1)])])
+            check(push(server, {"job": "stock"}, [[str(then_s * 10**9), "corrected"]])[0] == 204, "the import")
+            check(counts() == (1, 1), "the import is stored")
+
         wait_for_shards(server)
         delete()
         deletions = json.loads(broker.request("GET", f"{topic}?from=oldest")[1])["records"]
         check(len(deletions) == 2, deletions)
-        server.write([({"__name__": "stock"}, [(then_s * 1000, 1)])])
-        check(push(server, {"job": "stock"}, [[str(then_s * 10**9), "corrected"]])[0] == 204, "the import")
-        check(counts() == (1, 1), "the import is stored")
+        write()
         server.stop()
         check(broker.request("POST", topic, json.dumps(deletions))[0] == 200, "the late copies")
         server.start()
@@ -36,3 +39,12 @@ def test_a_deletion_that_arrives_after_its_retry_keeps_newer_writes():
         check(counts() == (1, 1), "the import is kept")
         delete()
         check(counts() == (0, 0), "a new request deletes it")
+
+        server.stop()
+        check(broker.request("DELETE", topic.removesuffix("/records"), headers=broker.admin())[0] == 204, "a new topic")
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
+        server.start()
+        wait_for_shards(server)
+        write()
+        delete()
+        check(counts() == (0, 0), "the offsets of the old topic supersede nothing")
