@@ -2,7 +2,16 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { startMock } from '../../web/dev/mock.mjs';
-import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  noSideways,
+  path,
+  picture,
+  pressSequence,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const journey = (name, run) => ({ name, run });
 const RING_MS = 150_000; // a PromQL alarm is looked at once a minute; the first data take seconds
@@ -247,8 +256,7 @@ export const journeys = [
       p = w.page;
     await p.goto(m.base + '/');
     await until('Home', () => p.locator('.tiles').count());
-    await p.keyboard.press('g');
-    await p.keyboard.press('a');
+    await pressSequence(p, 'g a');
     await until('the list', async () => (await p.locator('.abody .arow a').count()) > 10);
     await p.keyboard.press('j');
     await p.keyboard.press('j');

@@ -1,6 +1,15 @@
 // Journeys of the Dashboards page: made, edited, saved, found again, imported, in conflict, deleted. On the binary and the development server.
 import assert from 'node:assert/strict';
-import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  noSideways,
+  path,
+  picture,
+  pressSequence,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const journey = (name, run) => ({ name, run });
 const STORED_MS = 45_000;
@@ -49,8 +58,7 @@ export const journeys = [
       const w = await watched(browser, server.base);
       await w.page.goto(server.base + '/');
       await until('Home', () => w.page.locator('main h1').count()); // keys are heard once the page stands
-      await w.page.keyboard.press('g');
-      await w.page.keyboard.press('d');
+      await pressSequence(w.page, 'g d');
       await until(
         'the list',
         async () =>

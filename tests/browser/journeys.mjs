@@ -1,7 +1,17 @@
 // The journeys that every server must carry: the binary on an empty directory as well as the development server.
 import assert from 'node:assert/strict';
 import { startMock } from '../../web/dev/mock.mjs';
-import { drawn, noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  drawn,
+  noSideways,
+  path,
+  picture,
+  pressSequence,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const PAGES = [
   ['Home', '/'],
@@ -265,8 +275,7 @@ export const journeys = [
     await until('help', () => page.locator('dialog[open] .help-dl').count());
     await key('Escape');
     await until('help closed', async () => (await page.locator('dialog[open]').count()) === 0);
-    await key('g');
-    await key('u');
+    await pressSequence(page, 'g u');
     await until('Status by keys', () => path(page) === '/status');
     await key('Control+k');
     await until('the palette has the focus', () =>
@@ -276,8 +285,7 @@ export const journeys = [
     await until('it is found', async () => /Settings/.test(await text(page, '.pi.on')));
     await key('Enter');
     await until('Settings', () => path(page) === '/settings');
-    await key('g');
-    await key('m');
+    await pressSequence(page, 'g m');
     await until('Metrics by keys', () => path(page) === '/metrics');
     await storedMetric(page, server.base);
     await page.goto(server.base + '/metrics?t=now-5m..now');

@@ -51,6 +51,15 @@ const browser = await launch();
 let server,
   failed = 0,
   passed = 0;
+async function printOpenPages() {
+  for (const page of browser.contexts().flatMap((context) => context.pages())) {
+    const shown = await page
+      .locator('main')
+      .innerText({ timeout: 2000 })
+      .catch(() => '');
+    console.log(`      open page ${page.url()}: ${shown.replace(/\s+/g, ' ').slice(0, 300)}`);
+  }
+}
 async function runInOrder(journeys) {
   for (const j of journeys) {
     const began = Date.now();
@@ -66,6 +75,7 @@ async function runInOrder(journeys) {
           .slice(0, 14)
           .join('\n      ')}`,
       );
+      await printOpenPages();
     }
   }
 }

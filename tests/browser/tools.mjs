@@ -81,6 +81,16 @@ export const path = (page) => {
   return u.pathname + u.search;
 };
 
+/** Types a shortcut such as `g d`. Its keys get one timestamp, because `keyboard.press` waits for a busy page and the sequence would time out. */
+export async function pressSequence(page, keys) {
+  const session = await page.context().newCDPSession(page);
+  const timestamp = Date.now() / 1000;
+  for (const key of keys.split(' '))
+    for (const type of ['keyDown', 'keyUp'])
+      await session.send('Input.dispatchKeyEvent', { type, key, timestamp });
+  await session.detach();
+}
+
 export async function noSideways(page, where) {
   const w = await page.evaluate(() => ({
     doc: document.documentElement.scrollWidth,
