@@ -72,11 +72,11 @@ bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
                                 queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
                                 exchange.failed, exchange.may_lack_route});
     if (exchange.request_count > 1) {
-        // The count comes from the wire, and must leave room for other connections.
-        const uint64_t room = QUEUE_MAX / 4 - std::min(QUEUE_MAX / 4, queue_->requests.size());
-        const uint64_t copies = std::min(exchange.request_count - 1, room);
-        queue_->requests.insert(queue_->requests.end(), copies, ObservedRequest(queue_->requests.back()));
-        capture_uncounted_requests.add(std::min<uint64_t>(exchange.request_count - 1 - copies, UINT32_MAX));
+        constexpr uint64_t REPEATS_MAX = 1'000'000;  // the count comes from the wire, and costs CPU
+        const uint64_t repeats = std::min(exchange.request_count - 1, REPEATS_MAX - queue_->repeats);
+        queue_->requests.back().repeats = static_cast<uint32_t>(repeats);
+        queue_->repeats += repeats;
+        capture_uncounted_requests.add(std::min<uint64_t>(exchange.request_count - 1 - repeats, UINT32_MAX));
     }
     return queue_->requests.size() >= QUEUE_MAX / 2;
 }
@@ -121,15 +121,17 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     for (const ObservedRequest& request : queued->requests) {
         Party& own = party_of(request.upid);
         if (own.service == nullptr) {
-            capture_uncounted_requests.add();
+            capture_uncounted_requests.add(1 + request.repeats);
             continue;
         }
         if (request.exports_spans && !request.failed) own.service->instrumented_until_ms = now_ms + IDLE_MS;
         if (own.service->instrumented_until_ms > now_ms) continue;
-        if (request.role == Role::server)
-            count_served(own, party_of(request.remote_upid), request, now_ms);
-        else
-            count_call(own, party_of(request.remote_upid), request, names, now_ms);
+        for (uint32_t i = 0; i <= request.repeats; ++i) {
+            if (request.role == Role::server)
+                count_served(own, party_of(request.remote_upid), request, now_ms);
+            else
+                count_call(own, party_of(request.remote_upid), request, names, now_ms);
+        }
     }
 }
 

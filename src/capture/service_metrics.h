@@ -25,6 +25,7 @@ struct ObservedRequest : ExchangeSide {
     bool failed = false;
     bool may_lack_route = false;
     int connect_error = 0;  // the client could not even connect
+    uint32_t repeats = 0;   // further requests with the same outcome
 };
 
 /// Counts captured requests under the names of the span metrics and the service graph, with the label `capture_node`.
@@ -81,6 +82,7 @@ class ServiceMetrics {
     struct Queue {
         std::pmr::monotonic_buffer_resource memory;  // of the requests and their text
         std::pmr::deque<ObservedRequest> requests{&memory};
+        uint64_t repeats = 0;  // of all requests
 
         [[nodiscard]] std::string_view keep(std::string_view text);
     };

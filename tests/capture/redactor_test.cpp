@@ -330,3 +330,9 @@ TEST_CASE("redactor: name-value objects in any order and case") {
                                    "Send a <token>. See the manual", "PASS: a"})
         CHECK(shared_redactor().redact(text) == text);
 }
+
+TEST_CASE("redactor: the lines after an empty SQL password are kept") {
+    for (const std::string blank : {"\n", "\r\n", "\t"})
+        CHECK(
+            shared_redactor().redact("SELECT 1 WHERE password = ''" + blank + "ORDER BY id").ends_with("ORDER BY id"));
+}

@@ -220,3 +220,15 @@ TEST_CASE("the leading zeros of a counter do not reach back to the samples of an
     rig.write();
     CHECK(std::ranges::min(rig.sink.rows, {}, [](const auto& row) { return row.time_ms; }).time_ms == NOW_MS - 2'000);
 }
+
+TEST_CASE("one frame that rejects many requests counts all of them, also behind a long queue") {
+    Rig rig;
+    for (int i = 0; i < 20'000; ++i)
+        rig.serve("/a");
+    const ExchangeSide side{SHOP, Role::server, Protocol::amqp, OUTSIDE};
+    rig.metrics.observe(side, {.operation = "nack", .failed = true, .request_count = 50'000});
+    rig.metrics.observe(side, {.operation = "corrupt", .failed = true, .request_count = UINT64_MAX});
+    rig.write();
+    CHECK(rig.total(CALLS, {"nack"}) == 50'000);
+    CHECK(rig.total(CALLS, {"STATUS_CODE_ERROR"}) == 1'000'002);
+}

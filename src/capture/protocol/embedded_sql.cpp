@@ -121,7 +121,7 @@ class EmbeddedSqlPass {
         out_.append(text_.substr(copied_, offset_of(literal) - copied_)).append(redacted_sql_string(literal));
         // These are one quote, escaped for SQL or a shell. Strings and code cannot be told apart after it.
         constexpr std::string_view ESCAPED_QUOTES[] = {"''", R"('"')", R"('\'')"};
-        if (std::ranges::count(ESCAPED_QUOTES, literal) != 0 && rest_.find_first_of(" ,);") != 0) rest_ = {};
+        if (std::ranges::count(ESCAPED_QUOTES, literal) != 0 && rest_.find_first_of(" \t\r\n,);") != 0) rest_ = {};
         copied_ = text_.size() - rest_.size();
     }
 
