@@ -227,6 +227,7 @@ def main(weed, jars, rounds=20, only=""):
         "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
         "partition": shards_partition.check_an_isolated_node_hands_its_shards_to_the_majority,
         "late request": shards_partition.check_a_request_that_timed_out_is_not_retransmitted,
+        "late deletion": shards_partition.check_a_failed_deletion_does_not_outlast_its_retry,
         "leader without Kafka": shards_partition.check_a_leader_without_kafka_steps_down,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "Kafka outage": shards_outages.check_minutes_without_kafka,

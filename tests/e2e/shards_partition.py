@@ -93,3 +93,21 @@ def check_a_request_that_timed_out_is_not_retransmitted(backends):
             check(write() in (204, 503), "the write times out, or succeeds on a new connection")
             queued_bytes = lambda: sum(int(fields[2]) for fields in sockets() if fields[3] in own)
             wait("the kernel discards the request", lambda: queued_bytes() < 10_000, 5)
+
+
+def check_a_failed_deletion_does_not_outlast_its_retry(backends):
+    now_s, series = int(time.time()), range(30)
+    path = "/api/v1/admin/tsdb/delete_series?" + "&".join(f'match[]=stock{{i="{i}"}}' for i in series)
+    with cluster_in_groups(backends) as cluster:
+        wait_for_balance(cluster)
+        leader = cluster.leader()
+        follower = next(node for node in cluster.nodes if node is not leader)
+        delete = lambda node: node.request("POST", path, headers=node.admin())[0]
+        check(delete(follower) == 204, "a connected follower deletes")
+        with blocked([(leader, follower), (follower, leader)]):
+            check(delete(follower) == 503, "the request stays in the follower's socket")
+            check(delete(leader) == 204, "the retry")
+            leader.write([({"__name__": "stock", "i": str(i)}, [(now_s * 1000, 1)]) for i in series])
+        time.sleep(5)  # for the retransmission
+        wait_for_balance(cluster)
+        check(len(leader.query("stock", now_s)) == len(series), "the newer samples are kept")

@@ -3,7 +3,6 @@
 #include "api/query_warnings.h"
 #include "base/log.h"
 #include "http/deferred.h"
-#include "http/refusal.h"
 
 namespace belfry::cluster {
 namespace {
@@ -27,18 +26,6 @@ constexpr std::string_view OF_THE_WRITER[] = {"/api/v1/belfry/cardinality"};
 bool is_of_the_node(std::string_view pattern) {
     if (pattern.starts_with("/prometheus")) pattern.remove_prefix(std::string_view("/prometheus").size());
     return std::find(std::begin(OF_THE_NODE), std::end(OF_THE_NODE), pattern) != std::end(OF_THE_NODE);
-}
-
-http::Response later(std::string_view why) {
-    http::Response out = http::error_response(503, "unavailable", why);
-    out.set_header("Retry-After", std::to_string(http::RETRY_AFTER_S));
-    return out;
-}
-
-http::Response not_carried_out(std::string_view why) {
-    http::Response out = later(why);
-    out.set_header(LeaderProxy::NOT_HERE, "1");
-    return out;
 }
 
 bool was_carried_out(const http::Response& response) {
@@ -109,7 +96,7 @@ http::Handler LeaderProxy::wrap(const http::Route& route) {
         parts_.before_read && (copies_data || (!is_of_the_node(route.pattern) && route.access == Access::read));
     const bool changes = route.access != Access::ingest;
     const bool can_defer = !route.options.grpc && !route.options.long_body;
-    return [=, this, pattern = route.pattern, inner = route.handler](const http::Request& request) {
+    return [=, this, pattern = route.pattern, inner = fence_.wrap(route)](const http::Request& request) {
         if (!always) {
             const bool is_fresh = !waits || parts_.before_read();
             // what only the leader's engines know, this node's routes say so themselves
@@ -152,7 +139,8 @@ http::Response LeaderProxy::forward(const std::string& pattern,
         if (upload == nullptr) return begun_elsewhere();
         passed.upload = upload->number;
     }
-    const Result<std::string> bytes = parts_.links.call(leader, Call::request, encode_request(passed), ANSWER_MS);
+    const auto send = [&] { return parts_.links.call(leader, Call::request, encode_request(passed), ANSWER_MS); };
+    const Result<std::string> bytes = changes ? fence_.await(passed.request, send) : send();
     if (!bytes.ok() && bytes.error().code == Code::too_large) return http::error_response(bytes.error());
     if (!bytes.ok()) {
         const auto answer = bytes.error().code == Code::try_again ? not_carried_out : later;
@@ -179,6 +167,7 @@ Result<std::string> LeaderProxy::answer(NodeId from, std::string_view bytes) {
     if (route == routes_.end())
         return make_error(Code::not_found, "the leader's version does not support {} {}", passed.request.method,
                           passed.pattern);
+    LateChangeFence::set_sender(passed.request, from);
     ForwardedResponse out{.response = run(route->second->handler, from, passed)};
     TRY(collect(out.response));
     out.ends = parts_.ends();

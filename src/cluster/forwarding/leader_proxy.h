@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "cluster/forwarding/forwarded_request.h"
+#include "cluster/forwarding/late_changes.h"
+#include "cluster/forwarding/retry_responses.h"
 #include "cluster/links/links.h"
 #include "http/router.h"
 
@@ -51,7 +53,7 @@ class LeaderProxy {
     void serve_forwarded(const http::Router& router);
 
     /// A header of an answer 503: this node's route has no engine behind it, the leader's has.
-    static constexpr std::string_view NOT_HERE = "Belfry-Not-Here";
+    static constexpr std::string_view NOT_HERE = NOT_HERE_HEADER;
     static constexpr int64_t ANSWER_MS = 40'000;   // writers that wait for room do it for 30 s
     static constexpr int64_t UPLOAD_MS = 600'000;  // a long body of which nothing came for so long has ended
     static constexpr size_t ANSWER_BYTES_MAX = 256UL << 20;
@@ -74,6 +76,7 @@ class LeaderProxy {
         int64_t used_ms = 0;
     };
     const Parts parts_;
+    LateChangeFence fence_{parts_.links};
     std::map<std::pair<std::string, std::string>, const http::Route*> routes_;  // by method and pattern; filled once
     std::atomic<uint64_t> next_upload_ = 1;
     std::mutex mutex_;  // guards uploads_

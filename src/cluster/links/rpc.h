@@ -31,10 +31,11 @@ enum class Call : uint8_t {
     topics,        // a change of users' topics, for the leader to make
     record,        // of lines or spans that a node took itself, for the leader to write
     repair_begin,  // like `copy_begin`, for a node that needs only some stores; any node may serve it
+    confirm,       // the leader asks whether a follower still waits for a proxied change
 };
-inline constexpr std::array<std::string_view, 12> CALL_NAMES = {"join",    "copy_begin", "copy_read", "copy_end",
-                                                                "request", "samples",    "leader",    "status",
-                                                                "ends",    "topics",     "record",    "repair_begin"};
+inline constexpr std::array<std::string_view, 13> CALL_NAMES = {
+    "join",   "copy_begin", "copy_read", "copy_end", "request",      "samples", "leader",
+    "status", "ends",       "topics",    "record",   "repair_begin", "confirm"};
 
 /// Answers calls of other nodes on threads of its own: a handler may wait for a disk or for the log. Any thread.
 class RpcServer {

@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+#include <future>
+
 namespace belfry::cluster {
 namespace {
 
@@ -19,6 +21,8 @@ struct TwoNodes {
     std::atomic<bool> has_leader = true;
     std::atomic<bool> leads_here = false;  // the first one has taken over
     std::vector<uint64_t> waited_for;
+    std::function<void()> on_arrival = [] {};
+    std::function<void(const http::Request&)> on_deletion;
     http::Router here;
     http::Router there;
     LeaderProxy from{
@@ -32,7 +36,11 @@ struct TwoNodes {
          .wait_for = [this](const std::vector<uint64_t>& ends) { waited_for = ends; }}};
     LeaderProxy to{{.clock = system_clock(),
                     .links = leader.links(),
-                    .leader = [this] { return LeaderProxy::Leader{.node = 2, .here = has_leader}; },
+                    .leader =
+                        [this] {
+                            on_arrival();
+                            return LeaderProxy::Leader{.node = 2, .here = has_leader};
+                        },
                     .ends =
                         [] {
                             return std::vector<uint64_t>{5, 6};
@@ -46,6 +54,10 @@ struct TwoNodes {
                 return http::json_response(fmt::format("{} {} {}", name, r.identity.user, r.body));
             };
             router->add("POST", "/change/:id", Access::change, tell);
+            router->add("POST", "/delete", Access::change, [this](const http::Request& request) {
+                on_deletion(request);
+                return http::empty_response();
+            });
             router->add("GET", "/read", Access::read, tell);
             router->add("GET", "/rules", Access::read, [name](const http::Request&) {
                 http::Response out = http::json_response(name);
@@ -73,8 +85,12 @@ struct TwoNodes {
         here.wrap_handlers([this](const http::Route& route) { return from.wrap(route); });
         there.wrap_handlers([this](const http::Route& route) { return to.wrap(route); });
         to.serve_forwarded(there);
+        connect();
+    }
+    void connect() {
         follower.links().set_peers({{2, leader.address()}});
-        REQUIRE(eventually([&] { return follower.is_linked_to(2); }));
+        leader.links().set_peers({{1, follower.address()}});
+        REQUIRE(eventually([&] { return follower.is_linked_to(2) && leader.is_linked_to(1); }));
     }
     http::Response ask(std::string_view method, std::string_view path, http::Request request = {}) const {
         http::RouteMatch match = here.find(method, path);
@@ -191,6 +207,53 @@ TEST_CASE("what a node does with its own files and logins stays there") {
     CHECK(!goes("POST", "/prometheus/api/v1/admin/tsdb/snapshot", Access::change));
     CHECK(goes("POST", "/prometheus/-/reload", Access::change));  // it alone reads files of rules, targets and routing
     CHECK(goes("POST", "/api/v1/belfry/login", Access::open));
+}
+
+/// Blocks the first caller of `pass` until `resume` is set.
+struct Pause {
+    std::atomic<bool> is_reached = false;
+    std::promise<void> resume;
+
+    void pass() {
+        if (!is_reached.exchange(true)) resume.get_future().wait();
+    }
+};
+
+void fail_deletion_at(const Pause& pause, TwoNodes& nodes) {
+    auto status = std::async(std::launch::async, [&] { return nodes.ask("POST", "/delete").status; });
+    REQUIRE(eventually([&] { return pause.is_reached.load(); }));
+    nodes.leader.links().set_removed({1});
+    CHECK(status.get() == 503);
+    nodes.leader.links().set_removed({});
+    nodes.connect();
+}
+
+TEST_CASE("the leader does not start a change that the follower has reported as failed") {
+    Pause pause;
+    std::atomic<int> deletions = 0;
+    {
+        TwoNodes nodes;
+        nodes.on_arrival = [&] { pause.pass(); };
+        nodes.on_deletion = [&](const http::Request&) { ++deletions; };
+        fail_deletion_at(pause, nodes);
+        CHECK(nodes.ask("POST", "/delete").status == 204);
+        pause.resume.set_value();
+    }
+    CHECK(deletions == 1);
+}
+
+TEST_CASE("the retry of a deletion responds after the original has ended, and other tenants do not wait") {
+    Pause pause;
+    TwoNodes nodes;
+    nodes.on_deletion = [&](const http::Request&) { pause.pass(); };
+    fail_deletion_at(pause, nodes);
+    auto retry = std::async(std::launch::async, [&] { return nodes.ask("POST", "/delete").status; });
+    http::Request other;
+    other.identity.tenant = "other";
+    CHECK(nodes.ask("POST", "/delete", other).status == 204);
+    CHECK(retry.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
+    pause.resume.set_value();
+    CHECK(retry.get() == 204);
 }
 
 }  // namespace
