@@ -4,9 +4,14 @@
 #include "base/number.h"
 #include "base/scope_exit.h"
 #include "cluster/forwarding/retry_responses.h"
+#include "http/deferred.h"
 
 namespace belfry::cluster {
 namespace {
+
+constexpr int64_t CONFIRMATION_MS = 3'000;
+constexpr int64_t EARLIER_DELETIONS_MS = 20'000;
+constexpr int64_t DELETION_POLL_MS = 50;
 
 // Earlier versions ignore these. Clients cannot set them, because a header name has no spaces.
 constexpr const char* TICKET_HEADER = "proxy ticket";
@@ -25,7 +30,8 @@ std::string target_of(const http::Request& request) {
 
 }  // namespace
 
-LateChangeFence::LateChangeFence(Links& links) : links_(links), next_number_(random_between(1, INT64_MAX / 2)) {
+LateChangeFence::LateChangeFence(Links& links)
+    : links_(links), next_number_(static_cast<uint64_t>(random_between(1, INT64_MAX / 2))) {
     links_.rpc_server().set_handler(Call::confirm, [this](NodeId, const std::string& ticket) -> Result<std::string> {
         const std::lock_guard lock(mutex_);
         if (!tickets_.contains(ticket)) return make_error(Code::unavailable, "it has stopped waiting");
@@ -73,28 +79,23 @@ http::Response LateChangeFence::run_if_awaited(const http::Handler& handler, con
                                        follower, confirmed.error().message));
 }
 
-// It counts as running before its confirmation, and therefore before its client can send a retry.
 http::Response LateChangeFence::run_deletion(const http::Handler& handler, const http::Request& request) {
     std::unique_lock lock(mutex_);
     const std::pair own{target_of(request), next_number_++};
-    deletions_.insert(own);
+    // It keeps its place across attempts, so that later deletions cannot starve it.
+    const uint64_t ticket = http::deferral_ticket(request).value_or(0);
+    const uint64_t place = ticket != 0 ? ticket : own.second;
+    if (deletions_.lower_bound({own.first, 0}) != deletions_.lower_bound({own.first, place}))
+        return http::defer(later("an earlier deletion is still running; retry this one before you write matching data"),
+                           {.retry_ms = DELETION_POLL_MS, .timeout_ms = EARLIER_DELETIONS_MS, .ticket = place});
+    // It counts as running before its confirmation, and therefore before its client can send a retry.
+    if (request.headers.contains(TICKET_HEADER)) deletions_.insert(own);
     lock.unlock();
-    http::Response response;
-    {
-        const ScopeExit end([&] {
-            lock.lock();
-            deletions_.erase(own);
-            deletion_ended_.notify_all();
-        });
-        response = run_if_awaited(handler, request);
-    }
-    const auto earlier_have_ended = [&] {
-        return deletions_.lower_bound({own.first, 0}) == deletions_.lower_bound(own);
-    };
-    if (response.status >= 500 ||
-        deletion_ended_.wait_for(lock, std::chrono::milliseconds(EARLIER_DELETIONS_MS), earlier_have_ended))
-        return response;
-    return later("an earlier deletion is still running; retry this one before you write matching data");
+    const ScopeExit end([&] {
+        lock.lock();
+        deletions_.erase(own);
+    });
+    return run_if_awaited(handler, request);
 }
 
 }  // namespace belfry::cluster

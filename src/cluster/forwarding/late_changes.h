@@ -4,7 +4,6 @@
 #include "cluster/links/links.h"
 #include "http/router.h"
 
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -15,12 +14,9 @@
 namespace belfry::cluster {
 
 /// Keeps a proxied change that a follower has reported as failed from taking effect after its retry. The leader starts a change only
-/// if the follower confirms that it is still waiting, and responds to a deletion only when the earlier ones have ended. Any thread.
+/// if the follower confirms that it is still waiting, and defers a deletion until the earlier proxied ones have ended. Any thread.
 class LateChangeFence {
   public:
-    static constexpr int64_t CONFIRMATION_MS = 3'000;
-    static constexpr int64_t EARLIER_DELETIONS_MS = 20'000;
-
     /// `links` outlives this.
     explicit LateChangeFence(Links& links);
     ~LateChangeFence();
@@ -39,11 +35,10 @@ class LateChangeFence {
     [[nodiscard]] http::Response run_deletion(const http::Handler& handler, const http::Request& request);
 
     Links& links_;
-    std::mutex mutex_;  // guards all below
-    std::condition_variable deletion_ended_;
-    int64_t next_number_;  // starts at random, so that a restart invalidates the tickets
+    std::mutex mutex_;      // guards all below
+    uint64_t next_number_;  // starts at random, so that a restart invalidates the tickets
     std::set<std::string> tickets_;
-    std::set<std::pair<std::string, int64_t>> deletions_;  // the target and number of each running one
+    std::set<std::pair<std::string, uint64_t>> deletions_;  // the target and number of each proxied one that is running
 };
 
 }  // namespace belfry::cluster

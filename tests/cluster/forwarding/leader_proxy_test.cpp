@@ -242,18 +242,20 @@ TEST_CASE("the leader does not start a change that the follower has reported as 
     CHECK(deletions == 1);
 }
 
-TEST_CASE("the retry of a deletion responds after the original has ended, and other tenants do not wait") {
+TEST_CASE("the retry of a deletion is deferred until the original has ended, and other tenants do not wait") {
     Pause pause;
     TwoNodes nodes;
     nodes.on_deletion = [&](const http::Request&) { pause.pass(); };
     fail_deletion_at(pause, nodes);
-    auto retry = std::async(std::launch::async, [&] { return nodes.ask("POST", "/delete").status; });
+    http::Request retry;
+    http::Response deferred = nodes.ask("POST", "/delete", retry);
+    CHECK(http::take_deferral(deferred, retry).has_value());
     http::Request other;
     other.identity.tenant = "other";
     CHECK(nodes.ask("POST", "/delete", other).status == 204);
-    CHECK(retry.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
+    CHECK(nodes.ask("POST", "/delete", retry).status == 503);
     pause.resume.set_value();
-    CHECK(retry.get() == 204);
+    CHECK(eventually([&] { return nodes.ask("POST", "/delete", retry).status == 204; }));
 }
 
 }  // namespace
