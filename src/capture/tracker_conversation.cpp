@@ -80,7 +80,8 @@ Conversation::Guess Conversation::guess(bool sent,
 }
 
 bool Conversation::has_better_guess(bool sent, const Chunk& chunk, const ConversationContext& context) const {
-    if (confirmed_ || turns_ <= TURNS_BEFORE_SECOND_GUESS || chunk.bytes.empty()) return false;
+    if (confirmed_ || turns_ <= TURNS_BEFORE_SECOND_GUESS || chunk.bytes.empty() || parser_->is_confirmed())
+        return false;
     const Guess other = guess(sent, chunk.bytes, context.specs, context.options.transport);
     return other.spec != nullptr && other.spec->protocol != protocol_;
 }

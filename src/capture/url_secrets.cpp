@@ -8,13 +8,28 @@
 namespace belfry::capture {
 namespace {
 
-constexpr std::string_view SECRET_PARAMETERS[] = {"pass",          "pw",          "jwt",
-                                                  "auth",          "otp",         "pin",
-                                                  "cvv",           "cvc",         "samlresponse",
-                                                  "ticket",        "credentials", "client_assertion",
-                                                  "code_verifier", "sid",         "session",
-                                                  "sessid",        "sessionid",   "session_id",
-                                                  "jsessionid",    "phpsessid",   "subscription-key"};
+constexpr std::string_view SECRET_PARAMETERS[] = {"pass",
+                                                  "pw",
+                                                  "jwt",
+                                                  "auth",
+                                                  "otp",
+                                                  "pin",
+                                                  "cvv",
+                                                  "cvc",
+                                                  "samlresponse",
+                                                  "ticket",
+                                                  "credentials",
+                                                  "client_assertion",
+                                                  "code_verifier",
+                                                  "sid",
+                                                  "session",
+                                                  "sessid",
+                                                  "sessionid",
+                                                  "session_id",
+                                                  "jsessionid",
+                                                  "phpsessid",
+                                                  "subscription-key",
+                                                  "oauth_signature"};
 /// At the start of a text, where a form's first field is, these are more likely ordinary: `code=404`.
 constexpr std::string_view AMBIGUOUS_PARAMETERS[] = {"key", "code"};
 constexpr std::string_view PARAMETER_VALUE_ENDS = "&;#\"'<\\ \t\r\n";

@@ -42,8 +42,8 @@ uint64_t inode_of_path(const std::string& path) {
     return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
 }
 
-uint64_t start_ticks_of(uint32_t pid) {
-    const std::string text = ingest::host::read_small_file(fmt::format("/proc/{}/stat", pid));
+uint64_t start_ticks_of(uint32_t pid, const std::string& proc) {
+    const std::string text = ingest::host::read_small_file(fmt::format("{}/{}/stat", proc, pid));
     const auto stat = ingest::host::parse_process_stat(text);
     return stat ? stat->start_ticks : 0;
 }

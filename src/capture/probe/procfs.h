@@ -16,7 +16,7 @@ namespace belfry::capture {
 /// Follows symbolic links; 0, with `errno` set, if the file is missing or inaccessible.
 [[nodiscard]] uint64_t inode_of_path(const std::string& path);
 /// In clock ticks since boot; 0 if the process has exited.
-[[nodiscard]] uint64_t start_ticks_of(uint32_t pid);
+[[nodiscard]] uint64_t start_ticks_of(uint32_t pid, const std::string& proc = "/proc");
 /// After the main thread has exited, the maps, executable and namespaces of a process are only in the directories of its other
 /// threads. Returns one of them; `pid` if there is none.
 [[nodiscard]] uint32_t other_thread_of(uint32_t pid, const std::string& proc = "/proc");

@@ -79,6 +79,8 @@ bool TlsProbes::is_selected(uint32_t pid) const {
     const std::string comm = ingest::host::read_small_file(fmt::format("/proc/{}/comm", pid));
     const std::string arguments =
         may_run_script(comm) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
+    if (const uint32_t application = application_pid(pid, arguments); application != pid && is_selected(application))
+        return true;
     const std::string_view program = interpreted_program(split_nonempty(arguments, '\0'), comm);
     return std::any_of(names_.begin(), names_.end(), [&](const std::string& name) {
         return (!program.empty() && program == name) || comm == name.substr(0, PROCESS_NAME_BYTES_MAX);

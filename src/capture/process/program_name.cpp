@@ -1,7 +1,9 @@
 #include "capture/process/program_name.h"
 
+#include "base/number.h"
 #include "capture/probe/procfs.h"
 #include "capture/process/host_files.h"
+#include "ingest/host/proc_file.h"
 
 #include <algorithm>
 
@@ -76,6 +78,22 @@ const Interpreter* find_interpreter(std::string_view path) {
 std::string_view without_arguments(std::string_view title) {
     const size_t symbol = title.find_first_of("-=:@/", title.find(' '));
     return title.substr(0, std::min(symbol == title.npos ? symbol : title.rfind(' ', symbol), title.find('=', 1)));
+}
+
+uint32_t application_pid(uint32_t pid, std::string arguments, const std::string& proc) {
+    constexpr std::string_view WORKER_CODE("\0-c\0from multiprocessing.", 25);
+    constexpr int DEPTH_MAX = 4;  // a fork server is a level too
+    const auto path = [&](uint64_t process, std::string_view file) {
+        return fmt::format("{}/{}/{}", proc, process, file);
+    };
+    for (int depth = 0; depth < DEPTH_MAX && arguments.find(WORKER_CODE) != arguments.npos; ++depth) {
+        const uint64_t parent =
+            parse_uint(procfs_value(ingest::host::read_small_file(path(pid, "status")), "PPid:")).value_or(0);
+        if (parent == 0 || inode_of_path(path(parent, "exe")) != inode_of_path(path(pid, "exe"))) break;  // an orphan
+        pid = static_cast<uint32_t>(parent);
+        arguments = ingest::host::read_small_file(path(pid, "cmdline"));
+    }
+    return pid;
 }
 
 bool may_run_script(std::string_view name) {

@@ -74,6 +74,8 @@ class Http1Parser final : public Parser {
         discard_requests(sink, &ExchangeSink::count_discarded);
     }
 
+    [[nodiscard]] bool is_confirmed() const override { return upgraded_ != nullptr; }
+
     [[nodiscard, gnu::flatten]] size_t memory_bytes() const override {
         return sizeof *this + requests_.heap_bytes() + responses_.heap_bytes() + pipeline_bytes_ +
                (upgraded_ ? upgraded_->memory_bytes() : 0);

@@ -119,6 +119,8 @@ class Parser {
     virtual void expire(int64_t /*now_ns*/, ExchangeSink& /*sink*/) {}
     /// Parsing ends: the connection was closed, evicted or idle, or its bytes were rejected.
     virtual void close(int64_t /*time_ns*/, ExchangeSink& /*sink*/) {}
+    /// Whether a handshake has proved the protocol before the first row, so that no other parser may replace this one.
+    [[nodiscard]] virtual bool is_confirmed() const { return false; }
     /// An estimate of the heap memory in use, for the common budget of all connections.
     [[nodiscard]] virtual size_t memory_bytes() const = 0;
 };

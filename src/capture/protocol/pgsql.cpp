@@ -323,9 +323,13 @@ class PgsqlParser final : public FramedParser {
         return sizeof(*this) + pending_.memory_bytes() + statements_.memory_bytes() + response_.memory_bytes();
     }
 
-    [[nodiscard]] SqlStatement read_statement(FieldReader& in) const {
+    [[nodiscard]] SqlStatement read_statement(FieldReader& in) {
         const std::string_view sql = in.c_string();
-        return read_sql_statement(sql, !in.ok(), SqlDialect::pgsql, options_);
+        SqlStatement out = read_sql_statement(sql, !in.ok(), SqlDialect::pgsql, options_);
+        constexpr std::string_view DEFINITIONS[] = {"DECLARE", "PREPARE", "BEGIN"};  // as in `BEGIN; DECLARE ...`
+        if (out.has_secrets && std::ranges::count(DEFINITIONS, out.operation) != 0) has_secret_definition_ = true;
+        if (has_secret_definition_ && (out.operation == "FETCH" || out.operation == "EXECUTE")) out.has_secrets = true;
+        return out;
     }
     /// An error at Sync can come from a Bind without an Execute, and quote a parameter.
     [[nodiscard]] bool sync_has_secrets() const { return options_.redact && bind_ns_.has_value(); }
@@ -372,6 +376,7 @@ class PgsqlParser final : public FramedParser {
     int64_t startup_ns_ = 0;
     int64_t error_ns_ = 0;
     uint64_t discarded_batches_ = 0;
+    bool has_secret_definition_ = false;  // of a cursor, or of a statement that was prepared in SQL
     bool discarding_batch_ = false;
     bool aborted_ = false;
     bool awaits_server_ = false;  // the client sent the last message

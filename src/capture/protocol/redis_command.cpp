@@ -66,6 +66,10 @@ constexpr std::string_view REDIS_SINGLE_VALUE_COMMANDS[] = {"SET",    "MSET",   
                                                             "DEL",    "UNLINK",  "EXISTS", "WATCH",  "LRANGE",
                                                             "EXPIRE", "PEXPIRE", "EVAL",   "EVALSHA"};
 
+/// Prefixes of the commands that can return the content of a key that is not their first argument.
+constexpr std::string_view REDIS_MULTI_KEY_READS[] = {"EVAL",  "FCALL",  "XREAD",  "BL",     "BR",     "BZ",   "LMPOP",
+                                                      "ZMPOP", "SUNION", "SINTER", "ZUNION", "ZINTER", "ZDIFF"};
+
 std::string_view take_redis_word(std::string_view& words) {
     const std::string_view word = words.substr(0, words.find(' '));
     words.remove_prefix(std::min(word.size() + 1, words.size()));
@@ -151,7 +155,12 @@ bool RedisCommand::is_secret(std::string_view argument) {
     if (argument.size() > REDIS_KEY_BYTES_MAX || !is_secret_path(argument)) return false;
     names_secret_ = true;
     secrets_ahead_ = 1;
-    if (argument_count_ > 0 || operation_ == "KEYS" || operation_ == "CONFIG") return false;
+    if (operation_ == "KEYS" || operation_ == "CONFIG") return false;
+    if (argument_count_ > 0) {
+        has_secret_key_ |=
+            std::ranges::any_of(REDIS_MULTI_KEY_READS, [&](auto prefix) { return operation_.starts_with(prefix); });
+        return false;
+    }
     has_secret_key_ = true;
     if (std::ranges::count(REDIS_SINGLE_VALUE_COMMANDS, operation_) == 0) secrets_ahead_ = UINT64_MAX;
     return false;

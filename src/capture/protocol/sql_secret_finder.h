@@ -93,13 +93,10 @@ class SqlSecretFinder {
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
         const bool secret_name = is_name(token) && is_secret_name(token.text);
         after_secret_name_ = secret_name || extends_name || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
-        follow_select_list(token, secret_name);
+        follow_set_config(token, secret_name);
         follow_brackets(token, secret_name);
         return secret;
     }
-
-    /// Whether the last token was a secret name among the columns of a result.
-    [[nodiscard]] bool selects_secret() const { return selects_secret_; }
 
     [[nodiscard]] bool follows_secret_name() const { return after_secret_name_; }
     static bool is_value(const SqlToken& token) {
@@ -168,11 +165,8 @@ class SqlSecretFinder {
         if (query && !secret_columns_.empty()) rest_is_secret_ = true;
     }
 
-    void follow_select_list(const SqlToken& token, bool secret_name) {
-        if (is_sql_keyword(token, "SELECT") || is_sql_keyword(token, "RETURNING")) in_select_list_ = true;
-        if (is_sql_keyword(token, "FROM")) in_select_list_ = false;
-        selects_secret_ = in_select_list_ && secret_name;
-        // `set_config('app.secret', 'x', false)`
+    /// `set_config('app.secret', 'x', false)`
+    void follow_set_config(const SqlToken& token, bool secret_name) {
         if (is_sql_keyword(token, "SET_CONFIG")) sets_config_ = true;
         if (sets_config_ && secret_name) rest_is_secret_ = true;
     }
@@ -206,8 +200,6 @@ class SqlSecretFinder {
     int secret_name_depth_ = 0;     // of the innermost open brackets around the last secret name
     Expression expression_ = Expression::none;
     bool after_distinct_ = false;
-    bool in_select_list_ = false;
-    bool selects_secret_ = false;
     bool sets_config_ = false;
     bool rest_is_secret_ = false;
     int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one

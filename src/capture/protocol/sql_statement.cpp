@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "capture/protocol/embedded_sql.h"
 #include "capture/protocol/row_text.h"
+#include "capture/protocol/sql_result_secrets.h"
 #include "capture/protocol/sql_secret_finder.h"
 #include "capture/redactor.h"
 
@@ -41,14 +42,6 @@ bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
         if (!is_one_of(next_sql_token(rest, dialect), ".(")) break;
     }
     return false;
-}
-
-/// Whether the secret column before `rest` has another name in the result: `password AS p`, `lower(token)`.
-bool renames_secret(std::string_view rest, SqlDialect dialect) {
-    SqlToken token = next_sql_token(rest, dialect);
-    if (token.kind == SqlToken::Kind::end || is_one_of(token, ",;.") || is_sql_keyword(token, "FROM")) return false;
-    if (is_sql_keyword(token, "AS")) token = next_sql_token(rest, dialect);
-    return !is_sql_identifier(token) || !is_secret_name(token.text);
 }
 
 /// Whether a value can reach a secret column through a table in the statement: `SET password = v.p FROM (VALUES ...) v`.
@@ -111,19 +104,18 @@ SqlStatement redact_statement(
     SqlStatement statement{.operation = sql_operation(sql, dialect)};
     SqlSecretFinder finder;
     bool names_secret = false;
+    bool mentions_secret = false;  // in a string too
     PositionSet seen_parameters;
     std::string redacted;
     size_t copied = 0;
     std::string_view rest = sql;
     for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end;) {
         bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
+        mentions_secret |= finder.follows_secret_name();
         names_secret |= finder.follows_secret_name() && is_sql_identifier(token);
         secret |= all_values && SqlSecretFinder::is_value(token);
         if (options.redact && !secret && (token.kind == Kind::string || token.kind == Kind::placeholder))
             secret = precedes_secret_name(rest, dialect);
-        // Only PostgreSQL's result rows are stored.
-        if (dialect == SqlDialect::pgsql && finder.selects_secret() && renames_secret(rest, dialect))
-            statement.has_secrets = true;
         if (token.kind == Kind::placeholder) {
             const uint64_t position =
                 token.text[0] == '$' ? parse_uint(token.text.substr(1)).value_or(0) - 1 : statement.parameter_count;
@@ -148,7 +140,10 @@ SqlStatement redact_statement(
         return redact_statement(sql, truncated, dialect, options, true);
     // The part that was not captured can use any other parameter as a credential.
     if (truncated && options.redact) statement.secret_parameters.bits |= ~seen_parameters.bits;
-    statement.has_secrets = statement.has_secrets || copied > 0 || !statement.secret_parameters.empty();
+    statement.has_secrets = copied > 0 || !statement.secret_parameters.empty();
+    // Only PostgreSQL's result rows are stored.
+    if (mentions_secret && dialect == SqlDialect::pgsql)
+        statement.has_secrets = statement.has_secrets || selects_renamed_secret(sql);
     if (copied > 0) sql = redacted.append(sql.substr(copied));
     statement.text = limit_text(sql, row_text_limit(options), truncated);
     return statement;

@@ -331,5 +331,23 @@ TEST_CASE("the registry finds the test's own process in the real /proc") {
     CHECK(registry.find(found[0].upid)->command_line.find("unit-tests") != std::string::npos);
 }
 
+TEST_CASE("a worker of Python's multiprocessing belongs to its application, unless it is an orphan") {
+    ProcTree host;
+    ProcessRegistry registry(host.clock, host.tables, host.options());
+    host.add({.pid = 1, .name = "init"});
+    host.write("proc/1/exe", "");
+    host.add({.pid = 10, .name = "python3", .arguments = "python3|shop.py"});
+    const auto service_of_worker = [&](uint32_t pid, uint32_t parent) {
+        const table::Uint128 upid = host.add(
+            {.pid = pid, .name = "python3", .arguments = "python3|-c|from multiprocessing.forkserver import main"});
+        host.write(fmt::format("proc/{}/status", pid), fmt::format("PPid:\t{}\n", parent));
+        registry.on_event({.kind = ProcessEvent::Kind::seen, .upid = upid});
+        return registry.find(upid)->workload->service_name;
+    };
+    CHECK(service_of_worker(11, 10) == "host/shop.py");
+    CHECK(service_of_worker(12, 11) == "host/shop.py");
+    CHECK(service_of_worker(13, 1) == "host/python3");
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -235,5 +235,19 @@ TEST_CASE("pgsql: a response with a gap is reported while its connection is idle
     CHECK(replay.rows.size() == 1);
 }
 
+TEST_CASE("pgsql: a renamed secret stays hidden behind a cursor or a statement prepared in SQL") {
+    for (const auto& [definition, use] :
+         {std::pair{"DECLARE c CURSOR FOR", "FETCH c"}, {"PREPARE s AS", "EXECUTE s"}}) {
+        for (const std::string_view column : {"name", "password"}) {
+            ParserReplay replay(make_pgsql_parser);
+            replay.client(pg_text('Q', fmt::format("{} SELECT {} AS p FROM u", definition, column)) +
+                          pg_text('Q', use));
+            replay.server(pg_done("OK") + pg('T', big_endian(1, 2) + "p" + std::string(19, '\0')) +
+                          pg('D', big_endian(1, 2) + big_endian(3, 4) + "zzz") + pg_done("FETCH 1"));
+            CHECK((replay.rows.at(1).find("zzz") == std::string::npos) == (column == "password"));
+        }
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -182,5 +182,14 @@ TEST_CASE("redis: a reply that nests too deeply ends the parser") {
     CHECK(replay.server(nested) == Parser::State::lost);
 }
 
+TEST_CASE("redis: the reply is redacted if a later argument is a secret key") {
+    for (const std::string command : {"EVALSHA abc 1 api_key", "FCALL f 1 api_key", "BLPOP jobs api_key 0"}) {
+        ParserReplay replay(make_redis_parser);
+        replay.client(command + "\r\n");
+        replay.server("$3\r\nzzz\r\n");
+        CHECK_MESSAGE(replay.rows.at(0).find("zzz") == std::string::npos, command);
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -97,11 +97,17 @@ TEST_CASE("SQL: a secret that is selected under another name hides the result") 
     const auto hides = [](std::string_view sql) {
         return read_sql_statement(sql, false, SqlDialect::pgsql, {}).has_secrets;
     };
-    for (const std::string_view sql : {"SELECT password AS p FROM t", "SELECT u.token t FROM u",
-                                       "DELETE FROM t RETURNING lower(token)", "SELECT current_setting('app.secret')"})
-        CHECK(hides(sql));
     for (const std::string_view sql :
-         {"SELECT password, u.token AS u_token, secret FROM t ORDER BY token DESC", "CREATE TABLE t (password text)"})
+         {"SELECT password AS p FROM t", "SELECT u.token t FROM u", "SELECT coalesce(password, '') FROM t",
+          "SELECT ARRAY[token, name] FROM t", "SELECT trim(BOTH FROM token) FROM t",
+          "SELECT substring(token FROM 1) FROM t", "SELECT (SELECT 1 FROM u), token AS t FROM t",
+          "SELECT a IS DISTINCT FROM b, token t FROM t", "SELECT (SELECT token FROM u) AS t",
+          "SELECT name FROM t UNION SELECT token FROM u", "DELETE FROM t RETURNING lower(token)",
+          "SELECT current_setting('app.secret')"})
+        CHECK(hides(sql));
+    for (const std::string_view sql : {"SELECT password, u.token AS u_token, secret FROM t ORDER BY token DESC",
+                                       "SELECT * FROM (SELECT token, id FROM t) s", "SELECT count(token.id) FROM token",
+                                       "SELECT (SELECT id FROM t ORDER BY token)", "CREATE TABLE t (password text)"})
         CHECK_FALSE(hides(sql));
 }
 

@@ -192,3 +192,17 @@ TEST_CASE("recorded traffic: a DNS query that times out is a failure") {
     CHECK(rig.take_text({"resp_header", "latency"}, TableId::dns_events) == expected);
     CHECK(rig.requests == std::vector<std::string>(expected.empty() ? 0 : 1, "A   true"));
 }
+
+TEST_CASE("an h2c upgrade keeps its request while the peers exchange their settings") {
+    using enum capture::Sender;
+    const std::string settings("\0\0\0\4\0\0\0\0\0", 9);
+    const std::string acknowledgment("\0\0\0\4\1\0\0\0\0", 9);
+    TrackerRig rig;
+    rig.play_all({{client, "GET /a HTTP/1.1\r\nUpgrade: h2c\r\n\r\n"},
+                  {server, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: h2c\r\n\r\n"},
+                  {client, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings},
+                  {server, settings + acknowledgment},
+                  {client, acknowledgment},
+                  {server, std::string("\0\0\1\1\5\0\0\0\1\x88", 10)}});
+    CHECK(rig.take_text({"req_path", "resp_status"}) == "/a 200");
+}
