@@ -114,7 +114,8 @@ Result<Broker::Tickets> Broker::append(std::string record, queue::Admission admi
 }
 
 Status Broker::write(const Change& change) {
-    if (!leads_) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
+    if (!leads_)
+        return make_error(Code::unavailable, "this node is not the leader: retry, or send writes to the leader");
     std::string record = encode(change);
     const uint64_t bytes = record.size();
     // A checkpoint would make a rejected change of topics durable, so these are applied only once they are written. Their

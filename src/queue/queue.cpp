@@ -338,7 +338,8 @@ std::string Queue::Impl::write_error() const {
 Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const {
     if (closing) return make_error(Code::unavailable, "the queue is closing");
     if (failed) return make_error(Code::unavailable, "the WAL has failed; restart to recover");
-    if (follows) return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
+    if (follows)
+        return make_error(Code::unavailable, "this node is not the leader: retry, or send writes to the leader");
     const bool uses_reserve =
         admission == Admission::cleanup ||
         (admission == Admission::metadata && disk.free_bytes >= config.disk_reserve_bytes / METADATA_RESERVE_DIVISOR);
@@ -427,7 +428,7 @@ Result<Ticket> Queue::append(Append record) {
             return std::move(allowed).error();
         }
         if (taken.record.expected_epoch != 0 && taken.record.expected_epoch != m.epoch)
-            return make_error(Code::unavailable, "earlier records were lost: retry");
+            return make_error(Code::unavailable, "an earlier write was not committed: retry");
         ticket = m.take(std::move(taken));
     }
     m.work.notify_one();

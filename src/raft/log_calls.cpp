@@ -9,7 +9,7 @@ using journal::LogSlice;
 
 namespace {
 Error not_leading() {
-    return make_error(Code::unavailable, "this node is not the leader: send writes to the leader");
+    return make_error(Code::unavailable, "this node is not the leader: retry, or send writes to the leader");
 }
 }  // namespace
 

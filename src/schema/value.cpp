@@ -113,7 +113,7 @@ Result<std::vector<RawTable>> as_tables(const RawValue& raw) {
     if (const auto* tables = std::get_if<std::vector<RawTable>>(&raw)) return *tables;
     if (const auto* list = std::get_if<std::vector<std::string>>(&raw); list != nullptr && list->empty())
         return std::vector<RawTable>();
-    return expected("a list of tables like [{match = \"{}\"}]", raw);
+    return expected("a list of tables like [{FIELD = \"VALUE\", ...}]", raw);
 }
 
 std::string print_text(std::string_view text) {
