@@ -336,3 +336,10 @@ TEST_CASE("redactor: the lines after an empty SQL password are kept") {
         CHECK(
             shared_redactor().redact("SELECT 1 WHERE password = ''" + blank + "ORDER BY id").ends_with("ORDER BY id"));
 }
+
+TEST_CASE("redactor: a string that is compared with a secret is redacted") {
+    for (const std::string comparison : {"==", "===", "!=", " != ", " !== ", "== ", " =="}) {
+        const std::string out = shared_redactor().redact("this.api_key" + comparison + "'zzz' && active");
+        CHECK_MESSAGE((out.find("zzz") == out.npos && out.ends_with("[token] && active")), out);
+    }
+}

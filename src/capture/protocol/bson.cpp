@@ -78,8 +78,10 @@ bool has_elements(const BsonElement& element) {
     return type == BsonType::document || type == BsonType::array;
 }
 
-/// Whether it contains a field path of an aggregation expression, such as `"$password"`.
+/// Whether it contains a field path of an aggregation expression, such as `"$password"`, or JavaScript that names one.
 bool refers_to_secret(const BsonElement& parent, int depth = 0) {
+    if (parent.name == "$where" || parent.name == "$function" || static_cast<BsonType>(parent.type) == BsonType::code)
+        if (contains_secret_name(parent.value)) return true;
     if (static_cast<BsonType>(parent.type) == BsonType::string)
         return parent.value.starts_with('$') && is_secret_path(parent.value.substr(1));
     if (!has_elements(parent) || depth > BSON_DEPTH_MAX) return false;
@@ -148,6 +150,7 @@ void BsonJson::write_elements(std::string_view elements, bool is_array, int dept
         if (depth == 0) hides_values_ = options_.redact && refers_to_secret(*element);
         if ((hides_values_ && !has_elements(*element)) || is_secret(element->name)) {
             has_secrets_ = true;
+            has_secret_expression_ |= hides_values_;
             json_.string(REDACTED_VALUE);
         } else {
             write_value(*element, depth);
@@ -195,6 +198,7 @@ bool BsonJson::is_secret(std::string_view name) const {
     if (!options_.redact) return false;
     if (options_.authentication && (name == "payload" || name == "key" || name == "nonce")) return true;
     if (options_.hide_errors && (name == "errmsg" || name == "values")) return true;
+    if (options_.hide_results && name == "firstBatch") return true;
     if (name == "consideredValue" || name == "consideredValues") return true;  // a validation error quotes any field
     return name == "speculativeAuthenticate" || is_secret_path(name);
 }

@@ -33,6 +33,7 @@ class BsonJson {
         bool redact = false;          // fields with the name of a secret
         bool authentication = false;  // also the fields of a SASL exchange
         bool hide_errors = false;     // also error messages, which can repeat a value, and the result of `distinct`
+        bool hide_results = false;    // also the documents of a cursor
     };
 
     explicit BsonJson(Options options);
@@ -42,6 +43,8 @@ class BsonJson {
     /// `truncated` says that the message had more.
     [[nodiscard]] std::string finish(bool truncated);
     [[nodiscard]] bool has_secrets() const { return has_secrets_; }
+    /// It can return a secret under another name, as `{"$group": {"_id": "$api_key"}}` does.
+    [[nodiscard]] bool has_secret_expression() const { return has_secret_expression_; }
 
   private:
     void write_elements(std::string_view elements, bool is_array, int depth);
@@ -53,6 +56,7 @@ class BsonJson {
     JsonWriter json_;
     bool truncated_ = false;
     bool has_secrets_ = false;
+    bool has_secret_expression_ = false;
     bool hides_values_ = false;  // of the current top-level element
 };
 

@@ -156,12 +156,14 @@ struct MongoMessage {
     }
 };
 
-/// The text of a pending request is its command, whose size is `code`, and its JSON. `detail` says that it has secrets.
+/// The text of a pending request is its command, whose size is `code`, and its JSON. `detail` is its `Secrecy`.
 class MongoParser final : public FramedParser {
   public:
     explicit MongoParser(const ParserOptions& options) : options_(options) {}
 
   private:
+    enum Secrecy : int32_t { none, errors, results };  // what its reply must hide
+
     [[nodiscard]] FrameHeader measure(Sender /*sender*/, std::string_view bytes) const override {
         FieldReader in(bytes);
         const MongoHeader header(in);
@@ -198,13 +200,14 @@ class MongoParser final : public FramedParser {
 
     void on_request(const MongoHeader& header, const MongoMessage& message, const Frame& frame, ExchangeSink& sink) {
         const std::string_view command = message.command_name();
-        BsonJson json(json_options(command, false));
+        BsonJson json(json_options(command, none));
         message.write(json);
         std::string_view operation = find_mongo_command(MONGO_OPERATIONS, command);
         if (operation.empty() && find_mongo_command(MONGO_MONITORING, command).empty()) operation = OTHER_OPERATION;
         const bool has_secrets = json.has_secrets() || message.lists_secret_field();
+        const Secrecy secrecy = json.has_secret_expression() ? results : has_secrets ? errors : none;
         PendingRequest request{frame.first_ns, header.id, static_cast<int32_t>(command.size()),
-                               has_secrets,    operation, std::string(command) + json.finish(frame.truncated())};
+                               secrecy,        operation, std::string(command) + json.finish(frame.truncated())};
         if (message.more_to_come)
             report(request, "", "", {frame.last_ns}, sink);
         else
@@ -230,7 +233,7 @@ class MongoParser final : public FramedParser {
             if (element->name == "writeErrors" || element->name == "writeConcernError") write_failed = true;
             if (element->name == "nErrors" && element->number() > 0) write_failed = true;  // of bulkWrite
         }
-        BsonJson json(json_options(command_of(request), request.detail != 0));
+        BsonJson json(json_options(command_of(request), request.detail));
         message.write(json);
         const bool is_unknown =
             !message.command.empty() || (ok && frame.truncated() && request.operation == "bulkWrite");
@@ -239,9 +242,9 @@ class MongoParser final : public FramedParser {
                {.end_ns = frame.last_ns, .failed = !ok || write_failed, .status_unknown = is_unknown}, sink);
     }
 
-    [[nodiscard]] BsonJson::Options json_options(std::string_view command, bool hide_errors) const {
+    [[nodiscard]] BsonJson::Options json_options(std::string_view command, int32_t secrecy) const {
         return {row_text_limit(options_), options_.redact, !find_mongo_command(MONGO_AUTHENTICATION, command).empty(),
-                hide_errors};
+                secrecy != none, secrecy == results};
     }
 
     static std::string_view command_of(const PendingRequest& request) {

@@ -68,6 +68,7 @@ constexpr FormText FORMS[] = {
     {R"re((cookie ?: *)(?:="\w[^"]*"|[^\s"'`\\\[]|\[(?:[^t"'\\]|t[\w.-]*=)|\\[^"'])(?:="\w[^"]*"|[^\s"'\\]|\\[^"']| )*)re",
      "$1[token]"},
     {R"re((authorization ?: ?)[a-z][\w-]* +(?:PARAMETER(?:, *PARAMETER)*|[^\s"',\\\]]+))re", "$1[token]"},
+    {R"re((WORDS *[=!]==? *)STRING)re", "$1[token]"},  // a comparison
     {R"re(((?:[\w.-]*WORDSCOLOR(?:\]? *=> *| ?:=?[ \t]*| += +|\]?=)|BARECOLOR(?: *=> *|=))COLOR)VALUE)re", "$1[token]"},
     {R"re((WORDS= +)[^\s="']+(\s|$))re", "$1[token]$2"},  // not logfmt's empty value before the next field
     {R"re(((?m:^) *:?token: +)VALUE)re", "$1[token]"},    // YAML, but not "Unexpected token: }"

@@ -139,6 +139,11 @@ TEST_CASE("mongodb: expressions and validation errors do not reveal a secret fie
     CHECK(replay.rows == ReplayRows{R"(find | {"find":"u","$eq":["x",{"$toLower":"$name"}],)"
                                     R"("$eq":["[token]",{"$toLower":"[token]"}]} | ok: 1 | )"
                                     R"({"consideredValue":"[token]"} (find))"});
+    for (const std::string& expression : {text("_id", "$api_key"), text("$where", "this.password.startsWith('zzz')")}) {
+        replay.client(mongo_message(3, 0, bson_of(text("aggregate", "u") + expression)));
+        replay.server(mongo_message(4, 3, bson_of(text("firstBatch", "zzz"))));
+        CHECK(replay.rows.back().find("zzz") == std::string::npos);
+    }
 }
 
 TEST_CASE("amqp: a rejected login or publication counts as a failure") {
