@@ -1,5 +1,6 @@
 #include "app/components/front_door.h"
 
+#include "api/deletion_slots.h"
 #include "app/exposure.h"
 #include "app/memory.h"
 #include "app/tls.h"
@@ -74,6 +75,7 @@ void FrontDoorComponent::refuse_until_ready() {
 Status FrontDoorComponent::listen() {
     const config::Config& config = shared_.config;
     nodes_.forward_to_leader(router_);
+    api::limit_concurrent_deletions(router_);
     refuse_until_ready();
     nodes_.serve_forwarded(router_);
     http::add_health_routes(router_, shared_.readiness);

@@ -9,12 +9,11 @@
 #include <mutex>
 #include <set>
 #include <string>
-#include <utility>
 
 namespace belfry::cluster {
 
-/// Keeps a proxied change that a follower has reported as failed from taking effect after its retry. The leader starts a change only
-/// if the follower confirms that it is still waiting, and defers a deletion until the earlier proxied ones have ended. Any thread.
+/// Keeps a proxied change that a follower has reported as failed from starting after its retry. The leader starts a change only
+/// if the follower confirms that it is still waiting. Any thread.
 class LateChangeFence {
   public:
     /// `links` outlives this.
@@ -32,13 +31,11 @@ class LateChangeFence {
 
   private:
     [[nodiscard]] http::Response run_if_awaited(const http::Handler& handler, const http::Request& request);
-    [[nodiscard]] http::Response run_deletion(const http::Handler& handler, const http::Request& request);
 
     Links& links_;
-    std::mutex mutex_;      // guards all below
-    uint64_t next_number_;  // starts at random, so that a restart invalidates the tickets
+    std::mutex mutex_;     // guards all below
+    int64_t next_number_;  // starts at random, so that a restart invalidates the tickets
     std::set<std::string> tickets_;
-    std::set<std::pair<std::string, uint64_t>> deletions_;  // the target and number of each proxied one that is running
 };
 
 }  // namespace belfry::cluster

@@ -1,5 +1,6 @@
 #include "cluster/forwarding/leader_proxy.h"
 
+#include "api/deletion_slots.h"
 #include "http/deferred.h"
 #include "support/cluster_links.h"
 
@@ -54,7 +55,7 @@ struct TwoNodes {
                 return http::json_response(fmt::format("{} {} {}", name, r.identity.user, r.body));
             };
             router->add("POST", "/change/:id", Access::change, tell);
-            router->add("POST", "/delete", Access::change, [this](const http::Request& request) {
+            router->add("POST", "/tsdb/delete_series", Access::change, [this](const http::Request& request) {
                 on_deletion(request);
                 return http::empty_response();
             });
@@ -84,6 +85,7 @@ struct TwoNodes {
         }
         here.wrap_handlers([this](const http::Route& route) { return from.wrap(route); });
         there.wrap_handlers([this](const http::Route& route) { return to.wrap(route); });
+        api::limit_concurrent_deletions(there);
         to.serve_forwarded(there);
         connect();
     }
@@ -220,7 +222,7 @@ struct Pause {
 };
 
 void fail_deletion_at(const Pause& pause, TwoNodes& nodes) {
-    auto status = std::async(std::launch::async, [&] { return nodes.ask("POST", "/delete").status; });
+    auto status = std::async(std::launch::async, [&] { return nodes.ask("POST", "/tsdb/delete_series").status; });
     REQUIRE(eventually([&] { return pause.is_reached.load(); }));
     nodes.leader.links().set_removed({1});
     CHECK(status.get() == 503);
@@ -236,7 +238,7 @@ TEST_CASE("the leader does not start a change that the follower has reported as 
         nodes.on_arrival = [&] { pause.pass(); };
         nodes.on_deletion = [&](const http::Request&) { ++deletions; };
         fail_deletion_at(pause, nodes);
-        CHECK(nodes.ask("POST", "/delete").status == 204);
+        CHECK(nodes.ask("POST", "/tsdb/delete_series").status == 204);
         pause.resume.set_value();
     }
     CHECK(deletions == 1);
@@ -248,14 +250,14 @@ TEST_CASE("the retry of a deletion is deferred until the original has ended, and
     nodes.on_deletion = [&](const http::Request&) { pause.pass(); };
     fail_deletion_at(pause, nodes);
     http::Request retry;
-    http::Response deferred = nodes.ask("POST", "/delete", retry);
+    http::Response deferred = nodes.ask("POST", "/tsdb/delete_series", retry);
     CHECK(http::take_deferral(deferred, retry).has_value());
     http::Request other;
     other.identity.tenant = "other";
-    CHECK(nodes.ask("POST", "/delete", other).status == 204);
-    CHECK(nodes.ask("POST", "/delete", retry).status == 503);
+    CHECK(nodes.ask("POST", "/tsdb/delete_series", other).status == 204);
+    CHECK(nodes.ask("POST", "/tsdb/delete_series", retry).status == 503);
     pause.resume.set_value();
-    CHECK(eventually([&] { return nodes.ask("POST", "/delete", retry).status == 204; }));
+    CHECK(eventually([&] { return nodes.ask("POST", "/tsdb/delete_series", retry).status == 204; }));
 }
 
 }  // namespace
