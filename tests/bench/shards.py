@@ -4,7 +4,6 @@ Another Belfry is the broker and a Python server is the bucket; their CPU time i
 import collections
 import concurrent.futures
 import contextlib
-import itertools
 import json
 import os
 import random
@@ -126,6 +125,18 @@ def takeover_time(cluster):
     return f"takeover {time.monotonic() - start:.1f} s"
 
 
+def shuffled_slices(setups, seed):
+    """In a fixed order, each setup would always run beside the background work of the same predecessor."""
+    rng = random.Random(seed)
+    return [(part, setup) for part in range(SLICES) for setup in rng.sample(list(setups.items()), len(setups))]
+
+
+def growth(runs, base_runs):
+    base = statistics.mean(run.cpu_us for run in base_runs)
+    changes = [(run.cpu_us - other.cpu_us) / base for run, other in zip(runs, base_runs)]
+    return f"{statistics.mean(changes):+.1%}, standard error {statistics.stdev(changes) / len(changes) ** 0.5:.1%}"
+
+
 def main():
     """All setups run side by side and take turns, so that a change in the machine's speed affects them alike."""
     with contextlib.ExitStack() as stack:
@@ -138,14 +149,14 @@ def main():
         for title, (nodes, _) in setups.items():
             print(f"{title}: idle {idle[title]:.1%} of a core, {sum(node.memory_mb() for node in nodes):.0f} MB")
         for item, requests, turns in (
-            ("sample", sample_requests, 4),
+            ("sample", sample_requests, 6),
             ("line", line_requests, 3),
-            ("span", span_requests, 3),
+            ("span", span_requests, 8),
         ):
-            costs = collections.defaultdict(list)
+            costs = {title: [] for title in setups}
             for turn in range(turns):
                 loads = {scale: requests(turn, scale) for scale in (1, 2)}
-                for part, (title, (nodes, scale)) in itertools.product(range(SLICES), setups.items()):
+                for part, (title, (nodes, scale)) in shuffled_slices(setups, turn):
                     size = len(loads[scale]) // SLICES
                     load = loads[scale][part * size : (part + 1) * size]
                     costs[title].append(measure(nodes, load, CONNECTIONS * scale, idle[title]))
@@ -156,6 +167,8 @@ def main():
                     f" the busiest node has {cost.cpu_share:.0%} of the CPU time and {cost.byte_share:.0%} of the bytes",
                     flush=True,
                 )
+                if title.startswith("6 nodes"):
+                    print(f"  against 3 nodes: {growth(runs, costs['3 nodes, 1x load'])} (budget 20%)")
         for title, (nodes, scale) in setups.items():
             print(f"{title}: {query_cost(nodes, CONNECTIONS * scale)}")
         for title, cluster in clusters.items():
