@@ -93,6 +93,7 @@ class ShardNode {
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;
+    [[nodiscard]] ThresholdMetrics& thresholds() { return thresholds_; }
 
   private:
     using Owners = std::map<uint32_t, std::unique_ptr<ShardOwner>>;

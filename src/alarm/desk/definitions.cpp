@@ -123,10 +123,16 @@ Status Definitions::check(const AlarmDefinition& d) const {
         return make_error(Code::exhausted, "the definition has {} bytes, the limit is {} (alarms.definition_bytes_max)",
                           bytes, parts_.config.definition_bytes_max);
     if (d.expression.empty()) return make_error(Code::invalid, "expression must not be empty");
-    if (d.language != AlarmLanguage::monasca)
+    if (d.language != AlarmLanguage::monasca) {
         TRY(check_query_definition(d));
-    else
-        TRY(parse(d.language, d.expression).context("expression"));
+    } else {
+        const ParsedDefinition parsed = TRY(parse(d.language, d.expression).context("expression"));
+        if (parts_.check_threshold != nullptr) {
+            const Result<Ptr> before = find(d.tenant, d.id);
+            if (!before.ok() || (*before)->expression != d.expression)
+                TRY(parts_.check_threshold(*parsed.monasca).context("expression"));
+        }
+    }
     TRY(check_match_by(d.match_by));
     TRY(check_times(d));
     TRY(check_pairs(d.labels, "label"));

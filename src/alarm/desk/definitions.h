@@ -44,6 +44,8 @@ class Definitions {
         Desk& desk;
         DeskConfig config;
         ExpressionLimits expressions;
+        /// A further check of each new or changed threshold expression. May be null.
+        Status (*check_threshold)(const AlarmExpression&) = nullptr;
     };
     /// All outlive this.
     explicit Definitions(Parts parts) : parts_(std::move(parts)) {}

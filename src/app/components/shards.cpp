@@ -12,6 +12,8 @@
 
 #include <filesystem>
 
+#include <fmt/ranges.h>
+
 namespace belfry::app {
 
 ShardComponent::ShardComponent(Shared& shared, datapath::DataPath& local, CatalogComponent& catalog)
@@ -85,7 +87,12 @@ void ShardComponent::every_second() {
 }
 
 void ShardComponent::add_status(api::StatusFacts& out) const {
-    if (node_) shard::add_shard_status(*node_, out);
+    if (!node_) return;
+    if (const std::vector<std::string> ids = node_->thresholds().unsupported_definitions(); !ids.empty())
+        out.problems.push_back({true, fmt::format("Threshold alarms on span metrics compare the partial values of "
+                                                  "single shards. Replace these alarm definitions with PromQL: {}.",
+                                                  fmt::join(ids, ", "))});
+    shard::add_shard_status(*node_, out);
 }
 
 void ShardComponent::stop() {
