@@ -1,6 +1,7 @@
 #include "shard/threshold_metrics.h"
 
 #include "alarm/threshold/parser.h"
+#include "base/log.h"
 #include "catalog/alarm_definition.h"
 #include "shard/shard_store.h"
 
@@ -29,10 +30,10 @@ bool depends_on_shards(const alarm::SubExpression& sub) {
 Status check_threshold_across_shards(const alarm::AlarmExpression& expression) {
     const auto found = std::ranges::find_if(expression.subs, depends_on_shards);
     if (found == expression.subs.end()) return {};
-    return make_error(
-        Code::invalid,
-        "{}({}) would compare the partial values of single shards; use a PromQL alarm that aggregates without ({})",
-        alarm::to_string(found->function), found->metric, SHARD_LABEL);
+    return make_error(Code::invalid,
+                      "{}({}) would compare the partial values of single shards; use a PromQL alarm that aggregates a "
+                      "range, such as max without ({}) (max_over_time(traces_spanmetrics_latency_max[1m]))",
+                      alarm::to_string(found->function), found->metric, SHARD_LABEL);
 }
 
 std::shared_ptr<const ThresholdMetrics::Names> ThresholdMetrics::of(std::string_view tenant) {
@@ -59,7 +60,11 @@ void ThresholdMetrics::refresh() {
         if (!definition.ok() || definition->language != catalog::AlarmLanguage::monasca) continue;
         const auto expression = alarm::parse_alarm_expression(definition->expression, limits_);
         if (!expression.ok()) continue;  // the engine reports it
-        if (!check_threshold_across_shards(*expression).ok()) unsupported_.push_back(id);
+        if (!check_threshold_across_shards(*expression).ok()) {
+            unsupported_.push_back(id);
+            log_warn("shard", "a threshold alarm compares the span metrics of single shards",
+                     {{"tenant", document->tenant}, {"definition", id}});
+        }
         std::shared_ptr<Names>& names = by_tenant_[document->tenant];
         if (!names) names = std::make_shared<Names>();
         for (const alarm::SubExpression& comparison : expression->subs)

@@ -1,8 +1,9 @@
 """Threshold alarms on span metrics, which have a series for each shard."""
 import json
+import subprocess
 
 from cluster_test import QUIET, wait
-from harness import Server, check
+from harness import BINARY, Server, check
 from shards_rig import AS_JSON, own_backends, wait_for_shards
 
 DEFINITIONS = "/api/v1/belfry/alarm-definitions"
@@ -16,8 +17,8 @@ SUPPORTED = [
 ]
 
 
-def status_text(server):
-    return server.request("GET", "/api/v1/belfry/status")[1].decode()
+def status_text(server, headers=None):
+    return server.request("GET", "/api/v1/belfry/status", headers=headers)[1].decode()
 
 
 def define(server, expression):
@@ -36,6 +37,10 @@ def test_a_threshold_on_partial_span_metrics_is_rejected_or_reported():
             check(status in (400, 422) and b"PromQL" in body, (expression, status, body))
         for expression in SUPPORTED:
             check(define(server, expression)[0] == 201, expression)
-        wait("the report", lambda: earlier in status_text(server))
+        wait("the report", lambda: "partial values" in status_text(server))
+        command = [BINARY, "keys", "create", "reader", "--scope", "read", "--data", server.data]
+        shown = status_text(server, {"Authorization": f"Bearer {subprocess.check_output(command, text=True).strip()}"})
+        check("partial values" in shown and earlier not in shown, "a tenant's key does not see the ID")
+        wait("the log", lambda: any(earlier in line and "single shards" in line for line in server.output))
         check(server.request("DELETE", f"{DEFINITIONS}/{earlier}", headers=server.admin())[0] == 204, "the deletion")
         wait("the end of the report", lambda: "partial values" not in status_text(server))

@@ -12,8 +12,6 @@
 
 #include <filesystem>
 
-#include <fmt/ranges.h>
-
 namespace belfry::app {
 
 ShardComponent::ShardComponent(Shared& shared, datapath::DataPath& local, CatalogComponent& catalog)
@@ -88,10 +86,10 @@ void ShardComponent::every_second() {
 
 void ShardComponent::add_status(api::StatusFacts& out) const {
     if (!node_) return;
-    if (const std::vector<std::string> ids = node_->thresholds().unsupported_definitions(); !ids.empty())
-        out.problems.push_back({true, fmt::format("Threshold alarms on span metrics compare the partial values of "
-                                                  "single shards. Replace these alarm definitions with PromQL: {}.",
-                                                  fmt::join(ids, ", "))});
+    if (!node_->thresholds().unsupported_definitions().empty())  // every tenant can read the status
+        out.problems.push_back({true,
+                                "Threshold alarms on span metrics compare the partial values of single shards. "
+                                "Replace them with PromQL; the server log lists their definitions."});
     shard::add_shard_status(*node_, out);
 }
 
