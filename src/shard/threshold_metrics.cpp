@@ -32,7 +32,7 @@ Status check_threshold_across_shards(const alarm::AlarmExpression& expression) {
     if (found == expression.subs.end()) return {};
     return make_error(Code::invalid,
                       "{}({}) would compare the partial values of single shards; use a PromQL alarm that aggregates a "
-                      "range, such as max without ({}) (max_over_time(traces_spanmetrics_latency_max[1m]))",
+                      "range without ({}): sum of increase for a counter, max of max_over_time for a maximum",
                       alarm::to_string(found->function), found->metric, SHARD_LABEL);
 }
 
