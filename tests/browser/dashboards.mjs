@@ -28,9 +28,7 @@ async function admin(browser, server, o = {}) {
     const first = await watched(browser, server.base, { expect: [/401/] });
     await first.page.goto(server.link?.() ?? server.login);
     await until('the token is gone from the URL', () => !first.page.url().includes('#'));
-    await until('signed in is said', async () =>
-      /Signed in/.test(await text(first.page, '.toasts')),
-    );
+    await until('the session cookie', async () => (await first.context.cookies()).length > 0);
     server.session ??= await first.context.storageState();
     await first.done();
   }
