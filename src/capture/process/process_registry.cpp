@@ -48,11 +48,13 @@ void ProcessRegistry::add_seen(const ProcessEvent& event) {
     if (!identity) {
         // What was read from /proc earlier is more complete, unless the process has since executed another program.
         const std::shared_ptr<const table::Process> known = find(event.upid);
-        if (known && known->name == without_arguments(event.name)) return;
         const std::shared_ptr<const table::Process> parent = find(event.forked_from);
-        identity = parent && parent->name == without_arguments(event.name)
-                       ? ProcessIdentity{parent->name, parent->command_line, *parent->workload}
-                       : resolver_.infer(event.upid, event.cgroup_id, event.name);
+        const bool is_fork = parent && parent->name == without_arguments(event.name);
+        // A scan that meets an exiting process learns only its name.
+        if (known && known->name == without_arguments(event.name) && !(is_fork && known->command_line == known->name))
+            return;
+        identity = is_fork ? ProcessIdentity{parent->name, parent->command_line, *parent->workload}
+                           : resolver_.infer(event.upid, event.cgroup_id, event.name);
     }
     const std::lock_guard lock(mutex_);
     processes_.put(event.upid, std::move(*identity), event.time_ns);

@@ -349,5 +349,17 @@ TEST_CASE("a worker of Python's multiprocessing belongs to its application, unle
     CHECK(service_of_worker(13, 1) == "host/python3");
 }
 
+TEST_CASE("a fork belongs to its parent although a scan has met it while it was exiting") {
+    ProcTree host;
+    ProcessRegistry registry(host.clock, host.tables, host.options());
+    const table::Uint128 parent = host.add({.pid = 10, .name = "python3", .arguments = "python3|shop.py"});
+    const table::Uint128 child = host.add({.pid = 11, .name = "python3"});
+    host.write("proc/11/cmdline", "");
+    REQUIRE(registry.scan().size() == 2);
+    REQUIRE(registry.find(child)->workload->service_name == "host/python3");
+    registry.on_event({.kind = ProcessEvent::Kind::seen, .upid = child, .name = "python3", .forked_from = parent});
+    CHECK(registry.find(child)->workload->service_name == "host/shop.py");
+}
+
 }  // namespace
 }  // namespace belfry::capture
