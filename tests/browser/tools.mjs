@@ -81,7 +81,10 @@ export const path = (page) => {
   return u.pathname + u.search;
 };
 
-/** Types a shortcut such as `g d`. Its keys get one timestamp, because `keyboard.press` waits for a busy page and the sequence would time out. */
+/**
+ * Types a shortcut such as `g d`. Its keys get one timestamp, because `keyboard.press` waits for
+ * a busy page and the sequence would time out.
+ */
 export async function pressSequence(page, keys) {
   const session = await page.context().newCDPSession(page);
   const timestamp = Date.now() / 1000;
