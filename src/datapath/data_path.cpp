@@ -41,14 +41,15 @@ Status DataPath::open_span_metrics(const Environment& with) {
                        write = derived_sink(with, metrics_.sink("trend"))](const ingest::WireBatch& batch) {
         return leadership.leads_now() ? write(batch) : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
     };
-    span_metrics_ = TRY(trend::TrendRunner::open({.queue = *wal_,
-                                                  .files = with.files,
-                                                  .clock = with.clock,
-                                                  .path = with.data.span_metrics(),
-                                                  .config = {.writers_max = SPAN_METRIC_WRITERS},
-                                                  .sink = sink,
-                                                  .replicated = !with.leadership.alone(),
-                                                  .watermark_ms = with.watermark_ms})
+    span_metrics_ = TRY(trend::TrendRunner::open(
+                            {.queue = *wal_,
+                             .files = with.files,
+                             .clock = with.clock,
+                             .path = with.data.span_metrics(),
+                             .config = {.writers_max = SPAN_METRIC_WRITERS, .fills_gaps = with.watermark_ms != nullptr},
+                             .sink = sink,
+                             .replicated = !with.leadership.alone(),
+                             .watermark_ms = with.watermark_ms})
                             .context("open the span metrics"));
     return {};
 }

@@ -31,6 +31,7 @@ class DataPath {
     [[nodiscard]] Logs& logs() { return logs_; }
     [[nodiscard]] Blobs& blobs() { return blobs_; }
     [[nodiscard]] const std::array<StoreComponent*, 4>& stores() const { return stores_; }
+    [[nodiscard]] int64_t span_metrics_written_ms() const { return span_metrics_->written_ms(); }
 
     /// Once the stores have replayed the WAL. Writes may follow.
     void start();

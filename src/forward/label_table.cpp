@@ -2,6 +2,7 @@
 
 #include "codec/prometheus_message.h"
 #include "model/external_labels.h"
+#include "model/shard_label.h"
 
 namespace belfry::forward {
 namespace {
@@ -15,8 +16,8 @@ bool is_own_span_metric(model::LabelsView labels) {
         "server", "connection_type", "virtual_node", "metric_overflow", "late",      "le"};
     const std::string_view name = labels.get(model::METRIC_NAME);
     // The receiver's own log counts lack the shard's label, so they would not replace these.
-    if (!labels.get("belfry_shard").empty()) return true;
-    if (!name.starts_with("traces_spanmetrics_") && !name.starts_with("traces_service_graph_")) return false;
+    if (!labels.get(model::SHARD_LABEL).empty()) return true;
+    if (!model::is_span_metric(name)) return false;
     for (const model::Label& label : labels)
         if (std::find(std::begin(OWN), std::end(OWN), label.name) == std::end(OWN)) return false;
     return true;

@@ -4,169 +4,18 @@
 #include "query/metric_store_source.h"
 #include "shard/record.h"
 #include "shard/shard_store.h"
-#include "shard/wire_types.h"
-#include "store/metric/records.h"
+#include "shard/span_metric_merge.h"
 
 #include <algorithm>
 #include <map>
-#include <numeric>
 
 namespace belfry::shard {
-
-/// One series of one shard.
-struct SeriesPart {
-    model::Labels labels;
-    model::CoarseSamples coarse;
-    std::string samples;  // `SampleColumns`, with each time relative to the previous one
-    std::string records;  // `SampleRecords`; empty unless some samples are downsampled
-};
-
-void fields(auto& wire, SeriesPart& v) {
-    wire(v.labels, v.coarse, v.samples, v.records);
-}
-
-void fields(auto& wire, model::SampleRecord& v) {
-    wire(v.end_ms, v.span_ms, v.count, v.sum, v.min, v.max, v.first, v.last, v.first_ms, v.last_ms, v.lost, v.gone_ms);
-}
 
 void fields(auto& wire, model::SelectHints& v) {
     wire(v.use, v.first_ms, v.step_ms, v.window_ms);
 }
 
 namespace {
-
-bool has_lower_labels(model::LabelsView a, model::LabelsView b) {
-    return model::compare(a, b) < 0;
-}
-
-Status decode_part(const SeriesPart& part, model::SampleColumns& out) {
-    TRY(WireReader(part.samples).read(out));
-    if (!has_equal_columns(out)) return WireReader::malformed();
-    std::partial_sum(out.times_ms.begin(), out.times_ms.end(), out.times_ms.begin());
-    return {};
-}
-
-void append_sample(const model::SampleColumns& from, size_t row, model::SampleColumns& to) {
-    to.times_ms.push_back(from.times_ms[row]);
-    to.values.push_back(from.values[row]);
-    if (!from.histograms.empty() && from.histograms[row]) {
-        to.histograms.resize(to.size());
-        to.histograms.back() = from.histograms[row];
-    }
-    if (!from.start_times_ms.empty() && from.start_times_ms[row] != 0) {
-        to.start_times_ms.resize(to.size());
-        to.start_times_ms.back() = from.start_times_ms[row];
-    }
-}
-
-/// The samples of both within `range`. At equal times, `newer` wins.
-model::SampleColumns merge_samples(const model::SampleColumns& older,
-                                   const model::SampleColumns& newer,
-                                   model::TimeRange range) {
-    model::SampleColumns out;
-    for (size_t i = 0, k = 0; i < older.size() || k < newer.size();) {
-        const bool takes_newer = i == older.size() || (k < newer.size() && newer.times_ms[k] <= older.times_ms[i]);
-        if (takes_newer && i < older.size() && newer.times_ms[k] == older.times_ms[i]) ++i;
-        const model::SampleColumns& from = takes_newer ? newer : older;
-        const size_t row = takes_newer ? k++ : i++;
-        if (range.contains(from.times_ms[row])) append_sample(from, row, out);
-    }
-    if (!out.histograms.empty()) out.histograms.resize(out.size());
-    if (!out.start_times_ms.empty()) out.start_times_ms.resize(out.size());
-    return out;
-}
-
-/// False if the part has histograms.
-Result<bool> append_records(const SeriesPart& part, model::SampleRecords& out) {
-    if (!part.records.empty()) {
-        model::SampleRecords records;
-        TRY(WireReader(part.records).read(records));
-        out.insert(out.end(), records.begin(), records.end());
-        return true;
-    }
-    model::SampleColumns samples;
-    TRY(decode_part(part, samples));
-    for (size_t row = 0; row < samples.size(); ++row)
-        store::add_sample_record(samples.times_ms[row], samples.values[row], out);
-    return samples.histograms.empty();
-}
-
-/// Joins the halves of the window in which sharding began. A record within another one holds replicated samples.
-model::SampleRecords merge_records(model::SampleRecords all) {
-    std::ranges::sort(all, {}, [](const model::SampleRecord& r) { return std::pair(r.first_ms, -r.count); });
-    model::SampleRecords out;
-    for (const model::SampleRecord& record : all) {
-        if (!out.empty() && record.last_ms <= out.back().last_ms) continue;
-        if (!out.empty() && record.end_ms <= out.back().end_ms)
-            store::absorb(out.back(), record);
-        else
-            out.push_back(record);
-    }
-    return out;
-}
-
-/// A series is in one shard, and may be in the local stores as well.
-class MergedSeriesSet final : public query::SeriesSet {
-  public:
-    explicit MergedSeriesSet(std::vector<SeriesPart> parts) : parts_(std::move(parts)) {
-        std::ranges::stable_sort(parts_, has_lower_labels, &SeriesPart::labels);
-        for (size_t index = 0; index < parts_.size(); ++index)
-            if (index == 0 || parts_[index].labels != parts_[index - 1].labels)
-                series_.push_back({parts_[index].labels, static_cast<uint32_t>(index)});
-    }
-
-    [[nodiscard]] std::span<const query::SelectedSeries> series() const override { return series_; }
-
-    [[nodiscard]] Status read(size_t i,
-                              model::TimeRange range,
-                              model::SampleColumns& out,
-                              query::Budget& budget) const override {
-        const std::span<const SeriesPart> parts = parts_of(i);
-        TRY(decode_part(parts.front(), out));
-        if (!out.empty() && !(range.contains(out.times_ms.front()) && range.contains(out.times_ms.back())))
-            out = merge_samples(out, {}, range);
-        model::SampleColumns newer;
-        for (const SeriesPart& part : parts.subspan(1)) {
-            TRY(decode_part(part, newer));
-            out = merge_samples(out, newer, range);
-        }
-        return budget.charge_samples(out.size());
-    }
-
-    [[nodiscard]] Result<bool> read_records(size_t i,
-                                            model::TimeRange range,
-                                            model::SampleRecords& out,
-                                            query::Budget& budget) const override {
-        out.clear();
-        const std::span<const SeriesPart> parts = parts_of(i);
-        if (std::ranges::all_of(parts, [](const SeriesPart& part) { return part.records.empty(); })) return false;
-        for (const SeriesPart& part : parts)
-            if (!TRY(append_records(part, out))) return false;
-        if (parts.size() > 1) out = merge_records(std::move(out));
-        std::erase_if(out, [&](const model::SampleRecord& r) {
-            return r.end_ms < range.from_ms || r.end_ms - std::max<int64_t>(r.span_ms - 1, 0) >= range.to_ms;
-        });
-        TRY(budget.charge_samples(out.size()));
-        return true;
-    }
-
-    [[nodiscard]] model::CoarseSamples coarse(size_t i) const override {
-        model::CoarseSamples out;
-        for (const SeriesPart& part : parts_of(i))
-            if (part.coarse.span_ms != 0)
-                out = {std::max(out.until_ms, part.coarse.until_ms), std::max(out.span_ms, part.coarse.span_ms)};
-        return out;
-    }
-
-  private:
-    [[nodiscard]] std::span<const SeriesPart> parts_of(size_t i) const {
-        const size_t end = i + 1 < series_.size() ? series_[i + 1].index : parts_.size();
-        return std::span(parts_).subspan(series_[i].index, end - series_[i].index);
-    }
-
-    std::vector<SeriesPart> parts_;  // by labels; the local stores' part first
-    std::vector<query::SelectedSeries> series_;
-};
 
 template <typename T, typename Less>
 std::vector<T> first_distinct(std::vector<T> items, size_t limit, Less less) {
@@ -176,31 +25,44 @@ std::vector<T> first_distinct(std::vector<T> items, size_t limit, Less less) {
     return items;
 }
 
+/// Queries skip the threshold engine's copies, whose timestamps can differ from those that a replay has given the shard.
+bool is_threshold_copy(uint32_t shard, model::LabelsView labels) {
+    return predates_sharding(shard) && is_derived_metric(labels.metric_name()) &&
+           !labels.get(model::SHARD_LABEL).empty();
+}
+
+bool is_all_shards(const model::Matcher& matcher) {
+    return matcher.op() == model::Matcher::Op::equal && matcher.name() == model::SHARD_LABEL &&
+           matcher.value() == model::ALL_SHARDS;
+}
+
 Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
     model::Matchers matchers;
     model::TimeRange range;
     model::SelectHints hints;
-    TRY(call.arguments.read(matchers, range, hints));
+    bool wants_progress = false;  // of the span metrics, as the first item
+    TRY(call.arguments.read(matchers, range, hints, wants_progress));
+    if (wants_progress) {
+        constexpr int64_t APPLY_WAIT_MS = 2'000;
+        TRY(call.out.add(predates_sharding(call.shard) ? INT64_MAX : call.path.span_metrics_written_ms()));
+        if (!predates_sharding(call.shard) && !call.path.metrics().topic_consumer().catch_up(APPLY_WAIT_MS))
+            return make_error(Code::try_again, "its span metrics are behind");
+    }
     const auto selected = TRY(source.select_for(call.context, matchers, range, hints));
-    const bool has_earlier_data = call.shard == LOCAL_STORES || call.shard == ADOPTED_SHARD;
     model::SampleRecords records;
     model::SampleColumns samples;
     for (size_t i = 0; i < selected->series().size(); ++i) {
-        // The threshold engine's copy, whose timestamps can differ from those that a replay has given the shard.
-        if (const model::LabelsView labels = selected->series()[i].labels;
-            has_earlier_data && is_derived_metric(labels.metric_name()) && !labels.get(SHARD_LABEL).empty())
-            continue;
+        if (is_threshold_copy(call.shard, selected->series()[i].labels)) continue;
         // The engine looks one span further for downsampled data.
         const int64_t span_ms = selected->coarse(i).span_ms;
         const model::TimeRange wider{std::max(range.from_ms, INT64_MIN + span_ms) - span_ms, range.to_ms};
         TRY(selected->read(i, wider, samples, call.context));
-        std::adjacent_difference(samples.times_ms.begin(), samples.times_ms.end(), samples.times_ms.begin());
         const bool has_records =
             hints.use != model::SelectHints::Use::newest &&
             TRY(selected->read_records(i, range, records, call.context)) &&
             std::ranges::any_of(records, [](const model::SampleRecord& r) { return r.span_ms > 0; });
-        TRY(call.out.add(SeriesPart{model::Labels(selected->series()[i].labels), selected->coarse(i), to_wire(samples),
-                                    has_records ? to_wire(records) : ""}));
+        TRY(call.out.add(SeriesPart{model::Labels(selected->series()[i].labels), selected->coarse(i),
+                                    encode_part_samples(samples), has_records ? to_wire(records) : ""}));
     }
     return {};
 }
@@ -242,8 +104,64 @@ Status serve_metric_read(const ReadCall& call) {
     std::string_view name;
     TRY(call.arguments.read(labels, name));
     if (call.kind == ReadKind::label_names) return call.out.add_each(TRY(source.label_names(call.context, labels)));
-    if (call.kind == ReadKind::series) return call.out.add_each(TRY(source.series(call.context, labels)));
-    return call.out.add_each(TRY(source.label_values(call.context, name, labels)));
+    if (call.kind == ReadKind::series) {
+        std::vector<model::Labels> found = TRY(source.series(call.context, labels));
+        std::erase_if(found, std::bind_front(is_threshold_copy, call.shard));
+        return call.out.add_each(found);
+    }
+    std::vector<std::string> values = TRY(source.label_values(call.context, name, labels));
+    if (name == model::SHARD_LABEL) std::erase(values, model::ALL_SHARDS);
+    return call.out.add_each(values);
+}
+
+bool selects_all_shards(const model::Matchers& matchers) {
+    return std::ranges::any_of(matchers, is_all_shards);
+}
+
+Result<MergedSpanMetric> ShardedMetrics::merge(query::Context& context,
+                                               const model::Matchers& matchers,
+                                               model::TimeRange range) const {
+    model::Matchers of_shards = matchers;
+    std::erase_if(of_shards, is_all_shards);
+    MergedSpanMetric out{.complete_ms = range.to_ms - 1};
+    std::map<model::Labels, std::vector<SeriesPart>, decltype(&has_lower_labels)> groups(has_lower_labels);
+    for (const auto& stream :
+         TRY(reader_.open(context, ReadKind::samples, to_wire(of_shards, range, model::SelectHints(), true)))) {
+        stream->keep_charges();
+        int64_t written_ms = 0;
+        if (!TRY(stream->next(written_ms))) continue;  // omitted from a partial response
+        out.complete_ms = std::min(out.complete_ms, written_ms);
+        for (SeriesPart part; TRY(stream->next(part));) {
+            TRY(context.charge_memory(sizeof(SeriesPart)));
+            const model::LabelsView labels = part.labels;
+            if (model::shard_merge_of(labels.metric_name()) == model::ShardMerge::none ||
+                !model::is_partial_series(labels))
+                out.others.push_back(std::move(part));
+            else
+                groups[model::LabelsBuilder(labels).set(model::SHARD_LABEL, model::ALL_SHARDS).build()].push_back(
+                    std::move(part));
+        }
+    }
+    const auto stored = TRY(query::MetricStoreSource(local_store_).select(context, matchers, range));
+    for (const auto& [labels, encoded] : groups) {
+        std::vector<model::SampleColumns> parts(encoded.size());
+        for (size_t i = 0; i < parts.size(); ++i) {
+            TRY(decode_part(encoded[i], parts[i]));
+            TRY(context.charge_samples(parts[i].size()));
+        }
+        model::SampleColumns known;
+        const auto found =
+            std::ranges::equal_range(stored->series(), labels.view(), has_lower_labels, &query::SelectedSeries::labels);
+        if (!found.empty())
+            TRY(stored->read(static_cast<size_t>(found.begin() - stored->series().begin()), range, known, context));
+        model::SampleColumns samples =
+            merge_span_metric(model::shard_merge_of(labels.view().metric_name()), parts, known);
+        std::erase_if(samples.times_ms, [&](int64_t time_ms) { return time_ms > out.complete_ms; });
+        samples.values.resize(samples.size());
+        TRY(context.charge_memory(samples.size() * sizeof(model::Sample)));
+        out.series.push_back({labels, encoded.front().coarse, std::move(samples)});
+    }
+    return out;
 }
 
 Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select(query::Context& context,
@@ -256,10 +174,18 @@ Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select_for(query::Cont
                                                                      const model::Matchers& matchers,
                                                                      model::TimeRange range,
                                                                      const model::SelectHints& hints) const {
-    std::vector<SeriesPart> parts =
-        TRY(reader_.collect<SeriesPart>(context, ReadKind::samples, to_wire(matchers, range, hints)));
+    std::vector<SeriesPart> parts;
+    if (selects_all_shards(matchers)) {
+        MergedSpanMetric merged = TRY(merge(context, matchers, range));
+        parts = std::move(merged.others);
+        for (auto& [labels, coarse, samples] : merged.series)
+            parts.push_back(
+                {model::LabelsBuilder(labels).erase(model::SHARD_LABEL).build(), coarse, encode_part_samples(samples)});
+    } else {
+        parts = TRY(reader_.collect<SeriesPart>(context, ReadKind::samples, to_wire(matchers, range, hints, false)));
+    }
     TRY(context.charge_memory(parts.size() * (sizeof(SeriesPart) + sizeof(query::SelectedSeries))));
-    std::unique_ptr<query::SeriesSet> out = std::make_unique<MergedSeriesSet>(std::move(parts));
+    std::unique_ptr<query::SeriesSet> out = make_series_set(std::move(parts));
     TRY(context.charge_series(out->series().size()));
     return out;
 }
@@ -339,7 +265,8 @@ Result<api::MetricList> ShardedMetrics::list(query::Context& context, std::strin
     };
     api::MetricList out;
     for (const auto& [name, counts] : merged) {
-        const uint64_t series = std::max(counts.sharded, counts.local);
+        const uint64_t series =
+            model::is_span_metric(name) && counts.sharded > 0 ? counts.sharded : std::max(counts.sharded, counts.local);
         out.total_series += series;
         if (!name.starts_with(prefix) || (limit != 0 && out.metrics.size() >= limit)) continue;
         const model::MetricMetadata* about = find(name);

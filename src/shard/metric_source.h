@@ -6,16 +6,33 @@
 #include "query/metric_source.h"
 #include "query/promql/pushdown.h"
 #include "shard/reads.h"
+#include "shard/series_part.h"
 
 namespace belfry::shard {
+
+struct MergedSeries {
+    model::Labels labels;  // with belfry_shard="all"
+    model::CoarseSamples coarse;
+    model::SampleColumns samples;
+};
+
+struct MergedSpanMetric {
+    int64_t complete_ms = 0;  // all shards have written their samples up to this time, where the series end
+    std::vector<MergedSeries> series;
+    std::vector<SeriesPart> others;  // selected, but not partial
+};
+
+/// Whether they include belfry_shard="all", which selects span metrics as an unsharded server would have them.
+[[nodiscard]] bool selects_all_shards(const model::Matchers& matchers);
 
 /// The metrics of all shards. They evaluate simple aggregations; for other queries, they send the selected samples. Any thread.
 class ShardedMetrics final : public query::MetricSource,
                              public query::ExemplarSource,
                              public promql::PartitionedSource {
   public:
-    /// `reader` outlives this.
-    explicit ShardedMetrics(const ShardReader& reader) : reader_(reader) {}
+    /// Both outlive this.
+    ShardedMetrics(const ShardReader& reader, const store::MetricStore& local_store)
+        : reader_(reader), local_store_(local_store) {}
     [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
 
     [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
@@ -38,6 +55,10 @@ class ShardedMetrics final : public query::MetricSource,
     [[nodiscard]] Result<bool> evaluate(query::Context& context,
                                         const promql::PartialQuery& partial,
                                         const promql::PartialSink& sink) const override;
+    /// `matchers` select all shards. Counters continue those that the threshold engine has got.
+    [[nodiscard]] Result<MergedSpanMetric> merge(query::Context& context,
+                                                 const model::Matchers& matchers,
+                                                 model::TimeRange range) const;
     /// As `api::MetricAdmin::metrics`.
     [[nodiscard]] Result<api::MetricList> list(query::Context& context, std::string_view prefix, size_t limit) const;
     /// Of one metric, or of all when `name` is empty; sorted by name.
@@ -51,6 +72,7 @@ class ShardedMetrics final : public query::MetricSource,
 
   private:
     const ShardReader& reader_;
+    const store::MetricStore& local_store_;
 };
 
 }  // namespace belfry::shard

@@ -24,6 +24,7 @@ class UnshardedSeriesProbe final : public query::MetricStoreSource {
                                                                        const model::Matchers& matchers,
                                                                        model::TimeRange range,
                                                                        const model::SelectHints& hints) const override {
+        if (selects_all_shards(matchers)) return make_error(Code::internal, "merged series span the shards");
         auto selected = TRY(MetricStoreSource::select_for(context, matchers, range, hints));
         if (!selected->series().empty()) return make_error(Code::internal, "the local stores have some of the series");
         return selected;

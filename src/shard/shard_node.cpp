@@ -330,9 +330,9 @@ void ShardNode::tick_report() {
     })));
 }
 
-bool ShardNode::is_incomplete(std::string_view metric) const {
+bool ShardNode::is_incomplete(std::string_view tenant, std::string_view metric) const {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    return is_derived_metric(metric) && now_ms < complete_from_ms_;
+    return is_derived_metric(metric) && (now_ms < complete_from_ms_ || span_metric_feed_.is_behind(tenant, metric));
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {
@@ -459,6 +459,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
     }
     out.has_ingestion_gap = is_data_missing();
+    out.is_merge_failing = span_metric_feed_.is_failing();
     out.adoption = Adoption::find(parts_.catalog);
     out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
     out.has_single_replica = topic.ok() && topic->in_sync_min == 1;

@@ -6,6 +6,7 @@
 #include "shard/log_source.h"
 #include "shard/metric_source.h"
 #include "shard/owner.h"
+#include "shard/span_metric_feed.h"
 #include "shard/tail_feed.h"
 #include "shard/trace_source.h"
 #include "shard/writer.h"
@@ -50,6 +51,7 @@ class ShardNode {
     /// Flushes, compacts and applies retention in one shard after the other.
     void tick_maintenance();
     void tick_log_counts();
+    void tick_span_metrics(bool is_leader) { span_metric_feed_.tick(is_leader); }
     /// Keeps the adopted shard on the node that has its partition.
     void tick_adoption();
     void tick_tails() { tail_feed_.poll(); }
@@ -78,6 +80,7 @@ class ShardNode {
         std::vector<api::ProblemFacts> problems;  // may name brokers and buckets
         bool has_single_replica = false;
         bool has_ingestion_gap = false;
+        bool is_merge_failing = false;
     };
     /// `with_lag` asks Kafka for the end offsets.
     [[nodiscard]] Facts facts(bool with_lag) const;
@@ -89,11 +92,10 @@ class ShardNode {
     /// During an ingestion gap, and until the recording rules have run again.
     [[nodiscard]] bool is_data_missing() const { return ingestion_gap_.is_open(2 * parts_.config.rules.interval_ms); }
     /// Whether the shards derive the metric from spans or lines and one is unavailable or behind.
-    [[nodiscard]] bool is_incomplete(std::string_view metric) const;
+    [[nodiscard]] bool is_incomplete(std::string_view tenant, std::string_view metric) const;
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;
-    [[nodiscard]] ThresholdMetrics& thresholds() { return thresholds_; }
 
   private:
     using Owners = std::map<uint32_t, std::unique_ptr<ShardOwner>>;
@@ -157,10 +159,13 @@ class ShardNode {
                             [this](uint32_t shard, int64_t offset) { return find_data_path(shard, offset); }};
     ReadExchange exchange_;
     const ShardReader reader_;
-    const ShardedMetrics metrics_{reader_};
+    const ShardedMetrics metrics_{reader_, parts_.local.metrics().store()};
     const ShardedLogs logs_{reader_};
     const ShardedTraces traces_{reader_};
     TailFeed tail_feed_{reader_, parts_.local.logs().tails()};
+    SpanMetricFeed span_metric_feed_{{parts_.clock, query::background_limits(parts_.config.query),
+                                      parts_.config.threshold.delay_ms, thresholds_, metrics_, parts_.local.metrics(),
+                                      writer_}};
 };
 
 }  // namespace belfry::shard

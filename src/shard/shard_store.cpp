@@ -9,6 +9,7 @@
 #include "codec/span_record.h"
 #include "datapath/snapshot_files.h"
 #include "journal/segment_log.h"
+#include "model/shard_label.h"
 #include "shard/forward_backlog.h"
 #include "shard/record.h"
 #include "shard/stats.h"
@@ -123,7 +124,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
             if (outcome.ok() && !selected.empty()) self.derived_backlog_.add(std::move(selected));
             return outcome;
         };
-        return cluster::with_label(write, SHARD_LABEL, shard_name(shard));
+        return cluster::with_label(write, model::SHARD_LABEL, shard_name(shard));
     };
     out->path_ = TRY(datapath::DataPath::open({parts.files, parts.clock, parts.config, out->layout_, out->leadership_,
                                                label_derived, out->origin_.get(), &out->watermark_ms_},

@@ -14,8 +14,6 @@
 
 namespace belfry::shard {
 
-inline constexpr std::string_view SHARD_LABEL = "belfry_shard";
-
 /// Whether shards derive the metric from their spans or lines.
 [[nodiscard]] inline bool is_derived_metric(std::string_view name) {
     return name == "log.error" || name == "log.warn" || name.starts_with("traces_");

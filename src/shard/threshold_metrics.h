@@ -1,6 +1,5 @@
 #pragma once
 
-#include "alarm/threshold/ast.h"
 #include "alarm/threshold/threshold_config.h"
 #include "catalog/catalog.h"
 
@@ -9,12 +8,8 @@
 #include <mutex>
 #include <set>
 #include <string>
-#include <vector>
 
 namespace belfry::shard {
-
-/// Rejects a comparison whose result would change because each shard has its own series of a span metric.
-[[nodiscard]] Status check_threshold_across_shards(const alarm::AlarmExpression& expression);
 
 /// The metrics that threshold alarm definitions name. The threshold engine needs their samples in the cluster's own WAL. Any
 /// thread.
@@ -27,8 +22,13 @@ class ThresholdMetrics {
 
     /// Never null.
     [[nodiscard]] std::shared_ptr<const Names> of(std::string_view tenant);
-    /// The IDs of the definitions that fail `check_threshold_across_shards`, which were created before sharding.
-    [[nodiscard]] std::vector<std::string> unsupported_definitions();
+    struct Metric {
+        std::string tenant;
+        std::string name;
+        friend auto operator<=>(const Metric&, const Metric&) = default;
+    };
+    /// The span metrics whose merged series are needed, and since when. Never null.
+    [[nodiscard]] std::shared_ptr<const std::map<Metric, int64_t>> merged();
 
   private:
     void refresh();
@@ -38,7 +38,7 @@ class ThresholdMetrics {
     std::mutex mutex_;  // guards all below
     std::shared_ptr<const catalog::Documents> definitions_;
     std::map<std::string, std::shared_ptr<Names>, std::less<>> by_tenant_;
-    std::vector<std::string> unsupported_;
+    std::shared_ptr<std::map<Metric, int64_t>> merged_;
 };
 
 }  // namespace belfry::shard

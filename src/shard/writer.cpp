@@ -14,7 +14,6 @@
 namespace belfry::shard {
 namespace {
 
-constexpr std::string_view DERIVED_RECEIVER = "shards";
 constexpr double BLOCKING_RETENTION_RATIO = 0.5;
 
 bool is_log_record(const queue::Append& record) {
@@ -79,7 +78,9 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
     const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
     const auto names = parts_.thresholds.of(batch.tenant);
     HasThreshold has_threshold;
-    if (!names->empty()) has_threshold = [&](std::string_view metric) { return names->contains(metric); };
+    // After a migration, the local span metrics repeat their last values for ten minutes. The merged series replace them.
+    if (!names->empty() && receiver != "trend")
+        has_threshold = [&](std::string_view metric) { return names->contains(metric); };
     SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count, has_threshold));
     TRY(produce(std::move(split.pieces)));
     if (!split.replicated.samples.empty()) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));

@@ -8,6 +8,9 @@
 
 namespace belfry::shard {
 
+/// The receiver of span metrics and log counts that are copied to the cluster's WAL.
+inline constexpr std::string_view DERIVED_RECEIVER = "shards";
+
 /// Sends what this node ingests to the shards' topic. Any thread.
 class ShardWriter {
   public:

@@ -149,10 +149,10 @@ void TrendEngine::advance(int64_t time_ms) {
     if (due_ms <= written_ms_) return;
     // Of a gap only the beginning, as long as calls wait, and the end are written: between them nothing changes.
     // Spans from before the clock was set back could wait throughout the gap, so the beginning is bounded.
-    const int64_t end_ms = std::min(due_ms, written_ms_ + reach_ms());
+    const int64_t end_ms = std::min(due_ms, written_ms_ + reach_ms() + (config_.fills_gaps ? FORGET_MS : 0));
     for (int64_t next_ms = written_ms_ + config_.interval_ms; next_ms < end_ms; next_ms += config_.interval_ms) {
         write(next_ms);
-        if (!waits()) break;
+        if (!config_.fills_gaps && !waits()) break;
     }
     write(due_ms);
     written_ms_ = due_ms;

@@ -51,6 +51,8 @@ class TrendEngine {
     /// Records that were logged so long before a state was saved have no part in it but their counts.
     [[nodiscard]] int64_t reach_ms() const { return 2 * (config_.pair_ms + config_.interval_ms); }
 
+    /// The time of the newest samples.
+    [[nodiscard]] int64_t written_ms() const { return written_ms_; }
     [[nodiscard]] uint64_t row_count() const { return span_rows_.used + edge_rows_.used; }
 
   private:

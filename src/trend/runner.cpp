@@ -126,6 +126,7 @@ void TrendRunner::settle_when_wanted() {
 }
 
 void TrendRunner::start() {
+    written_ms_ = engine_.written_ms();
     running_ = true;
     thread_ = std::thread([this] {
         ::pthread_setname_np(::pthread_self(), "trends");
@@ -176,6 +177,7 @@ void TrendRunner::run() {
             if (caught_up_ && asked_ms != 0 && parts_.clock.monotonic_ms() - asked_monotonic_ms >= POLL_MS)
                 engine_.advance(time_ms_ = asked_ms);
         }
+        if (!abandoned_) written_ms_ = engine_.written_ms();
         consumer_->applied_up_to(position_);
         settle_when_wanted();
         const uint64_t wanted = copy_wanted_;

@@ -46,6 +46,8 @@ class TrendRunner {
     [[nodiscard]] Status copy_to(const std::string& path);
     /// Waits for a checkpoint after which a replay repeats none of the samples so far. Any thread.
     void settle(int64_t timeout_ms);
+    /// The sink has all samples up to this time. Any thread.
+    [[nodiscard]] int64_t written_ms() const { return written_ms_; }
 
   private:
     explicit TrendRunner(Parts parts);
@@ -66,6 +68,7 @@ class TrendRunner {
     LogMarks marks_;
     int64_t saved_at_ms_ = 0;
     std::unique_ptr<queue::Consumer> consumer_;
+    std::atomic<int64_t> written_ms_{0};
     std::atomic<bool> running_{false};
     std::atomic<bool> stopping_{false};
     std::atomic<bool> abandoned_{false};    // samples were discarded, so the counts must not be saved

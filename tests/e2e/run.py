@@ -59,6 +59,7 @@ ONE_SERVER = {
     "shards_recovery_test": "starts sharded servers itself",
     "shards_logs_test": "starts sharded servers itself",
     "shards_outputs_test": "starts clusters itself",
+    "shards_thresholds_test": "starts clusters itself",
     "s3_test": "kills and backs up one process",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",

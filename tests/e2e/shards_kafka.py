@@ -25,6 +25,7 @@ import shards_golden
 import shards_outages
 import shards_partition
 import shards_test
+import shards_thresholds_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
 from fake_bucket import BUCKET
@@ -230,6 +231,7 @@ def main(weed, jars, rounds=20, only=""):
         "late deletion": shards_partition.check_a_failed_deletion_does_not_outlast_its_retry,
         "leader without Kafka": shards_partition.check_a_leader_without_kafka_steps_down,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
+        "span metric alarms": shards_thresholds_test.check_alarms_get_merged_span_metrics,
         "Kafka outage": shards_outages.check_minutes_without_kafka,
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,

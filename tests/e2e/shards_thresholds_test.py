@@ -1,46 +1,75 @@
 """Threshold alarms on span metrics, which have a series for each shard."""
-import json
-import subprocess
+import time
 
-from cluster_test import QUIET, wait
-from harness import BINARY, Server, check
-from shards_rig import AS_JSON, own_backends, wait_for_shards
+from alarms_test import call
+from cluster_test import wait
+from harness import Server, check
+from shards_rig import get, make_span, own_backends, send_spans, wait_for_balance, wait_for_shards
+from trace_queries_test import resource
 
-DEFINITIONS = "/api/v1/belfry/alarm-definitions"
-UNSUPPORTED = ["avg(latency_max) > 2", "min(latency_max) < 2", "max(calls_total) < 400", "last(calls_total) > 0"]
-SUPPORTED = [
-    "max(latency_max) > 2",
-    "min(latency_min) > 2",
-    "count(calls_total) < 1",
-    "max(calls_total) > 0",
-    "avg(latency_max{capture_node=a}) > 2",
-]
+API = "/api/v1/belfry"
+CALLS = "traces_spanmetrics_calls_total"
+TOTAL = {"name": "total", "expression": f"last({CALLS}) >= 60"}
 
 
-def status_text(server, headers=None):
-    return server.request("GET", "/api/v1/belfry/status", headers=headers)[1].decode()
+def send_calls(node, traces):
+    spans = [make_span(trace, 1, 0, "pay", time.time_ns(), 10) for trace in traces]
+    wait("accepted spans", lambda: send_spans(node, [resource("shop", spans)])[0] == 200)
 
 
-def define(server, expression):
-    body = json.dumps({"name": expression, "expression": expression.replace("(", "(traces_spanmetrics_")})
-    return server.request("POST", DEFINITIONS, body, {**server.admin(), **AS_JSON})[:2]
+def alarm_named(node, name):
+    found = [alarm for alarm in call(node, "GET", f"{API}/alarms")["alarms"] if alarm["name"] == name]
+    detail = call(node, "GET", f"{API}/alarms/{found[0]['id']}") if found else {}
+    return {**detail.get("alarm", {}), **detail}
 
 
-def test_a_threshold_on_partial_span_metrics_is_rejected_or_reported():
-    with own_backends() as backends, Server(env=dict(QUIET)) as server:
-        earlier = json.loads(define(server, "count(calls_total) > 12")[1])["id"]
-        server.stop()
-        server.env.update(backends.env())
-        wait_for_shards(server.start())
-        for expression in UNSUPPORTED:
-            status, body = define(server, expression)
-            check(status in (400, 422) and b"PromQL" in body, (expression, status, body))
-        for expression in SUPPORTED:
-            check(define(server, expression)[0] == 201, expression)
-        wait("the report", lambda: "partial values" in status_text(server))
-        command = [BINARY, "keys", "create", "reader", "--scope", "read", "--data", server.data]
-        shown = status_text(server, {"Authorization": f"Bearer {subprocess.check_output(command, text=True).strip()}"})
-        check("partial values" in shown and earlier not in shown, "a tenant's key does not see the ID")
-        wait("the log", lambda: any(earlier in line and "single shards" in line for line in server.output))
-        check(server.request("DELETE", f"{DEFINITIONS}/{earlier}", headers=server.admin())[0] == 204, "the deletion")
-        wait("the end of the report", lambda: "partial values" not in status_text(server))
+def values_of(node, query):
+    status, body = get(node, "/api/v1/query", query=query)
+    return [float(series["value"][1]) for series in body["data"]["result"]] if status == 200 else body
+
+
+def check_alarms_get_merged_span_metrics(backends):
+    with backends.cluster(checkpoint_interval="1h") as cluster:
+        leader = cluster.leader()
+        node = next(node for node in cluster.nodes if node is not leader)
+        start_ms = int(time.time() * 1000)
+        for definition in (TOTAL, {"name": "repeated", "expression": f"count({CALLS}) > 6"}):
+            call(leader, "POST", f"{API}/alarm-definitions", definition, 201)
+        send_calls(node, range(1, 61))
+        wait("the alarm", lambda: alarm_named(node, "total").get("state") == "ALARM", 90)
+        leader.kill()
+        send_calls(node, range(61, 101))
+        leader.start(wait_s=120)
+        wait_for_balance(cluster)
+        wait("the total after the failover", lambda: alarm_named(cluster.leader(), "total")["value"] == 100, 90)
+
+        alarm = alarm_named(node, "total")
+        history = call(node, "GET", f"{API}/alarms/{alarm['id']}/history")["entries"]
+        check(alarm["state"] == "ALARM" and all(entry["old"] != "ALARM" for entry in history), history)
+        check(alarm_named(node, "repeated")["state"] != "ALARM", "one sample per interval")
+        check(len(alarm["metrics"]) == 1 and "belfry_shard" not in alarm["metrics"][0]["dimensions"], alarm)
+        for query in (alarm["chart"]["query"], f"sum({CALLS})", f'max({CALLS}{{belfry_shard="all"}})'):
+            check(values_of(node, query) == [100], (query, values_of(node, query)))
+        preview = call(node, "POST", f"{API}/alarm-definitions/check", TOTAL)
+        check((preview["matching_series"], preview["preview"][0]["value"]) == (1, 100), preview)
+        times = {"from_ms": start_ms, "to_ms": int(time.time() * 1000)}
+        backtest = call(node, "POST", f"{API}/alarm-definitions/backtest", {**TOTAL, **times, "also": [101]})
+        check([run["rings"] for run in backtest["runs"]] == [1, 0], backtest)
+        check("all" not in get(node, "/api/v1/label/belfry_shard/values")[1]["data"], "the copies are not listed")
+
+
+def test_alarms_get_merged_span_metrics_across_a_failover():
+    with own_backends() as backends:
+        check_alarms_get_merged_span_metrics(backends)
+
+
+def test_a_merge_past_a_query_limit_is_reported():
+    with own_backends() as backends, Server(env={**backends.env(), "BELFRY_QUERY__SERIES_MAX": "5"}) as server:
+        wait_for_shards(server)
+        definition = {"name": "buckets", "expression": "avg(traces_spanmetrics_latency_bucket) > 1"}
+        created = call(server, "POST", f"{API}/alarm-definitions", definition, 201)
+        send_calls(server, range(1, 61))
+        is_reported = lambda: "cannot be merged" in str(call(server, "GET", f"{API}/status"))
+        wait("the report", is_reported, 60)
+        call(server, "DELETE", f"{API}/alarm-definitions/{created['id']}", None, 204)
+        wait("the end of the report", lambda: not is_reported())

@@ -59,6 +59,7 @@ struct BacktestParts {
     ThresholdConfig threshold;
     const query::TraceSource* traces = nullptr;  // for expressions in TraceQL
     const query::LogSource* lines = nullptr;     // for those in LogQL
+    bool has_shards = false;
 };
 /// `invalid` for what is wrong with the request. What passes the budget ends the play early: not `complete`.
 [[nodiscard]] Result<Backtest> backtest(const BacktestParts& parts,

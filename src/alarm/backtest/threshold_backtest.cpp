@@ -3,6 +3,7 @@
 #include "alarm/backtest/strip.h"
 #include "alarm/threshold/engine.h"
 #include "alarm/threshold/parser.h"
+#include "alarm/threshold/shard_input.h"
 
 #include <cmath>
 
@@ -23,10 +24,12 @@ struct Point {
 
 /// One threshold: an engine of its own.
 struct Run {
-    Run(const catalog::AlarmDefinition& definition, const ThresholdConfig& config, int64_t from_ms, int64_t start_ms)
+    Run(const catalog::AlarmDefinition& definition, const BacktestParts& parts, int64_t from_ms, int64_t start_ms)
         : strip(from_ms),
           engine(std::make_unique<ThresholdEngine>(
-              ThresholdEngine::Parts{.config = config, .make_id = [this] { return fmt::format("{}", ++ids); }})) {
+              ThresholdEngine::Parts{.config = parts.threshold,
+                                     .make_id = [this] { return fmt::format("{}", ++ids); },
+                                     .has_shards = parts.has_shards})) {
         catalog::Documents documents;
         catalog::AlarmDefinition played = definition;
         played.tenant = std::string(model::DEFAULT_TENANT);  // labels of a selection have no tenant
@@ -122,13 +125,15 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts,
             changed.subs[0].threshold = *threshold;
             definition.expression = print(changed);
         }
-        runs.push_back(std::make_unique<Run>(definition, config, request.range.from_ms, start_ms));
+        runs.push_back(std::make_unique<Run>(definition, parts, request.range.from_ms, start_ms));
         if (expression.subs.size() == 1) runs.back()->threshold = threshold.value_or(expression.subs[0].threshold);
     };
     add(std::nullopt);
     for (const double threshold : request.also)
         add(threshold);
 
+    const AlarmExpression queried =
+        parts.has_shards ? with_merged_shards(expression, request.definition.match_by) : expression;
     Backtest out;
     out.range = request.range;
     std::map<std::string, model::HeadId> heads;
@@ -142,7 +147,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts,
     for (int64_t from_ms = start_ms; from_ms < request.range.to_ms && out.complete; from_ms += CHUNK_MS) {
         const int64_t to_ms = std::min(from_ms + CHUNK_MS, request.range.to_ms);
         const Status done =
-            read_points(parts.source, expression, {.from_ms = from_ms, .to_ms = to_ms}, heads, points, context);
+            read_points(parts.source, queried, {.from_ms = from_ms, .to_ms = to_ms}, heads, points, context);
         if (!done.ok()) {
             if (done.error().code != Code::exhausted && done.error().code != Code::timeout) return done.error();
             give_up(done.error().message);

@@ -4,6 +4,7 @@
 #include "alarm/rules/query_run.h"
 #include "alarm/threshold/check.h"
 #include "alarm/threshold/parser.h"
+#include "alarm/threshold/shard_input.h"
 #include "base/log.h"
 #include "base/utf8.h"
 
@@ -116,6 +117,12 @@ Status Definitions::check_actions(const AlarmDefinition& d) const {
     return {};
 }
 
+ParsedDefinition Definitions::for_queries(ParsedDefinition parsed, const std::vector<std::string>& match_by) const {
+    if (parts_.has_shards && parsed.monasca)
+        parsed.monasca = std::make_shared<const AlarmExpression>(with_merged_shards(*parsed.monasca, match_by));
+    return parsed;
+}
+
 Status Definitions::check(const AlarmDefinition& d) const {
     TRY(check_text(d.name, 1, DEFINITION_NAME_CHARACTERS_MAX, "name"));
     TRY(check_text(d.description, 0, DESCRIPTION_CHARACTERS_MAX, "description"));
@@ -123,16 +130,10 @@ Status Definitions::check(const AlarmDefinition& d) const {
         return make_error(Code::exhausted, "the definition has {} bytes, the limit is {} (alarms.definition_bytes_max)",
                           bytes, parts_.config.definition_bytes_max);
     if (d.expression.empty()) return make_error(Code::invalid, "expression must not be empty");
-    if (d.language != AlarmLanguage::monasca) {
+    if (d.language != AlarmLanguage::monasca)
         TRY(check_query_definition(d));
-    } else {
-        const ParsedDefinition parsed = TRY(parse(d.language, d.expression).context("expression"));
-        if (parts_.check_threshold != nullptr) {
-            const Result<Ptr> before = find(d.tenant, d.id);
-            if (!before.ok() || (*before)->expression != d.expression)
-                TRY(parts_.check_threshold(*parsed.monasca).context("expression"));
-        }
-    }
+    else
+        TRY(parse(d.language, d.expression).context("expression"));
     TRY(check_match_by(d.match_by));
     TRY(check_times(d));
     TRY(check_pairs(d.labels, "label"));

@@ -44,8 +44,7 @@ class Definitions {
         Desk& desk;
         DeskConfig config;
         ExpressionLimits expressions;
-        /// A further check of each new or changed threshold expression. May be null.
-        Status (*check_threshold)(const AlarmExpression&) = nullptr;
+        bool has_shards = false;
     };
     /// All outlive this.
     explicit Definitions(Parts parts) : parts_(std::move(parts)) {}
@@ -66,6 +65,8 @@ class Definitions {
     /// `invalid` says what is wrong; an expression's error begins with its place.
     [[nodiscard]] Status check(const catalog::AlarmDefinition& definition) const;
     [[nodiscard]] Result<ParsedDefinition> parse(catalog::AlarmLanguage language, std::string_view expression) const;
+    /// With the selectors that return the series which its alarms see, for charts and previews.
+    [[nodiscard]] ParsedDefinition for_queries(ParsedDefinition parsed, const std::vector<std::string>& match_by) const;
     /// Which definitions name the notification method, by name: it must not be removed silently.
     [[nodiscard]] std::vector<std::string> users_of_method(std::string_view tenant, std::string_view method_id) const;
 

@@ -155,6 +155,7 @@ void ThresholdEngine::judge_due(int64_t due_s, const std::vector<uint32_t>& due)
     uint64_t judged = 0;
     for (const uint32_t place : due) {
         const Window& w = windows_.at(place);
+        if (parts_.has_shards && w.alarm != NONE && w.plan->last) mark(w.alarm);
         if (w.alarm == NONE || w.plan->last) continue;
         // an entry of a window that was flushed or whose place has another alarm now
         if (seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1 != due_s) continue;
@@ -266,15 +267,20 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
 bool ThresholdEngine::is_uncertain(const Window& w) const {
     const bool is_final =
         w.state == AlarmState::alarm ? w.plan->alarms_at_once : w.state == AlarmState::ok && w.plan->ok_at_once;
-    return parts_.is_incomplete && !is_final && parts_.is_incomplete(w.plan->sub.metric);
+    return parts_.is_incomplete && !is_final &&
+           parts_.is_incomplete(definitions_[alarms_[w.alarm].definition]->facts.tenant, w.plan->sub.metric);
 }
 
 void ThresholdEngine::combine(uint32_t alarm) {
     AlarmRow& row = alarms_[alarm];
     const auto state = combined(row);
     // Its next result must be looked at, even if it is the same.
-    for (uint32_t i = 0; i < definitions_[row.definition]->plans.size(); ++i)
-        if (Window& w = windows_.at(row.first_window + i); is_uncertain(w)) w.announce = true;
+    for (uint32_t i = 0; i < definitions_[row.definition]->plans.size(); ++i) {
+        Window& w = windows_.at(row.first_window + i);
+        if (!is_uncertain(w)) continue;
+        w.announce = true;
+        if (w.plan->last) wheel_[seconds(now_ms_) + 1].push_back(row.first_window + i);  // it may get no other sample
+    }
     if (!state || *state == row.state) return;
     const AlarmState old = std::exchange(row.state, *state);
     row.told_ms = row.state_updated_ms = now_ms_;

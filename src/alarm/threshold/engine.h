@@ -29,11 +29,12 @@ class ThresholdEngine {
     using LabelsOf =
         std::function<void(std::span<const model::HeadId>, const std::function<void(size_t, std::string_view)>&)>;
     /// Whether samples of a metric are known to be missing for now. Its alarms then change only if more samples could not undo it.
-    using IsIncomplete = std::function<bool(std::string_view metric)>;
+    using IsIncomplete = std::function<bool(std::string_view tenant, std::string_view metric)>;
     struct Parts {
         ThresholdConfig config;
         std::function<std::string()> make_id;  // for alarms and events
         IsIncomplete is_incomplete = nullptr;
+        bool has_shards = false;  // see `ShardInput`
     };
     explicit ThresholdEngine(Parts parts);
     ~ThresholdEngine();
@@ -125,6 +126,7 @@ class ThresholdEngine {
                                          const catalog::AlarmDefinition& facts,
                                          const AlarmExpression& expression);
     void remove_definition(uint32_t index, bool tell);
+    void match_again(uint32_t index);
     void activate(Definition& definition, uint32_t index);
     void activate_due(bool all = false);
     void forget_names(const Definition& definition);
@@ -141,6 +143,7 @@ class ThresholdEngine {
     [[nodiscard]] uint32_t take_member();
     void free_member(uint32_t member);
     [[nodiscard]] uint32_t make_alarm(uint32_t definition, uint32_t group, std::string id);
+    void detach_series(uint32_t alarm);
     void remove_alarm(uint32_t alarm);
 
     // engine.cpp

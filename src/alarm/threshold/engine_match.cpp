@@ -1,4 +1,5 @@
 #include "alarm/threshold/engine.h"
+#include "alarm/threshold/shard_input.h"
 #include "alarm/threshold/stats.h"
 #include "base/hash.h"
 
@@ -12,6 +13,12 @@ using model::AlarmState;
 bool has_all(model::LabelsView labels, const model::Dimensions& wanted) {
     return std::all_of(wanted.begin(), wanted.end(),
                        [&](const auto& d) { return d.first != model::METRIC_NAME && labels.get(d.first) == d.second; });
+}
+
+bool matches_with_shards(model::LabelsView labels, const SubExpression& sub, const std::vector<std::string>& match_by) {
+    model::Dimensions wanted = sub.dimensions;
+    std::erase(wanted, model::Dimensions::value_type(model::SHARD_LABEL, model::ALL_SHARDS));
+    return has_all(labels, wanted) && ShardInput::of(sub, match_by).accepts(labels);
 }
 
 model::AlarmMetric metric_of(model::LabelsView labels) {
@@ -45,9 +52,13 @@ void ThresholdEngine::resolve(model::HeadId id, model::LabelsView labels) {
     const auto found = candidates_.find(key);
     if (found == candidates_.end()) return;
     std::map<uint32_t, std::vector<uint32_t>> matching;  // definition -> places
-    for (const Candidate& candidate : found->second)
-        if (has_all(labels, definitions_[candidate.definition]->plans[candidate.place]->sub.dimensions))
+    for (const Candidate& candidate : found->second) {
+        const Definition& definition = *definitions_[candidate.definition];
+        const SubExpression& sub = definition.plans[candidate.place]->sub;
+        if (parts_.has_shards ? matches_with_shards(labels, sub, definition.facts.match_by)
+                              : has_all(labels, sub.dimensions))
             matching[candidate.definition].push_back(candidate.place);
+    }
     for (const auto& [definition, subs] : matching)
         match(id, labels, definition, subs);
 }
@@ -184,6 +195,8 @@ void ThresholdEngine::attach(
         heads_.add_target(head, row.first_window + sub);
     if (head.count != before) row.heads.push_back(id);
     model::AlarmMetric metric = metric_of(labels);
+    if (parts_.has_shards)
+        std::erase_if(metric.dimensions, [](const auto& d) { return d.first == model::SHARD_LABEL; });
     const auto place = std::lower_bound(row.metrics.begin(), row.metrics.end(), metric);
     if (place != row.metrics.end() && *place == metric) return;
     if (row.metrics.size() >= parts_.config.metrics_listed_max) {
@@ -236,10 +249,9 @@ void ThresholdEngine::free_member(uint32_t member) {
     free_members_.push_back(member);
 }
 
-void ThresholdEngine::remove_alarm(uint32_t alarm) {
+void ThresholdEngine::detach_series(uint32_t alarm) {
     AlarmRow& row = alarms_[alarm];
-    Definition& definition = *definitions_[row.definition];
-    const auto count = static_cast<uint32_t>(definition.plans.size());
+    const auto count = static_cast<uint32_t>(definitions_[row.definition]->plans.size());
     // Its metrics are looked at again when they come: they may make it anew.
     for (const model::HeadId id : row.heads) {
         HeadTable::Head& head = heads_.find(id);
@@ -247,7 +259,14 @@ void ThresholdEngine::remove_alarm(uint32_t alarm) {
             heads_.remove_target(head, row.first_window + i);
         head.known = false;
     }
-    windows_.remove(row.first_window, count);
+    row.heads.clear();
+}
+
+void ThresholdEngine::remove_alarm(uint32_t alarm) {
+    detach_series(alarm);
+    AlarmRow& row = alarms_[alarm];
+    Definition& definition = *definitions_[row.definition];
+    windows_.remove(row.first_window, static_cast<uint32_t>(definition.plans.size()));
     definition.groups->at(row.group).alarm = NONE;
     definition.alarms[row.place] = definition.alarms.back();
     alarms_[definition.alarms[row.place]].place = row.place;

@@ -29,8 +29,10 @@ LogLimiter save_log;
 ThresholdRunner::ThresholdRunner(Parts parts) : parts_(std::move(parts)), engine_(make_engine()) {}
 
 std::unique_ptr<ThresholdEngine> ThresholdRunner::make_engine() const {
-    return std::make_unique<ThresholdEngine>(ThresholdEngine::Parts{
-        .config = parts_.config, .make_id = catalog::random_uuid, .is_incomplete = parts_.is_incomplete});
+    return std::make_unique<ThresholdEngine>(ThresholdEngine::Parts{.config = parts_.config,
+                                                                    .make_id = catalog::random_uuid,
+                                                                    .is_incomplete = parts_.is_incomplete,
+                                                                    .has_shards = parts_.has_shards});
 }
 
 ThresholdRunner::~ThresholdRunner() {

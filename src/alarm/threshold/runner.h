@@ -42,6 +42,7 @@ class ThresholdRunner {
         /// False: a node of a cluster. It decides between `lead` and `follow` only.
         bool alone = true;
         ThresholdEngine::IsIncomplete is_incomplete = nullptr;
+        bool has_shards = false;
     };
 
     /// Reads the windows' file and takes its place in the queue; decides nothing yet. Before `Queue::start_retention`.

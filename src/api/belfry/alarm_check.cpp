@@ -225,8 +225,9 @@ http::Response check(const AlarmApiParts& parts, const http::Request& request) {
         return http::json_response(json.take());
     }
     Asking asking(parts, request);
-    auto preview = parsed->monasca ? preview_monasca(asking, *parsed->monasca, definition->match_by)
-                                   : preview_promql(asking, *parsed->promql, definition->match_by);
+    const auto queried = parts.definitions.for_queries(*parsed, definition->match_by).monasca;
+    auto preview = queried ? preview_monasca(asking, *queried, definition->match_by)
+                           : preview_promql(asking, *parsed->promql, definition->match_by);
     if (!preview.ok()) {
         // it parses, but cannot be evaluated as it stands: that is for who writes it
         if (preview.error().code != Code::invalid && preview.error().code != Code::internal)
@@ -238,6 +239,7 @@ http::Response check(const AlarmApiParts& parts, const http::Request& request) {
                      [](const PreviewRow& a, const PreviewRow& b) { return a.state > b.state; });
     json.field("valid", true).key("error").null().key("parts");
     write_parts(json, *definition, *parsed);
+    if (queried && queried->subs != parsed->monasca->subs) json.field("merges_shards", true);
     json.field("matching_series", preview->matching_series).field("alarms", preview->rows.size());
     json.key("preview").begin_array();
     for (size_t i = 0; i < std::min(PREVIEW_MAX, preview->rows.size()); ++i) {

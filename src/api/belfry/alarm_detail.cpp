@@ -59,7 +59,8 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
         const auto parsed = parts.definitions.parse((*definition)->language, (*definition)->expression);
         write_definition(json, **definition, siblings, parsed.ok() ? &*parsed : nullptr,
                          parts.error_of(alarm->definition_id));
-        if (parsed.ok()) chart = chart_of(*alarm, **definition, *parsed);
+        if (parsed.ok())
+            chart = chart_of(*alarm, **definition, parts.definitions.for_queries(*parsed, (*definition)->match_by));
     } else {
         json.null();
         if (const auto rule = parts.rule_of ? parts.rule_of(*alarm) : std::nullopt)

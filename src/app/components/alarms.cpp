@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "consumer/decode_or_wait.h"
 #include "datapath/missing_data.h"
-#include "shard/threshold_metrics.h"
 
 namespace belfry::app {
 namespace {
@@ -30,13 +29,13 @@ Status AlarmComponent::open() {
                                                              .log = *alarm_log_,
                                                              .catalog = catalog_.catalog(),
                                                              .changes = catalog_.changes()});
-    definitions_ = std::make_unique<alarm::Definitions>(alarm::Definitions::Parts{
-        .catalog = catalog_.catalog(),
-        .changes = catalog_.changes(),
-        .desk = *desk_,
-        .config = shared_.config.alarm_desk,
-        .expressions = shared_.config.threshold.limits,
-        .check_threshold = shared_.config.shards.is_enabled() ? shard::check_threshold_across_shards : nullptr});
+    definitions_ = std::make_unique<alarm::Definitions>(
+        alarm::Definitions::Parts{.catalog = catalog_.catalog(),
+                                  .changes = catalog_.changes(),
+                                  .desk = *desk_,
+                                  .config = shared_.config.alarm_desk,
+                                  .expressions = shared_.config.threshold.limits,
+                                  .has_shards = shared_.config.shards.is_enabled()});
     return consumer_->start().context("start the alarm consumer");
 }
 

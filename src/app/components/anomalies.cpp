@@ -31,7 +31,8 @@ void AnomalyComponent::add_routes(http::Router& router) {
                                                 .source = queries_.source(),
                                                 .threshold = config.threshold,
                                                 .traces = &traces_.source(),
-                                                .lines = &queries_.lines()},
+                                                .lines = &queries_.lines(),
+                                                .has_shards = config.shards.is_enabled()},
                                       .limits = config.query,
                                       .clock = shared_.clock});
 }

@@ -49,8 +49,8 @@ Status ShardComponent::open() {
          .leader = [this] { return node_context(shared_).wal().leadership().leader; },
          .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); }}));
     shared_.sharded_metrics = &node_->metrics();
-    shared_.is_metric_incomplete = [this](std::string_view metric) {
-        return node_->is_incomplete(metric) || shared_.data_gaps->affects_metric(metric);
+    shared_.is_metric_incomplete = [this](std::string_view tenant, std::string_view metric) {
+        return node_->is_incomplete(tenant, metric) || shared_.data_gaps->affects_metric(metric);
     };
     shared_.data_gaps = std::make_shared<alarm::DataGaps>(shared_.clock, [this] { return node_->is_data_missing(); });
     shared_.shard_health = [this] {
@@ -71,6 +71,8 @@ void ShardComponent::start() {
     threads_.emplace_back("shard-report", TICK_MS, [this] { node_->tick_report(); });
     threads_.emplace_back("shard-maintain", TICK_MS, [this] { node_->tick_maintenance(); });
     threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_log_counts(); });
+    threads_.emplace_back("shard-merge", 2 * TICK_MS,
+                          [this] { node_->tick_span_metrics(shared_.leadership.leads_now()); });
     threads_.emplace_back("shard-tails", TICK_MS, [this] { node_->tick_tails(); });
     threads_.emplace_back("shard-adoption", TICK_MS, [this] { node_->tick_adoption(); });
 }
@@ -85,12 +87,7 @@ void ShardComponent::every_second() {
 }
 
 void ShardComponent::add_status(api::StatusFacts& out) const {
-    if (!node_) return;
-    if (!node_->thresholds().unsupported_definitions().empty())  // every tenant can read the status
-        out.problems.push_back({true,
-                                "Threshold alarms on span metrics compare the partial values of single shards. "
-                                "Replace them with PromQL; the server log lists their definitions."});
-    shard::add_shard_status(*node_, out);
+    if (node_) shard::add_shard_status(*node_, out);
 }
 
 void ShardComponent::stop() {

@@ -20,9 +20,10 @@ Status ThresholdComponent::open() {
                  .wait_applied = [this](uint64_t offset) { metrics_.wait_applied(offset); },
                  .alone = shared_.leadership.alone(),
                  .is_incomplete =
-                     [this](std::string_view metric) {
-                         return shared_.is_metric_incomplete && shared_.is_metric_incomplete(metric);
-                     }})
+                     [this](std::string_view tenant, std::string_view metric) {
+                         return shared_.is_metric_incomplete && shared_.is_metric_incomplete(tenant, metric);
+                     },
+                 .has_shards = shared_.config.shards.is_enabled()})
                 .context("open the threshold engine"));
     alarms_.listen_to_changes([this](const model::AlarmBatch& batch) { runner_->tell(batch); });
     return {};

@@ -18,10 +18,13 @@ struct EngineDriver {
         model::AlarmEvent event;
     };
 
-    explicit EngineDriver(ThresholdConfig config = {}, ThresholdEngine::IsIncomplete is_incomplete = nullptr)
+    explicit EngineDriver(ThresholdConfig config = {},
+                          ThresholdEngine::IsIncomplete is_incomplete = nullptr,
+                          bool has_shards = false)
         : engine({.config = config,
                   .make_id = [this] { return fmt::format("id-{:03}", ++ids); },
-                  .is_incomplete = std::move(is_incomplete)}) {
+                  .is_incomplete = std::move(is_incomplete),
+                  .has_shards = has_shards}) {
         engine.advance(BASE_MS);
     }
 

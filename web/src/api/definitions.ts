@@ -42,6 +42,8 @@ export interface Check {
   error: null | { message: string; at?: number | null };
   parts: Part[] | null;
   matching_series: number;
+  /** In sharded mode, the expression is evaluated on merged span metrics. */
+  merges_shards?: boolean;
   alarms: number;
   preview: { labels: Names; value: number | null; state: AlarmState }[];
 }

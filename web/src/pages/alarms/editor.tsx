@@ -164,7 +164,7 @@ function Form({ before }: { before: Definition | null }) {
           : null;
   const threshold = split?.threshold ?? lone?.threshold ?? null,
     metric = lone?.metric ?? (d.language === 'logql' ? '' : (metricsOf(d.expression)[0] ?? ''));
-  const chartQ = split?.query ?? (lone?.metric ? chartOfPart(lone) : ''),
+  const chartQ = split?.query ?? (lone?.metric ? chartOfPart(lone, c?.merges_shards) : ''),
     keepLimit = (t: number): void => {
       if (split) set({ expression: `${split.query} ${split.op} ${t}` });
       else if (mode === 'words' && lone) words([{ ...lone, threshold: t }]);
@@ -223,7 +223,7 @@ function Form({ before }: { before: Definition | null }) {
         language: 'promql',
         expression:
           d.language === 'monasca' && lone?.metric
-            ? `${chartOfPart(lone)} ${lone.op} ${lone.threshold}`
+            ? `${chartOfPart(lone, c?.merges_shards)} ${lone.op} ${lone.threshold}`
             : '',
         for_ms: d.for_ms || (lone ? lone.period_s * lone.times * 1000 : 300_000),
       });
@@ -360,10 +360,10 @@ function Form({ before }: { before: Definition | null }) {
 }
 
 /** What one condition of Monasca's looks at, as PromQL for the chart. */
-function chartOfPart(p: Part): string {
+function chartOfPart(p: Part, mergesShards = false): string {
   const s = selector(
       p.metric,
-      Object.entries(p.dimensions)
+      Object.entries(mergesShards ? { ...p.dimensions, belfry_shard: 'all' } : p.dimensions)
         .filter(([k]) => k)
         .map(([name, value]) => ({ name, value })),
     ),

@@ -45,7 +45,7 @@ export function Stores({ s }: { s: Status }) {
                     x.detail,
                     x.series != null && plural(x.series, 'series', 'series'),
                     x.samples != null && plural(x.samples, 'sample'),
-                    plural(x.files, 'file'),
+                    x.files > 0 && plural(x.files, 'file'),
                   ]
                     .filter(Boolean)
                     .join('\n')}

@@ -1,0 +1,127 @@
+#include "shard/span_metric_feed.h"
+
+#include "base/log.h"
+#include "query/metric_store_source.h"
+#include "shard/span_metric_merge.h"
+
+namespace belfry::shard {
+namespace {
+
+constexpr int64_t FEED_DELAY_MS = 1'500;  // an idle shard writes its samples that late
+constexpr int64_t FEED_RANGE_MS_MAX = 120'000;
+constexpr int64_t FEED_CATCH_UP_MS_MAX = 3'600'000;
+constexpr size_t FEED_BATCH_SERIES = 2'000;
+
+LogLimiter feed_log;
+
+bool is_shard_outage(const Error& error) {
+    return may_pass(error.code) && error.code != Code::timeout && !query::is_pool_exhausted(error);
+}
+
+/// The time of the newest merged sample in `range`, or its start.
+Result<int64_t> newest_merged_ms(const store::MetricStore& store,
+                                 query::Context& context,
+                                 const model::Matchers& matchers,
+                                 model::TimeRange range) {
+    const auto stored = TRY(query::MetricStoreSource(store).select(context, matchers, range));
+    int64_t out = range.from_ms;
+    model::SampleColumns newest;
+    for (size_t i = 0; i < stored->series().size(); ++i) {
+        TRY(stored->read_newest(i, range, false, newest, context));
+        if (!newest.empty()) out = std::max(out, newest.times_ms.back());
+    }
+    return out;
+}
+
+Status write_merged(ShardWriter& writer, std::string_view tenant, std::span<const MergedSeries> all, int64_t after_ms) {
+    ingest::WireBatch batch{.decoder = &ingest::canonical_label_decoder(), .tenant = tenant};
+    for (const auto& [labels, coarse, samples] : all) {
+        batch.add_series(labels.bytes());
+        for (size_t row = 0; row < samples.size(); ++row)
+            if (samples.times_ms[row] > after_ms || samples.values[row] == 0)  // a counter's leading zero is backdated
+                batch.add_sample(samples.times_ms[row], samples.values[row]);
+    }
+    if (TRY(writer.write_as_leader(batch, DERIVED_RECEIVER)).rejected_samples == 0) return {};
+    return make_error(Code::exhausted, "the leader's metric store rejects samples; check its series limits");
+}
+
+}  // namespace
+
+Status SpanMetricFeed::advance(const Metric& metric, int64_t wanted_since_ms, int64_t& written_ms) const {
+    using model::Matcher;
+    const int64_t now_ms = parts_.clock.now_ms();
+    const int64_t oldest_ms = now_ms - FEED_CATCH_UP_MS_MAX;
+    const bool is_recovering = written_ms < oldest_ms || written_ms > now_ms;
+    if (!is_recovering && now_ms < written_ms + SPAN_METRIC_INTERVAL_MS + FEED_DELAY_MS) return {};
+    model::Matchers matchers;
+    matchers.push_back(TRY(Matcher::make(Matcher::Op::equal, std::string(model::METRIC_NAME), metric.name)));
+    matchers.push_back(
+        TRY(Matcher::make(Matcher::Op::equal, std::string(model::SHARD_LABEL), std::string(model::ALL_SHARDS))));
+    query::Context context(metric.tenant, parts_.limits, parts_.clock);
+    context.accept_ingestion_gap();
+    parts_.local_metrics.catch_up();
+    if (is_recovering) {
+        const int64_t from_ms = std::clamp(wanted_since_ms, oldest_ms, now_ms);
+        // The previous leader may have written only some series of its last range.
+        written_ms = TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {from_ms, now_ms + 1}));
+        written_ms = std::max(from_ms, written_ms - FEED_RANGE_MS_MAX);
+        written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
+    }
+    const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
+    const MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {written_ms, to_ms + 1}));
+    if (merged.complete_ms <= written_ms) return {};
+    for (std::span rest(merged.series); !rest.empty();) {
+        const size_t count = std::min(rest.size(), FEED_BATCH_SERIES);
+        TRY(write_merged(parts_.writer, metric.tenant, rest.first(count), written_ms));
+        rest = rest.subspan(count);
+    }
+    written_ms = merged.complete_ms;
+    return {};
+}
+
+void SpanMetricFeed::tick(bool is_leader) {
+    const auto wanted = parts_.thresholds.merged();
+    std::unique_lock lock(mutex_);
+    std::erase_if(progress_, [&](const auto& entry) { return !is_leader || !wanted->contains(entry.first); });
+    if (!is_leader) return;
+    for (const auto& [metric, since_ms] : *wanted) {
+        Progress progress = progress_[metric];
+        if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
+        lock.unlock();
+        Status advanced;
+        for (int64_t before_ms = -FEED_RANGE_MS_MAX;
+             advanced.ok() && progress.written_ms - before_ms >= FEED_RANGE_MS_MAX;) {
+            before_ms = progress.written_ms;
+            advanced = advance(metric, since_ms, progress.written_ms);
+        }
+        progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
+        if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
+        if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
+            log_warn("shard", "cannot merge a span metric; its threshold alarms keep their state",
+                     {{"tenant", metric.tenant},
+                      {"metric", metric.name},
+                      {"error", advanced.error().message},
+                      {"more", more}});
+        lock.lock();
+        progress_[metric] = progress;
+        if (!advanced.ok() && !progress.is_failing) return;  // each metric would wait for the same shard
+    }
+}
+
+bool SpanMetricFeed::is_behind(std::string_view tenant, std::string_view metric) const {
+    if (!model::is_span_metric(metric)) return false;
+    const Metric key{std::string(tenant), std::string(metric)};
+    if (!parts_.thresholds.merged()->contains(key)) return false;
+    const std::lock_guard lock(mutex_);
+    const auto found = progress_.find(key);
+    // The last sample of a period is one interval before its end.
+    const int64_t period_end_ms = parts_.clock.now_ms() - parts_.alarm_delay_ms;
+    return found == progress_.end() || found->second.written_ms <= period_end_ms - 2 * SPAN_METRIC_INTERVAL_MS;
+}
+
+bool SpanMetricFeed::is_failing() const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(progress_, [](const auto& entry) { return entry.second.is_failing; });
+}
+
+}  // namespace belfry::shard

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "shard/metric_source.h"
+#include "shard/writer.h"
+
+namespace belfry::shard {
+
+/// On the leader, writes the merged span metrics that threshold alarms need to the cluster's WAL. A sample waits until every shard has its
+/// part. Any thread.
+class SpanMetricFeed {
+  public:
+    /// The references outlive this.
+    struct Parts {
+        const Clock& clock;
+        query::BudgetLimits limits;
+        int64_t alarm_delay_ms = 0;
+        ThresholdMetrics& thresholds;
+        const ShardedMetrics& source;
+        datapath::Metrics& local_metrics;
+        ShardWriter& writer;
+    };
+    explicit SpanMetricFeed(Parts parts) : parts_(std::move(parts)) {}
+
+    /// One thread.
+    void tick(bool is_leader);
+    /// Whether a period that is evaluated now could lack merged samples.
+    [[nodiscard]] bool is_behind(std::string_view tenant, std::string_view metric) const;
+    /// For another reason than an unavailable shard, such as a limit.
+    [[nodiscard]] bool is_failing() const;
+
+  private:
+    using Metric = ThresholdMetrics::Metric;
+    struct Progress {
+        int64_t written_ms = 0;  // 0 until it has been recovered
+        int64_t due_ms = 0;      // monotonic
+        bool is_failing = false;
+    };
+
+    [[nodiscard]] Status advance(const Metric& metric, int64_t wanted_since_ms, int64_t& written_ms) const;
+
+    const Parts parts_;
+    mutable std::mutex mutex_;  // guards progress_
+    std::map<Metric, Progress> progress_;
+};
+
+}  // namespace belfry::shard
