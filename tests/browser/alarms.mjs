@@ -7,6 +7,7 @@ import {
   path,
   picture,
   pressSequence,
+  signIn,
   text,
   unspoken,
   until,
@@ -41,14 +42,6 @@ async function webhook() {
       }),
   };
 }
-const login = async (w, server) => {
-  await w.page.goto(server.link ? server.link() : server.login);
-  await until(
-    'signed in',
-    async () =>
-      (await (await w.page.request.get(server.base + '/api/v1/belfry/session')).json()).csrf,
-  );
-};
 const dialog = (page) => page.locator('dialog[open]');
 
 export const journeys = [
@@ -58,7 +51,7 @@ export const journeys = [
       const hook = await webhook(),
         w = await watched(browser, server.base),
         p = w.page;
-      await login(w, server);
+      await signIn(w.page, server);
       // Somebody to tell.
       await p.goto(server.base + '/alarms/notifications');
       await p.getByRole('button', { name: 'New receiver' }).first().click();
@@ -214,7 +207,7 @@ export const journeys = [
     async ({ browser, server }) => {
       const w = await watched(browser, server.base),
         p = w.page;
-      await login(w, server);
+      await signIn(w.page, server);
       await p.goto(server.base + '/alarms/new');
       await p.getByLabel('Function').selectOption('avg');
       await p.getByLabel('Metric', { exact: true }).fill('cpu.idle_perc');
@@ -315,7 +308,7 @@ export const journeys = [
       const m = await startMock();
       const w = await watched(browser, m.base, { expect: [/400/] }),
         p = w.page;
-      await login(w, m);
+      await signIn(w.page, m);
       await p.goto(m.base + '/alarms/definitions');
       await p.getByRole('link', { name: 'Load high' }).click();
       await until(
@@ -423,8 +416,7 @@ export const journeys = [
       const m = await startMock(),
         w = await watched(browser, m.base),
         p = w.page;
-      await p.goto(m.login);
-      await until('signed in', async () => !p.url().includes('#'));
+      await signIn(p, m);
       await p.goto(m.base + '/alarms/new?q=node_load1&limit=5');
       const limit = p.getByLabel('Threshold', { exact: true }),
         make = p.getByRole('button', { name: 'Create alarm' });

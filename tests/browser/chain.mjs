@@ -1,7 +1,7 @@
 // From a point of a chart to its trace, the lines of that trace, their host and its alarm, and back: a click each.
 import assert from 'node:assert/strict';
 import { attributes, ns } from '../../web/dev/shop_traces.mjs';
-import { path, text, until, watched } from './tools.mjs';
+import { path, signIn, text, until, watched } from './tools.mjs';
 
 const TRACE = 'c0ffee00000000000000000000000001',
   SPAN = 'c0ffee0000000001',
@@ -112,12 +112,7 @@ export const journeys = [
       const atMs = await happened(server.base);
       const w = await watched(browser, server.base),
         p = w.page;
-      await p.goto(server.link ? server.link() : server.login);
-      await until(
-        'signed in',
-        async () =>
-          (await (await p.request.get(server.base + '/api/v1/belfry/session')).json()).csrf,
-      );
+      await signIn(p, server);
 
       // An alarm on the lines, from the page that shows them.
       await p.goto(server.base + '/logs?w=' + encodeURIComponent('service:chain line'));

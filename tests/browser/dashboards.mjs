@@ -5,6 +5,7 @@ import {
   path,
   picture,
   pressSequence,
+  signIn,
   text,
   unspoken,
   until,
@@ -26,9 +27,7 @@ async function admin(browser, server, o = {}) {
   const w = await watched(browser, server.base, o);
   if (!server.session) {
     const first = await watched(browser, server.base, { expect: [/401/] });
-    await first.page.goto(server.link?.() ?? server.login);
-    await until('the token is gone from the URL', () => !first.page.url().includes('#'));
-    await until('the session cookie', async () => (await first.context.cookies()).length > 0);
+    await signIn(first.page, server);
     server.session ??= await first.context.storageState();
     await first.done();
   }

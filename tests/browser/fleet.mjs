@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
 import { startServer } from './server.mjs';
-import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import { noSideways, path, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const HOSTILE = '<img src=x> "a\\b"',
   // The page reloads the history every 15 seconds, and the alarm is evaluated as often.
@@ -38,8 +38,7 @@ const shows = (page, selector, pattern, ms) =>
 
 async function signedIn(browser, server, options) {
   const w = await watched(browser, server.base, options);
-  await w.page.goto(server.link());
-  await until('signed in', () => !w.page.url().includes('#'));
+  await signIn(w.page, server);
   return w;
 }
 

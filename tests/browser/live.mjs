@@ -1,7 +1,7 @@
 // The Live page. The real server runs without capture; the development server supplies captured traffic.
 import assert from 'node:assert/strict';
 import { startMock } from '../../web/dev/mock.mjs';
-import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import { noSideways, path, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const HOSTILE = '<img src=x onerror=alert(1)>';
 const SPANS_SCRIPT = `import px
@@ -11,8 +11,7 @@ px.display(df[['name', 'latency']], 'operations')`;
 
 async function signedIn(browser, server, options) {
   const w = await watched(browser, server.base, options);
-  await w.page.goto(server.link());
-  await until('signed in', () => !w.page.url().includes('#'));
+  await signIn(w.page, server);
   return w;
 }
 const shows = (page, selector, pattern) =>

@@ -1,7 +1,7 @@
 // The page of nodes: a healthy cluster, one that has lost a node, and a server that is alone.
 import assert from 'node:assert/strict';
 import { startMock } from '../../web/dev/mock.mjs';
-import { noSideways, picture, text, unspoken, until, watched } from './tools.mjs';
+import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const rows = (page) => page.locator('.nodes-t tbody tr');
 const mock = (name, options, run) => ({
@@ -25,7 +25,7 @@ export const journeys = [
     {},
     async (w, m, browser) => {
       const p = w.page;
-      await p.goto(m.login);
+      await signIn(p, m);
       await p.goto(m.base + '/nodes');
       await until('the rows', async () => (await rows(p).count()) === 3);
       assert.match(
@@ -59,7 +59,7 @@ export const journeys = [
     { sharded: true },
     async (w, m, browser) => {
       const narrow = await watched(browser, m.base, { narrow: true });
-      await w.page.goto(m.login);
+      await signIn(w.page, m);
       await w.page.goto(m.base + '/nodes');
       await w.page.getByRole('region', { name: 'Shards' }).waitFor();
       await narrow.page.context().addCookies(await w.page.context().cookies());

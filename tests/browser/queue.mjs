@@ -1,6 +1,6 @@
 // The queue: topics, who reads them, and the newest records of one.
 import assert from 'node:assert/strict';
-import { noSideways, picture, text, unspoken, until, watched } from './tools.mjs';
+import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const HOSTILE = '<img src=x onerror=alert(1)>';
 
@@ -23,8 +23,7 @@ export const journeys = [
       if (!server.real) return;
       const w = await watched(browser, server.base);
       await write(server.base);
-      await w.page.goto(server.link ? server.link() : server.login);
-      await until('the login', async () => (await w.page.context().cookies()).length > 0);
+      await signIn(w.page, server);
       await w.page.goto(server.base + '/queue');
       await until('the topic', async () => /tills/.test(await text(w.page, 'main')));
       assert.deepEqual(await unspoken(w.page), [], 'for a screen reader');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { picture, text, unspoken, until, watched } from './tools.mjs';
+import { picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const APP = fileURLToPath(new URL('sdk_shop.mjs', import.meta.url));
 
@@ -72,11 +72,7 @@ async function sharedView({ browser, server }) {
     [a, r] = [author.page, reader.page],
     query = '{service_name="shelf"} |= "failed"',
     views = (page) => page.getByRole('button', { name: 'Views' }).click();
-  await a.goto(server.link ? server.link() : server.login);
-  await until(
-    'signed in',
-    async () => (await (await a.request.get(`${server.base}/api/v1/belfry/session`)).json()).csrf,
-  );
+  await signIn(a, server);
   await a.goto(`${server.base}/logs?${new URLSearchParams({ q: query, cols: 'url_path' })}`);
   await views(a);
   await a.getByLabel('Share with the team').waitFor();

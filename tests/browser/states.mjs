@@ -1,7 +1,7 @@
 // Journeys that need answers no healthy server gives: hostile names, nothing at all, slow, broken, locked. Always the development server.
 import assert from 'node:assert/strict';
 import { startMock } from '../../web/dev/mock.mjs';
-import { noSideways, path, picture, text, until, watched } from './tools.mjs';
+import { noSideways, path, picture, signIn, text, until, watched } from './tools.mjs';
 
 const PAGES = [
   '/',
@@ -70,8 +70,7 @@ export const journeys = [
     'hostile names are text on every page',
     { hostile: true },
     async (w, m, browser) => {
-      await w.page.goto(m.login);
-      await until('signed in', () => !w.page.url().includes('#'));
+      await signIn(w.page, m);
       const { traces } = await (await w.page.request.get(m.base + '/api/v1/belfry/traces')).json(),
         trace = ['', 'flame', 'graph', 'operations', 'logs', 'related'].map(
           (tab) => `/traces/${traces[0].id}?tab=${tab}`,
@@ -460,8 +459,7 @@ export const journeys = [
   }),
 
   journey('everything works under a base path', { base: '/deep/belfry' }, async (w, m) => {
-    await w.page.goto(m.login);
-    await until('signed in', () => !w.page.url().includes('#'));
+    await signIn(w.page, m);
     await until('charts', async () => (await w.page.locator('.mini').count()) >= 12);
     await w.page.locator('.rail a', { hasText: 'Metrics' }).click();
     await until('Metrics', () => path(w.page) === '/deep/belfry/metrics');
@@ -477,8 +475,7 @@ export const journeys = [
   }),
 
   journey('demo data starts and goes', {}, async (w, m) => {
-    await w.page.goto(m.login);
-    await until('signed in', () => !w.page.url().includes('#'));
+    await signIn(w.page, m);
     await w.page.goto(m.base + '/add?tab=demo');
     await w.page.getByRole('button', { name: 'Start' }).click();
     await until('running', async () => /Running with/.test(await text(w.page, '.light')));

@@ -5,6 +5,24 @@ import { join } from 'node:path';
 
 export const PICTURES = process.env.PICTURES ?? 'build/pictures';
 const WAIT_MS = Number(process.env.WAIT_MS ?? 30_000);
+const SLOW_MS = Number(process.env.SLOW_MS ?? 0);
+
+/** Runs in the page. Delays Preact's effects, size changes and responses, as a loaded machine does. */
+function slowDown(ms) {
+  const { setTimeout, requestAnimationFrame, fetch, ResizeObserver } = globalThis;
+  const PREACT_EFFECT_TIMEOUT_MS = 35;
+  globalThis.setTimeout = (run, delay, ...rest) =>
+    setTimeout(run, delay === PREACT_EFFECT_TIMEOUT_MS ? ms : delay, ...rest);
+  globalThis.requestAnimationFrame = (run) => setTimeout(() => requestAnimationFrame(run), ms);
+  globalThis.cancelAnimationFrame = clearTimeout;
+  globalThis.ResizeObserver = function (run) {
+    return new ResizeObserver((entries) => setTimeout(run, ms, entries));
+  };
+  globalThis.fetch = async (...request) => {
+    await new Promise((resolve) => setTimeout(resolve, Math.random() * 2 * ms));
+    return fetch(...request);
+  };
+}
 
 /** A page whose console, policy violations, faults and requests are recorded. `expect` lists console errors that belong to the journey. */
 export async function watched(browser, base, o = {}) {
@@ -25,6 +43,8 @@ export async function watched(browser, base, o = {}) {
       ),
     );
   });
+  const slowMs = o.slowMs ?? SLOW_MS;
+  if (slowMs) await context.addInitScript(slowDown, slowMs);
   const page = await context.newPage();
   page.on('console', (m) => {
     if (m.type() === 'error' || m.type() === 'warning')
@@ -74,6 +94,11 @@ export async function until(what, fn, ms = WAIT_MS) {
     if (Date.now() > end) throw new Error(`never: ${what}${last ? ` (${last.message})` : ''}`);
     await new Promise((r) => setTimeout(r, 80));
   }
+}
+/** The token leaves the URL before the session exists, so this waits for the cookie. */
+export async function signIn(page, server) {
+  await page.goto(server.link?.() ?? server.login);
+  await until('the session cookie', async () => (await page.context().cookies()).length > 0);
 }
 export const text = (page, selector) => page.locator(selector).first().innerText();
 export const path = (page) => {

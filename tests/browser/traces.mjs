@@ -270,6 +270,20 @@ export const journeys = [
     await w.done();
   }),
 
+  journey('the first frame of the waterfall has all rows that fit', async ({ browser, server }) => {
+    const w = await watched(browser, server.base, { slowMs: 500 }),
+      at = Date.now() - 60_000,
+      children = Array.from({ length: 23 }, (_, i) => ({
+        id: id(i + 2),
+        parent: id(1),
+        at,
+        took: 5,
+      }));
+    await openSpans(w.page, server.base, [{ id: id(1), at, took: 100 }, ...children]);
+    assert.equal(await spans(w.page).count(), 24);
+    await w.done();
+  }),
+
   journey('spans that contradict each other are all shown', async ({ browser, server }) => {
     const w = await watched(browser, server.base),
       p = w.page,

@@ -60,10 +60,11 @@ export function Waterfall(p: WaterfallProps) {
     last = Math.min(rows.length, Math.ceil((scroll + view.h) / ROW_PX) + SLACK),
     ticks = ticksOf(zoom, view.w);
 
-  useEffect(() => {
-    const seen = new ResizeObserver(() =>
-      setView({ h: box.current?.clientHeight ?? 400, w: canvas.current?.clientWidth ?? 600 }),
-    );
+  useLayoutEffect(() => {
+    const measure = (): void =>
+      setView({ h: box.current?.clientHeight ?? 400, w: canvas.current?.clientWidth ?? 600 });
+    const seen = new ResizeObserver(measure);
+    measure(); // so that the first frame has all visible rows
     seen.observe(box.current!);
     return () => seen.disconnect();
   }, []);
