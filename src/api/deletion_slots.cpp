@@ -33,9 +33,7 @@ class DeletionSlots {
         constexpr int64_t POLL_MS_MIN = 10;
         constexpr int64_t POLL_MS_MAX = 200;
         constexpr int64_t WAIT_MS = 300'000;
-        http::Response out = http::error_response(503, "unavailable", "other deletions are still running; try again");
-        out.set_header("Retry-After", std::to_string(http::RETRY_AFTER_S));
-        return http::defer(std::move(out),
+        return http::defer(http::refusal_response(503, "other deletions are still running; try again"),
                            {.retry_ms = random_between(POLL_MS_MIN, POLL_MS_MAX), .timeout_ms = WAIT_MS});
     }
 

@@ -43,6 +43,7 @@ constexpr std::string_view SECRET_SAMPLES[] = {
     "ALTER USER ann IDENTIFIED BY 'hunter2hunter2'",
     "postgres://ann:hunter2hunter2@db/shop",
     "/file?sig=hunter2hunter2",
+    "/file?oauth_signature=hunter2hunter2",
     "ghp_hunter2hunter2hunter2hunter2hunter2hunter2",
     "AIzahunter2hunter2hunter2hunter2hunter2",
     R"({"id":"a","key":"bf_a_hunter2abc_hunter2hunter2hunter2"})",

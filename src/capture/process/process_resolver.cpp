@@ -111,7 +111,7 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
                         .command_line = printable_process_text(command_line, COMMAND_LINE_BYTES_MAX),
                         .workload = workload_of(upid, owner, program)};
     const uint32_t application = application_pid(pid, arguments, paths_.proc);
-    if (application == pid || paths_.read_process_file(application, "cgroup") != cgroup_file) return out;
+    if (application == pid) return out;
     if (auto parent = read(table::make_upid(0, application, start_ticks_of(application, paths_.proc)), cgroup_id))
         out.workload = std::move(parent->workload);
     return out;

@@ -86,14 +86,22 @@ uint32_t application_pid(uint32_t pid, std::string arguments, const std::string&
     const auto path = [&](uint64_t process, std::string_view file) {
         return fmt::format("{}/{}/{}", proc, process, file);
     };
-    for (int depth = 0; depth < DEPTH_MAX && arguments.find(WORKER_CODE) != arguments.npos; ++depth) {
-        const uint64_t parent =
-            parse_uint(procfs_value(ingest::host::read_small_file(path(pid, "status")), "PPid:")).value_or(0);
-        if (parent == 0 || inode_of_path(path(parent, "exe")) != inode_of_path(path(pid, "exe"))) break;  // an orphan
-        pid = static_cast<uint32_t>(parent);
-        arguments = ingest::host::read_small_file(path(pid, "cmdline"));
+    const auto read = [&](uint64_t process, std::string_view file) {
+        return ingest::host::read_small_file(path(process, file));
+    };
+    uint32_t out = pid;
+    for (int depth = 0; arguments.find(WORKER_CODE) != arguments.npos; ++depth) {
+        if (depth == DEPTH_MAX) return pid;
+        const uint64_t parent = parse_uint(procfs_value(read(out, "status"), "PPid:")).value_or(0);
+        const auto shares = [&](std::string_view link) {
+            return inode_of_path(path(parent, link)) == inode_of_path(path(pid, link));
+        };
+        // The worker is an orphan, or its parent may be outside the capture scope.
+        if (parent == 0 || !shares("exe") || !shares("ns/net") || read(parent, "cgroup") != read(pid, "cgroup")) break;
+        out = static_cast<uint32_t>(parent);
+        arguments = read(out, "cmdline");
     }
-    return pid;
+    return out;
 }
 
 bool may_run_script(std::string_view name) {

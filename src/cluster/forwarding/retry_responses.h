@@ -12,9 +12,7 @@ inline constexpr std::string_view NOT_HERE_HEADER = "Belfry-Not-Here";
 
 /// A 503 that asks the client to retry.
 [[nodiscard]] inline http::Response later(std::string_view why) {
-    http::Response out = http::error_response(503, "unavailable", why);
-    out.set_header("Retry-After", std::to_string(http::RETRY_AFTER_S));
-    return out;
+    return http::refusal_response(503, why);
 }
 
 /// The request had no effect, so the proxy may retry it too.

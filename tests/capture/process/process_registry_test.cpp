@@ -331,7 +331,7 @@ TEST_CASE("the registry finds the test's own process in the real /proc") {
     CHECK(registry.find(found[0].upid)->command_line.find("unit-tests") != std::string::npos);
 }
 
-TEST_CASE("a worker of Python's multiprocessing belongs to its application, unless it is an orphan") {
+TEST_CASE("a worker of Python's multiprocessing belongs to its application, unless that may be out of scope") {
     ProcTree host;
     ProcessRegistry registry(host.clock, host.tables, host.options());
     host.add({.pid = 1, .name = "init"});
@@ -347,6 +347,8 @@ TEST_CASE("a worker of Python's multiprocessing belongs to its application, unle
     CHECK(service_of_worker(11, 10) == "host/shop.py");
     CHECK(service_of_worker(12, 11) == "host/shop.py");
     CHECK(service_of_worker(13, 1) == "host/python3");
+    host.write("proc/10/ns/net", "");
+    CHECK(service_of_worker(14, 10) == "host/python3");
 }
 
 TEST_CASE("a fork belongs to its parent although a scan has met it while it was exiting") {
