@@ -21,10 +21,11 @@ enum class ShardMerge : uint8_t { none, sum, min, max };
     return name.ends_with("_min") ? ShardMerge::min : name.ends_with("_max") ? ShardMerge::max : ShardMerge::sum;
 }
 
-/// Whether a series of a span metric is a shard's part of a merged one. Those of late spans are independent pulses.
+/// Whether a series is a shard's part of a merged one. Those of late spans are independent pulses.
 [[nodiscard]] inline bool is_partial_series(LabelsView labels) {
     const std::string_view shard = labels.get(SHARD_LABEL);
-    return !shard.empty() && shard != ALL_SHARDS && labels.get("late").empty();
+    return !shard.empty() && shard != ALL_SHARDS && labels.get("late").empty() &&
+           shard_merge_of(labels.metric_name()) != ShardMerge::none;
 }
 
 }  // namespace belfry::model

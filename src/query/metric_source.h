@@ -64,6 +64,14 @@ class MetricSource {
                                                                         const model::Matchers& matchers,
                                                                         model::TimeRange range,
                                                                         const model::SelectHints& hints) const;
+    /// For readers that pool the samples of series: sharded span metrics are merged, unless they are selected or grouped by shard.
+    [[nodiscard]] virtual Result<std::unique_ptr<SeriesSet>> select_merged(
+        Context& context,
+        const model::Matchers& matchers,
+        model::TimeRange range,
+        std::span<const std::string> /*group_by*/) const {
+        return select(context, matchers, range);
+    }
     [[nodiscard]] virtual Result<std::vector<std::string>> label_names(Context& context,
                                                                        const LabelQuery& query) const = 0;
     [[nodiscard]] virtual Result<std::vector<std::string>> label_values(Context& context,

@@ -1,19 +1,15 @@
 #include "shard/metric_source.h"
 
+#include "model/shard_label.h"
 #include "query/metric_store_exemplars.h"
 #include "query/metric_store_source.h"
 #include "shard/record.h"
 #include "shard/shard_store.h"
-#include "shard/span_metric_merge.h"
 
 #include <algorithm>
 #include <map>
 
 namespace belfry::shard {
-
-void fields(auto& wire, model::SelectHints& v) {
-    wire(v.use, v.first_ms, v.step_ms, v.window_ms);
-}
 
 namespace {
 
@@ -31,20 +27,15 @@ bool is_threshold_copy(uint32_t shard, model::LabelsView labels) {
            !labels.get(model::SHARD_LABEL).empty();
 }
 
-bool is_all_shards(const model::Matcher& matcher) {
-    return matcher.op() == model::Matcher::Op::equal && matcher.name() == model::SHARD_LABEL &&
-           matcher.value() == model::ALL_SHARDS;
-}
-
 Status serve_samples(const ReadCall& call, const query::MetricSource& source) {
     model::Matchers matchers;
     model::TimeRange range;
     model::SelectHints hints;
-    bool wants_progress = false;  // of the span metrics, as the first item
+    bool wants_progress = false;  // of the span metrics, as the first item; 0 if there are none
     TRY(call.arguments.read(matchers, range, hints, wants_progress));
     if (wants_progress) {
         constexpr int64_t APPLY_WAIT_MS = 2'000;
-        TRY(call.out.add(predates_sharding(call.shard) ? INT64_MAX : call.path.span_metrics_written_ms()));
+        TRY(call.out.add(predates_sharding(call.shard) ? int64_t{0} : call.path.span_metrics_written_ms()));
         if (!predates_sharding(call.shard) && !call.path.metrics().topic_consumer().catch_up(APPLY_WAIT_MS))
             return make_error(Code::try_again, "its span metrics are behind");
     }
@@ -114,56 +105,6 @@ Status serve_metric_read(const ReadCall& call) {
     return call.out.add_each(values);
 }
 
-bool selects_all_shards(const model::Matchers& matchers) {
-    return std::ranges::any_of(matchers, is_all_shards);
-}
-
-Result<MergedSpanMetric> ShardedMetrics::merge(query::Context& context,
-                                               const model::Matchers& matchers,
-                                               model::TimeRange range) const {
-    model::Matchers of_shards = matchers;
-    std::erase_if(of_shards, is_all_shards);
-    MergedSpanMetric out{.complete_ms = range.to_ms - 1};
-    std::map<model::Labels, std::vector<SeriesPart>, decltype(&has_lower_labels)> groups(has_lower_labels);
-    for (const auto& stream :
-         TRY(reader_.open(context, ReadKind::samples, to_wire(of_shards, range, model::SelectHints(), true)))) {
-        stream->keep_charges();
-        int64_t written_ms = 0;
-        if (!TRY(stream->next(written_ms))) continue;  // omitted from a partial response
-        out.complete_ms = std::min(out.complete_ms, written_ms);
-        for (SeriesPart part; TRY(stream->next(part));) {
-            TRY(context.charge_memory(sizeof(SeriesPart)));
-            const model::LabelsView labels = part.labels;
-            if (model::shard_merge_of(labels.metric_name()) == model::ShardMerge::none ||
-                !model::is_partial_series(labels))
-                out.others.push_back(std::move(part));
-            else
-                groups[model::LabelsBuilder(labels).set(model::SHARD_LABEL, model::ALL_SHARDS).build()].push_back(
-                    std::move(part));
-        }
-    }
-    const auto stored = TRY(query::MetricStoreSource(local_store_).select(context, matchers, range));
-    for (const auto& [labels, encoded] : groups) {
-        std::vector<model::SampleColumns> parts(encoded.size());
-        for (size_t i = 0; i < parts.size(); ++i) {
-            TRY(decode_part(encoded[i], parts[i]));
-            TRY(context.charge_samples(parts[i].size()));
-        }
-        model::SampleColumns known;
-        const auto found =
-            std::ranges::equal_range(stored->series(), labels.view(), has_lower_labels, &query::SelectedSeries::labels);
-        if (!found.empty())
-            TRY(stored->read(static_cast<size_t>(found.begin() - stored->series().begin()), range, known, context));
-        model::SampleColumns samples =
-            merge_span_metric(model::shard_merge_of(labels.view().metric_name()), parts, known);
-        std::erase_if(samples.times_ms, [&](int64_t time_ms) { return time_ms > out.complete_ms; });
-        samples.values.resize(samples.size());
-        TRY(context.charge_memory(samples.size() * sizeof(model::Sample)));
-        out.series.push_back({labels, encoded.front().coarse, std::move(samples)});
-    }
-    return out;
-}
-
 Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select(query::Context& context,
                                                                  const model::Matchers& matchers,
                                                                  model::TimeRange range) const {
@@ -178,9 +119,9 @@ Result<std::unique_ptr<query::SeriesSet>> ShardedMetrics::select_for(query::Cont
     if (selects_all_shards(matchers)) {
         MergedSpanMetric merged = TRY(merge(context, matchers, range));
         parts = std::move(merged.others);
-        for (auto& [labels, coarse, samples] : merged.series)
-            parts.push_back(
-                {model::LabelsBuilder(labels).erase(model::SHARD_LABEL).build(), coarse, encode_part_samples(samples)});
+        for (MergedSeries& one : merged.series)
+            parts.push_back({.labels = model::LabelsBuilder(one.labels).erase(model::SHARD_LABEL).build(),
+                             .samples = encode_part_samples(one.samples)});
     } else {
         parts = TRY(reader_.collect<SeriesPart>(context, ReadKind::samples, to_wire(matchers, range, hints, false)));
     }
@@ -214,7 +155,8 @@ Result<std::vector<model::Labels>> ShardedMetrics::series(query::Context& contex
 Result<std::vector<query::SeriesExemplars>> ShardedMetrics::query(query::Context& context,
                                                                   const model::Matchers& matchers,
                                                                   model::TimeRange range) const {
-    auto parts = TRY(reader_.collect<query::SeriesExemplars>(context, ReadKind::exemplars, to_wire(matchers, range)));
+    auto parts = TRY(reader_.collect<query::SeriesExemplars>(context, ReadKind::exemplars,
+                                                             to_wire(without_all_shards(matchers), range)));
     std::ranges::stable_sort(parts, has_lower_labels, &query::SeriesExemplars::series);
     std::vector<query::SeriesExemplars> out;
     for (query::SeriesExemplars& part : parts) {

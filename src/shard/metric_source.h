@@ -12,8 +12,8 @@ namespace belfry::shard {
 
 struct MergedSeries {
     model::Labels labels;  // with belfry_shard="all"
-    model::CoarseSamples coarse;
     model::SampleColumns samples;
+    int64_t sharded_from_ms = INT64_MAX;  // earlier samples predate sharding
 };
 
 struct MergedSpanMetric {
@@ -24,6 +24,8 @@ struct MergedSpanMetric {
 
 /// Whether they include belfry_shard="all", which selects span metrics as an unsharded server would have them.
 [[nodiscard]] bool selects_all_shards(const model::Matchers& matchers);
+[[nodiscard]] model::Matchers with_all_shards(model::Matchers matchers);
+[[nodiscard]] model::Matchers without_all_shards(model::Matchers matchers);
 
 /// The metrics of all shards. They evaluate simple aggregations; for other queries, they send the selected samples. Any thread.
 class ShardedMetrics final : public query::MetricSource,
@@ -42,6 +44,11 @@ class ShardedMetrics final : public query::MetricSource,
                                                                        const model::Matchers& matchers,
                                                                        model::TimeRange range,
                                                                        const model::SelectHints& hints) const override;
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select_merged(
+        query::Context& context,
+        const model::Matchers& matchers,
+        model::TimeRange range,
+        std::span<const std::string> group_by) const override;
     [[nodiscard]] Result<std::vector<std::string>> label_names(query::Context& context,
                                                                const query::LabelQuery& labels) const override;
     [[nodiscard]] Result<std::vector<std::string>> label_values(query::Context& context,

@@ -102,7 +102,7 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
                "The shards' Kafka topic, their bucket or a connection to them has a problem");
     if (facts.is_merge_failing)
         out.problems.push_back(
-            {true, "Span metrics cannot be merged, so threshold alarms on them keep their state; see the server log."});
+            {true, "Span metrics cannot be merged, so threshold alarms on them miss samples; see the server log."});
     if (facts.has_ingestion_gap)  // an error would hide a warning
         out.problems.push_back(
             {std::ranges::any_of(out.problems, &api::ProblemFacts::is_error),

@@ -21,6 +21,10 @@ void fields(auto& wire, model::SampleRecord& v) {
     wire(v.end_ms, v.span_ms, v.count, v.sum, v.min, v.max, v.first, v.last, v.first_ms, v.last_ms, v.lost, v.gone_ms);
 }
 
+void fields(auto& wire, model::SelectHints& v) {
+    wire(v.use, v.first_ms, v.step_ms, v.window_ms);
+}
+
 [[nodiscard]] inline bool has_lower_labels(model::LabelsView a, model::LabelsView b) {
     return model::compare(a, b) < 0;
 }

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/plural.h"
 #include "shard/partition_reader.h"
+#include "shard/span_metric_merge.h"
 #include "shard/stats.h"
 
 #include <pthread.h>
@@ -222,11 +223,30 @@ Status ShardConsumer::wait_for(int64_t offset, int64_t timeout_ms) const {
                       progress_.error.empty() ? "" : ": ", progress_.error);
 }
 
-Result<ShardConsumer::Progress> ShardConsumer::snapshot(const std::string& target) {
+std::unique_lock<std::mutex> ShardConsumer::pause() {
     is_pause_wanted_ = true;
-    const std::lock_guard applying(apply_mutex_);
+    std::unique_lock applying(apply_mutex_);
     is_pause_wanted_ = false;
     is_pause_wanted_.notify_all();
+    return applying;
+}
+
+Status ShardConsumer::wait_for_derived(int64_t timeout_ms) {
+    if (has_restored_derived_) return {};
+    const std::unique_lock paused = pause();
+    if (has_restored_derived_) return {};
+    if (store_->is_replaying() && progress().offset >= derived_offset_) store_->end_replay();
+    store_->advance_watermark(opened_ms_);
+    store_->path().settle_derived_metrics(timeout_ms);
+    if (store_->path().span_metrics_written_ms() + SPAN_METRIC_INTERVAL_MS <=
+        std::min(opened_ms_, store_->watermark_ms()))
+        return make_error(Code::try_again, "it is replaying its span metrics");
+    has_restored_derived_ = true;
+    return {};
+}
+
+Result<ShardConsumer::Progress> ShardConsumer::snapshot(const std::string& target) {
+    const std::unique_lock paused = pause();
     TRY(store_->snapshot(target));
     return progress();
 }

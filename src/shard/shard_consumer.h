@@ -40,6 +40,8 @@ class ShardConsumer {
     [[nodiscard]] Progress progress() const;
     /// Waits until all records below `offset` are applied. `try_again` if that takes too long.
     [[nodiscard]] Status wait_for(int64_t offset, int64_t timeout_ms) const;
+    /// After `wait_for` the end of the partition: waits until the replay has also restored the span metrics and log counts.
+    [[nodiscard]] Status wait_for_derived(int64_t timeout_ms);
     [[nodiscard]] uint32_t partition() const { return parts_.shard; }
     /// Writes the log counts of the records so far, sends the backlog of derived samples, and advances `derived_offset`. One thread.
     void pass_on_derived(const std::function<Status(std::string_view batch)>& send);
@@ -51,6 +53,8 @@ class ShardConsumer {
 
   private:
     [[nodiscard]] int64_t first_offset_to_read(int64_t next) const;
+    /// Between two records.
+    [[nodiscard]] std::unique_lock<std::mutex> pause();
     void run();
     /// `not_found`: Kafka has deleted the next record, or has lost records that were applied.
     [[nodiscard]] Status consume();
@@ -67,6 +71,8 @@ class ShardConsumer {
     const Parts parts_;
     const std::unique_ptr<ShardStore> store_;
     std::atomic<int64_t> derived_offset_;
+    const int64_t opened_ms_ = parts_.clock.now_ms();
+    std::atomic<bool> has_restored_derived_{false};
     std::mutex apply_mutex_;  // held while a record is applied, and during a snapshot
 
     mutable std::mutex mutex_;  // guards progress_ and wanted_offset_

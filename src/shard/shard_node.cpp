@@ -330,9 +330,9 @@ void ShardNode::tick_report() {
     })));
 }
 
-bool ShardNode::is_incomplete(std::string_view tenant, std::string_view metric) const {
+bool ShardNode::is_incomplete(std::string_view metric) const {
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    return is_derived_metric(metric) && (now_ms < complete_from_ms_ || span_metric_feed_.is_behind(tenant, metric));
+    return is_derived_metric(metric) && now_ms < complete_from_ms_;
 }
 
 std::vector<std::shared_ptr<ShardConsumer>> ShardNode::consumers() const {
@@ -433,6 +433,7 @@ Result<std::shared_ptr<datapath::DataPath>> ShardNode::find_data_path(uint32_t s
     lock.unlock();
     if (!consumer) return make_error(Code::unavailable, "it is moving away from {}", parts_.name);
     TRY(consumer->wait_for(offset, CATCH_UP_WAIT_MS));
+    if (offset > 0 && shard != ADOPTED_SHARD) TRY(consumer->wait_for_derived(CATCH_UP_WAIT_MS));
     return DataPathPtr(consumer, &consumer->store().path());
 }
 

@@ -92,7 +92,8 @@ class ShardNode {
     /// During an ingestion gap, and until the recording rules have run again.
     [[nodiscard]] bool is_data_missing() const { return ingestion_gap_.is_open(2 * parts_.config.rules.interval_ms); }
     /// Whether the shards derive the metric from spans or lines and one is unavailable or behind.
-    [[nodiscard]] bool is_incomplete(std::string_view tenant, std::string_view metric) const;
+    [[nodiscard]] bool is_incomplete(std::string_view metric) const;
+    [[nodiscard]] const SpanMetricFeed& span_metric_feed() const { return span_metric_feed_; }
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;

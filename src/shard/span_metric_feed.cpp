@@ -33,16 +33,27 @@ Result<int64_t> newest_merged_ms(const store::MetricStore& store,
     return out;
 }
 
-Status write_merged(ShardWriter& writer, std::string_view tenant, std::span<const MergedSeries> all, int64_t after_ms) {
+/// Writes the samples of one interval, so that the engine sees each value. Returns how many were rejected.
+Result<uint64_t> write_merged(ShardWriter& writer,
+                              std::string_view tenant,
+                              std::span<const MergedSeries> all,
+                              int64_t time_ms) {
     ingest::WireBatch batch{.decoder = &ingest::canonical_label_decoder(), .tenant = tenant};
-    for (const auto& [labels, coarse, samples] : all) {
+    const int64_t previous_ms = time_ms - SPAN_METRIC_INTERVAL_MS;
+    for (const auto& [labels, samples, sharded_from_ms] : all) {
+        const auto row =
+            static_cast<size_t>(std::ranges::lower_bound(samples.times_ms, time_ms) - samples.times_ms.begin());
+        if (time_ms < sharded_from_ms || row == samples.size() || samples.times_ms[row] != time_ms) continue;
+        // A counter's leading zero is backdated, and is written with the next sample.
+        const bool has_previous = row > 0 && samples.times_ms[row - 1] == previous_ms;
+        const bool is_counter = model::shard_merge_of(labels.view().metric_name()) == model::ShardMerge::sum;
+        if (is_counter && !has_previous && samples.values[row] == 0) continue;
         batch.add_series(labels.bytes());
-        for (size_t row = 0; row < samples.size(); ++row)
-            if (samples.times_ms[row] > after_ms || samples.values[row] == 0)  // a counter's leading zero is backdated
-                batch.add_sample(samples.times_ms[row], samples.values[row]);
+        if (is_counter && has_previous && samples.values[row - 1] == 0) batch.add_sample(previous_ms, 0);
+        batch.add_sample(time_ms, samples.values[row]);
     }
-    if (TRY(writer.write_as_leader(batch, DERIVED_RECEIVER)).rejected_samples == 0) return {};
-    return make_error(Code::exhausted, "the leader's metric store rejects samples; check its series limits");
+    if (batch.series.empty()) return uint64_t{0};
+    return uint64_t{TRY(writer.write_as_leader(batch, DERIVED_RECEIVER)).rejected_samples};
 }
 
 }  // namespace
@@ -53,30 +64,31 @@ Status SpanMetricFeed::advance(const Metric& metric, int64_t wanted_since_ms, in
     const int64_t oldest_ms = now_ms - FEED_CATCH_UP_MS_MAX;
     const bool is_recovering = written_ms < oldest_ms || written_ms > now_ms;
     if (!is_recovering && now_ms < written_ms + SPAN_METRIC_INTERVAL_MS + FEED_DELAY_MS) return {};
-    model::Matchers matchers;
-    matchers.push_back(TRY(Matcher::make(Matcher::Op::equal, std::string(model::METRIC_NAME), metric.name)));
-    matchers.push_back(
-        TRY(Matcher::make(Matcher::Op::equal, std::string(model::SHARD_LABEL), std::string(model::ALL_SHARDS))));
+    const Matcher name = TRY(Matcher::make(Matcher::Op::equal, std::string(model::METRIC_NAME), metric.name));
+    const model::Matchers matchers = with_all_shards({name});
     query::Context context(metric.tenant, parts_.limits, parts_.clock);
     context.accept_ingestion_gap();
     parts_.local_metrics.catch_up();
     if (is_recovering) {
         const int64_t from_ms = std::clamp(wanted_since_ms, oldest_ms, now_ms);
-        // The previous leader may have written only some series of its last range.
+        // The previous leader may have written only some series of its last interval.
         written_ms = TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {from_ms, now_ms + 1}));
-        written_ms = std::max(from_ms, written_ms - FEED_RANGE_MS_MAX);
+        written_ms = std::max(from_ms, written_ms - SPAN_METRIC_INTERVAL_MS);
         written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
     }
     const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
     const MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {written_ms, to_ms + 1}));
-    if (merged.complete_ms <= written_ms) return {};
-    for (std::span rest(merged.series); !rest.empty();) {
-        const size_t count = std::min(rest.size(), FEED_BATCH_SERIES);
-        TRY(write_merged(parts_.writer, metric.tenant, rest.first(count), written_ms));
-        rest = rest.subspan(count);
+    uint64_t rejected = 0;
+    for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS) {
+        for (std::span rest(merged.series); !rest.empty();) {
+            const size_t count = std::min(rest.size(), FEED_BATCH_SERIES);
+            rejected += TRY(
+                write_merged(parts_.writer, metric.tenant, rest.first(count), written_ms + SPAN_METRIC_INTERVAL_MS));
+            rest = rest.subspan(count);
+        }
     }
-    written_ms = merged.complete_ms;
-    return {};
+    if (rejected == 0) return {};
+    return make_error(Code::exhausted, "the leader has rejected {} merged samples; check its series limits", rejected);
 }
 
 void SpanMetricFeed::tick(bool is_leader) {
@@ -88,16 +100,18 @@ void SpanMetricFeed::tick(bool is_leader) {
         Progress progress = progress_[metric];
         if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
         lock.unlock();
+        const int64_t from_ms = progress.written_ms;
         Status advanced;
         for (int64_t before_ms = -FEED_RANGE_MS_MAX;
              advanced.ok() && progress.written_ms - before_ms >= FEED_RANGE_MS_MAX;) {
             before_ms = progress.written_ms;
             advanced = advance(metric, since_ms, progress.written_ms);
         }
-        progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
+        if (!advanced.ok() || progress.written_ms != from_ms)
+            progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
         if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
-            log_warn("shard", "cannot merge a span metric; its threshold alarms keep their state",
+            log_warn("shard", "cannot merge a span metric for threshold alarms",
                      {{"tenant", metric.tenant},
                       {"metric", metric.name},
                       {"error", advanced.error().message},
@@ -109,9 +123,7 @@ void SpanMetricFeed::tick(bool is_leader) {
 }
 
 bool SpanMetricFeed::is_behind(std::string_view tenant, std::string_view metric) const {
-    if (!model::is_span_metric(metric)) return false;
     const Metric key{std::string(tenant), std::string(metric)};
-    if (!parts_.thresholds.merged()->contains(key)) return false;
     const std::lock_guard lock(mutex_);
     const auto found = progress_.find(key);
     // The last sample of a period is one interval before its end.

@@ -33,8 +33,9 @@ void ThresholdMetrics::refresh() {
         std::shared_ptr<Names>& names = by_tenant_[document->tenant];
         if (!names) names = std::make_shared<Names>();
         for (const alarm::SubExpression& comparison : expression->subs) {
-            names->insert(comparison.metric);
-            if (!alarm::ShardInput::of(comparison, definition->match_by).merged) continue;
+            const bool is_merged = alarm::merges_shards(comparison, definition->match_by);
+            (*names)[comparison.metric] |= !is_merged;
+            if (!is_merged) continue;
             int64_t& since_ms = merged_->try_emplace({document->tenant, comparison.metric}, INT64_MAX).first->second;
             since_ms = std::min(since_ms, definition->updated_ms);
         }

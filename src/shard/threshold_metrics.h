@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 
 namespace belfry::shard {
@@ -15,7 +14,8 @@ namespace belfry::shard {
 /// thread.
 class ThresholdMetrics {
   public:
-    using Names = std::set<std::string, std::less<>>;
+    /// With whether a definition needs the series of each shard.
+    using Names = std::map<std::string, bool, std::less<>>;
     /// `catalog` outlives this.
     ThresholdMetrics(const catalog::Catalog& catalog, const alarm::ExpressionLimits& limits)
         : catalog_(catalog), limits_(limits) {}

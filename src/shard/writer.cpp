@@ -6,7 +6,9 @@
 #include "codec/log_deletion_record.h"
 #include "codec/log_lines_record.h"
 #include "codec/span_record.h"
+#include "model/shard_label.h"
 #include "shard/deletion_fence.h"
+#include "shard/metric_source.h"
 #include "shard/split.h"
 #include "shard/stored_samples.h"
 #include "shard/wire_types.h"
@@ -78,7 +80,7 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
     const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
     const auto names = parts_.thresholds.of(batch.tenant);
     HasThreshold has_threshold;
-    // After a migration, the local span metrics repeat their last values for ten minutes. The merged series replace them.
+    // After a migration, the local span metrics repeat their last values for ten minutes. The merged series include them.
     if (!names->empty() && receiver != "trend")
         has_threshold = [&](std::string_view metric) { return names->contains(metric); };
     SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count, has_threshold));
@@ -89,14 +91,18 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
 
 Result<std::string> ShardWriter::select_derived(const ingest::WireBatch& batch) {
     const auto names = parts_.thresholds.of(batch.tenant);
-    const auto has_threshold = [&](std::string_view metric) { return names->contains(metric); };
-    const auto is_wanted = [&](const ingest::WireBatch::Series& series) {
-        return has_threshold(model::LabelsView(series.wire).metric_name());  // labeling has made them canonical
-    };
-    if (std::ranges::none_of(batch.series, is_wanted)) return std::string();
-    const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
-    const SplitSamples split = TRY(split_samples(batch, valid, "", 1, has_threshold));
-    return cluster::encode_samples(split.replicated, DERIVED_RECEIVER);
+    ingest::WireBatch out{.decoder = batch.decoder, .tenant = batch.tenant};
+    for (size_t series = 0; series < batch.series.size(); ++series) {
+        const model::LabelsView labels(batch.series[series].wire);  // labeling has made them canonical
+        const auto found = names->find(labels.metric_name());
+        if (found == names->end() || (!found->second && model::is_partial_series(labels))) continue;
+        out.add_series(labels.bytes());
+        for (size_t row = batch.samples_begin(series); row < batch.series[series].samples_end; ++row)
+            if (!std::ranges::binary_search(batch.histogram_rows, row))
+                out.add_sample(batch.samples[row].time_ms, batch.samples[row].value);
+    }
+    if (out.samples.empty()) return std::string();
+    return cluster::encode_samples(out, DERIVED_RECEIVER);
 }
 
 Status ShardWriter::send_derived(std::string_view encoded) {
@@ -116,6 +122,8 @@ Result<ingest::WriteOutcome> ShardWriter::write_as_leader(const ingest::WireBatc
 }
 
 Result<uint64_t> ShardWriter::erase(const model::MetricDeletion& deletion) {
+    if (selects_all_shards(deletion.matchers))
+        return make_error(Code::invalid, "belfry_shard=\"all\" is only for queries; omit it to delete from all shards");
     const DeletionMark mark{hash64(to_wire(deletion.tenant, deletion.matchers)), deletion.range.from_ms,
                             deletion.range.to_ms};
     Pieces pieces = TRY(fenced_deletions(parts_, mark, RecordKind::sample_deletion, to_wire(deletion)));

@@ -119,6 +119,7 @@ void TrendRunner::settle_when_wanted() {
     lock.unlock();
     if (parts_.watermark_ms != nullptr && *parts_.watermark_ms > time_ms_)
         engine_.advance(time_ms_ = *parts_.watermark_ms);
+    if (!abandoned_) written_ms_ = engine_.written_ms();
     save_when_due(0, true);
     lock.lock();
     settles_done_ = wanted;

@@ -1,14 +1,16 @@
 """Threshold alarms on span metrics, which have a series for each shard."""
 import time
+import urllib.parse
 
 from alarms_test import call
-from cluster_test import wait
+from cluster_test import QUIET, wait
 from harness import Server, check
 from shards_rig import get, make_span, own_backends, send_spans, wait_for_balance, wait_for_shards
 from trace_queries_test import resource
 
 API = "/api/v1/belfry"
 CALLS = "traces_spanmetrics_calls_total"
+MERGED = CALLS + '{belfry_shard="all"}'
 TOTAL = {"name": "total", "expression": f"last({CALLS}) >= 60"}
 
 
@@ -48,7 +50,7 @@ def check_alarms_get_merged_span_metrics(backends):
         check(alarm["state"] == "ALARM" and all(entry["old"] != "ALARM" for entry in history), history)
         check(alarm_named(node, "repeated")["state"] != "ALARM", "one sample per interval")
         check(len(alarm["metrics"]) == 1 and "belfry_shard" not in alarm["metrics"][0]["dimensions"], alarm)
-        for query in (alarm["chart"]["query"], f"sum({CALLS})", f'max({CALLS}{{belfry_shard="all"}})'):
+        for query in (alarm["chart"]["query"], f"sum({CALLS})", f"max({MERGED})"):
             check(values_of(node, query) == [100], (query, values_of(node, query)))
         preview = call(node, "POST", f"{API}/alarm-definitions/check", TOTAL)
         check((preview["matching_series"], preview["preview"][0]["value"]) == (1, 100), preview)
@@ -56,11 +58,33 @@ def check_alarms_get_merged_span_metrics(backends):
         backtest = call(node, "POST", f"{API}/alarm-definitions/backtest", {**TOTAL, **times, "also": [101]})
         check([run["rings"] for run in backtest["runs"]] == [1, 0], backtest)
         check("all" not in get(node, "/api/v1/label/belfry_shard/values")[1]["data"], "the copies are not listed")
+        since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(start_ms / 1000))
+        (series,) = call(node, "GET", f"/monasca/v2.0/metrics/measurements?name={CALLS}&start_time={since}")["elements"]
+        check(series["measurements"][-1][1] == 100, series)
+        deletion = urllib.parse.urlencode({"match[]": MERGED})
+        call(node, "POST", f"/api/v1/admin/tsdb/delete_series?{deletion}", None, 400)
 
 
 def test_alarms_get_merged_span_metrics_across_a_failover():
     with own_backends() as backends:
         check_alarms_get_merged_span_metrics(backends)
+
+
+def test_a_counter_continues_across_a_migration_and_is_whole_right_after_a_crash():
+    with own_backends() as backends, Server(env=dict(QUIET)) as server:
+        call(server, "POST", f"{API}/alarm-definitions", TOTAL, 201)
+        send_calls(server, range(1, 61))
+        wait("the alarm", lambda: alarm_named(server, "total").get("state") == "ALARM", 60)
+        server.stop()
+        server.env.update(backends.env(checkpoint_interval="1h"))
+        wait_for_shards(server.start())
+        send_calls(server, range(61, 101))
+        wait("the total", lambda: alarm_named(server, "total")["value"] == 100, 90)
+        server.kill()
+        server.start()
+        wait("a response", lambda: isinstance(values_of(server, MERGED), list), 60)
+        for query in (f"sum({CALLS})", MERGED):
+            check(values_of(server, query) == [100], query)
 
 
 def test_a_merge_past_a_query_limit_is_reported():

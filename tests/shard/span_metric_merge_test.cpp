@@ -80,5 +80,24 @@ TEST_CASE("a sample that a shard failed to write does not count its spans again"
     CHECK(merge_span_metric(model::ShardMerge::sum, parts, {}).values == std::vector<double>{101, 102, 104});
 }
 
+TEST_CASE("an earlier result changes no increment of a merged counter") {
+    const std::vector<model::SampleColumns> parts{{{0, 10'000, 20'000}, {1, 2, 3}}, {{0}, {100}}};
+    const auto merged = [&](double known) {
+        return merge_span_metric(model::ShardMerge::sum, parts, {{20'000}, {known}}).values;
+    };
+    CHECK(merged(3) == std::vector<double>{101, 102, 103});
+    CHECK(merged(203) == std::vector<double>{201, 202, 203});
+}
+
+TEST_CASE("expanded records keep a counter's increase and a gauge's count, sum and extremes") {
+    const model::SampleRecords records{
+        {.count = 4, .sum = 16, .min = 0, .max = 8, .first = 6, .last = 4, .first_ms = 0, .last_ms = 30'000, .lost = 8},
+        {.count = 1, .sum = 5, .min = 5, .max = 5, .first = 5, .last = 5, .first_ms = 40'000, .last_ms = 40'000}};
+    const model::SampleColumns counter = expand_records(model::ShardMerge::sum, records);
+    CHECK(counter.times_ms == std::vector<int64_t>{0, 10'000, 20'000, 30'000, 40'000});
+    CHECK(counter.values == std::vector<double>{6, 8, 10, 12, 13});
+    CHECK(expand_records(model::ShardMerge::max, records).values == std::vector<double>{8, 0, 4, 4, 5});
+}
+
 }  // namespace
 }  // namespace belfry::shard

@@ -1,5 +1,6 @@
 #include "alarm/threshold/engine.h"
 
+#include "alarm/threshold/shard_input.h"
 #include "alarm/threshold/stats.h"
 #include "base/json.h"
 
@@ -158,7 +159,14 @@ void ThresholdEngine::judge_due(int64_t due_s, const std::vector<uint32_t>& due)
         if (parts_.has_shards && w.alarm != NONE && w.plan->last) mark(w.alarm);
         if (w.alarm == NONE || w.plan->last) continue;
         // an entry of a window that was flushed or whose place has another alarm now
-        if (seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1 != due_s) continue;
+        const int64_t overdue_s = due_s - (seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1);
+        if (overdue_s < 0 || (overdue_s > 0 && !is_merged(w))) continue;
+        // It can wait while its slots have room for new samples.
+        const int64_t full_at_s = w.view_end_s + (w.plan->slots - w.plan->times) * w.plan->sub.period_s;
+        if (seconds(now_ms_) < full_at_s && lacks_merged_samples(w)) {
+            wheel_[seconds(now_ms_) + 1].push_back(place);
+            continue;
+        }
         ++judged;
         const bool count_gaps =
             watching_since_s_ == INT64_MIN || w.view_end_s - w.plan->sub.period_s >= watching_since_s_;
@@ -267,8 +275,17 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
 bool ThresholdEngine::is_uncertain(const Window& w) const {
     const bool is_final =
         w.state == AlarmState::alarm ? w.plan->alarms_at_once : w.state == AlarmState::ok && w.plan->ok_at_once;
-    return parts_.is_incomplete && !is_final &&
-           parts_.is_incomplete(definitions_[alarms_[w.alarm].definition]->facts.tenant, w.plan->sub.metric);
+    if (is_final) return false;
+    return (parts_.is_incomplete && parts_.is_incomplete(w.plan->sub.metric, is_merged(w))) || lacks_merged_samples(w);
+}
+
+bool ThresholdEngine::is_merged(const Window& w) const {
+    return parts_.has_shards && merges_shards(w.plan->sub, definitions_[alarms_[w.alarm].definition]->facts.match_by);
+}
+
+bool ThresholdEngine::lacks_merged_samples(const Window& w) const {
+    return parts_.is_merge_behind && !w.plan->last && is_merged(w) &&
+           parts_.is_merge_behind(definitions_[alarms_[w.alarm].definition]->facts.tenant, w.plan->sub.metric);
 }
 
 void ThresholdEngine::combine(uint32_t alarm) {

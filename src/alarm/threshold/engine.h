@@ -29,12 +29,15 @@ class ThresholdEngine {
     using LabelsOf =
         std::function<void(std::span<const model::HeadId>, const std::function<void(size_t, std::string_view)>&)>;
     /// Whether samples of a metric are known to be missing for now. Its alarms then change only if more samples could not undo it.
-    using IsIncomplete = std::function<bool(std::string_view tenant, std::string_view metric)>;
+    using IsIncomplete = std::function<bool(std::string_view metric, bool is_merged)>;
+    /// Whether merged samples of a period that is due have yet to arrive. Its evaluation then waits.
+    using IsMergeBehind = std::function<bool(std::string_view tenant, std::string_view metric)>;
     struct Parts {
         ThresholdConfig config;
         std::function<std::string()> make_id;  // for alarms and events
         IsIncomplete is_incomplete = nullptr;
-        bool has_shards = false;  // see `ShardInput`
+        bool has_shards = false;  // see shard_input.h
+        IsMergeBehind is_merge_behind = nullptr;
     };
     explicit ThresholdEngine(Parts parts);
     ~ThresholdEngine();
@@ -126,7 +129,6 @@ class ThresholdEngine {
                                          const catalog::AlarmDefinition& facts,
                                          const AlarmExpression& expression);
     void remove_definition(uint32_t index, bool tell);
-    void match_again(uint32_t index);
     void activate(Definition& definition, uint32_t index);
     void activate_due(bool all = false);
     void forget_names(const Definition& definition);
@@ -143,7 +145,6 @@ class ThresholdEngine {
     [[nodiscard]] uint32_t take_member();
     void free_member(uint32_t member);
     [[nodiscard]] uint32_t make_alarm(uint32_t definition, uint32_t group, std::string id);
-    void detach_series(uint32_t alarm);
     void remove_alarm(uint32_t alarm);
 
     // engine.cpp
@@ -153,6 +154,8 @@ class ThresholdEngine {
     void combine(uint32_t alarm);
     [[nodiscard]] std::optional<model::AlarmState> combined(const AlarmRow& row) const;
     [[nodiscard]] bool is_uncertain(const Window& w) const;
+    [[nodiscard]] bool is_merged(const Window& w) const;
+    [[nodiscard]] bool lacks_merged_samples(const Window& w) const;
     void schedule(uint32_t window);
     void judge_due(int64_t due_s, const std::vector<uint32_t>& due);
     void announce_again(const AlarmRow& row);

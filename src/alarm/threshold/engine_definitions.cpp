@@ -1,7 +1,6 @@
 #include "alarm/threshold/check.h"
 #include "alarm/threshold/engine.h"
 #include "alarm/threshold/parser.h"
-#include "alarm/threshold/shard_input.h"
 #include "alarm/threshold/stats.h"
 #include "base/hash.h"
 #include "base/log.h"
@@ -111,14 +110,6 @@ void ThresholdEngine::forget_names(const Definition& definition) {
     });
 }
 
-void ThresholdEngine::match_again(uint32_t index) {
-    for (const uint32_t alarm : definitions_[index]->alarms)
-        detach_series(alarm);
-    for (uint32_t i = 0; i < members_.size(); ++i)
-        if (members_[i].definition == index) free_member(i);
-    forget_names(*definitions_[index]);
-}
-
 bool ThresholdEngine::change_definition(uint32_t index,
                                         const catalog::AlarmDefinition& facts,
                                         const AlarmExpression& expression) {
@@ -138,9 +129,6 @@ bool ThresholdEngine::change_definition(uint32_t index,
     if (other_expression) {
         for (uint32_t i = 0; i < expression.subs.size(); ++i) {
             const uint32_t place = places[i];
-            if (parts_.has_shards && ShardInput::of(definition.plans[place]->sub, facts.match_by) !=
-                                         ShardInput::of(expression.subs[i], facts.match_by))
-                match_again(index);
             const bool keep = definition.plans[place]->sub.same_window(expression.subs[i]);
             for (const uint32_t alarm : definition.alarms) {
                 const uint32_t window = alarms_[alarm].first_window + place;

@@ -15,10 +15,14 @@ bool has_all(model::LabelsView labels, const model::Dimensions& wanted) {
                        [&](const auto& d) { return d.first != model::METRIC_NAME && labels.get(d.first) == d.second; });
 }
 
+const model::Dimensions::value_type MERGED_DIMENSION(model::SHARD_LABEL, model::ALL_SHARDS);
+
 bool matches_with_shards(model::LabelsView labels, const SubExpression& sub, const std::vector<std::string>& match_by) {
     model::Dimensions wanted = sub.dimensions;
-    std::erase(wanted, model::Dimensions::value_type(model::SHARD_LABEL, model::ALL_SHARDS));
-    return has_all(labels, wanted) && ShardInput::of(sub, match_by).accepts(labels);
+    std::erase(wanted, MERGED_DIMENSION);
+    if (!has_all(labels, wanted)) return false;
+    return merges_shards(sub, match_by) ? !model::is_partial_series(labels)
+                                        : labels.get(model::SHARD_LABEL) != model::ALL_SHARDS;
 }
 
 model::AlarmMetric metric_of(model::LabelsView labels) {
@@ -195,8 +199,7 @@ void ThresholdEngine::attach(
         heads_.add_target(head, row.first_window + sub);
     if (head.count != before) row.heads.push_back(id);
     model::AlarmMetric metric = metric_of(labels);
-    if (parts_.has_shards)
-        std::erase_if(metric.dimensions, [](const auto& d) { return d.first == model::SHARD_LABEL; });
+    if (parts_.has_shards) std::erase(metric.dimensions, MERGED_DIMENSION);
     const auto place = std::lower_bound(row.metrics.begin(), row.metrics.end(), metric);
     if (place != row.metrics.end() && *place == metric) return;
     if (row.metrics.size() >= parts_.config.metrics_listed_max) {
@@ -249,9 +252,10 @@ void ThresholdEngine::free_member(uint32_t member) {
     free_members_.push_back(member);
 }
 
-void ThresholdEngine::detach_series(uint32_t alarm) {
+void ThresholdEngine::remove_alarm(uint32_t alarm) {
     AlarmRow& row = alarms_[alarm];
-    const auto count = static_cast<uint32_t>(definitions_[row.definition]->plans.size());
+    Definition& definition = *definitions_[row.definition];
+    const auto count = static_cast<uint32_t>(definition.plans.size());
     // Its metrics are looked at again when they come: they may make it anew.
     for (const model::HeadId id : row.heads) {
         HeadTable::Head& head = heads_.find(id);
@@ -259,14 +263,7 @@ void ThresholdEngine::detach_series(uint32_t alarm) {
             heads_.remove_target(head, row.first_window + i);
         head.known = false;
     }
-    row.heads.clear();
-}
-
-void ThresholdEngine::remove_alarm(uint32_t alarm) {
-    detach_series(alarm);
-    AlarmRow& row = alarms_[alarm];
-    Definition& definition = *definitions_[row.definition];
-    windows_.remove(row.first_window, static_cast<uint32_t>(definition.plans.size()));
+    windows_.remove(row.first_window, count);
     definition.groups->at(row.group).alarm = NONE;
     definition.alarms[row.place] = definition.alarms.back();
     alarms_[definition.alarms[row.place]].place = row.place;

@@ -32,7 +32,8 @@ std::unique_ptr<ThresholdEngine> ThresholdRunner::make_engine() const {
     return std::make_unique<ThresholdEngine>(ThresholdEngine::Parts{.config = parts_.config,
                                                                     .make_id = catalog::random_uuid,
                                                                     .is_incomplete = parts_.is_incomplete,
-                                                                    .has_shards = parts_.has_shards});
+                                                                    .has_shards = parts_.has_shards,
+                                                                    .is_merge_behind = parts_.is_merge_behind});
 }
 
 ThresholdRunner::~ThresholdRunner() {

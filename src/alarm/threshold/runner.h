@@ -43,6 +43,7 @@ class ThresholdRunner {
         bool alone = true;
         ThresholdEngine::IsIncomplete is_incomplete = nullptr;
         bool has_shards = false;
+        ThresholdEngine::IsMergeBehind is_merge_behind = nullptr;
     };
 
     /// Reads the windows' file and takes its place in the queue; decides nothing yet. Before `Queue::start_retention`.

@@ -88,7 +88,7 @@ Result<std::vector<RuleSample>> TransformEngine::compute(const std::string& tena
         model::Matchers matchers;
         matchers.push_back(
             TRY(model::Matcher::make(model::Matcher::Op::equal, std::string(model::METRIC_NAME), input.event_type)));
-        const auto set = TRY(parts_.source.select(context, matchers, hour));
+        const auto set = TRY(parts_.source.select_merged(context, matchers, hour, spec.group_by));
         for (size_t i = 0; i < set->series().size(); ++i) {
             TransformInput one;
             one.spec = &input;

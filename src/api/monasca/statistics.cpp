@@ -97,7 +97,7 @@ MonascaApi::Answer MonascaApi::statistics(const http::Request& request) const {
     if (question.range.from_ms >= question.range.to_ms)
         return http::titled_error(400, "start_time must be before end_time");
     query::Context context = query_context(request, parts_.limits, parts_.clock, *tenant);
-    const auto set = TRY(parts_.metrics.select(context, question.matchers, question.range));
+    const auto set = TRY(parts_.metrics.select_merged(context, question.matchers, question.range, question.group_by));
     const std::vector<MetricGroup> groups = TRY(groups_of(question, *set, context));
 
     JsonWriter elements;

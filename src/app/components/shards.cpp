@@ -49,9 +49,10 @@ Status ShardComponent::open() {
          .leader = [this] { return node_context(shared_).wal().leadership().leader; },
          .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); }}));
     shared_.sharded_metrics = &node_->metrics();
-    shared_.is_metric_incomplete = [this](std::string_view tenant, std::string_view metric) {
-        return node_->is_incomplete(tenant, metric) || shared_.data_gaps->affects_metric(metric);
+    shared_.is_metric_incomplete = [this](std::string_view metric, bool is_merged) {
+        return (!is_merged && node_->is_incomplete(metric)) || shared_.data_gaps->affects_metric(metric);
     };
+    shared_.is_merge_behind = std::bind_front(&shard::SpanMetricFeed::is_behind, &node_->span_metric_feed());
     shared_.data_gaps = std::make_shared<alarm::DataGaps>(shared_.clock, [this] { return node_->is_data_missing(); });
     shared_.shard_health = [this] {
         return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value())};

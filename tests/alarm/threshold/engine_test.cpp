@@ -48,8 +48,7 @@ TEST_CASE("the first sample of an alarm counts if it arrives just after its minu
 
 TEST_CASE("an incomplete metric changes an alarm only if more samples could not undo it") {
     bool is_incomplete = true;
-    EngineDriver driver({},
-                        [&](std::string_view, std::string_view metric) { return is_incomplete && metric == "errors"; });
+    EngineDriver driver({}, [&](std::string_view metric, bool) { return is_incomplete && metric == "errors"; });
     driver.define(EngineDriver::definition("count(errors, deterministic) > 1"));
     driver.sample(1, "errors", 1);
     driver.sample(2, "errors", 1);
@@ -62,7 +61,7 @@ TEST_CASE("an incomplete metric changes an alarm only if more samples could not 
 
 TEST_CASE("complete metrics decide an alarm if its incomplete ones cannot") {
     const auto states = [](const std::string& expression) {
-        EngineDriver driver({}, [](std::string_view, std::string_view metric) { return metric == "errors"; });
+        EngineDriver driver({}, [](std::string_view metric, bool) { return metric == "errors"; });
         driver.define(EngineDriver::definition(expression));
         driver.sample(1, "errors", 1);
         driver.sample(2, "temp", 100);

@@ -26,23 +26,27 @@ TEST_CASE("a comparison gets the merged span metric unless it names a shard") {
     CHECK(value(false, "", {}) == 9);
 }
 
-TEST_CASE("one shard can fire a maximum, and a changed function selects its series again") {
-    EngineDriver driver(
-        {}, [](std::string_view, std::string_view) { return true; }, true);
-    driver.define(EngineDriver::definition("max(traces_spanmetrics_latency_max) > 2"));
-    driver.sample(1, "traces_spanmetrics_latency_max", 3, {{"belfry_shard", "0"}});
-    CHECK(driver.states() == "U A@1");
-    CHECK(value_after_shard_samples(driver, 2) == 4);
-    driver.define(EngineDriver::definition("avg(traces_spanmetrics_latency_max) > 2"));
-    CHECK(value_after_shard_samples(driver, 3) == 4);
-    CHECK(driver.count(model::AlarmEvent::Kind::created) == 1);
-    CHECK(driver.count(model::AlarmEvent::Kind::joined) == 0);
+TEST_CASE("a period waits for its merged samples, and after a longer outage the alarm keeps its state") {
+    const auto states = [](int64_t outage_end_s) {
+        EngineDriver driver({}, nullptr, true);
+        driver.define(EngineDriver::definition("avg(traces_spanmetrics_latency_max) > 2"));
+        for (int64_t time_s = 0; time_s < 700; time_s += 10) {
+            driver.until(std::min<int64_t>(time_s, 100));
+            driver.is_merge_behind = time_s >= 100 && time_s <= outage_end_s;
+            driver.sample(driver.is_merge_behind ? outage_end_s : time_s, "traces_spanmetrics_latency_max",
+                          time_s == 110 ? 60 : 1, {{"belfry_shard", "all"}}, time_s);
+        }
+        return driver.states();
+    };
+    CHECK(states(0) == "U O@91 A@151 O@211");
+    CHECK(states(180) == "U O@91 A@181 O@211");
+    CHECK(states(600) == "U O@91");
 }
 
 TEST_CASE("the last sample decides once its metric is complete again") {
     bool is_incomplete = true;
     EngineDriver driver(
-        {}, [&](std::string_view, std::string_view) { return is_incomplete; }, true);
+        {}, [&](std::string_view, bool) { return is_incomplete; }, true);
     driver.define(EngineDriver::definition("last(traces_spanmetrics_latency_max) > 2"));
     CHECK(value_after_shard_samples(driver, 1) == 4);
     driver.until(20);
