@@ -126,10 +126,18 @@ bool contains_secret_name(std::string_view bytes) {
 void redact_session_key(std::string& key) {
     constexpr size_t ID_BYTES_MIN = 20;
     const auto in_id = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
-    const auto id_bytes = static_cast<size_t>(std::find_if_not(key.rbegin(), key.rend(), in_id) - key.rbegin());
-    const std::string_view prefix = std::string_view(key).substr(0, key.size() - id_bytes);
-    if (id_bytes >= ID_BYTES_MIN && lower(prefix).find("sess") != std::string::npos)
-        key.replace(prefix.size(), id_bytes, REDACTED_VALUE);
+    size_t begin = key.size() > ID_BYTES_MIN ? lower(key).find("sess") : key.npos;
+    if (begin == key.npos) return;
+    const bool is_text = key.find_first_of(" \"") != key.npos;
+    while (begin < key.size() && std::isalpha(static_cast<unsigned char>(key[begin])) != 0)
+        ++begin;
+    while (++begin < key.size()) {
+        const std::string_view rest = std::string_view(key).substr(begin);
+        const auto id_bytes = static_cast<size_t>(std::ranges::find_if_not(rest, in_id) - rest.begin());
+        const bool is_id = id_bytes >= ID_BYTES_MIN && (!is_text || id_bytes == rest.size());
+        if (is_id) key.replace(begin, id_bytes, REDACTED_VALUE);
+        begin += is_id ? REDACTED_VALUE.size() : id_bytes;
+    }
 }
 
 Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender) {

@@ -52,6 +52,15 @@ inline constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
     return token.kind == SqlToken::Kind::symbol && symbols.find(token.text[0]) != std::string_view::npos;
 }
 
+/// In a table with a secret name, such as `authtoken_token`, this column holds the secret.
+[[nodiscard]] inline bool is_key_column(const SqlToken& token) {
+    return is_sql_keyword(token, "KEY") || token.text == "\"key\"" || token.text == "`key`";
+}
+
+[[nodiscard]] inline bool precedes_table(const SqlToken& token) {
+    return is_sql_keyword(token, "FROM") || is_sql_keyword(token, "JOIN") || is_sql_keyword(token, "UPDATE");
+}
+
 /// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
 [[nodiscard]] inline bool embeds_credential(std::string_view text) {
     for (size_t at = 0; at + 8 < text.size(); ++at) {
@@ -91,7 +100,9 @@ class SqlSecretFinder {
             rest_is_secret_ = true;
         after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
-        const bool secret_name = is_name(token) && is_secret_name(token.text);
+        const bool secret_name =
+            is_name(token) && (is_secret_name(token.text) || (has_secret_table_ && is_key_column(token)));
+        if (std::exchange(before_table_, precedes_table(token)) && secret_name) has_secret_table_ = true;
         after_secret_name_ = secret_name || extends_name || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
         follow_set_config(token, secret_name);
         follow_brackets(token, secret_name);
@@ -123,7 +134,7 @@ class SqlSecretFinder {
         }
         const bool is_qualifier = is_sql_keyword(token, "AS") || is_sql_keyword(token, "COLLATE");
         return (std::exchange(after_qualifier_, is_qualifier) && is_sql_identifier(token)) || is_qualifier ||
-               is_one_of(token, ")]");
+               is_one_of(token, ")]") || is_sql_keyword(token, "END");
     }
 
     /// `PASSWORD 'x'`, `token = lower($1)`
@@ -200,6 +211,8 @@ class SqlSecretFinder {
     int secret_name_depth_ = 0;     // of the innermost open brackets around the last secret name
     Expression expression_ = Expression::none;
     bool after_distinct_ = false;
+    bool before_table_ = false;
+    bool has_secret_table_ = false;
     bool sets_config_ = false;
     bool rest_is_secret_ = false;
     int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one

@@ -98,6 +98,22 @@ size_t find_unquoted_password(std::string_view sql, SqlDialect dialect) {
     return sql.npos;
 }
 
+/// An ORM's list of columns can fill the limit, although FROM and WHERE tell its queries apart.
+std::string shorten_select_list(std::string_view sql, SqlDialect dialect, size_t kept_bytes_min) {
+    std::string_view rest = sql;
+    size_t kept = 0;
+    int depth = 0;
+    for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != SqlToken::Kind::end && !token.is(';');) {
+        const size_t end = sql.size() - rest.size();
+        depth += is_one_of(token, "([") ? 1 : is_one_of(token, ")]") ? -1 : 0;
+        if (depth == 0 && token.is(',') && kept == 0 && end >= kept_bytes_min) kept = end;
+        if (depth != 0 || !is_sql_keyword(token, "FROM")) continue;
+        if (kept == 0) break;
+        return fmt::format("{} ... {}{}", sql.substr(0, kept), token.text, rest);
+    }
+    return std::string(sql);
+}
+
 SqlStatement redact_statement(
     std::string_view sql, bool truncated, SqlDialect dialect, const ParserOptions& options, bool all_values) {
     using Kind = SqlToken::Kind;
@@ -145,6 +161,8 @@ SqlStatement redact_statement(
     if (mentions_secret && dialect == SqlDialect::pgsql)
         statement.has_secrets = statement.has_secrets || selects_renamed_secret(sql);
     if (copied > 0) sql = redacted.append(sql.substr(copied));
+    if (sql.size() > row_text_limit(options) && statement.operation == "SELECT")
+        sql = redacted = shorten_select_list(sql, dialect, row_text_limit(options) / 4);
     statement.text = limit_text(sql, row_text_limit(options), truncated);
     return statement;
 }

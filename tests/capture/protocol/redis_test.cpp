@@ -172,6 +172,9 @@ TEST_CASE("redis: the ID in a session's key is redacted") {
     replay.client("ECHO sess:" + id + " cart:" + id + "\r\n");
     replay.server("*1\r\n+sess:" + id + "\r\n");
     CHECK(replay.rows.at(0) == R"(ECHO | ["sess:[token]","cart:)" + id + R"("] | ["sess:[token]"] (ECHO))");
+    replay.client("ECHO APP_SESSION_" + id + " session:{" + id + "}:data\r\n");
+    replay.server("+OK\r\n");
+    CHECK(replay.rows.at(1).starts_with(R"(ECHO | ["APP_SESSION_[token]","session:{[token]}:data"])"));
 }
 
 TEST_CASE("redis: a reply that nests too deeply ends the parser") {

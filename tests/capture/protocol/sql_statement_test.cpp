@@ -15,6 +15,8 @@ struct SqlExample {
 };
 
 constexpr SqlExample SQL_WITH_PASSWORDS[] = {
+    {SqlDialect::pgsql, R"(SELECT 1 FROM "authtoken_token" WHERE "authtoken_token"."key" = 'zzz')"},
+    {SqlDialect::mysql, R"(SELECT 1 FROM t WHERE CASE a WHEN b THEN c ELSE f(d, '$.\"api_key\"') END = 'zzz')"},
     {SqlDialect::pgsql, "ALTER ROLE ann WITH ENCRYPTED PASSWORD 'a''zzz' VALID UNTIL 'infinity'"},
     {SqlDialect::pgsql, R"(alter role ann password /* x */ E'a\'zzz')"},
     {SqlDialect::pgsql, "ALTER ROLE ann PASSWORD $q$a'$$zzz$q$"},
@@ -244,6 +246,24 @@ TEST_CASE("sql: a statement within other text is redacted too") {
           "Set your password where you can't be seen",
           "query=[INSERT INTO t (a, password, b) VALUES (1, $1, $2)] params=[[token], O'B]"})
         CHECK(redactor.redact(text) == text);
+}
+
+TEST_CASE("sql: the key of a table of tokens is a secret result") {
+    const auto has_secrets = [](std::string_view sql) {
+        return read_sql_statement(sql, false, SqlDialect::pgsql, {}).has_secrets;
+    };
+    CHECK(has_secrets(R"(SELECT t."key" FROM authtoken_token t)"));
+    CHECK(has_secrets("SELECT * FROM authtoken_token"));
+    CHECK_FALSE(has_secrets("SELECT count(*) FROM authtoken_token"));
+    CHECK_FALSE(has_secrets("SELECT key FROM settings WHERE key = 'a'"));
+}
+
+TEST_CASE("sql: a long list of columns leaves room for the rest of the query") {
+    std::string sql = "SELECT extract(day FROM a)";
+    for (int i = 0; i < 200; ++i)
+        sql += ", f(b, c)";
+    CHECK(read_sql_statement(sql + " FROM t WHERE pwd = 'zzz'", false, SqlDialect::pgsql, {})
+              .text.ends_with("f(b, c), ... FROM t WHERE pwd = '[token]'"));
 }
 
 }  // namespace
