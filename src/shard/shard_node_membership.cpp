@@ -86,7 +86,11 @@ void ShardNode::tick_topic() {
     if (group) return suspend_while_partitioned(*group, is_usable);
     const auto members = topic_->group_members(instance_prefix());
     Status may_join = members.ok() ? Status() : members.error();
-    if (may_join.ok()) may_join = check_bucket().context("shards.bucket");
+    if (may_join.ok()) {
+        may_join = check_bucket();
+        if (!may_join.ok() && !may_join.error().message.starts_with("shards.brokers"))
+            may_join = std::move(may_join).context("shards.bucket");
+    }
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
     if (may_join.ok()) topic_->set_verified();
     if (may_join.ok() && cut_off_since_ms_)

@@ -273,8 +273,8 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
 }
 
 bool ThresholdEngine::is_uncertain(const Window& w) const {
-    const bool is_final =
-        w.state == AlarmState::alarm ? w.plan->alarms_at_once : w.state == AlarmState::ok && w.plan->ok_at_once;
+    const bool is_final = w.state == AlarmState::alarm ? w.plan->alarms_at_once || w.plan->last
+                                                       : w.state == AlarmState::ok && w.plan->ok_at_once;
     if (is_final) return false;
     return (parts_.is_incomplete && parts_.is_incomplete(w.plan->sub.metric, is_merged(w))) || lacks_merged_samples(w);
 }
@@ -283,9 +283,14 @@ bool ThresholdEngine::is_merged(const Window& w) const {
     return parts_.has_shards && merges_shards(w.plan->sub, definitions_[alarms_[w.alarm].definition]->facts.match_by);
 }
 
+// An alarm's merged comparisons wait for each other, so that the same periods are combined.
 bool ThresholdEngine::lacks_merged_samples(const Window& w) const {
-    return parts_.is_merge_behind && !w.plan->last && is_merged(w) &&
-           parts_.is_merge_behind(definitions_[alarms_[w.alarm].definition]->facts.tenant, w.plan->sub.metric);
+    if (!parts_.is_merge_behind || w.plan->last || !is_merged(w)) return false;
+    const Definition& definition = *definitions_[alarms_[w.alarm].definition];
+    return std::ranges::any_of(definition.expression.subs, [&](const SubExpression& sub) {
+        return merges_shards(sub, definition.facts.match_by) &&
+               parts_.is_merge_behind(definition.facts.tenant, sub.metric);
+    });
 }
 
 void ThresholdEngine::combine(uint32_t alarm) {

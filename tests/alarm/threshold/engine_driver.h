@@ -25,7 +25,10 @@ struct EngineDriver {
                   .make_id = [this] { return fmt::format("id-{:03}", ++ids); },
                   .is_incomplete = std::move(is_incomplete),
                   .has_shards = has_shards,
-                  .is_merge_behind = [this](std::string_view, std::string_view) { return is_merge_behind; }}) {
+                  .is_merge_behind =
+                      [this](std::string_view, std::string_view metric) {
+                          return is_merge_behind && metric.ends_with("_max");
+                      }}) {
         engine.advance(BASE_MS);
     }
 
@@ -115,7 +118,7 @@ struct EngineDriver {
 
     int ids = 0;
     bool log_series = true;
-    bool is_merge_behind = false;
+    bool is_merge_behind = false;  // of the maximum
     int64_t now_s = 0;
     ThresholdEngine engine;
     catalog::Documents documents;

@@ -43,16 +43,31 @@ TEST_CASE("a period waits for its merged samples, and after a longer outage the 
     CHECK(states(600) == "U O@91");
 }
 
-TEST_CASE("the last sample decides once its metric is complete again") {
+TEST_CASE("the last sample of an incomplete metric fires at once, and resolves when it is complete") {
     bool is_incomplete = true;
     EngineDriver driver(
         {}, [&](std::string_view, bool) { return is_incomplete; }, true);
     driver.define(EngineDriver::definition("last(traces_spanmetrics_latency_max) > 2"));
     CHECK(value_after_shard_samples(driver, 1) == 4);
+    driver.sample(5, "traces_spanmetrics_latency_max", 1, {{"belfry_shard", "all"}});
     driver.until(20);
     is_incomplete = false;
     driver.until(30);
-    CHECK(driver.states() == "U A@21");
+    CHECK(driver.states() == "U A@1 O@21");
+}
+
+TEST_CASE("the comparisons of an alarm wait for its slowest merged metric") {
+    EngineDriver driver({}, nullptr, true);
+    driver.define(EngineDriver::definition(
+        "avg(traces_spanmetrics_latency_min) > 2 and avg(traces_spanmetrics_latency_max) > 2"));
+    driver.is_merge_behind = true;
+    for (const int64_t at_s : {1, 61})
+        for (const std::string name : {"min", "max"})
+            driver.sample(at_s, "traces_spanmetrics_latency_" + name, at_s == 1 ? 3 : 1, {{"belfry_shard", "all"}});
+    driver.until(160);
+    driver.is_merge_behind = false;
+    driver.until(170);
+    CHECK(driver.states() == "U A@161 O@161");
 }
 
 }  // namespace
