@@ -33,6 +33,17 @@ Result<int64_t> newest_merged_ms(const store::MetricStore& store,
     return out;
 }
 
+/// The engine combines comparisons after each batch, so all metrics of an operation or edge are in one.
+std::vector<std::vector<MergedSeries>> batches_of(std::vector<MergedSeries> all) {
+    std::vector<std::vector<MergedSeries>> out(1 + all.size() / FEED_BATCH_SERIES);
+    for (MergedSeries& series : all) {
+        const model::Labels row =
+            model::LabelsBuilder(series.labels).erase(model::METRIC_NAME).erase("le").erase("status_code").build();
+        out[hash64(row.bytes()) % out.size()].push_back(std::move(series));
+    }
+    return out;
+}
+
 /// Writes the samples of one interval, so that the engine sees each value. Returns how many were rejected.
 Result<uint64_t> write_merged(ShardWriter& writer,
                               std::string_view tenant,
@@ -58,35 +69,36 @@ Result<uint64_t> write_merged(ShardWriter& writer,
 
 }  // namespace
 
-Status SpanMetricFeed::advance(const Metric& metric, int64_t wanted_since_ms, int64_t& written_ms) const {
+Status SpanMetricFeed::advance(const std::string& tenant,
+                               const ThresholdMetrics::Merged& wanted,
+                               int64_t& written_ms) const {
     using model::Matcher;
     const int64_t now_ms = parts_.clock.now_ms();
     const int64_t oldest_ms = now_ms - FEED_CATCH_UP_MS_MAX;
     const bool is_recovering = written_ms < oldest_ms || written_ms > now_ms;
     if (!is_recovering && now_ms < written_ms + SPAN_METRIC_INTERVAL_MS + FEED_DELAY_MS) return {};
-    const Matcher name = TRY(Matcher::make(Matcher::Op::equal, std::string(model::METRIC_NAME), metric.name));
-    const model::Matchers matchers = with_all_shards({name});
-    query::Context context(metric.tenant, parts_.limits, parts_.clock);
+    std::string names;
+    for (const std::string& name : wanted.names)
+        names += fmt::format(R"({}\Q{}\E)", names.empty() ? "" : "|", name);
+    const Matcher any_name = TRY(Matcher::make(Matcher::Op::regex, std::string(model::METRIC_NAME), names));
+    const model::Matchers matchers = with_all_shards({any_name});
+    query::Context context(tenant, parts_.limits, parts_.clock);
     context.accept_ingestion_gap();
     parts_.local_metrics.catch_up();
     if (is_recovering) {
-        const int64_t from_ms = std::clamp(wanted_since_ms, oldest_ms, now_ms);
+        const int64_t from_ms = std::clamp(wanted.since_ms, oldest_ms, now_ms);
         // The previous leader may have written only some series of its last interval.
         written_ms = TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {from_ms, now_ms + 1}));
         written_ms = std::max(from_ms, written_ms - SPAN_METRIC_INTERVAL_MS);
         written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
     }
     const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
-    const MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {written_ms, to_ms + 1}));
+    MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {written_ms, to_ms + 1}));
     uint64_t rejected = 0;
-    for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS) {
-        for (std::span rest(merged.series); !rest.empty();) {
-            const size_t count = std::min(rest.size(), FEED_BATCH_SERIES);
-            rejected += TRY(
-                write_merged(parts_.writer, metric.tenant, rest.first(count), written_ms + SPAN_METRIC_INTERVAL_MS));
-            rest = rest.subspan(count);
-        }
-    }
+    const auto batches = batches_of(std::move(merged.series));
+    for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS)
+        for (const std::vector<MergedSeries>& batch : batches)
+            rejected += TRY(write_merged(parts_.writer, tenant, batch, written_ms + SPAN_METRIC_INTERVAL_MS));
     if (rejected == 0) return {};
     return make_error(Code::exhausted, "the leader has rejected {} merged samples; check its series limits", rejected);
 }
@@ -96,8 +108,8 @@ void SpanMetricFeed::tick(bool is_leader) {
     std::unique_lock lock(mutex_);
     std::erase_if(progress_, [&](const auto& entry) { return !is_leader || !wanted->contains(entry.first); });
     if (!is_leader) return;
-    for (const auto& [metric, since_ms] : *wanted) {
-        Progress progress = progress_[metric];
+    for (const auto& [tenant, metrics] : *wanted) {
+        Progress progress = progress_[tenant];
         if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
         lock.unlock();
         const int64_t from_ms = progress.written_ms;
@@ -105,27 +117,26 @@ void SpanMetricFeed::tick(bool is_leader) {
         for (int64_t before_ms = -FEED_RANGE_MS_MAX;
              advanced.ok() && progress.written_ms - before_ms >= FEED_RANGE_MS_MAX;) {
             before_ms = progress.written_ms;
-            advanced = advance(metric, since_ms, progress.written_ms);
+            advanced = advance(tenant, metrics, progress.written_ms);
         }
         if (!advanced.ok() || progress.written_ms != from_ms)
             progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
         if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
-            log_warn("shard", "cannot merge a span metric for threshold alarms",
-                     {{"tenant", metric.tenant},
-                      {"metric", metric.name},
+            log_warn("shard", "cannot merge span metrics for threshold alarms",
+                     {{"tenant", tenant},
+
                       {"error", advanced.error().message},
                       {"more", more}});
         lock.lock();
-        progress_[metric] = progress;
-        if (!advanced.ok() && !progress.is_failing) return;  // each metric would wait for the same shard
+        progress_[tenant] = progress;
+        if (!advanced.ok() && !progress.is_failing) return;  // each tenant would wait for the same shard
     }
 }
 
-bool SpanMetricFeed::is_behind(std::string_view tenant, std::string_view metric) const {
-    const Metric key{std::string(tenant), std::string(metric)};
+bool SpanMetricFeed::is_behind(std::string_view tenant) const {
     const std::lock_guard lock(mutex_);
-    const auto found = progress_.find(key);
+    const auto found = progress_.find(tenant);
     // The last sample of a period is one interval before its end.
     const int64_t period_end_ms = parts_.clock.now_ms() - parts_.alarm_delay_ms;
     return found == progress_.end() || found->second.written_ms <= period_end_ms - 2 * SPAN_METRIC_INTERVAL_MS;

@@ -24,23 +24,24 @@ class SpanMetricFeed {
     /// One thread.
     void tick(bool is_leader);
     /// Whether a period that is evaluated now could lack merged samples.
-    [[nodiscard]] bool is_behind(std::string_view tenant, std::string_view metric) const;
+    [[nodiscard]] bool is_behind(std::string_view tenant) const;
     /// For another reason than an unavailable shard, such as a limit.
     [[nodiscard]] bool is_failing() const;
 
   private:
-    using Metric = ThresholdMetrics::Metric;
     struct Progress {
         int64_t written_ms = 0;  // 0 until it has been recovered
         int64_t due_ms = 0;      // monotonic
         bool is_failing = false;
     };
 
-    [[nodiscard]] Status advance(const Metric& metric, int64_t wanted_since_ms, int64_t& written_ms) const;
+    [[nodiscard]] Status advance(const std::string& tenant,
+                                 const ThresholdMetrics::Merged& wanted,
+                                 int64_t& written_ms) const;
 
     const Parts parts_;
-    mutable std::mutex mutex_;  // guards progress_
-    std::map<Metric, Progress> progress_;
+    mutable std::mutex mutex_;                               // guards progress_
+    std::map<std::string, Progress, std::less<>> progress_;  // by tenant
 };
 
 }  // namespace belfry::shard

@@ -14,7 +14,7 @@ std::shared_ptr<const ThresholdMetrics::Names> ThresholdMetrics::of(std::string_
     return found == by_tenant_.end() ? none : found->second;
 }
 
-std::shared_ptr<const std::map<ThresholdMetrics::Metric, int64_t>> ThresholdMetrics::merged() {
+std::shared_ptr<const ThresholdMetrics::MergedByTenant> ThresholdMetrics::merged() {
     const std::lock_guard lock(mutex_);
     refresh();
     return merged_;
@@ -24,7 +24,7 @@ void ThresholdMetrics::refresh() {
     const auto definitions = catalog_.snapshot()->documents(catalog::ALARM_DEFINITION);
     if (std::exchange(definitions_, definitions) == definitions) return;
     by_tenant_.clear();
-    merged_ = std::make_shared<std::map<Metric, int64_t>>();
+    merged_ = std::make_shared<MergedByTenant>();
     for (const auto& [id, document] : *definitions) {
         const auto definition = catalog::read_alarm_definition(*document);
         if (!definition.ok() || definition->language != catalog::AlarmLanguage::monasca) continue;
@@ -36,8 +36,9 @@ void ThresholdMetrics::refresh() {
             const bool is_merged = alarm::merges_shards(comparison, definition->match_by);
             (*names)[comparison.metric] |= !is_merged;
             if (!is_merged) continue;
-            int64_t& since_ms = merged_->try_emplace({document->tenant, comparison.metric}, INT64_MAX).first->second;
-            since_ms = std::min(since_ms, definition->updated_ms);
+            Merged& wanted = (*merged_)[document->tenant];
+            wanted.names.insert(comparison.metric);
+            wanted.since_ms = std::min(wanted.since_ms, definition->updated_ms);
         }
     }
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 
 namespace belfry::shard {
@@ -22,13 +23,14 @@ class ThresholdMetrics {
 
     /// Never null.
     [[nodiscard]] std::shared_ptr<const Names> of(std::string_view tenant);
-    struct Metric {
-        std::string tenant;
-        std::string name;
-        friend auto operator<=>(const Metric&, const Metric&) = default;
+    /// The span metrics whose merged series a tenant needs.
+    struct Merged {
+        std::set<std::string> names;
+        int64_t since_ms = INT64_MAX;
     };
-    /// The span metrics whose merged series are needed, and since when. Never null.
-    [[nodiscard]] std::shared_ptr<const std::map<Metric, int64_t>> merged();
+    using MergedByTenant = std::map<std::string, Merged>;
+    /// Never null.
+    [[nodiscard]] std::shared_ptr<const MergedByTenant> merged();
 
   private:
     void refresh();
@@ -38,7 +40,7 @@ class ThresholdMetrics {
     std::mutex mutex_;  // guards all below
     std::shared_ptr<const catalog::Documents> definitions_;
     std::map<std::string, std::shared_ptr<Names>, std::less<>> by_tenant_;
-    std::shared_ptr<std::map<Metric, int64_t>> merged_;
+    std::shared_ptr<MergedByTenant> merged_;
 };
 
 }  // namespace belfry::shard

@@ -35,7 +35,8 @@ def check_alarms_get_merged_span_metrics(backends):
         leader = cluster.leader()
         node = next(node for node in cluster.nodes if node is not leader)
         start_ms = int(time.time() * 1000)
-        for definition in (TOTAL, {"name": "repeated", "expression": f"count({CALLS}) > 6"}):
+        never = {"name": "never", "expression": f"last({CALLS}) > 80 and last(traces_spanmetrics_latency_count) <= 80"}
+        for definition in (TOTAL, never, {"name": "repeated", "expression": f"count({CALLS}) > 6"}):
             call(leader, "POST", f"{API}/alarm-definitions", definition, 201)
         send_calls(node, range(1, 61))
         wait("the alarm", lambda: alarm_named(node, "total").get("state") == "ALARM", 90)
@@ -48,6 +49,8 @@ def check_alarms_get_merged_span_metrics(backends):
         alarm = alarm_named(node, "total")
         history = call(node, "GET", f"{API}/alarms/{alarm['id']}/history")["entries"]
         check(alarm["state"] == "ALARM" and all(entry["old"] != "ALARM" for entry in history), history)
+        history = call(node, "GET", f"{API}/alarms/{alarm_named(node, 'never')['id']}/history")["entries"]
+        check(all(entry["old"] != "ALARM" for entry in history), "the metrics of an interval arrive together")
         check(alarm_named(node, "repeated")["state"] != "ALARM", "one sample per interval")
         check(len(alarm["metrics"]) == 1 and "belfry_shard" not in alarm["metrics"][0]["dimensions"], alarm)
         for query in (alarm["chart"]["query"], f"sum({CALLS})", f"max({MERGED})"):

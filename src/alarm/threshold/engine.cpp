@@ -18,6 +18,12 @@ int64_t seconds(int64_t ms) {
     return ms / 1'000 - (ms % 1'000 < 0 ? 1 : 0);
 }
 
+/// Whether a breach in a part of a period is one in the whole. A sum is assumed to have no negative terms.
+bool breaches_when_partial(const SubPlan& plan) {
+    const bool is_upper_limit = plan.sub.op == Comparison::gt || plan.sub.op == Comparison::gte;
+    return plan.alarms_at_once || (plan.sub.function == Function::sum && is_upper_limit);
+}
+
 /// A new alarm's window starts at the current minute, but the sample that created the alarm may be from just before it.
 /// Moves the window back one period if an older alarm would still accept that sample, and returns true then.
 bool reopen_previous_period(Windows& windows, uint32_t place, int64_t time_ms, int64_t now_ms, int64_t delay_ms) {
@@ -27,8 +33,7 @@ bool reopen_previous_period(Windows& windows, uint32_t place, int64_t time_ms, i
     if (time_ms >= begin_ms || time_ms < begin_ms - plan.sub.period_s * 1'000) return false;
     if (plan.times != 1 || seconds(now_ms) > seconds(begin_ms + delay_ms)) return false;
     // The period is incomplete, which must not cause a false alarm, as it would with `count(a) < 5`.
-    const bool is_upper_limit = plan.sub.op == Comparison::gt || plan.sub.op == Comparison::gte;
-    if (!plan.alarms_at_once && !(plan.sub.function == Function::sum && is_upper_limit)) return false;
+    if (!breaches_when_partial(plan)) return false;
     if (windows.slot(w, plan.slots - 1).count != 0) return false;  // it becomes the first slot
     w.first = (w.first + plan.slots - 1) % plan.slots;
     w.view_end_s -= plan.sub.period_s;
@@ -149,7 +154,7 @@ void ThresholdEngine::schedule(uint32_t window) {
     const Window& w = windows_.at(window);
     if (w.plan->last) return;
     // "now > end + delay" in whole seconds
-    wheel_[seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1].push_back(window);
+    wheel_[due_s_of(w)].push_back(window);
 }
 
 void ThresholdEngine::judge_due(int64_t due_s, const std::vector<uint32_t>& due) {
@@ -159,7 +164,7 @@ void ThresholdEngine::judge_due(int64_t due_s, const std::vector<uint32_t>& due)
         if (parts_.has_shards && w.alarm != NONE && w.plan->last) mark(w.alarm);
         if (w.alarm == NONE || w.plan->last) continue;
         // an entry of a window that was flushed or whose place has another alarm now
-        const int64_t overdue_s = due_s - (seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1);
+        const int64_t overdue_s = due_s - due_s_of(w);
         if (overdue_s < 0 || (overdue_s > 0 && !is_merged(w))) continue;
         // It can wait while its slots have room for new samples.
         const int64_t full_at_s = w.view_end_s + (w.plan->slots - w.plan->times) * w.plan->sub.period_s;
@@ -209,7 +214,7 @@ void ThresholdEngine::resume(int64_t now_ms) {
     for (uint32_t place = 0; place < windows_.size(); ++place) {
         Window& w = windows_.at(place);
         if (w.alarm == NONE || w.plan->last) continue;
-        while (seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1 <= now_s) {
+        while (due_s_of(w) <= now_s) {
             // What had ended before the watch did has its samples; what the stop cut has not.
             if (w.view_end_s <= alive_s && windows_.judge(place, false)) mark(w.alarm);
             const int64_t behind = (now_s - w.view_end_s) / w.plan->sub.period_s;
@@ -273,24 +278,36 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
 }
 
 bool ThresholdEngine::is_uncertain(const Window& w) const {
-    const bool is_final = w.state == AlarmState::alarm ? w.plan->alarms_at_once || w.plan->last
-                                                       : w.state == AlarmState::ok && w.plan->ok_at_once;
+    const SubPlan& plan = *w.plan;
+    const bool is_behind = lacks_merged_samples(w);
+    const bool is_replayed = is_behind || (is_merged(w) && !plan.last && due_s_of(w) <= seconds(now_ms_));
+    if (is_replayed && !can_replay(*definitions_[alarms_[w.alarm].definition])) return true;
+    const bool is_final = w.state == AlarmState::alarm ? plan.last || breaches_when_partial(plan)
+                                                       : w.state == AlarmState::ok && plan.ok_at_once;
     if (is_final) return false;
-    return (parts_.is_incomplete && parts_.is_incomplete(w.plan->sub.metric, is_merged(w))) || lacks_merged_samples(w);
+    return (is_behind && !plan.last) || (parts_.is_incomplete && parts_.is_incomplete(plan.sub.metric, is_merged(w)));
+}
+
+// Late merged samples may change an alarm only if all its comparisons then refer to the same past time.
+bool ThresholdEngine::can_replay(const Definition& definition) {
+    const SubPlan& first = *definition.plans.front();
+    return definition.plans.size() == 1 || std::ranges::all_of(definition.plans, [&](const auto& plan) {
+               return merges_shards(plan->sub, definition.facts.match_by) && plan->last == first.last &&
+                      plan->sub.period_s == first.sub.period_s && !plan->alarms_at_once && !plan->ok_at_once;
+           });
+}
+
+int64_t ThresholdEngine::due_s_of(const Window& w) const {
+    return seconds(w.view_end_s * 1'000 + parts_.config.delay_ms) + 1;
 }
 
 bool ThresholdEngine::is_merged(const Window& w) const {
     return parts_.has_shards && merges_shards(w.plan->sub, definitions_[alarms_[w.alarm].definition]->facts.match_by);
 }
 
-// An alarm's merged comparisons wait for each other, so that the same periods are combined.
 bool ThresholdEngine::lacks_merged_samples(const Window& w) const {
-    if (!parts_.is_merge_behind || w.plan->last || !is_merged(w)) return false;
-    const Definition& definition = *definitions_[alarms_[w.alarm].definition];
-    return std::ranges::any_of(definition.expression.subs, [&](const SubExpression& sub) {
-        return merges_shards(sub, definition.facts.match_by) &&
-               parts_.is_merge_behind(definition.facts.tenant, sub.metric);
-    });
+    return parts_.is_merge_behind && is_merged(w) &&
+           parts_.is_merge_behind(definitions_[alarms_[w.alarm].definition]->facts.tenant);
 }
 
 void ThresholdEngine::combine(uint32_t alarm) {

@@ -31,7 +31,7 @@ class ThresholdEngine {
     /// Whether samples of a metric are known to be missing for now. Its alarms then change only if more samples could not undo it.
     using IsIncomplete = std::function<bool(std::string_view metric, bool is_merged)>;
     /// Whether merged samples of a period that is due have yet to arrive. Its evaluation then waits.
-    using IsMergeBehind = std::function<bool(std::string_view tenant, std::string_view metric)>;
+    using IsMergeBehind = std::function<bool(std::string_view tenant)>;
     struct Parts {
         ThresholdConfig config;
         std::function<std::string()> make_id;  // for alarms and events
@@ -156,6 +156,8 @@ class ThresholdEngine {
     [[nodiscard]] bool is_uncertain(const Window& w) const;
     [[nodiscard]] bool is_merged(const Window& w) const;
     [[nodiscard]] bool lacks_merged_samples(const Window& w) const;
+    [[nodiscard]] static bool can_replay(const Definition& definition);
+    [[nodiscard]] int64_t due_s_of(const Window& w) const;
     void schedule(uint32_t window);
     void judge_due(int64_t due_s, const std::vector<uint32_t>& due);
     void announce_again(const AlarmRow& row);

@@ -25,10 +25,7 @@ struct EngineDriver {
                   .make_id = [this] { return fmt::format("id-{:03}", ++ids); },
                   .is_incomplete = std::move(is_incomplete),
                   .has_shards = has_shards,
-                  .is_merge_behind =
-                      [this](std::string_view, std::string_view metric) {
-                          return is_merge_behind && metric.ends_with("_max");
-                      }}) {
+                  .is_merge_behind = [this](std::string_view) { return is_merge_behind; }}) {
         engine.advance(BASE_MS);
     }
 
@@ -118,7 +115,7 @@ struct EngineDriver {
 
     int ids = 0;
     bool log_series = true;
-    bool is_merge_behind = false;  // of the maximum
+    bool is_merge_behind = false;
     int64_t now_s = 0;
     ThresholdEngine engine;
     catalog::Documents documents;

@@ -56,7 +56,7 @@ TEST_CASE("the last sample of an incomplete metric fires at once, and resolves w
     CHECK(driver.states() == "U A@1 O@21");
 }
 
-TEST_CASE("the comparisons of an alarm wait for its slowest merged metric") {
+TEST_CASE("late periods of merged comparisons are replayed together") {
     EngineDriver driver({}, nullptr, true);
     driver.define(EngineDriver::definition(
         "avg(traces_spanmetrics_latency_min) > 2 and avg(traces_spanmetrics_latency_max) > 2"));
@@ -68,6 +68,30 @@ TEST_CASE("the comparisons of an alarm wait for its slowest merged metric") {
     driver.is_merge_behind = false;
     driver.until(170);
     CHECK(driver.states() == "U A@161 O@161");
+}
+
+TEST_CASE("a late period is not combined with the present state of another metric") {
+    for (const std::string function : {"avg", "last", "min"}) {
+        EngineDriver driver({}, nullptr, true);
+        driver.define(EngineDriver::definition("avg(traces_spanmetrics_latency_max) > 2 and " + function + "(g) < 2"));
+        driver.is_merge_behind = true;
+        for (const int64_t at_s : {1, 100})
+            for (const std::string name : {"traces_spanmetrics_latency_max", "g"})
+                driver.sample(at_s, name, at_s == 1 ? 3 : 1);
+        driver.until(160);
+        driver.is_merge_behind = false;
+        driver.until(170);
+        CHECK(driver.states() == "U O@161");
+    }
+}
+
+TEST_CASE("a sum above its limit fires although its metric is incomplete") {
+    EngineDriver driver(
+        {}, [](std::string_view, bool) { return true; }, true);
+    driver.define(EngineDriver::definition("sum(log.error, deterministic) > 10"));
+    driver.sample(1, "log.error", 60);
+    driver.until(300);
+    CHECK(driver.states() == "O A@91");
 }
 
 }  // namespace
