@@ -10,7 +10,7 @@ namespace {
 constexpr int64_t FEED_DELAY_MS = 1'500;  // an idle shard writes its samples that late
 constexpr int64_t FEED_RANGE_MS_MAX = 120'000;
 constexpr int64_t FEED_CATCH_UP_MS_MAX = 3'600'000;
-constexpr size_t FEED_BATCH_SERIES = 2'000;
+constexpr size_t FEED_BATCH_SERIES = 10'000;
 
 LogLimiter feed_log;
 
@@ -33,13 +33,12 @@ Result<int64_t> newest_merged_ms(const store::MetricStore& store,
     return out;
 }
 
-/// The engine combines comparisons after each batch, so all metrics of an operation or edge are in one.
+/// The engine combines comparisons after each batch, so all series of a service are in one.
 std::vector<std::vector<MergedSeries>> batches_of(std::vector<MergedSeries> all) {
     std::vector<std::vector<MergedSeries>> out(1 + all.size() / FEED_BATCH_SERIES);
     for (MergedSeries& series : all) {
-        const model::Labels row =
-            model::LabelsBuilder(series.labels).erase(model::METRIC_NAME).erase("le").erase("status_code").build();
-        out[hash64(row.bytes()) % out.size()].push_back(std::move(series));
+        const uint64_t owner = hash64(series.labels.get("service")) + hash64(series.labels.get("client"));
+        out[owner % out.size()].push_back(std::move(series));
     }
     return out;
 }

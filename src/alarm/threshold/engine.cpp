@@ -280,8 +280,12 @@ std::optional<AlarmState> ThresholdEngine::combined(const AlarmRow& row) const {
 bool ThresholdEngine::is_uncertain(const Window& w) const {
     const SubPlan& plan = *w.plan;
     const bool is_behind = lacks_merged_samples(w);
-    const bool is_replayed = is_behind || (is_merged(w) && !plan.last && due_s_of(w) <= seconds(now_ms_));
-    if (is_replayed && !can_replay(*definitions_[alarms_[w.alarm].definition])) return true;
+    if (is_merged(w) && !can_replay(*definitions_[alarms_[w.alarm].definition])) {
+        if (is_behind || (!plan.last && due_s_of(w) <= seconds(now_ms_))) return true;
+        // A state that follows each sample is stale as soon as a shard is missing.
+        const bool follows_samples = plan.last || plan.alarms_at_once || plan.ok_at_once;
+        if (follows_samples && parts_.is_incomplete && parts_.is_incomplete(plan.sub.metric, false)) return true;
+    }
     const bool is_final = w.state == AlarmState::alarm ? plan.last || breaches_when_partial(plan)
                                                        : w.state == AlarmState::ok && plan.ok_at_once;
     if (is_final) return false;

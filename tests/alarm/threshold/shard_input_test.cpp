@@ -94,5 +94,20 @@ TEST_CASE("a sum above its limit fires although its metric is incomplete") {
     CHECK(driver.states() == "O A@91");
 }
 
+TEST_CASE("a merged value is not combined with newer samples of another metric while a shard is missing") {
+    bool lacks_shard = false;
+    EngineDriver driver(
+        {}, [&](std::string_view metric, bool is_merged) { return lacks_shard && metric != "g" && !is_merged; }, true);
+    driver.define(EngineDriver::definition("last(traces_spanmetrics_latency_max) > 2 and last(g) < 2"));
+    driver.sample(1, "traces_spanmetrics_latency_max", 3);
+    driver.sample(1, "g", 3);
+    lacks_shard = true;
+    driver.sample(20, "g", 1);
+    driver.until(40);
+    lacks_shard = false;
+    driver.until(50);
+    CHECK(driver.states() == "U O@1 A@41");
+}
+
 }  // namespace
 }  // namespace belfry::alarm
