@@ -2,6 +2,7 @@
 #include "query/metric_store_source.h"
 #include "shard/metric_source.h"
 #include "shard/span_metric_merge.h"
+#include "shard/stored_samples.h"
 
 #include <algorithm>
 #include <map>
@@ -29,19 +30,6 @@ Result<model::SampleColumns> read_part(const query::SeriesSet& set,
     } else {
         TRY(set.read(i, ANY_SAMPLE_TIME, out, context));
     }
-    return out;
-}
-
-/// The samples of a merged series that the threshold engine has got.
-Result<model::SampleColumns> read_known(const query::SeriesSet& stored,
-                                        model::LabelsView labels,
-                                        model::TimeRange range,
-                                        query::Context& context) {
-    const auto all = stored.series();
-    const auto found = std::ranges::lower_bound(all, labels, has_lower_labels, &query::SelectedSeries::labels);
-    model::SampleColumns out;
-    if (found != all.end() && found->labels == labels)
-        TRY(stored.read(static_cast<size_t>(found - all.begin()), range, out, context));
     return out;
 }
 
@@ -119,7 +107,7 @@ Result<MergedSpanMetric> ShardedMetrics::merge(query::Context& context,
             std::ranges::move(parts, std::back_inserter(out.others));
             continue;
         }
-        const model::SampleColumns known = TRY(read_known(*stored, labels, range, context));
+        const model::SampleColumns known = TRY(read_series(*stored, labels, range, context));
         MergedSeries merged = TRY(merge_parts(labels, *make_series_set(std::move(parts)), known, context));
         std::erase_if(merged.samples.times_ms, [&](int64_t time_ms) { return time_ms > out.complete_ms; });
         merged.samples.values.resize(merged.samples.size());

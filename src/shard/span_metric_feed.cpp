@@ -10,6 +10,7 @@ namespace {
 constexpr int64_t FEED_DELAY_MS = 1'500;  // an idle shard writes its samples that late
 constexpr int64_t FEED_RANGE_MS_MAX = 120'000;
 constexpr int64_t FEED_CATCH_UP_MS_MAX = 3'600'000;
+constexpr int64_t FEED_LAG_MS_MAX = 60'000;
 constexpr size_t FEED_BATCH_SERIES = 10'000;
 
 LogLimiter feed_log;
@@ -143,7 +144,10 @@ bool SpanMetricFeed::is_behind(std::string_view tenant) const {
 
 bool SpanMetricFeed::is_failing() const {
     const std::lock_guard lock(mutex_);
-    return std::ranges::any_of(progress_, [](const auto& entry) { return entry.second.is_failing; });
+    return std::ranges::any_of(progress_, [now_ms = parts_.clock.now_ms()](const auto& entry) {
+        const Progress& progress = entry.second;
+        return progress.is_failing || (progress.written_ms != 0 && now_ms - progress.written_ms > FEED_LAG_MS_MAX);
+    });
 }
 
 }  // namespace belfry::shard

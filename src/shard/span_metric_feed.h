@@ -25,7 +25,7 @@ class SpanMetricFeed {
     void tick(bool is_leader);
     /// Whether a period that is evaluated now could lack merged samples.
     [[nodiscard]] bool is_behind(std::string_view tenant) const;
-    /// For another reason than an unavailable shard, such as a limit.
+    /// Because of a limit, or a lag of over a minute.
     [[nodiscard]] bool is_failing() const;
 
   private:
