@@ -126,8 +126,12 @@ bool contains_secret_name(std::string_view bytes) {
 void redact_session_key(std::string& key) {
     constexpr size_t ID_BYTES_MIN = 20;
     const auto in_id = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
-    size_t begin = key.size() > ID_BYTES_MIN ? lower(key).find("sess") : key.npos;
-    if (begin == key.npos) return;
+    if (key.size() <= ID_BYTES_MIN) return;
+    constexpr std::string_view MARK = "sess";
+    const auto found =
+        std::search(key.begin(), key.end(), MARK.begin(), MARK.end(), [](char a, char b) { return (a | 0x20) == b; });
+    auto begin = static_cast<size_t>(found - key.begin());
+    if (begin == key.size()) return;
     const bool is_text = key.find_first_of(" \"") != key.npos;
     while (begin < key.size() && std::isalpha(static_cast<unsigned char>(key[begin])) != 0)
         ++begin;

@@ -57,9 +57,23 @@ inline constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
     return is_sql_keyword(token, "KEY") || token.text == "\"key\"" || token.text == "`key`";
 }
 
-[[nodiscard]] inline bool precedes_table(const SqlToken& token) {
-    return is_sql_keyword(token, "FROM") || is_sql_keyword(token, "JOIN") || is_sql_keyword(token, "UPDATE");
-}
+/// Follows the tokens of a statement and says which are in a list of tables, as in `FROM ONLY public.a, b JOIN c`.
+class SqlTableList {
+  public:
+    bool contains(const SqlToken& token) {
+        static constexpr std::string_view STARTS[] = {"FROM", "JOIN", "UPDATE", "INTO"};
+        static constexpr std::string_view ENDS[] = {"WHERE",  "ON",    "SET",   "SELECT",
+                                                    "VALUES", "ORDER", "GROUP", "RETURNING"};
+        const bool opens_columns = std::exchange(after_name_, is_open_ && is_sql_identifier(token)) && token.is('(');
+        is_open_ = is_open_ ? !opens_columns && !is_one_of(token, ");") && !is_sql_keyword(token, ENDS)
+                            : is_sql_keyword(token, STARTS);
+        return is_open_;
+    }
+
+  private:
+    bool is_open_ = false;
+    bool after_name_ = false;
+};
 
 /// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
 [[nodiscard]] inline bool embeds_credential(std::string_view text) {
@@ -102,7 +116,7 @@ class SqlSecretFinder {
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
         const bool secret_name =
             is_name(token) && (is_secret_name(token.text) || (has_secret_table_ && is_key_column(token)));
-        if (std::exchange(before_table_, precedes_table(token)) && secret_name) has_secret_table_ = true;
+        if (tables_.contains(token) && secret_name) has_secret_table_ = true;
         after_secret_name_ = secret_name || extends_name || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
         follow_set_config(token, secret_name);
         follow_brackets(token, secret_name);
@@ -211,7 +225,7 @@ class SqlSecretFinder {
     int secret_name_depth_ = 0;     // of the innermost open brackets around the last secret name
     Expression expression_ = Expression::none;
     bool after_distinct_ = false;
-    bool before_table_ = false;
+    SqlTableList tables_;
     bool has_secret_table_ = false;
     bool sets_config_ = false;
     bool rest_is_secret_ = false;

@@ -15,6 +15,9 @@ struct SqlExample {
 };
 
 constexpr SqlExample SQL_WITH_PASSWORDS[] = {
+    {SqlDialect::pgsql, "DELETE FROM ONLY public.authtoken_token WHERE key = 'zzz'"},
+    {SqlDialect::pgsql, "SELECT 1 FROM users u, authtoken_token t WHERE t.key = 'zzz'"},
+    {SqlDialect::pgsql, "INSERT INTO public.authtoken_token (key) VALUES ('zzz')"},
     {SqlDialect::pgsql, R"(SELECT 1 FROM "authtoken_token" WHERE "authtoken_token"."key" = 'zzz')"},
     {SqlDialect::mysql, R"(SELECT 1 FROM t WHERE CASE a WHEN b THEN c ELSE f(d, '$.\"api_key\"') END = 'zzz')"},
     {SqlDialect::pgsql, "ALTER ROLE ann WITH ENCRYPTED PASSWORD 'a''zzz' VALID UNTIL 'infinity'"},
@@ -254,6 +257,8 @@ TEST_CASE("sql: the key of a table of tokens is a secret result") {
     };
     CHECK(has_secrets(R"(SELECT t."key" FROM authtoken_token t)"));
     CHECK(has_secrets("SELECT * FROM authtoken_token"));
+    CHECK(has_secrets("SELECT key FROM users u, public.authtoken_token"));
+    CHECK_FALSE(has_secrets("SELECT key FROM public.settings WHERE token IS NULL"));
     CHECK_FALSE(has_secrets("SELECT count(*) FROM authtoken_token"));
     CHECK_FALSE(has_secrets("SELECT key FROM settings WHERE key = 'a'"));
 }
