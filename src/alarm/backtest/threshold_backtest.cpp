@@ -15,6 +15,7 @@ using model::AlarmState;
 
 constexpr int64_t CHUNK_MS = 6 * 3'600'000LL;  // read and sorted at once
 constexpr int64_t STEP_MS = 1'000;             // windows are judged to the second
+constexpr int64_t CHUNK_OVERLAP_MS = 60'000;
 
 struct Point {
     int64_t time_ms = 0;
@@ -74,26 +75,44 @@ Result<model::Matchers> matchers_of(const SubExpression& sub) {
     return out;
 }
 
+/// The origin of a merged counter depends on the selected range. Raises `samples` up to their first reset, so that they continue
+/// from `last`, the end of the previous chunk.
+void continue_counter(model::SampleColumns& samples, model::Sample& last) {
+    const auto first =
+        static_cast<size_t>(std::ranges::find(samples.times_ms, last.time_ms) - samples.times_ms.begin());
+    if (first < samples.size()) {
+        const double offset = last.value - samples.values[first];
+        const auto rest = std::span(samples.values).subspan(first);
+        for (double& value : std::span(rest.begin(), std::ranges::is_sorted_until(rest)))
+            value += offset;
+    }
+    if (!samples.empty()) last = {samples.times_ms.back(), samples.values.back()};
+}
+
 /// Samples of all comparisons in a range, by time; heads are given to series as they are met.
 Status read_points(const query::MetricSource& source,
                    const AlarmExpression& expression,
                    model::TimeRange range,
                    std::map<std::string, model::HeadId>& heads,
+                   std::map<model::HeadId, model::Sample>& counters,
                    std::vector<Point>& out,
                    query::Context& context) {
     out.clear();
     std::set<model::HeadId> read;
     model::SampleColumns samples;
     for (const SubExpression& sub : expression.subs) {
-        const auto set = TRY(source.select(context, TRY(matchers_of(sub)), range));
+        const bool is_counter = selects_merged_counter(sub);
+        const model::TimeRange selected{range.from_ms - (is_counter ? CHUNK_OVERLAP_MS : 0), range.to_ms};
+        const auto set = TRY(source.select(context, TRY(matchers_of(sub)), selected));
         for (size_t i = 0; i < set->series().size(); ++i) {
             const std::string labels(set->series()[i].labels.bytes());
             const model::HeadId head = heads.try_emplace(labels, heads.size() + 1).first->second;
             if (!read.insert(head).second) continue;  // of another comparison, too
-            TRY(set->read(i, range, samples, context));
+            TRY(set->read(i, selected, samples, context));
+            if (is_counter) continue_counter(samples, counters[head]);
             TRY(context.charge_memory(samples.size() * sizeof(Point)));
             for (size_t k = 0; k < samples.size(); ++k)
-                if (!std::isnan(samples.values[k]))
+                if (samples.times_ms[k] >= range.from_ms && !std::isnan(samples.values[k]))
                     out.push_back({.time_ms = samples.times_ms[k], .head = head, .value = samples.values[k]});
         }
     }
@@ -137,6 +156,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts,
     Backtest out;
     out.range = request.range;
     std::map<std::string, model::HeadId> heads;
+    std::map<model::HeadId, model::Sample> counters;
     std::vector<Point> points;
     int64_t played_to_ms = start_ms;
     const auto give_up = [&](std::string why) {
@@ -147,7 +167,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts,
     for (int64_t from_ms = start_ms; from_ms < request.range.to_ms && out.complete; from_ms += CHUNK_MS) {
         const int64_t to_ms = std::min(from_ms + CHUNK_MS, request.range.to_ms);
         const Status done =
-            read_points(parts.source, queried, {.from_ms = from_ms, .to_ms = to_ms}, heads, points, context);
+            read_points(parts.source, queried, {.from_ms = from_ms, .to_ms = to_ms}, heads, counters, points, context);
         if (!done.ok()) {
             if (done.error().code != Code::exhausted && done.error().code != Code::timeout) return done.error();
             give_up(done.error().message);

@@ -21,4 +21,10 @@ AlarmExpression with_merged_shards(AlarmExpression expression, const std::vector
     return expression;
 }
 
+bool selects_merged_counter(const SubExpression& sub) {
+    const auto selects_all = [](const auto& d) { return d.first == SHARD_LABEL && d.second == ALL_SHARDS; };
+    return model::shard_merge_of(sub.metric) == model::ShardMerge::sum &&
+           std::ranges::any_of(sub.dimensions, selects_all);
+}
+
 }  // namespace belfry::alarm

@@ -14,4 +14,7 @@ namespace belfry::alarm {
 /// For queries in sharded mode: the comparisons that need merged series select them.
 [[nodiscard]] AlarmExpression with_merged_shards(AlarmExpression expression, const std::vector<std::string>& match_by);
 
+/// For a comparison from `with_merged_shards`.
+[[nodiscard]] bool selects_merged_counter(const SubExpression& sub);
+
 }  // namespace belfry::alarm

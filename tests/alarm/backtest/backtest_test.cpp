@@ -155,4 +155,33 @@ TEST_CASE("Monasca's language is played through its own engine") {
     CHECK(!w.run(definition(catalog::AlarmLanguage::monasca, "max(load) > 1 and min(load) < 0"), 30, {4}).ok());
 }
 
+TEST_CASE("a merged counter continues from one chunk of a backtest to the next") {
+    /// Its counter grows by one a minute, from 0 at the start of each selection.
+    struct MergingSource : test::MemorySource {
+        Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
+                                                         const model::Matchers& matchers,
+                                                         model::TimeRange range) const override {
+            const model::Labels labels{{"__name__", "traces_spanmetrics_calls_total"}};
+            selected.clear();
+            for (int minute = 0; range.from_ms + minute * MINUTE < range.to_ms; ++minute)
+                selected.add(labels, range.from_ms + minute * MINUTE, minute);
+            return selected.select(context, {matchers.front()}, range);
+        }
+        mutable test::MemorySource selected;
+    };
+    const World w;
+    const MergingSource source;
+    query::Context context("default", w.limits, w.clock);
+    const auto played = backtest(
+        {.engine = w.engine, .source = source, .threshold = {}, .has_shards = true},
+        {.definition = definition(catalog::AlarmLanguage::monasca, "last(traces_spanmetrics_calls_total) > 100"),
+         .range = {START_MS, START_MS + 1'000 * MINUTE},
+         .also = {1'000, 1'010}},
+        context);
+    REQUIRE(played.ok());
+    CHECK(played->runs[0].rings == 1);
+    CHECK(played->runs[1].rings == 1);
+    CHECK(played->runs[2].rings == 0);
+}
+
 }  // namespace belfry::alarm
