@@ -88,7 +88,8 @@ Result<MergedSpanMetric> ShardedMetrics::merge(query::Context& context,
                                                model::TimeRange range) const {
     MergedSpanMetric out{.complete_ms = range.to_ms - 1};
     // A series from before sharding is in its group too, so that the counter continues.
-    std::map<model::Labels, std::vector<SeriesPart>, decltype(&has_lower_labels)> groups(has_lower_labels);
+    const auto has_lower_bytes = [](const model::Labels& a, const model::Labels& b) { return a.bytes() < b.bytes(); };
+    std::map<model::Labels, std::vector<SeriesPart>, decltype(has_lower_bytes)> groups;
     const std::string request = to_wire(without_all_shards(matchers), range, model::SelectHints(), true);
     for (const auto& stream : TRY(reader_.open(context, ReadKind::samples, request))) {
         stream->keep_charges();
@@ -101,13 +102,13 @@ Result<MergedSpanMetric> ShardedMetrics::merge(query::Context& context,
             groups[std::move(key)].push_back(std::move(part));
         }
     }
-    const auto stored = TRY(query::MetricStoreSource(local_store_).select(context, matchers, range));
+    const IndexedSeries stored(TRY(query::MetricStoreSource(local_store_).select(context, matchers, range)));
     for (auto& [labels, parts] : groups) {
         if (std::ranges::none_of(parts, model::is_partial_series, &SeriesPart::labels)) {
             std::ranges::move(parts, std::back_inserter(out.others));
             continue;
         }
-        const model::SampleColumns known = TRY(read_series(*stored, labels, range, context));
+        const model::SampleColumns known = TRY(stored.read(labels, range, context));
         MergedSeries merged = TRY(merge_parts(labels, *make_series_set(std::move(parts)), known, context));
         std::erase_if(merged.samples.times_ms, [&](int64_t time_ms) { return time_ms > out.complete_ms; });
         merged.samples.values.resize(merged.samples.size());

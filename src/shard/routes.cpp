@@ -100,9 +100,8 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     if (!facts.problems.empty())
         report(facts.problems.front().is_error,
                "The shards' Kafka topic, their bucket or a connection to them has a problem");
-    if (facts.is_merge_failing)
-        out.problems.push_back(
-            {true, "Span metrics cannot be merged, so threshold alarms on them miss samples; see the server log."});
+    if (std::string problem = node.span_metric_feed().problem(); !problem.empty())
+        out.problems.push_back({true, std::move(problem)});
     if (facts.has_ingestion_gap)  // an error would hide a warning
         out.problems.push_back(
             {std::ranges::any_of(out.problems, &api::ProblemFacts::is_error),

@@ -21,6 +21,13 @@ void append_sample(const model::SampleColumns& from, size_t row, model::SampleCo
     }
 }
 
+Status decode_part(const SeriesPart& part, model::SampleColumns& out) {
+    TRY(WireReader(part.samples).read(out));
+    if (!has_equal_columns(out)) return WireReader::malformed();
+    std::partial_sum(out.times_ms.begin(), out.times_ms.end(), out.times_ms.begin());
+    return {};
+}
+
 /// The samples of both within `range`. At equal times, `newer` wins.
 model::SampleColumns merge_samples(const model::SampleColumns& older,
                                    const model::SampleColumns& newer,
@@ -135,13 +142,6 @@ class MergedSeriesSet final : public query::SeriesSet {
 std::string encode_part_samples(model::SampleColumns& samples) {
     std::adjacent_difference(samples.times_ms.begin(), samples.times_ms.end(), samples.times_ms.begin());
     return to_wire(samples);
-}
-
-Status decode_part(const SeriesPart& part, model::SampleColumns& out) {
-    TRY(WireReader(part.samples).read(out));
-    if (!has_equal_columns(out)) return WireReader::malformed();
-    std::partial_sum(out.times_ms.begin(), out.times_ms.end(), out.times_ms.begin());
-    return {};
 }
 
 std::unique_ptr<query::SeriesSet> make_series_set(std::vector<SeriesPart> parts) {

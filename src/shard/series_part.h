@@ -31,7 +31,6 @@ void fields(auto& wire, model::SelectHints& v) {
 
 /// For `SeriesPart::samples`. Changes the times in place.
 [[nodiscard]] std::string encode_part_samples(model::SampleColumns& samples);
-[[nodiscard]] Status decode_part(const SeriesPart& part, model::SampleColumns& out);
 /// Parts with equal labels are one series. At equal times, the later part wins.
 [[nodiscard]] std::unique_ptr<query::SeriesSet> make_series_set(std::vector<SeriesPart> parts);
 

@@ -460,7 +460,6 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
     }
     out.has_ingestion_gap = is_data_missing();
-    out.is_merge_failing = span_metric_feed_.is_failing();
     out.adoption = Adoption::find(parts_.catalog);
     out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
     out.has_single_replica = topic.ok() && topic->in_sync_min == 1;

@@ -80,7 +80,6 @@ class ShardNode {
         std::vector<api::ProblemFacts> problems;  // may name brokers and buckets
         bool has_single_replica = false;
         bool has_ingestion_gap = false;
-        bool is_merge_failing = false;
     };
     /// `with_lag` asks Kafka for the end offsets.
     [[nodiscard]] Facts facts(bool with_lag) const;

@@ -44,11 +44,7 @@ std::vector<std::vector<MergedSeries>> batches_of(std::vector<MergedSeries> all)
     return out;
 }
 
-/// Writes the samples of one interval, so that the engine sees each value. Returns how many were rejected.
-Result<uint64_t> write_merged(ShardWriter& writer,
-                              std::string_view tenant,
-                              std::span<const MergedSeries> all,
-                              int64_t time_ms) {
+ingest::WireBatch merged_samples_at(std::string_view tenant, std::span<const MergedSeries> all, int64_t time_ms) {
     ingest::WireBatch batch{.decoder = &ingest::canonical_label_decoder(), .tenant = tenant};
     const int64_t previous_ms = time_ms - SPAN_METRIC_INTERVAL_MS;
     for (const auto& [labels, samples, sharded_from_ms] : all) {
@@ -63,8 +59,23 @@ Result<uint64_t> write_merged(ShardWriter& writer,
         if (is_counter && has_previous && samples.values[row - 1] == 0) batch.add_sample(previous_ms, 0);
         batch.add_sample(time_ms, samples.values[row]);
     }
-    if (batch.series.empty()) return uint64_t{0};
-    return uint64_t{TRY(writer.write_as_leader(batch, DERIVED_RECEIVER)).rejected_samples};
+    return batch;
+}
+
+/// Writes the samples of one interval, so that the engine sees each value. Returns how many were rejected.
+Result<uint64_t> write_merged(ShardWriter& writer,
+                              std::string_view tenant,
+                              std::span<const std::vector<MergedSeries>> groups,
+                              int64_t time_ms) {
+    std::vector<ingest::WireBatch> batches;
+    for (const std::vector<MergedSeries>& group : groups)
+        if (ingest::WireBatch batch = merged_samples_at(tenant, group, time_ms); !batch.series.empty())
+            batches.push_back(std::move(batch));
+    uint64_t rejected = 0;
+    if (batches.empty()) return rejected;
+    for (const ingest::WriteOutcome& outcome : TRY(writer.write_derived(batches)))
+        rejected += outcome.rejected_samples;
+    return rejected;
 }
 
 }  // namespace
@@ -97,10 +108,19 @@ Status SpanMetricFeed::advance(const std::string& tenant,
     uint64_t rejected = 0;
     const auto batches = batches_of(std::move(merged.series));
     for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS)
-        for (const std::vector<MergedSeries>& batch : batches)
-            rejected += TRY(write_merged(parts_.writer, tenant, batch, written_ms + SPAN_METRIC_INTERVAL_MS));
+        rejected += TRY(write_merged(parts_.writer, tenant, batches, written_ms + SPAN_METRIC_INTERVAL_MS));
     if (rejected == 0) return {};
     return make_error(Code::exhausted, "the leader has rejected {} merged samples; check its series limits", rejected);
+}
+
+Status SpanMetricFeed::catch_up(const std::string& tenant,
+                                const ThresholdMetrics::Merged& wanted,
+                                int64_t& written_ms) const {
+    for (;;) {
+        const int64_t before_ms = written_ms;
+        TRY(advance(tenant, wanted, written_ms));
+        if (written_ms - before_ms < FEED_RANGE_MS_MAX) return {};
+    }
 }
 
 void SpanMetricFeed::tick(bool is_leader) {
@@ -113,21 +133,13 @@ void SpanMetricFeed::tick(bool is_leader) {
         if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
         lock.unlock();
         const int64_t from_ms = progress.written_ms;
-        Status advanced;
-        for (int64_t before_ms = -FEED_RANGE_MS_MAX;
-             advanced.ok() && progress.written_ms - before_ms >= FEED_RANGE_MS_MAX;) {
-            before_ms = progress.written_ms;
-            advanced = advance(tenant, metrics, progress.written_ms);
-        }
+        const Status advanced = catch_up(tenant, metrics, progress.written_ms);
         if (!advanced.ok() || progress.written_ms != from_ms)
             progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
         if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
             log_warn("shard", "cannot merge span metrics for threshold alarms",
-                     {{"tenant", tenant},
-
-                      {"error", advanced.error().message},
-                      {"more", more}});
+                     {{"tenant", tenant}, {"error", advanced.error().message}, {"more", more}});
         lock.lock();
         progress_[tenant] = progress;
         if (!advanced.ok() && !progress.is_failing) return;  // each tenant would wait for the same shard
@@ -142,12 +154,19 @@ bool SpanMetricFeed::is_behind(std::string_view tenant) const {
     return found == progress_.end() || found->second.written_ms <= period_end_ms - 2 * SPAN_METRIC_INTERVAL_MS;
 }
 
-bool SpanMetricFeed::is_failing() const {
+std::string SpanMetricFeed::problem() const {
     const std::lock_guard lock(mutex_);
-    return std::ranges::any_of(progress_, [now_ms = parts_.clock.now_ms()](const auto& entry) {
-        const Progress& progress = entry.second;
-        return progress.is_failing || (progress.written_ms != 0 && now_ms - progress.written_ms > FEED_LAG_MS_MAX);
-    });
+    int64_t lag_ms = 0;
+    for (const auto& [tenant, progress] : progress_) {
+        if (progress.is_failing)
+            return "Span metrics cannot be merged, so threshold alarms on them miss samples; see the server log.";
+        if (progress.written_ms != 0) lag_ms = std::max(lag_ms, parts_.clock.now_ms() - progress.written_ms);
+    }
+    if (lag_ms <= FEED_LAG_MS_MAX) return {};
+    return fmt::format(
+        "Merged span metrics lag by {} s, so threshold alarms on them keep their state; check `belfry shards status` "
+        "and the leader's CPU.",
+        lag_ms / 1'000);
 }
 
 }  // namespace belfry::shard

@@ -25,8 +25,8 @@ class SpanMetricFeed {
     void tick(bool is_leader);
     /// Whether a period that is evaluated now could lack merged samples.
     [[nodiscard]] bool is_behind(std::string_view tenant) const;
-    /// Because of a limit, or a lag of over a minute.
-    [[nodiscard]] bool is_failing() const;
+    /// Describes a failure or a lag of over a minute. Empty if there is neither.
+    [[nodiscard]] std::string problem() const;
 
   private:
     struct Progress {
@@ -35,6 +35,10 @@ class SpanMetricFeed {
         bool is_failing = false;
     };
 
+    [[nodiscard]] Status catch_up(const std::string& tenant,
+                                  const ThresholdMetrics::Merged& wanted,
+                                  int64_t& written_ms) const;
+    /// By at most two minutes.
     [[nodiscard]] Status advance(const std::string& tenant,
                                  const ThresholdMetrics::Merged& wanted,
                                  int64_t& written_ms) const;

@@ -1,8 +1,6 @@
 #include "shard/stored_samples.h"
 
 #include "model/shard_label.h"
-#include "query/metric_store_source.h"
-#include "shard/series_part.h"
 
 #include <algorithm>
 #include <map>
@@ -14,51 +12,31 @@ namespace {
 class StoredTimes {
   public:
     /// The references outlive this.
-    StoredTimes(const store::MetricStore& store, query::Context& context, model::TimeRange range)
-        : source_(store), context_(context), range_(range) {}
+    StoredTimes(const query::MetricSource& source, query::Context& context, model::TimeRange range)
+        : source_(source), context_(context), range_(range) {}
 
     /// Ascending. `labels` outlive this.
     Result<std::vector<int64_t>> of(model::LabelsView labels) {
-        std::unique_ptr<query::SeriesSet>& set = sets_[{labels.metric_name(), labels.get(model::SHARD_LABEL)}];
+        std::optional<IndexedSeries>& set = sets_[{labels.metric_name(), labels.get(model::SHARD_LABEL)}];
         if (!set) {
             model::Matchers matchers;
             for (const std::string_view name : {model::METRIC_NAME, model::SHARD_LABEL})
                 matchers.push_back(TRY(
                     model::Matcher::make(model::Matcher::Op::equal, std::string(name), std::string(labels.get(name)))));
-            set = TRY(source_.select(context_, matchers, range_));
+            set.emplace(TRY(source_.select(context_, matchers, range_)));
         }
-        return TRY(read_series(*set, labels, range_, context_)).times_ms;
+        return TRY(set->read(labels, range_, context_)).times_ms;
     }
 
   private:
-    const query::MetricStoreSource source_;
+    const query::MetricSource& source_;
     query::Context& context_;
     const model::TimeRange range_;
-    std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<query::SeriesSet>> sets_;
+    std::map<std::pair<std::string_view, std::string_view>, std::optional<IndexedSeries>> sets_;
 };
 
-}  // namespace
-
-Result<model::SampleColumns> read_series(const query::SeriesSet& stored,
-                                         model::LabelsView labels,
-                                         model::TimeRange range,
-                                         query::Context& context) {
-    const auto all = stored.series();
-    const auto found = std::ranges::lower_bound(all, labels, has_lower_labels, &query::SelectedSeries::labels);
-    model::SampleColumns out;
-    if (found != all.end() && found->labels == labels)
-        TRY(stored.read(static_cast<size_t>(found - all.begin()), range, out, context));
-    return out;
-}
-
-Result<ingest::WireBatch> without_stored_samples(const ingest::WireBatch& batch,
-                                                 const store::MetricStore& store,
-                                                 const Clock& clock) {
+Result<ingest::WireBatch> new_samples_of(const ingest::WireBatch& batch, StoredTimes& stored_times) {
     ingest::WireBatch out{.decoder = batch.decoder, .tenant = batch.tenant};
-    if (batch.samples.empty()) return out;
-    const auto [first, last] = std::ranges::minmax(batch.samples, {}, &model::Sample::time_ms);
-    query::Context context(batch.tenant, {}, clock);
-    StoredTimes stored_times(store, context, {first.time_ms, last.time_ms + 1});
     for (size_t series = 0; series < batch.series.size(); ++series) {
         const size_t begin = batch.samples_begin(series);
         const size_t end = batch.series[series].samples_end;
@@ -71,6 +49,40 @@ Result<ingest::WireBatch> without_stored_samples(const ingest::WireBatch& batch,
                 out.add_sample(batch.samples[row].time_ms, batch.samples[row].value);
         if (out.series.back().samples_end == out.samples_begin(out.series.size() - 1)) out.series.pop_back();
     }
+    return out;
+}
+
+}  // namespace
+
+IndexedSeries::IndexedSeries(std::unique_ptr<query::SeriesSet> set) : set_(std::move(set)) {
+    const auto all = set_->series();
+    positions_.reserve(all.size());
+    for (size_t i = 0; i < all.size(); ++i)
+        positions_.emplace(all[i].labels.bytes(), i);
+}
+
+Result<model::SampleColumns> IndexedSeries::read(model::LabelsView labels,
+                                                 model::TimeRange range,
+                                                 query::Context& context) const {
+    model::SampleColumns out;
+    if (const auto found = positions_.find(labels.bytes()); found != positions_.end())
+        TRY(set_->read(found->second, range, out, context));
+    return out;
+}
+
+Result<std::vector<ingest::WireBatch>> without_stored_samples(std::span<const ingest::WireBatch> batches,
+                                                              const query::MetricSource& source,
+                                                              const Clock& clock) {
+    std::vector<ingest::WireBatch> out;
+    if (batches.empty()) return out;
+    model::TimeRange range{INT64_MAX, INT64_MIN};
+    for (const ingest::WireBatch& batch : batches)
+        for (const model::Sample& sample : batch.samples)
+            range = {std::min(range.from_ms, sample.time_ms), std::max(range.to_ms, sample.time_ms + 1)};
+    query::Context context(batches.front().tenant, {}, clock);
+    StoredTimes stored_times(source, context, range);
+    for (const ingest::WireBatch& batch : batches)
+        out.push_back(TRY(new_samples_of(batch, stored_times)));
     return out;
 }
 

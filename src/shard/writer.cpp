@@ -7,6 +7,7 @@
 #include "codec/log_lines_record.h"
 #include "codec/span_record.h"
 #include "model/shard_label.h"
+#include "query/metric_store_source.h"
 #include "shard/deletion_fence.h"
 #include "shard/metric_source.h"
 #include "shard/split.h"
@@ -112,13 +113,21 @@ Status ShardWriter::send_derived(std::string_view encoded) {
     return {};
 }
 
-// They repeat after a timeout or a takeover, and while a frozen owner has not yet learned that it has lost its shard.
 Result<ingest::WriteOutcome> ShardWriter::write_as_leader(const ingest::WireBatch& batch, std::string_view receiver) {
+    if (receiver != DERIVED_RECEIVER) return parts_.local_metrics.writer().write(batch, receiver);
+    return TRY(write_derived({&batch, 1})).front();
+}
+
+// They repeat after a timeout or a takeover, and while a frozen owner has not yet learned that it has lost its shard.
+Result<std::vector<ingest::WriteOutcome>> ShardWriter::write_derived(std::span<const ingest::WireBatch> batches) {
     datapath::Metrics& metrics = parts_.local_metrics;
-    if (receiver != DERIVED_RECEIVER) return metrics.writer().write(batch, receiver);
     const std::lock_guard lock(derived_mutex_);
     metrics.settle();
-    return metrics.writer().write(TRY(without_stored_samples(batch, metrics.store(), parts_.clock)), receiver);
+    const auto fresh = TRY(without_stored_samples(batches, query::MetricStoreSource(metrics.store()), parts_.clock));
+    std::vector<ingest::WriteOutcome> out;
+    for (const ingest::WireBatch& batch : fresh)
+        out.push_back(TRY(metrics.writer().write(batch, DERIVED_RECEIVER)));
+    return out;
 }
 
 Result<uint64_t> ShardWriter::erase(const model::MetricDeletion& deletion) {

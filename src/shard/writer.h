@@ -37,6 +37,8 @@ class ShardWriter {
     /// Writes to the cluster's own WAL, without the derived samples that are already there.
     [[nodiscard]] Result<ingest::WriteOutcome> write_as_leader(const ingest::WireBatch& batch,
                                                                std::string_view receiver);
+    /// On the leader. Skips the samples that are already stored. The batches have one tenant, and no series in common.
+    [[nodiscard]] Result<std::vector<ingest::WriteOutcome>> write_derived(std::span<const ingest::WireBatch> batches);
 
     /// An error while a shard has gone without a checkpoint for this fraction of the topic's retention.
     [[nodiscard]] Status check_checkpoint_age(double retention_ratio) const;
