@@ -1,17 +1,14 @@
 // Alarms that can be trusted to page, with the labels of node_exporter and of an OpenTelemetry SDK.
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
-import { picture, text, until, watched } from './tools.mjs';
+import { picture, signIn, text, until, watched } from './tools.mjs';
 
 const API = '/api/v1/belfry';
 
 async function signedIn(browser, server) {
   const w = await watched(browser, server.base);
-  await w.page.goto(server.link ? server.link() : server.login);
-  const csrf = await until(
-    'signed in',
-    async () => (await (await w.page.request.get(`${server.base + API}/session`)).json()).csrf,
-  );
+  await signIn(w.page, server);
+  const { csrf } = await (await w.page.request.get(`${server.base + API}/session`)).json();
   const call = async (method, path, data) => {
     const r = await w.page.request.fetch(server.base + path, {
       method,
