@@ -104,7 +104,6 @@ def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
         burn(process, 1500)
         time.sleep(0.6)
         rows = stacks_of(server, process)
-        # The thread has an inherited event and one of its own. Counting both would double this.
         count = samples(rows, "burn_cpu;hot_loop")
         check(0.6 < count / (1.5 * HZ) < 1.3, f"{count} samples: {rows}")
         pairs = {(row["stack_trace"], row["stack_trace_id"]) for row in rows}
@@ -132,12 +131,19 @@ def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
 @in_namespace
 def test_a_busy_process_of_another_namespace_is_not_sampled():
     with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server:
-        # It inherits this process's perf event, so only the filter in the kernel excludes it.
         with running("unshare", "-n", path) as outside, running(path) as inside:
             burn(outside, 500)
             burn(inside, 200)
             eventually(lambda: samples(stacks_of(server, inside), "hot_loop"), "the process in scope is sampled")
             check(samples(stacks_of(server, outside)) < 10, "more samples than unshare itself can cause")
+
+
+@in_namespace
+def test_threads_that_run_for_less_than_a_period_are_sampled():
+    with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server, running(path) as process:
+        for _ in range(500):
+            burn(process, 2)
+        eventually(lambda: samples(stacks_of(server, process), "hot_loop") > HZ / 2, "samples for most of a second")
 
 
 @in_namespace

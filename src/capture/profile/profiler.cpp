@@ -83,7 +83,7 @@ Profiler::Profiler(
         return;
     }
     object_ = std::move(*loaded);
-    events_ = std::make_unique<PerfEvents>(*object_, scope, static_cast<int64_t>(1'000'000'000 / config.profile_hz));
+    events_ = std::make_unique<PerfEvents>(*object_, static_cast<int64_t>(1'000'000'000 / config.profile_hz));
     update_events();
 }
 

@@ -3,37 +3,9 @@
 #include "capture/probe/bpf/scope.h"
 #include "capture/profile/bpf/samples.h"
 
-struct perf_event {
-    struct perf_event* parent;  // of an inherited event
-    __u64 id;
-} __attribute__((preserve_access_index));
-
-struct bpf_perf_event_data_kern {
-    struct perf_event* event;
-} __attribute__((preserve_access_index));
-
 BPF_MAP(stacks, BPF_MAP_TYPE_HASH, __u64, struct SampledStack, 1, 0);  // the loader sets the size
 BPF_MAP(scratch, BPF_MAP_TYPE_PERCPU_ARRAY, __u32, struct SampledStack, 1, 0);
 BPF_MAP(lost_samples, BPF_MAP_TYPE_ARRAY, __u32, __u64, 1, 0);
-
-struct ThreadKey {
-    __u64 start_ns;
-    __u64 pid_tgid;
-};
-
-BPF_MAP(newest_events, BPF_MAP_TYPE_LRU_HASH, struct ThreadKey, __u64, 8192, 0);
-
-/// A thread can have its own event and several inherited ones. Only the most recently opened one is counted.
-static __always_inline bool is_duplicate(void* context) {
-    struct perf_event* event = BPF_CORE_READ((struct bpf_perf_event_data_kern*)context, event);
-    struct perf_event* opened = BPF_CORE_READ(event, parent) ?: event;
-    const __u64 id = BPF_CORE_READ(opened, id);
-    const struct ThreadKey thread = {.start_ns = current_start_ns(), .pid_tgid = bpf_get_current_pid_tgid()};
-    const __u64* newest = bpf_map_lookup_elem(&newest_events, &thread);
-    if (newest && id <= *newest) return id < *newest;
-    bpf_map_update_elem(&newest_events, &thread, &id, BPF_ANY);
-    return false;
-}
 
 static __always_inline __u64 mix(__u64 hash, __u64 word) {
     hash = (hash ^ word) * 0x9E3779B97F4A7C15ULL;
@@ -78,13 +50,6 @@ SEC("perf_event")
 int sample_cpu(void* context) {
     if (!in_scope()) return 0;
     if (!is_kernel_thread() && !count_stack(context)) count_lost_sample();
-    return 0;
-}
-
-SEC("perf_event")
-int sample_thread(void* context) {
-    if (!in_scope()) return 0;
-    if (!is_kernel_thread() && !is_duplicate(context) && !count_stack(context)) count_lost_sample();
     return 0;
 }
 #endif
