@@ -92,6 +92,7 @@ class Budget {
 
     [[nodiscard]] uint64_t samples() const { return samples_.load(std::memory_order_relaxed); }
     [[nodiscard]] uint64_t series() const { return series_.load(std::memory_order_relaxed); }
+    [[nodiscard]] uint64_t memory_bytes() const { return memory_bytes_.load(std::memory_order_relaxed); }
     [[nodiscard]] uint64_t bytes_read() const { return bytes_read_.load(std::memory_order_relaxed); }
     [[nodiscard]] int64_t elapsed_ms() const { return clock_.monotonic_ms() - start_ms_; }
     [[nodiscard]] const BudgetLimits& limits() const { return limits_; }

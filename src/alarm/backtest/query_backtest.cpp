@@ -63,7 +63,9 @@ Result<Backtest> backtest_query(const BacktestParts& parts, const BacktestReques
     Backtest out;
     out.range = request.range;
     std::set<std::string> known;
+    const uint64_t held_bytes = context.memory_bytes();
     for (int64_t start_ms = first_ms; start_ms < request.range.to_ms; start_ms += CHUNK_STEPS * step_ms) {
+        context.release_memory(context.memory_bytes() - held_bytes);  // of the previous chunk
         const int64_t steps = std::min(CHUNK_STEPS, (request.range.to_ms - 1 - start_ms) / step_ms + 1);
         promql::QueryOptions options;
         options.default_step_ms = step_ms;

@@ -166,6 +166,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts,
     };
     for (int64_t from_ms = start_ms; from_ms < request.range.to_ms && out.complete; from_ms += CHUNK_MS) {
         const int64_t to_ms = std::min(from_ms + CHUNK_MS, request.range.to_ms);
+        const uint64_t held_bytes = context.memory_bytes();
         const Status done =
             read_points(parts.source, queried, {.from_ms = from_ms, .to_ms = to_ms}, heads, counters, points, context);
         if (!done.ok()) {
@@ -203,7 +204,7 @@ Result<Backtest> backtest_threshold(const BacktestParts& parts,
             if (now_ms % 60'000 == 0)
                 if (const Status in_budget = context.check(); !in_budget.ok()) give_up(in_budget.error().message);
         }
-        context.release_memory(points.size() * sizeof(Point));
+        context.release_memory(context.memory_bytes() - held_bytes);  // the points, and what the source has charged
     }
     out.series = heads.size();
     for (const auto& run : runs) {

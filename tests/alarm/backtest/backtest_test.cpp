@@ -155,13 +155,14 @@ TEST_CASE("Monasca's language is played through its own engine") {
     CHECK(!w.run(definition(catalog::AlarmLanguage::monasca, "max(load) > 1 and min(load) < 0"), 30, {4}).ok());
 }
 
-TEST_CASE("a merged counter continues from one chunk of a backtest to the next") {
+TEST_CASE("a merged counter continues from one chunk of a backtest to the next, and each chunk releases its memory") {
     /// Its counter grows by one a minute, from 0 at the start of each selection.
     struct MergingSource : test::MemorySource {
         Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                          const model::Matchers& matchers,
                                                          model::TimeRange range) const override {
             const model::Labels labels{{"__name__", "traces_spanmetrics_calls_total"}};
+            TRY(context.charge_memory(context.limits().memory_bytes_max / 2));
             selected.clear();
             for (int minute = 0; range.from_ms + minute * MINUTE < range.to_ms; ++minute)
                 selected.add(labels, range.from_ms + minute * MINUTE, minute);
