@@ -43,6 +43,11 @@ class CurrentSource final : public query::MetricSource {
         context.once(catch_up_);
         return source_.series(context, query);
     }
+    [[nodiscard]] Result<std::vector<std::string>> tenants(query::Context& context,
+                                                           model::TimeRange range) const override {
+        context.once(catch_up_);
+        return source_.tenants(context, range);
+    }
 
   private:
     const query::MetricSource& source_;

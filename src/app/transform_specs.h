@@ -31,6 +31,9 @@ class TransformSpecBook {
     /// `catalog` outlives this.
     [[nodiscard]] static Result<std::unique_ptr<TransformSpecBook>> open(const alarm::TransformConfig& config,
                                                                          const catalog::Catalog& catalog);
+    [[nodiscard]] bool has_any() const {
+        return !specs_->aggregations.empty() || catalog_.snapshot()->documents(catalog::TRANSFORM)->size() > 0;
+    }
     /// Null when a document cannot be read.
     [[nodiscard]] Specs specs(const std::string& tenant);
     /// {"pre_transform_specs":"<lines>","transform_specs":"<lines>"}

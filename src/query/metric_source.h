@@ -80,6 +80,10 @@ class MetricSource {
     /// Distinct label sets, sorted.
     [[nodiscard]] virtual Result<std::vector<model::Labels>> series(Context& context,
                                                                     const LabelQuery& query) const = 0;
+    /// All tenants other than the default one that may have samples in the range, whatever the context's tenant. Sorted.
+    [[nodiscard]] virtual Result<std::vector<std::string>> tenants(Context&, model::TimeRange) const {
+        return std::vector<std::string>();
+    }
 };
 
 }  // namespace belfry::query

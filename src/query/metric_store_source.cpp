@@ -98,6 +98,10 @@ Result<std::vector<std::string>> MetricStoreSource::label_values(Context& contex
     return store_.label_values(scope_of(context, query), name);
 }
 
+Result<std::vector<std::string>> MetricStoreSource::tenants(Context& context, model::TimeRange range) const {
+    return store_.tenants(scope_of(context, {.range = range}));
+}
+
 Result<std::vector<model::Labels>> MetricStoreSource::series(Context& context, const LabelQuery& query) const {
     TRY(context.check());
     auto found = TRY(store_.series(scope_of(context, query)));

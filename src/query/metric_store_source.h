@@ -26,6 +26,7 @@ class MetricStoreSource : public MetricSource {
                                                                 std::string_view name,
                                                                 const LabelQuery& query) const override;
     [[nodiscard]] Result<std::vector<model::Labels>> series(Context& context, const LabelQuery& query) const override;
+    [[nodiscard]] Result<std::vector<std::string>> tenants(Context& context, model::TimeRange range) const override;
 
   private:
     const store::MetricStore& store_;  // outlives this

@@ -95,6 +95,8 @@ Status serve_metric_read(const ReadCall& call) {
     std::string_view name;
     TRY(call.arguments.read(labels, name));
     if (call.kind == ReadKind::label_names) return call.out.add_each(TRY(source.label_names(call.context, labels)));
+    if (call.kind == ReadKind::metric_tenants)
+        return call.out.add_each(TRY(source.tenants(call.context, labels.range)));
     if (call.kind == ReadKind::series) {
         std::vector<model::Labels> found = TRY(source.series(call.context, labels));
         std::erase_if(found, std::bind_front(is_threshold_copy, call.shard));
@@ -142,6 +144,12 @@ Result<std::vector<std::string>> ShardedMetrics::label_values(query::Context& co
                                                               const query::LabelQuery& labels) const {
     auto values = TRY(reader_.collect<std::string>(context, ReadKind::label_values, to_wire(labels, name)));
     return first_distinct(std::move(values), labels.limit, std::less<>());
+}
+
+Result<std::vector<std::string>> ShardedMetrics::tenants(query::Context& context, model::TimeRange range) const {
+    const std::string request = to_wire(query::LabelQuery{.range = range}, std::string_view());
+    return first_distinct(TRY(reader_.collect<std::string>(context, ReadKind::metric_tenants, request)), 0,
+                          std::less<>());
 }
 
 Result<std::vector<model::Labels>> ShardedMetrics::series(query::Context& context,

@@ -56,6 +56,8 @@ class ShardedMetrics final : public query::MetricSource,
                                                                 const query::LabelQuery& labels) const override;
     [[nodiscard]] Result<std::vector<model::Labels>> series(query::Context& context,
                                                             const query::LabelQuery& labels) const override;
+    [[nodiscard]] Result<std::vector<std::string>> tenants(query::Context& context,
+                                                           model::TimeRange range) const override;
     [[nodiscard]] Result<std::vector<query::SeriesExemplars>> query(query::Context& context,
                                                                     const model::Matchers& matchers,
                                                                     model::TimeRange range) const override;

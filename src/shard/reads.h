@@ -37,6 +37,7 @@ enum class ReadKind : uint8_t {
     label_pairs,
     cardinality,
     compaction,
+    metric_tenants,
     lines,
     line_extents,
     log_volumes,

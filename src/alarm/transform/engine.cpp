@@ -11,43 +11,93 @@ namespace belfry::alarm {
 
 Result<int64_t> TransformEngine::read_position() {
     const int64_t hour_ms = parts_.clock.now_ms() / HOUR_MS * HOUR_MS;
-    if (!real_file_system().exists(parts_.position_file))
-        return hour_ms;  // what was before the first start stays as it is
+    const int64_t replicated_ms = std::min(parts_.replicated_position ? parts_.replicated_position() : 0, hour_ms);
+    const int64_t fallback_ms = replicated_ms != 0 ? replicated_ms : hour_ms;  // the first start backfills nothing
+    if (!real_file_system().exists(parts_.position_file)) return fallback_ms;
     const auto text = read_checksummed_file(real_file_system(), parts_.position_file, 64, TextFormat::text);
-    if (!text.ok()) return text.error().code == Code::damaged ? Result<int64_t>(hour_ms) : text.error();
+    if (!text.ok()) return text.error().code == Code::damaged ? Result<int64_t>(fallback_ms) : text.error();
     const auto at = parse_uint(*text);
-    if (!at)
-        return make_error(Code::corrupt, "{} does not contain a timestamp; remove it to start from the current hour",
-                          parts_.position_file);
+    if (!at) return make_error(Code::corrupt, "{} does not contain a timestamp; remove it", parts_.position_file);
     const auto position_ms = static_cast<int64_t>(*at) / HOUR_MS * HOUR_MS;
     // a clock that was set back must not end it for ever
-    return std::min(position_ms, hour_ms);
+    return std::clamp(position_ms, replicated_ms, hour_ms);
+}
+
+Status TransformEngine::save_position(int64_t position_ms) {
+    if (parts_.replicate_position) TRY(parts_.replicate_position(position_ms));
+    if (position_ms == next_hour_ms_) return {};
+    TRY(write_checksummed_file(real_file_system(), parts_.position_file, std::to_string(position_ms),
+                               TextFormat::text));
+    next_hour_ms_ = position_ms;
+    progress_ = {};
+    return {};
 }
 
 Status TransformEngine::run_due() {
     const int64_t now_ms = parts_.clock.now_ms();
-    if (next_hour_ms_ < 0) {
-        next_hour_ms_ = TRY(read_position());
-        TRY(write_checksummed_file(real_file_system(), parts_.position_file, std::to_string(next_hour_ms_),
-                                   TextFormat::text));
-    }
-    const int64_t oldest_ms = (now_ms - parts_.config.catch_up_ms) / HOUR_MS * HOUR_MS;
+    TRY(save_position(next_hour_ms_ < 0 ? TRY(read_position()) : next_hour_ms_));
+    const int64_t oldest_ms = (now_ms - parts_.config.delay_ms - parts_.config.catch_up_ms) / HOUR_MS * HOUR_MS;
     if (next_hour_ms_ < oldest_ms) {
         const int64_t missed = (oldest_ms - next_hour_ms_) / HOUR_MS;
+        TRY(save_position(oldest_ms));
         transform_hours_skipped_total.add(static_cast<uint64_t>(missed));
+        skip_reported_until_ms_ = parts_.clock.monotonic_ms() + HOUR_MS;
         log_warn("transform", "skipped hours older than transform.catch_up", {{"hours", missed}});
-        next_hour_ms_ = oldest_ms;
     }
-    for (; next_hour_ms_ + HOUR_MS + parts_.config.delay_ms <= now_ms; next_hour_ms_ += HOUR_MS) {
-        for (const std::string& tenant : parts_.tenants()) {
-            const auto specs = parts_.specs(tenant);
-            if (specs) TRY(run_hour(tenant, *specs, next_hour_ms_));
-        }
-        TRY(write_checksummed_file(real_file_system(), parts_.position_file, std::to_string(next_hour_ms_ + HOUR_MS),
-                                   TextFormat::text));
+    while (next_hour_ms_ + HOUR_MS + parts_.config.delay_ms <= now_ms) {
+        TRY(run_tenants(next_hour_ms_));
+        TRY(save_position(next_hour_ms_ + HOUR_MS));
         transform_hours_total.add();
     }
     return {};
+}
+
+// A repair or a warm cache can end a failure, but a lasting one must not block the following hours.
+bool TransformEngine::should_retry(const Error& error) {
+    constexpr int64_t RETRY_MS = 600'000;
+    if (error.code == Code::unavailable || error.code == Code::try_again) return true;
+    if (error.code == Code::exhausted) return false;
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    if (!progress_.failed_at_ms) progress_.failed_at_ms = now_ms;
+    return now_ms - *progress_.failed_at_ms < RETRY_MS;
+}
+
+Result<std::set<std::string>> TransformEngine::tenants_of(int64_t hour_ms) {
+    const std::vector<std::string> listed = parts_.tenants();
+    std::set<std::string> out(listed.begin(), listed.end());
+    if (!parts_.includes_stored_tenants) return out;
+    query::Context context(model::DEFAULT_TENANT, parts_.limits, parts_.clock);
+    if (const auto stored = parts_.source.tenants(context, {hour_ms, hour_ms + HOUR_MS}); stored.ok()) {
+        out.insert(stored->begin(), stored->end());
+    } else if (should_retry(stored.error())) {
+        return stored.error();
+    } else {
+        count_failure();
+        log_warn("transform", "cannot list the tenants of an hour; skipped those without a project or specs",
+                 {{"hour_ms", hour_ms}, {"error", stored.error().message}});
+    }
+    return out;
+}
+
+void TransformEngine::count_failure() {
+    transform_failures_total.add();
+    skip_reported_until_ms_ = parts_.clock.monotonic_ms() + HOUR_MS;
+}
+
+Status TransformEngine::run_tenants(int64_t hour_ms) {
+    Status out;
+    for (const std::string& tenant : TRY(tenants_of(hour_ms))) {
+        const auto specs = parts_.specs(tenant);
+        if (!specs || progress_.finished.contains(tenant)) continue;
+        const Status done = run_hour(tenant, *specs, hour_ms);
+        if (done.ok()) {
+            progress_.finished.insert(tenant);
+            continue;
+        }
+        out = done;
+        if (done.error().code == Code::unavailable) break;  // each tenant would wait for the same shard
+    }
+    return out;
 }
 
 Status TransformEngine::run_hour(const std::string& tenant, const TransformSpecs& specs, int64_t hour_ms) {
@@ -55,8 +105,8 @@ Status TransformEngine::run_hour(const std::string& tenant, const TransformSpecs
     for (const TransformSpec& spec : specs.aggregations) {
         auto made = compute(tenant, specs, spec, hour_ms);
         if (!made.ok()) {
-            if (made.error().code == Code::unavailable || made.error().code == Code::try_again) return made.error();
-            transform_failures_total.add();
+            if (should_retry(made.error())) return made.error();
+            count_failure();
             log_warn("transform", "skipped an aggregation",
                      {{"metric_id", spec.metric_id},
                       {"tenant", tenant},
@@ -69,9 +119,10 @@ Status TransformEngine::run_hour(const std::string& tenant, const TransformSpecs
     if (samples.empty()) return {};
     const SinkOutcome outcome = TRY(parts_.write(tenant, samples));
     transform_samples_total.add(samples.size() - outcome.refused);
-    if (outcome.refused > 0)
-        log_warn("transform", "the store rejected aggregation results",
-                 {{"samples", outcome.refused}, {"first", outcome.first_message}});
+    if (outcome.refused == 0) return {};
+    count_failure();
+    log_warn("transform", "the store rejected aggregation results",
+             {{"samples", outcome.refused}, {"first", outcome.first_message}});
     return {};
 }
 

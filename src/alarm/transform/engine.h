@@ -6,8 +6,11 @@
 #include "base/clock.h"
 #include "query/metric_source.h"
 
+#include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,17 +31,34 @@ class TransformEngine {
         /// Null when that tenant has none.
         std::function<std::shared_ptr<const TransformSpecs>(const std::string& tenant)> specs;
         std::string position_file;
+        bool includes_stored_tenants = false;  // in addition to `tenants`
+        /// A copy of the position for the next leader; both or neither. 0 if none is saved. The same value is saved repeatedly.
+        std::function<int64_t()> replicated_position = nullptr;
+        std::function<Status(int64_t position_ms)> replicate_position = nullptr;
     };
     explicit TransformEngine(Parts parts) : parts_(std::move(parts)) {}
 
-    /// All hours that are due, oldest first, at most transform.catch_up of them. An aggregation that fails (its limits)
-    /// is counted, logged and passed over; when the results cannot be written the hour is tried again with the next
-    /// call.
+    /// All hours that are due, oldest first, at most transform.catch_up of them. An aggregation past a query limit is counted, logged and
+    /// skipped. After an error, the next call retries the unfinished tenants.
     [[nodiscard]] Status run_due();
+
+    /// Whether an hour or an aggregation was skipped in the last hour. Any thread.
+    [[nodiscard]] bool has_skipped() const { return parts_.clock.monotonic_ms() < skip_reported_until_ms_; }
 
     static constexpr int64_t HOUR_MS = 3'600'000;
 
   private:
+    /// Of the hour at the position.
+    struct Progress {
+        std::set<std::string> finished;       // tenants
+        std::optional<int64_t> failed_at_ms;  // monotonic
+    };
+
+    [[nodiscard]] Status save_position(int64_t position_ms);
+    void count_failure();
+    [[nodiscard]] bool should_retry(const Error& error);
+    [[nodiscard]] Result<std::set<std::string>> tenants_of(int64_t hour_ms);
+    [[nodiscard]] Status run_tenants(int64_t hour_ms);
     [[nodiscard]] Status run_hour(const std::string& tenant, const TransformSpecs& specs, int64_t hour_ms);
     [[nodiscard]] Result<std::vector<RuleSample>> compute(const std::string& tenant,
                                                           const TransformSpecs& specs,
@@ -48,6 +68,8 @@ class TransformEngine {
 
     Parts parts_;
     int64_t next_hour_ms_ = -1;  // -1: not read yet
+    Progress progress_;
+    std::atomic<int64_t> skip_reported_until_ms_{INT64_MIN};
 };
 
 }  // namespace belfry::alarm

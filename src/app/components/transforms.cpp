@@ -1,6 +1,8 @@
 #include "app/components/transforms.h"
 
+#include "api/belfry/status_sources.h"
 #include "app/rule_sink.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "http/route_table.h"
 
@@ -8,6 +10,7 @@ namespace belfry::app {
 namespace {
 
 constexpr int64_t LOOK_MS = 10'000;
+constexpr std::string_view POSITION_DOCUMENT = "transform_position";  // its kind and its ID
 
 }  // namespace
 
@@ -26,11 +29,42 @@ Status TransformComponent::open() {
                 std::vector<std::string> out = {std::string(model::DEFAULT_TENANT)};
                 for (const auto snapshot = catalog_.catalog().snapshot(); const auto& [id, tenant] : snapshot->tenants)
                     if (id != model::DEFAULT_TENANT) out.push_back(id);
+                for (const auto own = catalog_.catalog().snapshot()->documents(catalog::TRANSFORM);
+                     const auto& [id, document] : *own)
+                    out.push_back(id);
                 return out;
             },
         .specs = [this](const std::string& tenant) { return specs_->specs(tenant); },
-        .position_file = shared_.data.transform_position()});
+        .position_file = shared_.data.transform_position(),
+        .includes_stored_tenants = !config.specs_dir.empty(),
+        .replicated_position = [this] { return replicated_position(); },
+        .replicate_position = [this](int64_t position_ms) { return replicate_position(position_ms); }});
     return {};
+}
+
+int64_t TransformComponent::replicated_position() const {
+    const auto snapshot = catalog_.catalog().snapshot();
+    const catalog::Document* document = snapshot->document(POSITION_DOCUMENT, POSITION_DOCUMENT, model::DEFAULT_TENANT);
+    if (document == nullptr) return 0;
+    const Result<JsonView> json = JsonView::parse(document->json);
+    return json.ok() ? json->int_or("next_hour_ms", 0) : 0;
+}
+
+Status TransformComponent::replicate_position(int64_t position_ms) {
+    if (position_ms == replicated_position() || !specs_->has_any()) return {};
+    const std::string name(POSITION_DOCUMENT);
+    const std::string json = fmt::format(R"({{"next_hour_ms":{}}})", position_ms);
+    TRY(catalog_.changes().save_document(
+        {.kind = name, .id = name, .tenant = std::string(model::DEFAULT_TENANT), .json = json}, "belfry"));
+    return {};
+}
+
+void TransformComponent::add_status(api::StatusFacts& out) const {
+    if (!specs_->has_any()) return;
+    if (is_retrying_)
+        out.problems.push_back({false, "Hourly aggregation has failed and is being retried; see the server log."});
+    if (engine_->has_skipped())
+        out.problems.push_back({false, "Hourly aggregation has skipped results in the last hour; see the server log."});
 }
 
 void TransformComponent::add_routes(http::Router& router) {
@@ -59,7 +93,9 @@ http::Response TransformComponent::save(const http::Request& request) {
 
 void TransformComponent::start() {
     watch_.emplace("transform", LOOK_MS, [this] {
-        if (Status done = engine_->run_due(); !done.ok())
+        const Status done = engine_->run_due();
+        is_retrying_ = !done.ok();
+        if (!done.ok())
             log_warn("transform", "hourly aggregation failed; will retry", {{"error", done.error().message}});
     });
 }

@@ -28,11 +28,14 @@ class TransformComponent final : public Component {
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
+    void add_status(api::StatusFacts& out) const override;
     void start() override;
     void stop() override { watch_.reset(); }
 
   private:
     [[nodiscard]] http::Response save(const http::Request& request);
+    [[nodiscard]] int64_t replicated_position() const;
+    [[nodiscard]] Status replicate_position(int64_t position_ms);
 
     Shared& shared_;
     datapath::Metrics& metrics_;
@@ -41,6 +44,7 @@ class TransformComponent final : public Component {
     ConfigFileComponent& files_;
     std::unique_ptr<TransformSpecBook> specs_;
     std::unique_ptr<alarm::TransformEngine> engine_;
+    std::atomic<bool> is_retrying_{false};
     std::optional<Periodic> watch_;
 };
 

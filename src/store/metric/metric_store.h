@@ -158,6 +158,8 @@ class MetricStore : public Store {
     [[nodiscard]] virtual Result<std::vector<std::string>> label_values(const MetricScope& scope,
                                                                         std::string_view name) const = 0;
     [[nodiscard]] virtual Result<std::vector<model::Labels>> series(const MetricScope& scope) const = 0;
+    /// All tenants other than the default one that may have samples in `scope.range`. Sorted.
+    [[nodiscard]] virtual Result<std::vector<std::string>> tenants(const MetricScope& scope) const = 0;
 
     /// Exemplars inside `range` of the series that all matchers accept, by labels. `series_max` 0: no limit.
     [[nodiscard]] virtual Result<std::vector<SeriesExemplars>> exemplars(std::string_view tenant,

@@ -360,6 +360,22 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
     return out;
 }
 
+Result<std::vector<std::string>> MetricStoreImpl::tenants(const MetricScope& scope) const {
+    TRY(open_deferred(scope.range.from_ms));
+    TextSet found;
+    std::shared_ptr<const MetricView> seen;
+    {
+        const std::shared_lock lock(index_.mutex());
+        seen = shelf_.view();
+        index_.for_each_value(model::TENANT_LABEL, [&](std::string_view tenant, const Ids&) { found.add(tenant); });
+    }
+    TRY(for_each_part(*seen, scope, [&](const MetricFile&, PartIndex& index, const ReadContext&) -> Status {
+        if (!index.has_tenants()) return {};
+        return index.for_each_value(model::TENANT_LABEL, [&](std::string_view tenant) { found.add(tenant); });
+    }));
+    return found.sorted(0);
+}
+
 // Mostly the first series of a value is in range. Each round looks at a longer run of the series of all undecided values.
 std::vector<std::string_view> MetricStoreImpl::values_in_range(const MetricView& v,
                                                                std::string_view name,

@@ -64,6 +64,7 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
     Result<std::vector<std::string>> label_names(const MetricScope& scope) const override;
     Result<std::vector<std::string>> label_values(const MetricScope& scope, std::string_view name) const override;
     Result<std::vector<model::Labels>> series(const MetricScope& scope) const override;
+    Result<std::vector<std::string>> tenants(const MetricScope& scope) const override;
 
     Result<std::vector<SeriesExemplars>> exemplars(std::string_view tenant,
                                                    const model::Matchers& matchers,

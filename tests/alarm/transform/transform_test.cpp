@@ -39,10 +39,24 @@ struct Line {
     }
 };
 
+/// Fails the selections of the default tenant.
+struct FailingSource : test::MemorySource {
+    Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
+                                                     const model::Matchers& matchers,
+                                                     model::TimeRange range) const override {
+        if (failure && context.tenant() == model::DEFAULT_TENANT) return Error(*failure, "failed");
+        return MemorySource::select(context, matchers, range);
+    }
+    Result<std::vector<std::string>> tenants(query::Context&, model::TimeRange) const override { return stored; }
+    std::optional<Code> failure;
+    std::vector<std::string> stored;
+};
+
 struct Fixture {
     tests::TempDir dir;
     ManualClock clock{NINE + 10'000};
-    test::MemorySource source;
+    FailingSource source;
+    int64_t replicated_ms = 0;
     TransformConfig config;
     std::shared_ptr<const TransformSpecs> specs;
     std::vector<std::string> rows;
@@ -55,7 +69,7 @@ struct Fixture {
         specs = std::make_shared<const TransformSpecs>(*parsed);
         start();
     }
-    void start() {
+    void start(const std::string& node = "position") {
         engine = std::make_unique<TransformEngine>(TransformEngine::Parts{
             .config = config,
             .clock = clock,
@@ -69,7 +83,14 @@ struct Fixture {
             },
             .tenants = [] { return std::vector<std::string>{"default"}; },
             .specs = [this](const std::string&) { return specs; },
-            .position_file = dir.file("position")});
+            .position_file = dir.file(node),
+            .includes_stored_tenants = true,
+            .replicated_position = [this] { return replicated_ms; },
+            .replicate_position =
+                [this](int64_t position_ms) {
+                    replicated_ms = position_ms;
+                    return Status();
+                }});
         REQUIRE(engine->run_due().ok());
     }
     void add(const std::string& name,
@@ -236,4 +257,45 @@ TEST_CASE("a line that is not understood is refused with its number") {
           "pre_transform_specs:1: a pre_transform_spec: unknown field more");
     CHECK(refusal(R"({"event_type":"m","metric_id_list":[]})", "") != "");
     CHECK(refusal("[]", "") != "");
+}
+
+TEST_CASE("a new leader aggregates the pending hour, and a returning one does not repeat it") {
+    Fixture f;
+    f.add("m", {{"hostname", "a"}}, {{0, 1}});
+    f.use(input("m", "\"x\""), Line{}.text());
+    CHECK(f.after(62).empty());
+    f.start("second");
+    CHECK(f.after(65).size() == 1);
+    f.start();
+    CHECK(f.rows.size() == 1);
+}
+
+TEST_CASE("a failed read is retried for ten minutes, and other tenants are aggregated once meanwhile") {
+    for (const Code code : {Code::damaged, Code::timeout}) {
+        for (const bool recovers : {true, false}) {
+            Fixture f;
+            f.add("m", {{"hostname", "a"}}, {{0, 1}});
+            f.use(input("m", "\"x\""), Line{}.text());
+            f.source.failure = code;
+            f.source.stored = {"shop"};
+            for (const int64_t minutes : {65, 9}) {
+                f.clock.advance_ms(minutes * 60'000);
+                CHECK_FALSE(f.engine->run_due().ok());
+                CHECK(f.rows.size() == 1);
+            }
+            if (recovers) f.source.failure.reset();
+            f.clock.advance_ms(60'000);
+            CHECK(f.engine->run_due().ok());
+            CHECK(f.rows.size() == (recovers ? 2 : 1));
+            CHECK(f.engine->has_skipped() == !recovers);
+        }
+    }
+}
+
+TEST_CASE("a delay beyond the backfill limit skips no hour") {
+    Fixture f;
+    f.config = {.delay_ms = 3 * HOUR, .catch_up_ms = HOUR};
+    f.add("m", {{"hostname", "a"}}, {{0, 1}});
+    f.use(input("m", "\"x\""), Line{}.text());
+    CHECK(f.after(240).size() == 1);
 }
