@@ -100,8 +100,8 @@ bool CaptureComponent::expire_files() {
 
 void CaptureComponent::maintain() {
     collector_->maintain();
-    const uint64_t uncounted = capture::capture_uncounted_requests.value();
-    if (std::exchange(uncounted_requests_, uncounted) != uncounted) last_uncounted_ns_ = shared_.clock.now_ns();
+    uncounted_requests_.update(capture::capture_uncounted_requests.value(), shared_.clock.now_ns());
+    lost_profile_samples_.update(capture::capture_lost_profile_samples.value(), shared_.clock.now_ns());
     tracepoints_->maintain();
     store_.maintain(shared_.clock.now_ns());
     if (persistence_) warn_if_failed(persistence_->maintain(shared_.clock.now_ns()));
@@ -197,7 +197,9 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
     };
     report(store_.last_drop_ns(), "dropped events", "belfry_capture_dropped_events_total");
     report(last_loss_ns, "discarded requests at a limit", "belfry_capture_discarded_exchanges_total");
-    report(last_uncounted_ns_, "omitted requests from the service metrics", "belfry_capture_uncounted_requests_total");
+    report(lost_profile_samples_.time_ns, "lost profile samples", "belfry_capture_lost_profile_samples_total");
+    report(uncounted_requests_.time_ns, "omitted requests from the service metrics",
+           "belfry_capture_uncounted_requests_total");
 }
 
 }  // namespace belfry::app

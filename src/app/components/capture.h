@@ -45,6 +45,16 @@ class CaptureComponent final : public Component {
     void stop() override;
 
   private:
+    /// When a counter of losses last grew.
+    struct LastIncrease {
+        uint64_t count = 0;
+        std::atomic<int64_t> time_ns = INT64_MIN;
+
+        void update(uint64_t current, int64_t now_ns) {
+            if (std::exchange(count, current) != current) time_ns = now_ns;
+        }
+    };
+
     void restore();
     bool expire_files();
     void maintain();
@@ -56,8 +66,8 @@ class CaptureComponent final : public Component {
     datapath::Traces& traces_;
     const capture::CaptureConfig& config_;
     store::TableStore store_;
-    uint64_t uncounted_requests_ = 0;  // at the last `maintain`
-    std::atomic<int64_t> last_uncounted_ns_ = INT64_MIN;
+    LastIncrease uncounted_requests_;
+    LastIncrease lost_profile_samples_;
     std::unique_ptr<capture::Collector> collector_;   // null while capture is off
     std::unique_ptr<pxtrace::Registry> tracepoints_;  // null while capture is off
     std::optional<store::TablePersistence> persistence_;

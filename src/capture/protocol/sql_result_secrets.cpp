@@ -28,13 +28,13 @@ bool is_renamed_column(std::string_view rest, const SqlLevel& level) {
 
 bool selects_renamed_secret(std::string_view sql) {
     std::vector<SqlLevel> levels(1);
-    SqlTableList tables;
-    bool may_select_key = false;
+    const bool has_secret_table = names_secret_table(sql, SqlDialect::pgsql);
     for (SqlToken token, previous; (token = next_sql_token(sql, SqlDialect::pgsql)).kind != SqlToken::Kind::end;
          previous = token) {
         SqlLevel& level = levels.back();
-        may_select_key |= level.in_select_list && (is_key_column(token) || (token.is('*') && !previous.is('(')));
-        if (tables.contains(token) && may_select_key && is_secret_name(token.text)) return true;
+        const bool selects_key = level.in_select_list && (is_key_column(token) || (token.is('*') && !previous.is('(')));
+        const bool selects_table = is_sql_keyword(token, "TABLE") && previous.kind != SqlToken::Kind::word;
+        if (has_secret_table && (selects_key || selects_table)) return true;
         if (token.is(';')) {
             levels.assign(1, {});
         } else if (is_one_of(token, "([")) {

@@ -61,19 +61,38 @@ inline constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
 class SqlTableList {
   public:
     bool contains(const SqlToken& token) {
-        static constexpr std::string_view STARTS[] = {"FROM", "JOIN", "UPDATE", "INTO"};
-        static constexpr std::string_view ENDS[] = {"WHERE",  "ON",    "SET",   "SELECT",
-                                                    "VALUES", "ORDER", "GROUP", "RETURNING"};
-        const bool opens_columns = std::exchange(after_name_, is_open_ && is_sql_identifier(token)) && token.is('(');
-        is_open_ = is_open_ ? !opens_columns && !is_one_of(token, ");") && !is_sql_keyword(token, ENDS)
-                            : is_sql_keyword(token, STARTS);
+        static constexpr std::string_view STARTS[] = {"FROM", "JOIN", "UPDATE", "INTO", "TABLE"};
+        static constexpr std::string_view ENDS[] = {"WHERE", "SET", "SELECT", "VALUES", "ORDER", "GROUP", "RETURNING"};
+        const bool starts = is_sql_keyword(token, STARTS) || (token.is(',') && (in_clause_ & 1U) != 0);
+        const bool follows_start = std::exchange(after_start_, starts || (after_start_ && token.is('(')));
+        if (starts) {
+            in_clause_ |= 1U;
+            is_open_ = true;
+        } else if (token.is('(')) {
+            in_clause_ = in_clause_ << 1U | (follows_start ? 1U : 0U);
+            is_open_ = follows_start;
+        } else if (token.is(')')) {
+            in_clause_ >>= 1U;
+            is_open_ = false;
+        } else if ((in_clause_ & 1U) != 0) {
+            if (token.is(';') || is_sql_keyword(token, ENDS)) in_clause_ ^= 1U;
+            is_open_ = is_open_ && (in_clause_ & 1U) != 0 && !is_sql_keyword(token, "ON");
+        }
         return is_open_;
     }
 
   private:
-    bool is_open_ = false;
-    bool after_name_ = false;
+    uint64_t in_clause_ = 0;  // a bit for each pair of parentheses, from the innermost
+    bool is_open_ = false;    // in such a clause, and not in a join condition
+    bool after_start_ = false;
 };
+
+[[nodiscard]] inline bool names_secret_table(std::string_view sql, SqlDialect dialect) {
+    SqlTableList tables;
+    for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;)
+        if (token.kind != SqlToken::Kind::comment && tables.contains(token) && is_secret_name(token.text)) return true;
+    return false;
+}
 
 /// Whether a string or comment holds a statement or connection string with a password, as the body of a DO block can.
 [[nodiscard]] inline bool embeds_credential(std::string_view text) {
@@ -99,10 +118,14 @@ class SqlTableList {
 /// Follows the tokens of a statement and says which values are credentials. It errs on the side of redaction.
 class SqlSecretFinder {
   public:
+    /// `is_key_secret`: `key` is a secret name even before a table with a secret name.
+    explicit SqlSecretFinder(bool is_key_secret = false)
+        : is_key_secret_(is_key_secret), has_secret_table_(is_key_secret) {}
+
     /// Whether `token` is a literal or placeholder that holds a credential.
     bool is_secret(const SqlToken& token) {
         if (token.is(';')) {
-            *this = {};
+            *this = SqlSecretFinder(is_key_secret_);
             return false;
         }
         const bool extends_name = after_secret_name_ && extends_secret_name(token);
@@ -226,7 +249,8 @@ class SqlSecretFinder {
     Expression expression_ = Expression::none;
     bool after_distinct_ = false;
     SqlTableList tables_;
-    bool has_secret_table_ = false;
+    bool is_key_secret_;
+    bool has_secret_table_;
     bool sets_config_ = false;
     bool rest_is_secret_ = false;
     int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one

@@ -21,7 +21,10 @@ constexpr std::string_view SQL_OPERATIONS[] = {
     "PREPARE", "EXECUTE",   "DECLARE", "FETCH",  "CLOSE",    "LOCK",    "UNLOCK",   "LISTEN",   "NOTIFY",
     "DO",      "SAVEPOINT", "RELEASE", "RESET",  "DESCRIBE", "DISCARD", "VALUES",   "REFRESH",  "DEALLOCATE"};
 /// Whether the value before `rest` is compared with a secret or named as one: `md5($1) = u.password`, `'x' AS token`.
-bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
+bool precedes_secret_name(std::string_view rest, SqlDialect dialect, bool is_key_secret) {
+    const auto is_secret = [&](const SqlToken& name) {
+        return is_secret_name(name.text) || (is_key_secret && is_key_column(name));
+    };
     SqlToken token = next_sql_token(rest, dialect);
     for (bool in_cast = false; is_one_of(token, ")]:") || (in_cast && is_sql_identifier(token));) {
         in_cast = token.is(':');
@@ -30,7 +33,7 @@ bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
     if (is_sql_keyword(token, "IN")) {
         for (token = next_sql_token(rest, dialect); is_one_of(token, "(,.") || is_sql_identifier(token);
              token = next_sql_token(rest, dialect))
-            if (is_secret_name(token.text)) return true;
+            if (is_secret(token)) return true;
         return false;
     }
     if (!is_one_of(token, "=<!@&") && !is_sql_keyword(token, "AS")) return false;
@@ -38,7 +41,7 @@ bool precedes_secret_name(std::string_view rest, SqlDialect dialect) {
         token = next_sql_token(rest, dialect);
     } while (is_one_of(token, "=>@&"));
     for (; is_sql_identifier(token); token = next_sql_token(rest, dialect)) {
-        if (is_secret_name(token.text)) return true;
+        if (is_secret(token)) return true;
         if (!is_one_of(next_sql_token(rest, dialect), ".(")) break;
     }
     return false;
@@ -114,11 +117,20 @@ std::string shorten_select_list(std::string_view sql, SqlDialect dialect, size_t
     return std::string(sql);
 }
 
-SqlStatement redact_statement(
-    std::string_view sql, bool truncated, SqlDialect dialect, const ParserOptions& options, bool all_values) {
+/// What an earlier pass over the statement has found to be secret.
+enum class SqlSecrets : uint8_t { named, key_too, all_values };
+
+SqlStatement redact_statement(std::string_view sql,
+                              bool truncated,
+                              SqlDialect dialect,
+                              const ParserOptions& options,
+                              SqlSecrets secrets = SqlSecrets::named) {
+    const bool all_values = secrets == SqlSecrets::all_values;
+    const bool is_key_secret = secrets == SqlSecrets::key_too;
     using Kind = SqlToken::Kind;
     SqlStatement statement{.operation = sql_operation(sql, dialect)};
-    SqlSecretFinder finder;
+    SqlSecretFinder finder(is_key_secret);
+    bool names_key = false;
     bool names_secret = false;
     bool mentions_secret = false;  // in a string too
     PositionSet seen_parameters;
@@ -129,9 +141,10 @@ SqlStatement redact_statement(
         bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
         mentions_secret |= finder.follows_secret_name();
         names_secret |= finder.follows_secret_name() && is_sql_identifier(token);
+        names_key |= is_key_column(token);
         secret |= all_values && SqlSecretFinder::is_value(token);
         if (options.redact && !secret && (token.kind == Kind::string || token.kind == Kind::placeholder))
-            secret = precedes_secret_name(rest, dialect);
+            secret = precedes_secret_name(rest, dialect, is_key_secret);
         if (token.kind == Kind::placeholder) {
             const uint64_t position =
                 token.text[0] == '$' ? parse_uint(token.text.substr(1)).value_or(0) - 1 : statement.parameter_count;
@@ -153,7 +166,10 @@ SqlStatement redact_statement(
     }
     // A truncated statement may name a secret later.
     if ((names_secret || (truncated && options.redact)) && !all_values && derives_secret(sql, dialect))
-        return redact_statement(sql, truncated, dialect, options, true);
+        return redact_statement(sql, truncated, dialect, options, SqlSecrets::all_values);
+    if (names_key && secrets == SqlSecrets::named &&
+        ((truncated && options.redact) || (mentions_secret && names_secret_table(sql, dialect))))
+        return redact_statement(sql, truncated, dialect, options, SqlSecrets::key_too);
     // The part that was not captured can use any other parameter as a credential.
     if (truncated && options.redact) statement.secret_parameters.bits |= ~seen_parameters.bits;
     statement.has_secrets = copied > 0 || !statement.secret_parameters.empty();
@@ -173,14 +189,14 @@ SqlStatement read_sql_statement(std::string_view sql,
                                 bool truncated,
                                 SqlDialect dialect,
                                 const ParserOptions& options) {
-    SqlStatement out = redact_statement(sql, truncated, dialect, options, false);
+    SqlStatement out = redact_statement(sql, truncated, dialect, options);
     if (!options.redact) return out;
     size_t end =
         out.operation == "CREATE" || out.operation == "ALTER" ? find_unquoted_password(sql, dialect) : sql.npos;
     if (has_quoting_error(sql, truncated, dialect) && (out.has_secrets || contains_secret_name(sql)))
         end = std::min(end, sql.find('\''));
     if (end == sql.npos) return out;
-    out.text = redact_statement(sql.substr(0, end), false, dialect, options, false).text.append(REDACTED_VALUE);
+    out.text = redact_statement(sql.substr(0, end), false, dialect, options).text.append(REDACTED_VALUE);
     out.secret_parameters = PositionSet::all();
     out.has_secrets = true;
     return out;

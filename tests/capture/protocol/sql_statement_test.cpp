@@ -15,6 +15,9 @@ struct SqlExample {
 };
 
 constexpr SqlExample SQL_WITH_PASSWORDS[] = {
+    {SqlDialect::pgsql, "BEGIN; SELECT key = 'zzz' FROM tokens"},
+    {SqlDialect::pgsql, "SELECT 1 FROM u JOIN v ON u.id = v.id, tokens t WHERE t.key = 'zzz'"},
+    {SqlDialect::pgsql, "SELECT 1 FROM (SELECT 1) x, (tokens t JOIN u USING (id)) WHERE t.key = 'zzz'"},
     {SqlDialect::pgsql, "DELETE FROM ONLY public.authtoken_token WHERE key = 'zzz'"},
     {SqlDialect::pgsql, "SELECT 1 FROM users u, authtoken_token t WHERE t.key = 'zzz'"},
     {SqlDialect::pgsql, "INSERT INTO public.authtoken_token (key) VALUES ('zzz')"},
@@ -92,6 +95,8 @@ TEST_CASE("SQL: a password is redacted wherever the statement is truncated") {
 }
 
 TEST_CASE("SQL: a value before the name of a secret is redacted") {
+    CHECK(read_sql_statement("SELECT 1 FROM tokens t WHERE 'zzz' = t.key", false, SqlDialect::pgsql, {})
+              .text.ends_with("'[token]' = t.key"));
     const auto read = [](std::string_view sql) { return read_sql_statement(sql, false, SqlDialect::pgsql, {}); };
     CHECK(read("SELECT 'a' AS token, 'b' AS c WHERE md5('d'::text) <> lower(u.password) AND 'e' = f OR token").text ==
           "SELECT '[token]' AS token, 'b' AS c WHERE md5('[token]'::text) <> lower(u.password) AND 'e' = f OR token");
@@ -257,6 +262,9 @@ TEST_CASE("sql: the key of a table of tokens is a secret result") {
     };
     CHECK(has_secrets(R"(SELECT t."key" FROM authtoken_token t)"));
     CHECK(has_secrets("SELECT * FROM authtoken_token"));
+    CHECK(has_secrets("DELETE FROM api_tokens WHERE uid = 7 RETURNING *"));
+    CHECK(has_secrets("TABLE public.api_tokens"));
+    CHECK_FALSE(has_secrets("SELECT * FROM a JOIN b ON a.token = b.token"));
     CHECK(has_secrets("SELECT key FROM users u, public.authtoken_token"));
     CHECK_FALSE(has_secrets("SELECT key FROM public.settings WHERE token IS NULL"));
     CHECK_FALSE(has_secrets("SELECT count(*) FROM authtoken_token"));
