@@ -17,7 +17,10 @@ Result<int64_t> TransformEngine::read_position() {
     const auto text = read_checksummed_file(real_file_system(), parts_.position_file, 64, TextFormat::text);
     if (!text.ok()) return text.error().code == Code::damaged ? Result<int64_t>(fallback_ms) : text.error();
     const auto at = parse_uint(*text);
-    if (!at) return make_error(Code::corrupt, "{} does not contain a timestamp; remove it", parts_.position_file);
+    if (!at && replicated_ms != 0) return replicated_ms;
+    if (!at)
+        return make_error(Code::corrupt, "{} does not contain a timestamp; remove it to start from the current hour",
+                          parts_.position_file);
     const auto position_ms = static_cast<int64_t>(*at) / HOUR_MS * HOUR_MS;
     // a clock that was set back must not end it for ever
     return std::clamp(position_ms, replicated_ms, hour_ms);
@@ -29,7 +32,7 @@ Status TransformEngine::save_position(int64_t position_ms) {
     TRY(write_checksummed_file(real_file_system(), parts_.position_file, std::to_string(position_ms),
                                TextFormat::text));
     next_hour_ms_ = position_ms;
-    progress_ = {};
+    progress_.erase(progress_.begin(), progress_.lower_bound(position_ms));
     return {};
 }
 
@@ -44,32 +47,38 @@ Status TransformEngine::run_due() {
         skip_reported_until_ms_ = parts_.clock.monotonic_ms() + HOUR_MS;
         log_warn("transform", "skipped hours older than transform.catch_up", {{"hours", missed}});
     }
-    while (next_hour_ms_ + HOUR_MS + parts_.config.delay_ms <= now_ms) {
-        TRY(run_tenants(next_hour_ms_));
-        TRY(save_position(next_hour_ms_ + HOUR_MS));
-        transform_hours_total.add();
+    Status out;
+    for (int64_t hour_ms = next_hour_ms_; hour_ms + HOUR_MS + parts_.config.delay_ms <= now_ms; hour_ms += HOUR_MS) {
+        const Status done = run_tenants(hour_ms);
+        if (out.ok()) out = done;
+        if (out.ok()) {
+            TRY(save_position(hour_ms + HOUR_MS));
+        } else if (is_canceled()) {
+            break;
+        }
     }
-    return {};
+    return out;
 }
 
-// A repair or a warm cache can end a failure, but a lasting one must not block the following hours.
-bool TransformEngine::should_retry(const Error& error) {
+// A repair or a warm cache can end a failure, but a lasting one must not cost the tenant's other aggregations.
+bool TransformEngine::should_retry(const Error& error, int64_t hour_ms) {
     constexpr int64_t RETRY_MS = 600'000;
-    if (error.code == Code::unavailable || error.code == Code::try_again) return true;
+    if (is_canceled() || error.code == Code::unavailable || error.code == Code::try_again) return true;
     if (error.code == Code::exhausted) return false;
     const int64_t now_ms = parts_.clock.monotonic_ms();
-    if (!progress_.failed_at_ms) progress_.failed_at_ms = now_ms;
-    return now_ms - *progress_.failed_at_ms < RETRY_MS;
+    std::optional<int64_t>& failed_at_ms = progress_[hour_ms].failed_at_ms;
+    if (!failed_at_ms) failed_at_ms = now_ms;
+    return now_ms - *failed_at_ms < RETRY_MS;
 }
 
 Result<std::set<std::string>> TransformEngine::tenants_of(int64_t hour_ms) {
     const std::vector<std::string> listed = parts_.tenants();
     std::set<std::string> out(listed.begin(), listed.end());
     if (!parts_.includes_stored_tenants) return out;
-    query::Context context(model::DEFAULT_TENANT, parts_.limits, parts_.clock);
+    query::Context context(model::DEFAULT_TENANT, parts_.limits, parts_.clock, {.disconnected = is_canceled_});
     if (const auto stored = parts_.source.tenants(context, {hour_ms, hour_ms + HOUR_MS}); stored.ok()) {
         out.insert(stored->begin(), stored->end());
-    } else if (should_retry(stored.error())) {
+    } else if (should_retry(stored.error(), hour_ms)) {
         return stored.error();
     } else {
         count_failure();
@@ -85,19 +94,22 @@ void TransformEngine::count_failure() {
 }
 
 Status TransformEngine::run_tenants(int64_t hour_ms) {
+    Progress& progress = progress_[hour_ms];
+    if (progress.is_complete) return {};
     Status out;
     for (const std::string& tenant : TRY(tenants_of(hour_ms))) {
+        if (is_canceled()) return make_error(Code::unavailable, "the aggregation was canceled");
         const auto specs = parts_.specs(tenant);
-        if (!specs || progress_.finished.contains(tenant)) continue;
-        const Status done = run_hour(tenant, *specs, hour_ms);
-        if (done.ok()) {
-            progress_.finished.insert(tenant);
-            continue;
-        }
-        out = done;
-        if (done.error().code == Code::unavailable) break;  // each tenant would wait for the same shard
+        if (!specs || progress.finished.contains(tenant)) continue;
+        if (Status done = run_hour(tenant, *specs, hour_ms); done.ok())
+            progress.finished.insert(tenant);
+        else
+            out = std::move(done).context("tenant {}", tenant);
     }
-    return out;
+    if (!out.ok()) return out;
+    progress = {.is_complete = true};
+    transform_hours_total.add();
+    return {};
 }
 
 Status TransformEngine::run_hour(const std::string& tenant, const TransformSpecs& specs, int64_t hour_ms) {
@@ -105,7 +117,7 @@ Status TransformEngine::run_hour(const std::string& tenant, const TransformSpecs
     for (const TransformSpec& spec : specs.aggregations) {
         auto made = compute(tenant, specs, spec, hour_ms);
         if (!made.ok()) {
-            if (should_retry(made.error())) return made.error();
+            if (should_retry(made.error(), hour_ms)) return made.error();
             count_failure();
             log_warn("transform", "skipped an aggregation",
                      {{"metric_id", spec.metric_id},
@@ -130,7 +142,7 @@ Result<std::vector<RuleSample>> TransformEngine::compute(const std::string& tena
                                                          const TransformSpecs& specs,
                                                          const TransformSpec& spec,
                                                          int64_t hour_ms) const {
-    query::Context context(tenant, parts_.limits, parts_.clock);
+    query::Context context(tenant, parts_.limits, parts_.clock, {.disconnected = is_canceled_});
     const model::TimeRange hour{hour_ms, hour_ms + HOUR_MS};
     std::vector<TransformInput> inputs;
     for (const PreTransformSpec& input : specs.inputs) {

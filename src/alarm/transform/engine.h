@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -39,24 +40,28 @@ class TransformEngine {
     explicit TransformEngine(Parts parts) : parts_(std::move(parts)) {}
 
     /// All hours that are due, oldest first, at most transform.catch_up of them. An aggregation past a query limit is counted, logged and
-    /// skipped. After an error, the next call retries the unfinished tenants.
+    /// skipped. A failure blocks no other tenant or hour, and the next call retries it.
     [[nodiscard]] Status run_due();
 
+    /// Makes `run_due` fail from now on, also a running call. Any thread.
+    void cancel() { *is_canceled_ = true; }
+    [[nodiscard]] bool is_canceled() const { return *is_canceled_; }
     /// Whether an hour or an aggregation was skipped in the last hour. Any thread.
     [[nodiscard]] bool has_skipped() const { return parts_.clock.monotonic_ms() < skip_reported_until_ms_; }
 
     static constexpr int64_t HOUR_MS = 3'600'000;
 
   private:
-    /// Of the hour at the position.
+    /// Of an hour from the position on.
     struct Progress {
         std::set<std::string> finished;       // tenants
         std::optional<int64_t> failed_at_ms;  // monotonic
+        bool is_complete = false;
     };
 
     [[nodiscard]] Status save_position(int64_t position_ms);
     void count_failure();
-    [[nodiscard]] bool should_retry(const Error& error);
+    [[nodiscard]] bool should_retry(const Error& error, int64_t hour_ms);
     [[nodiscard]] Result<std::set<std::string>> tenants_of(int64_t hour_ms);
     [[nodiscard]] Status run_tenants(int64_t hour_ms);
     [[nodiscard]] Status run_hour(const std::string& tenant, const TransformSpecs& specs, int64_t hour_ms);
@@ -68,7 +73,8 @@ class TransformEngine {
 
     Parts parts_;
     int64_t next_hour_ms_ = -1;  // -1: not read yet
-    Progress progress_;
+    std::map<int64_t, Progress> progress_;
+    const std::shared_ptr<std::atomic<bool>> is_canceled_ = std::make_shared<std::atomic<bool>>(false);
     std::atomic<int64_t> skip_reported_until_ms_{INT64_MIN};
 };
 

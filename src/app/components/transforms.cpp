@@ -61,10 +61,10 @@ Status TransformComponent::replicate_position(int64_t position_ms) {
 
 void TransformComponent::add_status(api::StatusFacts& out) const {
     if (!specs_->has_any()) return;
-    if (is_retrying_)
-        out.problems.push_back({false, "Hourly aggregation has failed and is being retried; see the server log."});
     if (engine_->has_skipped())
         out.problems.push_back({false, "Hourly aggregation has skipped results in the last hour; see the server log."});
+    if (is_retrying_)
+        out.problems.push_back({false, "Hourly aggregation has failed and is being retried; see the server log."});
 }
 
 void TransformComponent::add_routes(http::Router& router) {
@@ -94,10 +94,15 @@ http::Response TransformComponent::save(const http::Request& request) {
 void TransformComponent::start() {
     watch_.emplace("transform", LOOK_MS, [this] {
         const Status done = engine_->run_due();
-        is_retrying_ = !done.ok();
-        if (!done.ok())
+        is_retrying_ = !done.ok() && !engine_->is_canceled();
+        if (is_retrying_)
             log_warn("transform", "hourly aggregation failed; will retry", {{"error", done.error().message}});
     });
+}
+
+void TransformComponent::stop() {
+    if (engine_) engine_->cancel();
+    watch_.reset();
 }
 
 }  // namespace belfry::app

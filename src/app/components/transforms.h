@@ -30,7 +30,7 @@ class TransformComponent final : public Component {
     void add_routes(http::Router& router) override;
     void add_status(api::StatusFacts& out) const override;
     void start() override;
-    void stop() override { watch_.reset(); }
+    void stop() override;
 
   private:
     [[nodiscard]] http::Response save(const http::Request& request);

@@ -1,5 +1,6 @@
 #include "alarm/transform/aggregate.h"
 #include "alarm/transform/engine.h"
+#include "base/file.h"
 #include "support/memory_source.h"
 #include "support/temp_dir.h"
 
@@ -44,10 +45,13 @@ struct FailingSource : test::MemorySource {
     Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                      const model::Matchers& matchers,
                                                      model::TimeRange range) const override {
+        on_select();
+        TRY(context.check());
         if (failure && context.tenant() == model::DEFAULT_TENANT) return Error(*failure, "failed");
         return MemorySource::select(context, matchers, range);
     }
     Result<std::vector<std::string>> tenants(query::Context&, model::TimeRange) const override { return stored; }
+    std::function<void()> on_select = [] {};
     std::optional<Code> failure;
     std::vector<std::string> stored;
 };
@@ -298,4 +302,36 @@ TEST_CASE("a delay beyond the backfill limit skips no hour") {
     f.add("m", {{"hostname", "a"}}, {{0, 1}});
     f.use(input("m", "\"x\""), Line{}.text());
     CHECK(f.after(240).size() == 1);
+}
+
+TEST_CASE("an unavailable tenant does not delay the later hours of others") {
+    Fixture f;
+    f.add("m", {{"hostname", "a"}}, {{0, 1}, {60, 2}, {120, 3}});
+    f.use(input("m", "\"x\""), Line{}.text());
+    f.source.failure = Code::unavailable;
+    f.source.stored = {"shop"};
+    f.clock.advance_ms(4 * HOUR);
+    CHECK_FALSE(f.engine->run_due().ok());
+    CHECK(f.rows.size() == 3);
+    CHECK(f.replicated_ms == NINE);
+    f.source.failure.reset();
+    CHECK(f.after(241).size() == 3);
+    CHECK(f.replicated_ms == NINE + 3 * HOUR);
+}
+
+TEST_CASE("a canceled backfill ends within its query, and continues although the position file is invalid") {
+    Fixture f;
+    f.add("m", {{"hostname", "a"}}, {{0, 1}, {60, 2}, {120, 3}});
+    f.use(input("m", "\"x\""), Line{}.text());
+    int selections = 0;
+    f.source.on_select = [&] {
+        if (++selections == 2) f.engine->cancel();
+    };
+    f.clock.advance_ms(4 * HOUR);
+    CHECK_FALSE(f.engine->run_due().ok());
+    CHECK(selections == 2);
+    CHECK(f.rows.size() == 1);
+    REQUIRE(write_file_atomically(real_file_system(), f.dir.file("position"), "zz").ok());
+    f.start();
+    CHECK(f.rows.size() == 3);
 }
