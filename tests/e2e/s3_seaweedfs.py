@@ -74,11 +74,12 @@ def seaweedfs(weed):
         identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
         with open(f"{directory}/s3.json", "w") as f:
             json.dump({"identities": [identity]}, f)
-        flags = (
-            f"-dir={directory} -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=256"
-        )
-        flags += f" -volume.max=30 -s3 -s3.port={PORT} -s3.config={directory}/s3.json -s3.domainName={DOMAIN}"
-        process = subprocess.Popen([weed, "server", *flags.split()], env={}, cwd=directory, stdout=log, stderr=log)
+        flags = "-dir=/tmp -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=256"
+        flags += f" -volume.max=30 -s3 -s3.port={PORT} -s3.config=/tmp/s3.json -s3.domainName={DOMAIN}"
+        # Its Unix sockets have fixed names in /tmp, so it gets its own. The binary may be below the original.
+        isolated = 'touch weed && mount --bind "$0" weed && mount --rbind . /tmp && exec /tmp/weed server "$@"'
+        command = ["unshare", "--mount", "sh", "-c", isolated, weed, *flags.split()]
+        process = subprocess.Popen(command, env={}, cwd=directory, stdout=log, stderr=log)
         try:
             bucket = SeaweedBucket()
             bucket.process = process
