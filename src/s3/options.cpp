@@ -52,6 +52,10 @@ Status locate_bucket(const Settings& settings, const Environment& environment, O
         first_set({settings.endpoint, environment("AWS_ENDPOINT_URL_S3"), environment("AWS_ENDPOINT_URL")});
     const std::string aws =
         fmt::format("https://s3.{}.amazonaws.com{}", out.region, out.region.starts_with("cn-") ? ".cn" : "");
+    // A secret key can contain a slash, which hides it from the URL parser.
+    if (custom.find_first_of("@?") != custom.npos)
+        return make_error(Code::invalid, "{}: the URL must not contain a user and password, or a query",
+                          out.names.endpoint);
     out.bucket_url = TRY(http::parse_url(first_set({custom, aws})).context("{}", out.names.endpoint));
     // A name with dots does not match the wildcard certificate.
     const bool prefers_virtual = custom.empty() && consists_of(out.bucket, "-");

@@ -336,9 +336,12 @@ bool ShardTopic::refresh() {
     }
     has_changed_ = has_changed_ || found.error().code == Code::conflict;
     const std::string reason = handshake_error_.explain(found.error());
-    problem_ =
-        make_error(Code::unavailable, "Kafka topic {} (shards.topic) at {} (shards.brokers): {}{}", config_.topic,
-                   config_.brokers, reason, reason == found.error().message ? "" : "; check shards.properties");
+    const bool may_lack_properties = !facts_ && config_.properties.empty() && refresh_timeouts_ > 0;
+    const char* const hint = reason != found.error().message ? "; check shards.properties"
+                             : may_lack_properties           ? "; if it requires TLS or SASL, set shards.properties"
+                                                             : "";
+    problem_ = make_error(Code::unavailable, "Kafka topic {} (shards.topic) at {} (shards.brokers): {}{}",
+                          config_.topic, config_.brokers, reason, hint);
     return false;
 }
 

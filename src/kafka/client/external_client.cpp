@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "base/text.h"
 
 #include <future>
 #include <thread>
@@ -31,8 +32,25 @@ Status set(rd_kafka_conf_t& conf, const std::string& name, const std::string& va
     return make_error(Code::invalid, "{}: {}", name, why);
 }
 
+/// librdkafka quotes what it rejects, so a line that may have a misplaced password does not reach it.
+Status set_property_line(rd_kafka_conf_t& conf, std::string_view line) {
+    const Error malformed = make_error(Code::invalid, "expected name=value, with one librdkafka setting on each line");
+    const size_t separator = line.find_first_of("=:");
+    if (separator == line.npos) return malformed;
+    const std::string name(trim_blanks(line.substr(0, separator)));
+    const std::string value(trim_blanks(line.substr(separator + 1)));
+    if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._") != name.npos) return malformed;
+    if (!name.ends_with("password") && value.find("sasl.password") != value.npos) return malformed;
+    const Status done = set(conf, name, value);
+    if (done.ok()) return {};
+    const bool is_quotable =
+        name.find('.') != name.npos && (value.find_first_of("=:") == value.npos || name == "sasl.jaas.config");
+    return is_quotable ? done : make_error(Code::invalid, "unknown librdkafka setting, or invalid value");
+}
+
 Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
-    const std::string text = TRY(read_file(real_file_system(), path, PROPERTIES_BYTES_MAX));
+    const std::string text =
+        TRY(decode_text(TRY(read_file(real_file_system(), path, PROPERTIES_BYTES_MAX)), "", OddBytes::keep));
     std::string_view left = text;
     for (size_t line = 1; !left.empty(); ++line) {
         const size_t end = std::min(left.find('\n'), left.size());
@@ -40,12 +58,8 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
         left.remove_prefix(std::min(end + 1, left.size()));
         if (one.ends_with('\r')) one.remove_suffix(1);
         one = trim_blanks(one);
-        if (one.empty() || one[0] == '#') continue;
-        const size_t equals = one.find('=');
-        if (equals == std::string_view::npos)
-            return make_error(Code::invalid, "{}:{}: expected name=value", path, line);
-        TRY(set(conf, std::string(trim_blanks(one.substr(0, equals))), std::string(trim_blanks(one.substr(equals + 1))))
-                .context("{}:{}", path, line));
+        if (one.empty() || one[0] == '#' || one[0] == '!') continue;
+        TRY(set_property_line(conf, one).context("{}:{}", path, line));
     }
     return {};
 }
@@ -76,6 +90,8 @@ Result<ExternalClient> open_client(rd_kafka_type_t type,
                                    const ClientSettings& settings,
                                    const ClientSettings& defaults,
                                    const std::function<void(rd_kafka_conf_t&)>& prepare) {
+    if (external.brokers.find_first_of("@=") != std::string::npos)
+        return make_error(Code::invalid, "brokers must be a list of host:port; put credentials in the properties file");
     std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
     rd_kafka_conf_set_log_cb(conf.get(), log_line);
     if (prepare) prepare(*conf);

@@ -3,28 +3,62 @@
 #include "shard/config/shard_config.h"
 
 namespace belfry::shard {
+namespace {
+
+bool address_has_credentials(std::string_view text) {
+    return text.find_first_of("@=") != text.npos;
+}
+
+bool bucket_has_credentials(std::string_view text) {
+    return text.find('?') != text.npos || (text.find('@') != text.npos && text.find(':') != text.rfind(':'));
+}
+
+bool is_file_content(std::string_view path) {
+    return path.find('=') != path.npos &&
+           (path.find('\n') != path.npos || path.find("password") != path.npos || path.find("secret") != path.npos);
+}
+
+/// A key whose value appears in errors, logs and the status.
+schema::Key<ShardConfig> location_key(std::string name,
+                                      std::string unit,
+                                      bool (*has_credentials)(std::string_view),
+                                      std::string ShardConfig::*field,
+                                      std::string sentence) {
+    auto key = schema::text_key(std::move(name), std::move(unit), schema::Shown::yes, field, std::move(sentence));
+    key.set = [field, has_credentials](ShardConfig& config, const schema::RawValue& raw) -> Status {
+        config.*field = TRY(schema::as_text(raw));
+        if (!has_credentials(config.*field)) return {};
+        return make_error(Code::invalid,
+                          "must not contain credentials or parameters; put credentials in the files that "
+                          "shards.properties (Kafka) and shards.credentials_file (S3) name");
+    };
+    return key;
+}
+
+}  // namespace
 
 schema::Keys<ShardConfig> shard_keys() {
     using schema::Shown;
     using schema::text_key;
     return {
-        text_key("shards.brokers", "host:port,...", Shown::yes, &ShardConfig::brokers,
-                 "Kafka brokers that replicate incoming telemetry. Together with shards.bucket, enables sharded mode."),
-        text_key("shards.properties", "path", Shown::yes, &ShardConfig::properties,
-                 "File with librdkafka properties, such as TLS and SASL settings."),
+        location_key(
+            "shards.brokers", "host:port,...", address_has_credentials, &ShardConfig::brokers,
+            "Kafka brokers that replicate incoming telemetry. Together with shards.bucket, enables sharded mode."),
+        location_key("shards.properties", "path", is_file_content, &ShardConfig::properties,
+                     "File with librdkafka properties, such as TLS and SASL settings."),
         text_key("shards.topic", "name", Shown::yes, &ShardConfig::topic,
                  "Name of the Kafka topic and of its consumer group. A missing topic is created."),
         schema::count_key("shards.count", "shards", {1, 1'024}, &ShardConfig::count,
                           "Number of shards, and of the topic's partitions. It cannot be changed later."),
-        text_key("shards.bucket", "s3://bucket/prefix", Shown::yes, &ShardConfig::bucket,
-                 "Location of the shards' checkpoints. The server must support conditional writes."),
-        text_key("shards.endpoint", "URL", Shown::yes, &ShardConfig::endpoint,
-                 "S3 endpoint; empty uses AWS_ENDPOINT_URL or Amazon S3."),
+        location_key("shards.bucket", "s3://bucket/prefix", bucket_has_credentials, &ShardConfig::bucket,
+                     "Location of the shards' checkpoints. The server must support conditional writes."),
+        location_key("shards.endpoint", "URL", address_has_credentials, &ShardConfig::endpoint,
+                     "S3 endpoint; empty uses AWS_ENDPOINT_URL or Amazon S3."),
         text_key("shards.region", "name", Shown::yes, &ShardConfig::region, "S3 region; empty uses AWS_REGION."),
         text_key("shards.addressing", "path | virtual", Shown::yes, &ShardConfig::addressing,
                  "S3 addressing style; empty chooses it by the endpoint."),
-        text_key("shards.credentials_file", "path", Shown::yes, &ShardConfig::credentials_file,
-                 "AWS shared credentials file; empty uses AWS's environment variables."),
+        location_key("shards.credentials_file", "path", is_file_content, &ShardConfig::credentials_file,
+                     "AWS shared credentials file; empty uses AWS's environment variables."),
         text_key("shards.ca_file", "path", Shown::yes, &ShardConfig::ca_file, "CA certificates for the S3 endpoint."),
         schema::duration_key("shards.checkpoint_interval", {schema::SECOND, schema::HOUR},
                              &ShardConfig::checkpoint_interval_ms,

@@ -20,6 +20,13 @@ TEST_CASE("settings of an external broker come from a file, and a wrong one is n
             .ok());
     CHECK(open("no.such.thing=1\n").error().message.find("client.properties:1: no.such.thing") != std::string::npos);
     CHECK(open("\nword\n").error().message.find(":2: expected name=value") != std::string::npos);
+    CHECK(open("\xEF\xBB\xBF! ours\nsasl.password: hush==\n").ok());
+    for (const char* text : {"sasl.password hush==", "sasl.password=\nhush==", "sasl.pasword=hush",
+                             "sasl.jaas.config=a password=\"hush\";", "security.protocol=SSL ssl.key.password=hush",
+                             "sasl.mechanism=PLAIN sasl.password=hush"})
+        CHECK_MESSAGE(open(text).error().message.find("hush") == std::string::npos, text);
+    CHECK(kafka::open_client(RD_KAFKA_PRODUCER, {.brokers = "a:hush@127.0.0.1:1"}, {}).error().message.find("hush") ==
+          std::string::npos);
 }
 
 TEST_CASE("a rejected client certificate explains a timeout, and a refused connection does not") {
