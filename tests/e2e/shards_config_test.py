@@ -10,6 +10,8 @@ def test_misplaced_credentials_are_rejected_without_being_printed():
         "shards.endpoint=http://a:hush/x@127.0.0.1:1",
         "shards.bucket=s3://a:hush/x@bucket/prefix",
         "shards.bucket=s3://bucket/prefix?secret=hush",
+        "shards.properties=sasl.username: a\nsasl.password: hush",
+        'shards.credentials_file={"SecretAccessKey":"hush"}',
         "shards.properties=sasl.password=hush",
         "shards.credentials_file=[default]\naws_secret_access_key=hush",
     ):

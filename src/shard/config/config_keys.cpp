@@ -1,5 +1,6 @@
 #include "shard/config/config_keys.h"
 
+#include "base/file.h"
 #include "shard/config/shard_config.h"
 
 namespace belfry::shard {
@@ -14,8 +15,7 @@ bool bucket_has_credentials(std::string_view text) {
 }
 
 bool is_file_content(std::string_view path) {
-    return path.find('=') != path.npos &&
-           (path.find('\n') != path.npos || path.find("password") != path.npos || path.find("secret") != path.npos);
+    return path.find_first_of("=:,{ \n") != path.npos && !real_file_system().exists(std::string(path));
 }
 
 /// A key whose value appears in errors, logs and the status.
@@ -26,11 +26,13 @@ schema::Key<ShardConfig> location_key(std::string name,
                                       std::string sentence) {
     auto key = schema::text_key(std::move(name), std::move(unit), schema::Shown::yes, field, std::move(sentence));
     key.set = [field, has_credentials](ShardConfig& config, const schema::RawValue& raw) -> Status {
-        config.*field = TRY(schema::as_text(raw));
+        const Result<std::string> text = schema::as_text(raw);
+        if (!text.ok()) return make_error(Code::invalid, "expected a string in quotes");
+        config.*field = *text;
         if (!has_credentials(config.*field)) return {};
         return make_error(Code::invalid,
                           "must not contain credentials or parameters; put credentials in the files that "
-                          "shards.properties (Kafka) and shards.credentials_file (S3) name");
+                          "shards.properties (Kafka) and shards.credentials_file (S3) name, which must exist");
     };
     return key;
 }
