@@ -131,7 +131,13 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
     // In this order, a tick between the two calls makes the start later, which is the safe side.
     const int64_t elapsed_ms = context.elapsed_ms();
     Result<std::vector<int64_t>> ends = end_offsets(clock.monotonic_ms() - elapsed_ms);
+    // A lookup would report a trace or blob as not found.
+    const bool may_omit = !only && context.warnings() && context.warnings()->allows_partial_response();
     if (!ends.ok()) {
+        // Peers that reach Kafka keep acknowledging data, and many clients ignore warnings.
+        auto peers = directory.nodes_with(KafkaReach::complete);
+        peers.erase(self);
+        if (!peers.empty() && !may_omit) return ends.take_error();
         if (!context.warnings() || !context.warnings()->add("the result may be stale: " + ends.error().message))
             return ends.take_error();
         ends = std::vector<int64_t>(shard_count, 0);
@@ -148,8 +154,6 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
     if (header.limits.wall_ms_max > 0)
         header.limits.wall_ms_max = std::max<int64_t>(header.limits.wall_ms_max - elapsed_ms, 1);
     ShardStreams out;
-    // A lookup would report a trace or blob as not found.
-    const bool may_omit = !only && context.warnings() && context.warnings()->allows_partial_response();
     const auto add = [&](uint32_t shard, int64_t offset) {
         header.shard = shard;
         header.offset = offset;

@@ -147,6 +147,7 @@ struct ShardReader {
     /// One stream for `earlier_data`, then one for each shard, or for `only`. They contain all that was acknowledged before the
     /// query began. Those of an aggregation must be read to their end, in the order given.
     /// If Kafka cannot confirm the offsets, or during an ingestion gap, the query gets a warning, or fails if it cannot carry one.
+    /// It also fails if only this node has lost Kafka.
     [[nodiscard]] Result<ShardStreams> open(query::Context& context,
                                             ReadKind kind,
                                             const std::string& arguments,

@@ -150,7 +150,8 @@ void ShardNode::check_kafka_reach(bool is_topic_usable) {
     auto others = directory_.nodes_with(KafkaReach::complete);
     others.erase(self_);
     const bool has_leaders = is_member || !others.empty();  // unlike a topic that was just created
-    lacks_broker_ = !is_topic_usable || (has_leaders && !topic_->end_offsets(parts_.clock.monotonic_ms()).ok());
+    lacks_broker_ = !is_topic_usable || topic_->are_writes_timing_out() ||
+                    (has_leaders && !topic_->end_offsets(parts_.clock.monotonic_ms()).ok());
     if (!lacks_broker_ || others.empty()) {
         kafka_reach_ = is_member && !lacks_broker_ ? KafkaReach::complete : KafkaReach::uncertain;
         return cut_off_since_ms_.reset();

@@ -364,6 +364,17 @@ std::string ShardTopic::write_problem() const {
     return clock_.monotonic_ms() < write_error_until_ms_ ? "a recent write failed: " + write_error_ : "";
 }
 
+bool ShardTopic::are_writes_failing() const {
+    const std::lock_guard lock(mutex_);
+    return write_failures_.are_ongoing(clock_.monotonic_ms());
+}
+
+bool ShardTopic::are_writes_timing_out() const {
+    const std::lock_guard lock(mutex_);
+    return write_failures_.are_ongoing(clock_.monotonic_ms()) && was_timeout_ && facts_ &&
+           facts_->unwritable_partitions.empty();
+}
+
 // librdkafka retries while replicas are missing, and then reports only a timeout.
 Error ShardTopic::not_accepted(rd_kafka_resp_err_t error) const {
     if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) return message_limit_too_low();
@@ -400,6 +411,9 @@ Status ShardTopic::produce(Pieces pieces) {
     std::unique_lock probing(probe_mutex_, std::defer_lock);
     if (is_likely_to_time_out(pieces) && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
     std::ranges::for_each(pieces, compress_samples);
+    std::unique_lock reporting(mutex_);
+    write_failures_.on_start(bytes, clock_.monotonic_ms());
+    reporting.unlock();
     Delivery delivery;
     delivery.pending = pieces.size();
     std::vector<PendingRecord> records;
@@ -420,11 +434,15 @@ Status ShardTopic::produce(Pieces pieces) {
     if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) timed_out_producer_ = client.get();
     if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) {
         Error error = not_accepted(delivery.error);
-        const std::lock_guard reporting(mutex_);
+        reporting.lock();
+        write_failures_.on_failure(bytes, clock_.monotonic_ms());
+        was_timeout_ = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
         write_error_ = error.message;
         write_error_until_ms_ = clock_.monotonic_ms() + WRITE_ERROR_REPORT_MS;
         return error;
     }
+    reporting.lock();
+    write_failures_.on_success(bytes);
     if (delivery.has_oversized_item)
         return make_error(Code::too_large,
                           "an item exceeds max.message.bytes or segment.bytes of the Kafka topic {}; the rest of its "

@@ -4,6 +4,7 @@
 #include "kafka/client/external_client.h"
 #include "shard/config/shard_config.h"
 #include "shard/record.h"
+#include "shard/write_failures.h"
 
 #include <atomic>
 #include <memory>
@@ -40,6 +41,9 @@ class ShardTopic {
     [[nodiscard]] std::string problem() const;
     /// Why Kafka rejects writes, or has in the last 30 seconds; otherwise empty.
     [[nodiscard]] std::string write_problem() const;
+    [[nodiscard]] bool are_writes_failing() const;
+    /// They fail by timeouts that the topic's state does not explain.
+    [[nodiscard]] bool are_writes_timing_out() const;
 
     /// Returns when all in-sync replicas have all pieces. After an error, some of them may have been written.
     [[nodiscard]] Status produce(Pieces pieces);
@@ -80,13 +84,15 @@ class ShardTopic {
     const ShardConfig& config_;
     const Clock& clock_;
 
-    mutable std::mutex mutex_;  // guards the next seven
+    mutable std::mutex mutex_;  // guards the members up to the blank line
     std::optional<Facts> facts_;
     std::optional<Error> problem_ = Error(Code::unavailable, "connecting to Kafka (shards.brokers)");
     bool has_changed_ = false;
     bool is_missing_ = false;
     uint64_t refresh_timeouts_ = 0;  // in a row
     kafka::HandshakeError handshake_error_;
+    WriteFailures write_failures_;
+    bool was_timeout_ = false;  // the last failure
     std::string write_error_;
     int64_t write_error_until_ms_ = INT64_MIN;  // monotonic
 

@@ -68,7 +68,8 @@ Status ShardWriter::check_checkpoint_age(double retention_ratio) const {
 bool ShardWriter::is_blocked() const {
     const Result<ShardTopic::Facts> topic = parts_.topic.facts();
     return !topic.ok() || !topic->unwritable_partitions.empty() || !parts_.topic.problem().empty() ||
-           !parts_.topic.check_writable().ok() || !check_checkpoint_age(BLOCKING_RETENTION_RATIO).ok();
+           parts_.topic.are_writes_failing() || !parts_.topic.check_writable().ok() ||
+           !check_checkpoint_age(BLOCKING_RETENTION_RATIO).ok();
 }
 
 Status ShardWriter::produce(Pieces pieces) {

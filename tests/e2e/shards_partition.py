@@ -1,5 +1,6 @@
 """Network partitions of sharded nodes. shards_kafka.py runs them in its own network namespace."""
 import contextlib
+import os
 import random
 import subprocess
 import time
@@ -45,7 +46,23 @@ def check_a_leader_without_kafka_steps_down(backends):
             successor = cluster.leader()
             wait("the report", lambda: "cannot reach all Kafka brokers" in status_text(successor))
             check(leader.request("GET", "/-/writable")[0] == 503, "load balancers avoid it")
+            check(leader.request("GET", "/federate?match[]=up")[0] == 503, "its shards could be stale")
             wait("the hold", lambda: b"was blocked" in successor.request("GET", "/api/v1/query?query=up")[1])
+        wait_for_balance(cluster)
+
+
+def check_a_leader_whose_large_packets_are_lost_steps_down(backends):
+    with cluster_in_groups(backends) as cluster:
+        wait_for_balance(cluster)
+        leader, port = cluster.leader(), backends.brokers.rpartition(":")[2]
+
+        def has_stepped_down():
+            push(leader, {"app": "a"}, [[str(time.time_ns()), os.urandom(8000).hex()]])
+            return cluster.leader() is not leader
+
+        with firewall("output", f"meta skgid {leader.group_id} tcp dport {port} meta length > 1400 drop; "):
+            wait("another leader", has_stepped_down, 90)
+            wait("the hold", lambda: b"was blocked" in cluster.leader().request("GET", "/api/v1/query?query=up")[1])
         wait_for_balance(cluster)
 
 

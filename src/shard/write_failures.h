@@ -1,0 +1,38 @@
+#pragma once
+
+#include "shard/ingestion_gap.h"
+
+#include <algorithm>
+#include <cstdint>
+
+namespace belfry::shard {
+
+/// Whether writes to Kafka keep failing. Metadata requests and small writes can still succeed then, as on a path with a wrong MTU.
+/// Times are monotonic. One thread at a time.
+class WriteFailures {
+  public:
+    [[nodiscard]] bool are_ongoing(int64_t now_ms) const { return now_ms < until_ms_; }
+
+    void on_start(uint64_t bytes, int64_t now_ms) {
+        if (are_ongoing(now_ms) && is_comparable(bytes)) until_ms_ = now_ms + WINDOW_MS;
+    }
+    void on_failure(uint64_t bytes, int64_t now_ms) {
+        failed_bytes_ = are_ongoing(now_ms) ? std::max(failed_bytes_, bytes) : bytes;
+        until_ms_ = now_ms + WINDOW_MS;
+    }
+    void on_success(uint64_t bytes) {
+        if (is_comparable(bytes)) until_ms_ = INT64_MIN;
+    }
+
+  private:
+    /// Longer than a write's timeout, but a single failure is no outage.
+    static constexpr int64_t WINDOW_MS = IngestionGap::OUTAGE_MS_MIN - 1'000;
+    static constexpr uint64_t LARGE_BYTES = 64 << 10;
+
+    [[nodiscard]] bool is_comparable(uint64_t bytes) const { return bytes >= std::min(failed_bytes_ / 2, LARGE_BYTES); }
+
+    int64_t until_ms_ = INT64_MIN;
+    uint64_t failed_bytes_ = 0;  // of the largest one
+};
+
+}  // namespace belfry::shard

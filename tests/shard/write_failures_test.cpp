@@ -1,0 +1,25 @@
+#include "shard/write_failures.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::shard {
+namespace {
+
+TEST_CASE("write failures continue until a comparable write succeeds, or none is attempted") {
+    WriteFailures failures;
+    failures.on_start(9'000, 0);
+    CHECK_FALSE(failures.are_ongoing(1));
+    failures.on_failure(9'000, 10'000);
+    failures.on_failure(100, 10'000);
+    failures.on_start(100, 20'000);
+    failures.on_success(100);
+    CHECK(failures.are_ongoing(20'000));
+    CHECK_FALSE(failures.are_ongoing(10'000 + IngestionGap::OUTAGE_MS_MIN));
+    failures.on_start(8'000, 20'000);
+    CHECK(failures.are_ongoing(30'000));
+    failures.on_success(8'000);
+    CHECK_FALSE(failures.are_ongoing(30'000));
+}
+
+}  // namespace
+}  // namespace belfry::shard
