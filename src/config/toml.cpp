@@ -105,6 +105,8 @@ std::string cause_of(std::string_view text, size_t line_number, std::string_view
     if (value.empty()) return fmt::format("{} has no value", name);
     if (value.starts_with("\u201C") || value.starts_with("\u201E") || value.starts_with("\u2018"))
         return fmt::format("{}: typographic quotes are not allowed; write \"...\"", name);
+    if (value.find_first_of("\"'[{#") == value.npos && value.find_first_of("=@") != value.npos)
+        value = "...";  // it may have a password
     if (value.find_first_of("\"'[{#") == std::string_view::npos)
         return read_number(value).ok() ? fmt::format("{} is not a number; use a decimal point and no separators", value)
                                        : fmt::format("a string needs quotes: {} = \"{}\"", name, value);

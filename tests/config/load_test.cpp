@@ -251,6 +251,7 @@ TEST_CASE("the usual slips in a file are named with what to write") {
         const std::string file = write(dir, "b.toml", text);
         CHECK(failure({.file = file}) == file + message);
     };
+    check("[shards]\nproperties = sasl.password=x\n", ":2: a string needs quotes: properties = \"...\"");
     check("[server]\nlisten = 127.0.0.1:2353\n", ":2: a string needs quotes: listen = \"127.0.0.1:2353\"");
     check("[server]\nlisten = \u201Cx\u201D\n", ":2: listen: typographic quotes are not allowed; write \"...\"");
     check("[server]\nlisten\u00A0= \"x\"\n", ":2: found a no-break space; replace it with an ordinary space");

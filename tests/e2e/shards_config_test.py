@@ -12,6 +12,7 @@ def test_misplaced_credentials_are_rejected_without_being_printed():
         "shards.bucket=s3://bucket/prefix?secret=hush",
         "shards.properties=sasl.username: a\nsasl.password: hush",
         'shards.credentials_file={"SecretAccessKey":"hush"}',
+        "shards.ca_file=KEY-----\nhush",
         "shards.properties=sasl.password=hush",
         "shards.credentials_file=[default]\naws_secret_access_key=hush",
     ):
