@@ -137,7 +137,8 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
         // Peers that reach Kafka keep acknowledging data, and many clients ignore warnings.
         auto peers = directory.nodes_with(KafkaReach::complete);
         peers.erase(self);
-        if (!peers.empty() && !may_omit) return ends.take_error();
+        const bool is_isolated = leader() != self && !directory.has_report_of(leader());
+        if ((!peers.empty() || is_isolated) && !may_omit) return Error(Code::try_again, ends.error().message);
         if (!context.warnings() || !context.warnings()->add("the result may be stale: " + ends.error().message))
             return ends.take_error();
         ends = std::vector<int64_t>(shard_count, 0);

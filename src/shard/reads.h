@@ -143,11 +143,12 @@ struct ShardReader {
     std::function<Result<std::vector<int64_t>>(int64_t since_ms)> end_offsets;
     /// `LOCAL_STORES` or, after an adoption, `ADOPTED_SHARD`.
     std::function<uint32_t()> earlier_data;
+    std::function<cluster::NodeId()> leader;  // `self` without a cluster
 
     /// One stream for `earlier_data`, then one for each shard, or for `only`. They contain all that was acknowledged before the
     /// query began. Those of an aggregation must be read to their end, in the order given.
     /// If Kafka cannot confirm the offsets, or during an ingestion gap, the query gets a warning, or fails if it cannot carry one.
-    /// It also fails if only this node has lost Kafka.
+    /// It also fails if other nodes may still reach Kafka.
     [[nodiscard]] Result<ShardStreams> open(query::Context& context,
                                             ReadKind kind,
                                             const std::string& arguments,

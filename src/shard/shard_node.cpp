@@ -161,7 +161,8 @@ ShardNode::ShardNode(Parts parts,
               [this] {
                   const std::optional<Adoption> adoption = Adoption::find(parts_.catalog);
                   return adoption && adoption->stage != Adoption::Stage::uploading ? ADOPTED_SHARD : LOCAL_STORES;
-              }} {
+              },
+              [this] { return parts_.links != nullptr ? parts_.leader() : self_; }} {
     redirect_data_path();
     if (parts_.links == nullptr) return;
     parts_.links->on_message(cluster::Channel::shard_reads, [this](cluster::NodeId from, const std::string& message) {

@@ -230,6 +230,7 @@ def main(weed, jars, rounds=20, only=""):
         "late request": shards_partition.check_a_request_that_timed_out_is_not_retransmitted,
         "late deletion": shards_partition.check_a_failed_deletion_does_not_outlast_its_retry,
         "leader without Kafka": shards_partition.check_a_leader_without_kafka_steps_down,
+        "isolated lookups": shards_partition.check_a_node_without_kafka_and_peers_fails_lookups,
         "lost packets": shards_partition.check_a_leader_whose_large_packets_are_lost_steps_down,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "span metric alarms": shards_thresholds_test.check_alarms_get_merged_span_metrics,

@@ -30,8 +30,8 @@ def firewall(hook, rules):
         subprocess.run(["nft", "delete", "table", "ip", "partition"], check=True)
 
 
-def cluster_in_groups(backends):
-    cluster = Cluster(3, env=backends.env())
+def cluster_in_groups(backends, **settings):
+    cluster = Cluster(3, env=backends.env(**settings))
     for group_id, node in enumerate(cluster.nodes, FIRST_GROUP_ID):
         node.group_id, node.launcher = group_id, ["setpriv", f"--regid={group_id}", "--clear-groups", BINARY]
     return cluster
@@ -48,6 +48,18 @@ def check_a_leader_without_kafka_steps_down(backends):
             check(leader.request("GET", "/-/writable")[0] == 503, "load balancers avoid it")
             check(leader.request("GET", "/federate?match[]=up")[0] == 503, "its shards could be stale")
             wait("the hold", lambda: b"was blocked" in successor.request("GET", "/api/v1/query?query=up")[1])
+        wait_for_balance(cluster)
+
+
+def check_a_node_without_kafka_and_peers_fails_lookups(backends):
+    with cluster_in_groups(backends, session_timeout="30s") as cluster:
+        wait_for_balance(cluster)
+        victim, *peers = cluster.nodes
+        kafka = types.SimpleNamespace(port=backends.brokers.rpartition(":")[2])
+        with blocked([(victim, target) for target in (kafka, *peers)] + [(peer, victim) for peer in peers]):
+            time.sleep(7)  # the peers' reports expire
+            statuses = {victim.request("GET", f"/api/traces/{trace:032x}")[0] for trace in range(1, 13)}
+            check(statuses == {503}, f"the peers may have acknowledged these traces: {statuses}")
         wait_for_balance(cluster)
 
 
