@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <future>
 #include <thread>
@@ -49,8 +50,9 @@ Status set_property_line(rd_kafka_conf_t& conf, std::string_view line) {
 }
 
 Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
-    const std::string text =
-        TRY(decode_text(TRY(read_file(real_file_system(), path, PROPERTIES_BYTES_MAX)), "", OddBytes::keep));
+    std::string text = TRY(read_file(real_file_system(), path, PROPERTIES_BYTES_MAX));
+    // A password or path in a single-byte encoding keeps its bytes.
+    if (is_utf8(text) || !utf16_name(text).empty()) text = TRY(decode_text(std::move(text), "", OddBytes::keep));
     std::string_view left = text;
     for (size_t line = 1; !left.empty(); ++line) {
         const size_t end = std::min(left.find('\n'), left.size());

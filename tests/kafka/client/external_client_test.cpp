@@ -21,6 +21,7 @@ TEST_CASE("settings of an external broker come from a file, and a wrong one is n
     CHECK(open("no.such.thing=1\n").error().message.find("client.properties:1: no.such.thing") != std::string::npos);
     CHECK(open("\nword\n").error().message.find(":2: expected name=value") != std::string::npos);
     CHECK(open("\xEF\xBB\xBF! ours\nsasl.password: hush==\n").ok());
+    CHECK(kafka::setting_of(rd_kafka_conf(open("client.id=gr\xFCn\n")->get()), "client.id") == "gr\xFCn");
     for (const char* text : {"sasl.password hush==", "sasl.password=\nhush==", "sasl.pasword=hush",
                              "sasl.jaas.config=a password=\"hush\";", "security.protocol=SSL ssl.key.password=hush",
                              "sasl.mechanism=PLAIN sasl.password=hush"})
