@@ -20,3 +20,9 @@ def test_misplaced_credentials_are_rejected_without_being_printed():
         output = done.stdout + done.stderr
         expected = setting.split("=")[0] + ": must not contain credentials"
         check(done.returncode != 0 and expected in output and "hush" not in output, output)
+
+
+def test_a_missing_path_with_a_space_is_not_taken_for_credentials():
+    command = [BINARY, "check-config", "--set", "shards.properties=/no such/kafka.properties"]
+    done = subprocess.run(command, capture_output=True, text=True)
+    check("credentials" not in done.stderr and done.returncode == 0, done)

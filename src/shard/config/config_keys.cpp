@@ -15,7 +15,9 @@ bool bucket_has_credentials(std::string_view text) {
 }
 
 bool is_file_content(std::string_view path) {
-    return path.find_first_of("=:,{ \n") != path.npos && !real_file_system().exists(std::string(path));
+    const bool is_explicit_path = path.starts_with('/') || path.starts_with('.');
+    return path.find_first_of(is_explicit_path ? "=:,{\n" : "=:,{\n ") != path.npos &&
+           !real_file_system().exists(std::string(path));
 }
 
 /// A key whose value appears in errors, logs and the status.
