@@ -24,6 +24,12 @@ bool is_renamed_column(std::string_view rest, const SqlLevel& level) {
     return !is_sql_identifier(token) || !is_secret_name(token.text);
 }
 
+/// Unlike the `CREATE` or `SHOW CREATE` before `TABLE`.
+bool precedes_query(const SqlToken& token) {
+    return token.kind != SqlToken::Kind::word || is_sql_keyword(token, "UNION") || is_sql_keyword(token, "INTERSECT") ||
+           is_sql_keyword(token, "ALL") || is_sql_keyword(token, "DISTINCT");
+}
+
 }  // namespace
 
 bool selects_renamed_secret(std::string_view sql) {
@@ -33,7 +39,7 @@ bool selects_renamed_secret(std::string_view sql) {
          previous = token) {
         SqlLevel& level = levels.back();
         const bool selects_key = level.in_select_list && (is_key_column(token) || (token.is('*') && !previous.is('(')));
-        const bool selects_table = is_sql_keyword(token, "TABLE") && previous.kind != SqlToken::Kind::word;
+        const bool selects_table = is_sql_keyword(token, "TABLE") && precedes_query(previous);
         if (has_secret_table && (selects_key || selects_table)) return true;
         if (token.is(';')) {
             levels.assign(1, {});

@@ -264,6 +264,8 @@ TEST_CASE("sql: the key of a table of tokens is a secret result") {
     CHECK(has_secrets("SELECT * FROM authtoken_token"));
     CHECK(has_secrets("DELETE FROM api_tokens WHERE uid = 7 RETURNING *"));
     CHECK(has_secrets("TABLE public.api_tokens"));
+    CHECK(has_secrets("SELECT 1, 'a' UNION TABLE api_tokens"));
+    CHECK(has_secrets("VALUES (1, 'a') UNION ALL TABLE api_tokens"));
     CHECK_FALSE(has_secrets("SELECT * FROM a JOIN b ON a.token = b.token"));
     CHECK(has_secrets("SELECT key FROM users u, public.authtoken_token"));
     CHECK_FALSE(has_secrets("SELECT key FROM public.settings WHERE token IS NULL"));
