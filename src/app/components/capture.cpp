@@ -101,7 +101,6 @@ bool CaptureComponent::expire_files() {
 void CaptureComponent::maintain() {
     collector_->maintain();
     uncounted_requests_.update(capture::capture_uncounted_requests.value(), shared_.clock.now_ns());
-    lost_profile_samples_.update(capture::capture_lost_profile_samples.value(), shared_.clock.now_ns());
     tracepoints_->maintain();
     store_.maintain(shared_.clock.now_ns());
     if (persistence_) warn_if_failed(persistence_->maintain(shared_.clock.now_ns()));
@@ -189,7 +188,8 @@ void CaptureComponent::add_status(api::StatusFacts& out) const {
 void CaptureComponent::report_losses(api::StatusFacts& out) const {
     int64_t last_loss_ns = INT64_MIN;
     for (const table::Schema& schema : table::schemas())
-        last_loss_ns = std::max(last_loss_ns, store_.statistics(schema.id).last_loss_ns);
+        if (schema.id != table::TableId::stack_traces)
+            last_loss_ns = std::max(last_loss_ns, store_.statistics(schema.id).last_loss_ns);
     const auto report = [&](int64_t time_ns, std::string_view what, std::string_view counter) {
         if (time_ns > shared_.clock.now_ns() - LOSS_REPORT_NS)
             out.problems.push_back(
@@ -197,7 +197,8 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
     };
     report(store_.last_drop_ns(), "dropped events", "belfry_capture_dropped_events_total");
     report(last_loss_ns, "discarded requests at a limit", "belfry_capture_discarded_exchanges_total");
-    report(lost_profile_samples_.time_ns, "lost profile samples", "belfry_capture_lost_profile_samples_total");
+    report(store_.statistics(table::TableId::stack_traces).last_loss_ns, "lost profile samples",
+           "belfry_capture_lost_profile_samples_total");
     report(uncounted_requests_.time_ns, "omitted requests from the service metrics",
            "belfry_capture_uncounted_requests_total");
 }

@@ -67,7 +67,6 @@ class CaptureComponent final : public Component {
     const capture::CaptureConfig& config_;
     store::TableStore store_;
     LastIncrease uncounted_requests_;
-    LastIncrease lost_profile_samples_;
     std::unique_ptr<capture::Collector> collector_;   // null while capture is off
     std::unique_ptr<pxtrace::Registry> tracepoints_;  // null while capture is off
     std::optional<store::TablePersistence> persistence_;

@@ -130,8 +130,10 @@ void Profiler::drain() {
 void Profiler::count_lost_samples() {
     const uint32_t zero = 0;
     uint64_t losses = 0;
-    if (bpf_map_lookup_elem(object_->map_fd("lost_samples"), &zero, &losses) == 0)
-        capture_lost_profile_samples.add(losses - std::exchange(published_losses_, losses));
+    if (bpf_map_lookup_elem(object_->map_fd("lost_samples"), &zero, &losses) != 0 || losses == published_losses_)
+        return;
+    capture_lost_profile_samples.add(losses - std::exchange(published_losses_, losses));
+    rows_.note_loss(table::TableId::stack_traces, clock_.now_ns());
 }
 
 }  // namespace belfry::capture

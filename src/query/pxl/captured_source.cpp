@@ -80,10 +80,16 @@ class CapturedSource : public TableSource {
             warn_before(tables_.last_drop_ns(),
                         "rows may be missing: the kernel has dropped events since the start of the time range "
                         "(belfry_capture_dropped_events_total)");
-        warn_before(table.last_loss_ns,
-                    "rows of {} may be missing: a connection had a gap or has exceeded a limit on pending requests or "
-                    "message size "
-                    "(belfry_capture_discarded_exchanges_total)");
+        if (schema_.id == table::TableId::stack_traces)
+            warn_before(table.last_loss_ns,
+                        "the profile may be incomplete: the kernel has lost samples "
+                        "(belfry_capture_lost_profile_samples_total)");
+        else
+            warn_before(
+                table.last_loss_ns,
+                "rows of {} may be missing: a connection had a gap or has exceeded a limit on pending requests or "
+                "message size "
+                "(belfry_capture_discarded_exchanges_total)");
         warn_before(tables_.lost_before_ns(),
                     "rows from before the last restart may be missing: a file of captured rows was corrupt");
         warn_before(table.restarted_ns, "rows may be missing: capture has restarted since the start of the time range");

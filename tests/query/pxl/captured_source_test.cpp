@@ -282,6 +282,9 @@ TEST_CASE("a scan of socket events warns when some were lost in its time range")
     tables.note_loss(table::TableId::redis_events, 40);
     CHECK(warns(table::TableId::redis_events, 30));
     CHECK_FALSE(warns(table::TableId::redis_events, 50));
+    CHECK_FALSE(warns(table::TableId::stack_traces, 10));
+    tables.note_loss(table::TableId::stack_traces, 40);
+    CHECK(warns(table::TableId::stack_traces, 10));
     CHECK_FALSE(warns(table::TableId::http_events, 30));
 }
 
