@@ -34,6 +34,7 @@ class TransformSpecBook {
     [[nodiscard]] bool has_any() const {
         return !specs_->aggregations.empty() || catalog_.snapshot()->documents(catalog::TRANSFORM)->size() > 0;
     }
+    [[nodiscard]] const Specs& file_specs() const { return specs_; }
     /// Null when a document cannot be read.
     [[nodiscard]] Specs specs(const std::string& tenant);
     /// {"pre_transform_specs":"<lines>","transform_specs":"<lines>"}

@@ -93,6 +93,7 @@ class ShardNode {
     /// Whether the shards derive the metric from spans or lines and one is unavailable or behind.
     [[nodiscard]] bool is_incomplete(std::string_view metric) const;
     [[nodiscard]] const SpanMetricFeed& span_metric_feed() const { return span_metric_feed_; }
+    [[nodiscard]] SpanMetricFeed& span_metric_feed() { return span_metric_feed_; }
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;

@@ -123,12 +123,48 @@ Status SpanMetricFeed::catch_up(const std::string& tenant,
     }
 }
 
+void SpanMetricFeed::set_transforms(std::function<TransformCounters()> counters) {
+    const std::lock_guard lock(mutex_);
+    transforms_ = std::move(counters);
+}
+
+// A tenant that is found late, as after a failure, catches up.
+void SpanMetricFeed::refresh_stored_tenants() {
+    if (parts_.clock.monotonic_ms() < next_listing_ms_) return;
+    query::Context context(model::DEFAULT_TENANT, parts_.limits, parts_.clock);
+    context.accept_ingestion_gap();
+    const int64_t now_ms = parts_.clock.now_ms();
+    if (auto found = parts_.source.tenants(context, {now_ms - FEED_CATCH_UP_MS_MAX, now_ms + 1}); found.ok())
+        stored_tenants_ = *std::move(found);
+    next_listing_ms_ = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS;
+}
+
+ThresholdMetrics::MergedByTenant SpanMetricFeed::wanted_metrics(TransformCounters counters) {
+    ThresholdMetrics::MergedByTenant out = *parts_.thresholds.merged();
+    if (!counters.of_other_tenants.empty()) {
+        refresh_stored_tenants();
+        counters.by_tenant.try_emplace(std::string(model::DEFAULT_TENANT), counters.of_other_tenants);
+        for (const std::string& tenant : stored_tenants_)
+            counters.by_tenant.try_emplace(tenant, counters.of_other_tenants);
+        for (const auto& [tenant, metrics] : out)
+            counters.by_tenant.try_emplace(tenant, counters.of_other_tenants);
+    }
+    // The current hour is merged from its start, unless an alarm would get samples from before its creation.
+    for (auto& [tenant, names] : counters.by_tenant)
+        if (!names.empty())
+            out.try_emplace(tenant, ThresholdMetrics::Merged{.since_ms = 0}).first->second.names.merge(names);
+    return out;
+}
+
 void SpanMetricFeed::tick(bool is_leader) {
-    const auto wanted = parts_.thresholds.merged();
     std::unique_lock lock(mutex_);
-    std::erase_if(progress_, [&](const auto& entry) { return !is_leader || !wanted->contains(entry.first); });
-    if (!is_leader) return;
-    for (const auto& [tenant, metrics] : *wanted) {
+    if (!is_leader || !transforms_) return progress_.clear();
+    TransformCounters counters = transforms_();
+    lock.unlock();
+    const ThresholdMetrics::MergedByTenant wanted = wanted_metrics(std::move(counters));
+    lock.lock();
+    std::erase_if(progress_, [&](const auto& entry) { return !wanted.contains(entry.first); });
+    for (const auto& [tenant, metrics] : wanted) {
         Progress progress = progress_[tenant];
         if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
         lock.unlock();
@@ -138,7 +174,7 @@ void SpanMetricFeed::tick(bool is_leader) {
             progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
         if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
-            log_warn("shard", "cannot merge span metrics for threshold alarms",
+            log_warn("shard", "cannot merge span metrics",
                      {{"tenant", tenant}, {"error", advanced.error().message}, {"more", more}});
         lock.lock();
         progress_[tenant] = progress;
@@ -159,7 +195,8 @@ std::string SpanMetricFeed::problem() const {
     int64_t lag_ms = 0;
     for (const auto& [tenant, progress] : progress_) {
         if (progress.is_failing)
-            return "Span metrics cannot be merged, so threshold alarms on them miss samples; see the server log.";
+            return "Span metrics cannot be merged, so threshold alarms and transforms on them can be wrong; see the "
+                   "server log.";
         if (progress.written_ms != 0) lag_ms = std::max(lag_ms, parts_.clock.now_ms() - progress.written_ms);
     }
     if (lag_ms <= FEED_LAG_MS_MAX) return {};

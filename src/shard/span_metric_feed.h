@@ -5,7 +5,7 @@
 
 namespace belfry::shard {
 
-/// On the leader, writes the merged span metrics that threshold alarms need to the cluster's WAL. A sample waits until every shard has its
+/// On the leader, writes the merged span metrics that threshold alarms and transforms need to the cluster's WAL. A sample waits until every shard has its
 /// part. Any thread.
 class SpanMetricFeed {
   public:
@@ -21,6 +21,14 @@ class SpanMetricFeed {
     };
     explicit SpanMetricFeed(Parts parts) : parts_(std::move(parts)) {}
 
+    /// The counters that transforms read. Their stored samples keep the origin from one hour to the next.
+    struct TransformCounters {
+        std::map<std::string, std::set<std::string>> by_tenant;
+        std::set<std::string> of_other_tenants;
+    };
+    /// Nothing is merged while this is null, because a counter that misses an interval loses its origin.
+    void set_transforms(std::function<TransformCounters()> counters);
+
     /// One thread.
     void tick(bool is_leader);
     /// Whether a period that is evaluated now could lack merged samples.
@@ -35,6 +43,8 @@ class SpanMetricFeed {
         bool is_failing = false;
     };
 
+    [[nodiscard]] ThresholdMetrics::MergedByTenant wanted_metrics(TransformCounters counters);
+    void refresh_stored_tenants();
     [[nodiscard]] Status catch_up(const std::string& tenant,
                                   const ThresholdMetrics::Merged& wanted,
                                   int64_t& written_ms) const;
@@ -44,7 +54,11 @@ class SpanMetricFeed {
                                  int64_t& written_ms) const;
 
     const Parts parts_;
-    mutable std::mutex mutex_;                               // guards progress_
+    std::vector<std::string> stored_tenants_;  // of `tick`; without the default one
+    int64_t next_listing_ms_ = 0;              // likewise; monotonic
+
+    mutable std::mutex mutex_;  // guards both below
+    std::function<TransformCounters()> transforms_;
     std::map<std::string, Progress, std::less<>> progress_;  // by tenant
 };
 

@@ -4,9 +4,11 @@ import pathlib
 import tempfile
 import time
 
+from alarms_test import call
 from cluster_test import wait
-from harness import check
-from shards_rig import own_backends, start_all
+from harness import Server, check
+from shards_rig import own_backends, start_all, wait_for_shards
+from shards_thresholds_test import API, CALLS, MERGED, values_of
 from transforms_test import PRE, SPEC
 
 
@@ -43,3 +45,33 @@ def test_a_new_leader_aggregates_the_pending_hour_of_a_tenant_without_a_project(
             restart("1s", pathlib.Path.unlink)
             wait("the aggregate", aggregates, 180)
             check([series["values"] for series in aggregates()] == [[[hour_ms / 1000 + 3600, "7"]]], aggregates())
+
+
+def check_a_counter_keeps_the_count_of_an_idle_shard(env, add_specs):
+    """Each aggregation, like this query, selects a range in which that shard may have no samples."""
+    with own_backends() as backends, Server(env=backends.env()) as server:
+        wait_for_shards(server)
+        start_ms = int(time.time()) // 10 * 10_000 - 1_200_000
+        part = lambda shard, values: (
+            {"__name__": CALLS, "service": "shop", "belfry_shard": shard},
+            [(start_ms + 10_000 * step, value) for step, value in enumerate(values)],
+        )
+        server.write([part("0", range(120)), part("1", [0] + [500] * 60)])
+        wait("the count of the active shard", lambda: values_of(server, MERGED) == [119])
+        server.stop()
+        server.env.update(env)
+        wait_for_shards(server.start())
+        add_specs(server)
+        wait("the count of both", lambda: values_of(server, MERGED) == [619], 90)
+
+
+def test_a_tenants_transform_keeps_the_origin_of_a_merged_counter():
+    specs = {"pre_transform_specs": PRE.replace("mem.total_mb", CALLS), "transform_specs": SPEC}
+    check_a_counter_keeps_the_count_of_an_idle_shard({}, lambda server: call(server, "PUT", f"{API}/transforms", specs))
+
+
+def test_a_transform_from_files_keeps_the_origin_of_a_merged_counter():
+    with tempfile.TemporaryDirectory() as specs:
+        pathlib.Path(specs, "pre_transform_specs.json").write_text(PRE.replace("mem.total_mb", CALLS))
+        pathlib.Path(specs, "transform_specs.json").write_text(SPEC)
+        check_a_counter_keeps_the_count_of_an_idle_shard({"BELFRY_TRANSFORM__SPECS_DIR": specs}, lambda server: None)

@@ -71,7 +71,8 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& query_alarms =
         *TRY(all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications, schedule));
     auto& anomalies = *TRY(all.open_at_leader<AnomalyComponent>(shared, metrics, catalog, queries, traces, schedule));
-    TRY(all.open_at_leader<TransformComponent>(shared, TransformComponent::Uses{metrics, catalog, queries, files}));
+    TRY(all.open_at_leader<TransformComponent>(shared,
+                                               TransformComponent::Uses{metrics, catalog, queries, files, shards}));
 
     // receivers on the HTTP port, and what Belfry collects itself
     using Receivers = ReceiverComponent::Part;

@@ -25,6 +25,7 @@ class ShardComponent final : public Component {
 
     /// Null without shards.
     [[nodiscard]] const shard::ShardNode* node() const { return node_.get(); }
+    [[nodiscard]] shard::ShardNode* node() { return node_.get(); }
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;

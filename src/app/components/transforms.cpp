@@ -5,12 +5,29 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "http/route_table.h"
+#include "model/shard_label.h"
+#include "shard/shard_node.h"
 
 namespace belfry::app {
 namespace {
 
 constexpr int64_t LOOK_MS = 10'000;
 constexpr std::string_view POSITION_DOCUMENT = "transform_position";  // its kind and its ID
+
+std::set<std::string> merged_counters_of(const TransformSpecBook::Specs& specs) {
+    std::set<std::string> out;
+    if (!specs) return out;
+    for (const alarm::PreTransformSpec& input : specs->inputs)
+        if (model::shard_merge_of(input.event_type) == model::ShardMerge::sum) out.insert(input.event_type);
+    return out;
+}
+
+shard::SpanMetricFeed::TransformCounters merged_counters(TransformSpecBook& book, const catalog::Catalog& catalog) {
+    shard::SpanMetricFeed::TransformCounters out{.of_other_tenants = merged_counters_of(book.file_specs())};
+    for (const auto own = catalog.snapshot()->documents(catalog::TRANSFORM); const auto& [tenant, document] : *own)
+        out.by_tenant[tenant] = merged_counters_of(book.specs(tenant));
+    return out;
+}
 
 }  // namespace
 
@@ -92,6 +109,8 @@ http::Response TransformComponent::save(const http::Request& request) {
 }
 
 void TransformComponent::start() {
+    if (shards_ != nullptr)
+        shards_->span_metric_feed().set_transforms([this] { return merged_counters(*specs_, catalog_.catalog()); });
     watch_.emplace("transform", LOOK_MS, [this] {
         const Status done = engine_->run_due();
         is_retrying_ = !done.ok() && !engine_->is_canceled();
@@ -101,6 +120,7 @@ void TransformComponent::start() {
 }
 
 void TransformComponent::stop() {
+    if (shards_ != nullptr) shards_->span_metric_feed().set_transforms(nullptr);
     if (engine_) engine_->cancel();
     watch_.reset();
 }

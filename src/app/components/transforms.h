@@ -5,6 +5,7 @@
 #include "app/components/catalog.h"
 #include "app/components/config_files.h"
 #include "app/components/queries.h"
+#include "app/components/shards.h"
 #include "app/periodic.h"
 #include "app/transform_specs.h"
 #include "datapath/metrics.h"
@@ -22,9 +23,15 @@ class TransformComponent final : public Component {
         CatalogComponent& catalog;
         QueryComponent& queries;
         ConfigFileComponent& files;
+        ShardComponent& shards;
     };
     TransformComponent(Shared& shared, const Uses& uses)
-        : shared_(shared), metrics_(uses.metrics), catalog_(uses.catalog), queries_(uses.queries), files_(uses.files) {}
+        : shared_(shared),
+          metrics_(uses.metrics),
+          catalog_(uses.catalog),
+          queries_(uses.queries),
+          files_(uses.files),
+          shards_(uses.shards.node()) {}
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
@@ -42,6 +49,7 @@ class TransformComponent final : public Component {
     CatalogComponent& catalog_;
     QueryComponent& queries_;
     ConfigFileComponent& files_;
+    shard::ShardNode* const shards_;  // null without shards
     std::unique_ptr<TransformSpecBook> specs_;
     std::unique_ptr<alarm::TransformEngine> engine_;
     std::atomic<bool> is_retrying_{false};
