@@ -36,8 +36,9 @@ struct ShardReport {
 
 enum class KafkaReach : uint8_t {
     uncertain,
-    complete,  // the leaders of all partitions respond
-    cut_off,   // they have not for a while, although they respond to another node
+    complete,    // the leaders of all partitions respond
+    cut_off,     // they have not for a while, although they respond to another node
+    timing_out,  // its writes do, but it is not cut off
 };
 
 struct NodeReport {

@@ -135,8 +135,7 @@ Result<ShardStreams> ShardReader::open(query::Context& context,
     const bool may_omit = !only && context.warnings() && context.warnings()->allows_partial_response();
     if (!ends.ok()) {
         // Peers that reach Kafka keep acknowledging data, and many clients ignore warnings.
-        auto peers = directory.nodes_with(KafkaReach::complete);
-        peers.erase(self);
+        const auto peers = peers_with(KafkaReach::complete);
         const bool is_isolated = leader() != self && !directory.has_report_of(leader());
         if ((!peers.empty() || is_isolated) && !may_omit) return Error(Code::try_again, ends.error().message);
         if (!context.warnings() || !context.warnings()->add("the result may be stale: " + ends.error().message))

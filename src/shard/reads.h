@@ -145,6 +145,13 @@ struct ShardReader {
     std::function<uint32_t()> earlier_data;
     std::function<cluster::NodeId()> leader;  // `self` without a cluster
 
+    /// The names of the other nodes with this reach, by ID.
+    [[nodiscard]] std::map<cluster::NodeId, std::string> peers_with(KafkaReach reach) const {
+        auto peers = directory.nodes_with(reach);
+        peers.erase(self);
+        return peers;
+    }
+
     /// One stream for `earlier_data`, then one for each shard, or for `only`. They contain all that was acknowledged before the
     /// query began. Those of an aggregation must be read to their end, in the order given.
     /// If Kafka cannot confirm the offsets, or during an ingestion gap, the query gets a warning, or fails if it cannot carry one.

@@ -10,7 +10,7 @@ constexpr size_t SHARD_RECORD_HEADER_BYTES = 2;
 
 Result<RecordView> parse_record(std::string_view bytes) {
     if (bytes.size() < SHARD_RECORD_HEADER_BYTES || bytes[0] != SHARD_RECORD_VERSION ||
-        static_cast<uint8_t>(bytes[1]) > static_cast<uint8_t>(RecordKind::fenced_deletion))
+        static_cast<uint8_t>(bytes[1]) > static_cast<uint8_t>(RecordKind::probe))
         return make_error(
             Code::corrupt,
             "the record was written by another program, or by a newer version of Belfry (if so, upgrade this node)");

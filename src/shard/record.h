@@ -21,6 +21,7 @@ enum class RecordKind : uint8_t {
     logs,                // a record of the WAL topic `logs`: lines or a deletion
     compressed_samples,  // u32 size | LZ4 block of a `samples` payload
     fenced_deletion,     // DeletionMark and a whole record that deletes, as in wire.h
+    probe,               // padding of a WriteProbe
 };
 
 struct RecordView {

@@ -290,6 +290,8 @@ void ShardNode::stop() {
 void ShardNode::tick_report() {
     const std::lock_guard reporting(report_mutex_);
     NodeReport report{.name = parts_.name, .is_blocked = writer_.is_blocked() || lacks_broker_, .kafka = kafka_reach_};
+    if (report.kafka != KafkaReach::cut_off && topic_->are_writes_timing_out()) report.kafka = KafkaReach::timing_out;
+    topic_->set_peer_timing_out(!reader_.peers_with(KafkaReach::timing_out).empty());
     {
         const std::lock_guard lock(mutex_);
         for (const auto& [shard, owner] : owners_)
@@ -312,7 +314,7 @@ void ShardNode::tick_report() {
                 exchange_.cancel_reads_of(peer.node);
     }
     // All nodes follow the leader, so its successor knows of the gap, and one broken follower cannot suspend all alarms.
-    const cluster::NodeId leader = parts_.links != nullptr ? parts_.leader() : self_;
+    const cluster::NodeId leader = reader_.leader();
     ingestion_gap_.update(directory_.has_report_of(leader) ? directory_.is_blocked(leader) : report.is_blocked);
     directory_.update(self_, std::move(report));
     std::vector<uint32_t> shards = all_shards();

@@ -145,10 +145,10 @@ void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usabl
 // The coordinator's heartbeats do not show that a node has lost another broker. As the leader, such a node would stop all
 // scraping, rules and alarms.
 void ShardNode::check_kafka_reach(bool is_topic_usable) {
-    constexpr int64_t CUT_OFF_MS = IngestionGap::OUTAGE_MS_MIN + 3'000;  // so the next leader knows of the gap
+    constexpr int64_t CUT_OFF_MS =
+        IngestionGap::OUTAGE_MS_MIN + 3'000;  // until the peers know of the gap, and have probed
     const bool is_member = has_joined();
-    auto others = directory_.nodes_with(KafkaReach::complete);
-    others.erase(self_);
+    const auto others = reader_.peers_with(KafkaReach::complete);
     const bool has_leaders = is_member || !others.empty();  // unlike a topic that was just created
     lacks_broker_ = !is_topic_usable || topic_->are_writes_timing_out() ||
                     (has_leaders && !topic_->end_offsets(parts_.clock.monotonic_ms()).ok());

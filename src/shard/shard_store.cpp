@@ -236,6 +236,7 @@ Result<size_t> ShardStore::apply(std::span<const std::string_view> records, int6
         case RecordKind::fenced_deletion: TRY(apply_fenced_deletion(view.payload, offset)); break;
         case RecordKind::spans: TRY(append(queue::Topic::spans, view.payload)); break;
         case RecordKind::logs: TRY(apply_logs(view.payload)); break;
+        case RecordKind::probe: break;
     }
     return size_t{1};
 }

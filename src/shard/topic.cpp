@@ -20,6 +20,7 @@ constexpr int64_t MESSAGE_BYTES_MIN = 1'000'000;
 constexpr size_t PRODUCE_BATCH_BYTES = 950'000;  // between PIECE_BYTES_MAX and that
 constexpr int64_t WRITE_ERROR_REPORT_MS = 30'000;
 constexpr int64_t LEADER_RETRY_MS = 100;
+constexpr int64_t PROBE_INTERVAL_MS = 2'000;
 
 using AdminReply = std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)>;
 
@@ -66,6 +67,11 @@ rd_kafka_resp_err_t report_deliveries(rd_kafka_t* client, const rd_kafka_conf_t*
         return RD_KAFKA_RESP_ERR_NO_ERROR;
     };
     return rd_kafka_interceptor_add_on_acknowledgement(client, "belfry", report, nullptr);
+}
+
+WriteFailures::Cause cause_of(rd_kafka_resp_err_t error) {
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return WriteFailures::Cause::none;
+    return error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT ? WriteFailures::Cause::timeout : WriteFailures::Cause::other;
 }
 
 Error message_limit_too_low() {
@@ -164,6 +170,7 @@ void ShardTopic::poll() {
     while (!is_stopping_) {
         const auto client = producer();
         rd_kafka_poll(client.get(), 250);
+        poll_probe();
         for (const auto& old : replaced)
             rd_kafka_poll(old.get(), 0);
         std::erase_if(replaced, [](const auto& old) { return old.use_count() == 1; });
@@ -178,6 +185,37 @@ void ShardTopic::poll() {
                       {{"error", std::string(reason.data())}});
         replaced.push_back(client);
     }
+}
+
+// The topic's state explains the other failures, and shows their end.
+bool ShardTopic::should_probe() const {
+    if (!(are_writes_failing() || is_peer_timing_out_) || !check_writable().ok()) return false;
+    const std::lock_guard lock(mutex_);
+    return !problem_ && facts_ && facts_->unwritable_partitions.empty();
+}
+
+void ShardTopic::poll_probe() {
+    if (!probe_) {
+        if (clock_.monotonic_ms() < next_probe_ms_ || !should_probe()) return;
+        next_probe_ms_ = clock_.monotonic_ms() + PROBE_INTERVAL_MS;
+        auto sent = WriteProbe::send(config_, PRODUCE_TIMEOUT_MS, [](rd_kafka_conf_t& conf) {
+            rd_kafka_conf_set_socket_cb(&conf, open_abortive_socket);
+        });
+        if (sent.ok()) probe_ = *std::move(sent);
+    }
+    // If no client can be opened, as after an invalid edit of the properties, the real writes decide alone.
+    const std::optional<rd_kafka_resp_err_t> outcome = probe_ ? probe_->poll() : RD_KAFKA_RESP_ERR_NO_ERROR;
+    if (!outcome) return;
+    const std::unique_ptr<WriteProbe> ended = std::move(probe_);
+    const Error error = not_accepted(*outcome);
+    const std::lock_guard lock(mutex_);
+    write_failures_.on_probe(cause_of(*outcome));
+    if (outcome != RD_KAFKA_RESP_ERR_NO_ERROR) report_write_error(error);
+}
+
+void ShardTopic::report_write_error(const Error& error) {
+    write_error_ = error.message;
+    write_error_until_ms_ = clock_.monotonic_ms() + WRITE_ERROR_REPORT_MS;
 }
 
 ShardTopic::~ShardTopic() {
@@ -371,7 +409,7 @@ bool ShardTopic::are_writes_failing() const {
 
 bool ShardTopic::are_writes_timing_out() const {
     const std::lock_guard lock(mutex_);
-    return write_failures_.are_ongoing(clock_.monotonic_ms()) && was_timeout_ && facts_ &&
+    return write_failures_.cause(clock_.monotonic_ms()) == WriteFailures::Cause::timeout && facts_ &&
            facts_->unwritable_partitions.empty();
 }
 
@@ -408,8 +446,8 @@ Status ShardTopic::produce(Pieces pieces) {
     TRY(check_request_bytes(bytes));
     const auto client = producer();
     // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
-    std::unique_lock probing(probe_mutex_, std::defer_lock);
-    if (is_likely_to_time_out(pieces) && !probing.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
+    std::unique_lock retrying(retry_mutex_, std::defer_lock);
+    if (is_likely_to_time_out(pieces) && !retrying.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
     std::ranges::for_each(pieces, compress_samples);
     std::unique_lock reporting(mutex_);
     write_failures_.on_start(bytes, clock_.monotonic_ms());
@@ -435,10 +473,8 @@ Status ShardTopic::produce(Pieces pieces) {
     if (delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) {
         Error error = not_accepted(delivery.error);
         reporting.lock();
-        write_failures_.on_failure(bytes, clock_.monotonic_ms());
-        was_timeout_ = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
-        write_error_ = error.message;
-        write_error_until_ms_ = clock_.monotonic_ms() + WRITE_ERROR_REPORT_MS;
+        write_failures_.on_failure(cause_of(delivery.error), bytes, clock_.monotonic_ms());
+        report_write_error(error);
         return error;
     }
     reporting.lock();

@@ -5,6 +5,7 @@
 #include "shard/config/shard_config.h"
 #include "shard/record.h"
 #include "shard/write_failures.h"
+#include "shard/write_probe.h"
 
 #include <atomic>
 #include <memory>
@@ -44,6 +45,8 @@ class ShardTopic {
     [[nodiscard]] bool are_writes_failing() const;
     /// They fail by timeouts that the topic's state does not explain.
     [[nodiscard]] bool are_writes_timing_out() const;
+    /// While a peer's writes time out, this node probes its own, as it does after a failure.
+    void set_peer_timing_out(bool is_timing_out) { is_peer_timing_out_ = is_timing_out; }
 
     /// Returns when all in-sync replicas have all pieces. After an error, some of them may have been written.
     [[nodiscard]] Status produce(Pieces pieces);
@@ -74,6 +77,10 @@ class ShardTopic {
     [[nodiscard]] Status open_producer();
     [[nodiscard]] std::shared_ptr<rd_kafka_t> producer() const;
     void poll();
+    [[nodiscard]] bool should_probe() const;
+    void poll_probe();
+    /// With `mutex_` held.
+    void report_write_error(const Error& error);
     [[nodiscard]] bool is_likely_to_time_out(const Pieces& pieces) const;
     [[nodiscard]] Result<Facts> describe(const std::optional<Facts>& known);
     [[nodiscard]] Status create();
@@ -92,7 +99,6 @@ class ShardTopic {
     uint64_t refresh_timeouts_ = 0;  // in a row
     kafka::HandshakeError handshake_error_;
     WriteFailures write_failures_;
-    bool was_timeout_ = false;  // the last failure
     std::string write_error_;
     int64_t write_error_until_ms_ = INT64_MIN;  // monotonic
 
@@ -106,7 +112,10 @@ class ShardTopic {
     std::shared_ptr<rd_kafka_t> producer_;
     std::atomic<const rd_kafka_t*> timed_out_producer_{nullptr};  // only compared
     std::vector<std::atomic<bool>> has_timed_out_;                // by shard: its last write
-    std::mutex probe_mutex_;                                      // held by the `produce` that tries again
+    std::mutex retry_mutex_;                                      // held by the `produce` that tries again
+    std::atomic<bool> is_peer_timing_out_{false};
+    std::unique_ptr<WriteProbe> probe_;  // of the poller
+    int64_t next_probe_ms_ = 0;          // likewise; monotonic
     std::atomic<bool> is_stopping_{false};
     std::thread poller_;
 };

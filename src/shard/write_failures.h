@@ -11,15 +11,23 @@ namespace belfry::shard {
 /// Times are monotonic. One thread at a time.
 class WriteFailures {
   public:
-    [[nodiscard]] bool are_ongoing(int64_t now_ms) const { return now_ms < until_ms_; }
+    enum class Cause : uint8_t { none, timeout, other };
+
+    [[nodiscard]] bool are_ongoing(int64_t now_ms) const { return cause(now_ms) != Cause::none; }
+    [[nodiscard]] Cause cause(int64_t now_ms) const {
+        return of_probe_ == Cause::none && now_ms < until_ms_ ? of_write_ : of_probe_;
+    }
 
     void on_start(uint64_t bytes, int64_t now_ms) {
-        if (are_ongoing(now_ms) && is_comparable(bytes)) until_ms_ = now_ms + WINDOW_MS;
+        if (now_ms < until_ms_ && is_comparable(bytes)) until_ms_ = now_ms + WINDOW_MS;
     }
-    void on_failure(uint64_t bytes, int64_t now_ms) {
-        failed_bytes_ = are_ongoing(now_ms) ? std::max(failed_bytes_, bytes) : bytes;
+    void on_failure(Cause failure, uint64_t bytes, int64_t now_ms) {
+        failed_bytes_ = now_ms < until_ms_ ? std::max(failed_bytes_, bytes) : bytes;
         until_ms_ = now_ms + WINDOW_MS;
+        of_write_ = failure;
     }
+    /// A failed probe counts until one succeeds, also if the senders have paused or moved to another node.
+    void on_probe(Cause failure) { of_probe_ = failure; }
     void on_success(uint64_t bytes) {
         if (is_comparable(bytes)) until_ms_ = INT64_MIN;
     }
@@ -33,6 +41,8 @@ class WriteFailures {
 
     int64_t until_ms_ = INT64_MIN;
     uint64_t failed_bytes_ = 0;  // of the largest one
+    Cause of_write_ = Cause::none;
+    Cause of_probe_ = Cause::none;
 };
 
 }  // namespace belfry::shard

@@ -232,6 +232,7 @@ def main(weed, jars, rounds=20, only=""):
         "leader without Kafka": shards_partition.check_a_leader_without_kafka_steps_down,
         "isolated lookups": shards_partition.check_a_node_without_kafka_and_peers_fails_lookups,
         "lost packets": shards_partition.check_a_leader_whose_large_packets_are_lost_steps_down,
+        "lost packets at all nodes": shards_partition.check_nothing_moves_if_all_nodes_lose_large_packets,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "span metric alarms": shards_thresholds_test.check_alarms_get_merged_span_metrics,
         "Kafka outage": shards_outages.check_minutes_without_kafka,

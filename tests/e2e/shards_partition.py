@@ -8,7 +8,7 @@ import types
 
 from cluster_test import Cluster, wait
 from harness import BINARY, check
-from logs_test import push
+from logs_test import lines_of, push
 from shards_rig import NumberedLoad, shard_status, wait_for_balance
 from shards_test import status_text
 
@@ -47,7 +47,7 @@ def check_a_leader_without_kafka_steps_down(backends):
             wait("the report", lambda: "cannot reach all Kafka brokers" in status_text(successor))
             check(leader.request("GET", "/-/writable")[0] == 503, "load balancers avoid it")
             check(leader.request("GET", "/federate?match[]=up")[0] == 503, "its shards could be stale")
-            wait("the hold", lambda: b"was blocked" in successor.request("GET", "/api/v1/query?query=up")[1])
+            wait("the hold", lambda: has_outage_warning(successor))
         wait_for_balance(cluster)
 
 
@@ -57,25 +57,64 @@ def check_a_node_without_kafka_and_peers_fails_lookups(backends):
         victim, *peers = cluster.nodes
         kafka = types.SimpleNamespace(port=backends.brokers.rpartition(":")[2])
         with blocked([(victim, target) for target in (kafka, *peers)] + [(peer, victim) for peer in peers]):
-            time.sleep(7)  # the peers' reports expire
+            owners = lambda: {shard.get("node") for shard in shard_status(victim)["shards"]} - {None}
+            wait("the peers' reports expire", lambda: len(owners()) <= 1)
             statuses = {victim.request("GET", f"/api/traces/{trace:032x}")[0] for trace in range(1, 13)}
             check(statuses == {503}, f"the peers may have acknowledged these traces: {statuses}")
         wait_for_balance(cluster)
 
 
+def has_outage_warning(node):
+    return b"was blocked" in node.request("GET", "/api/v1/query?query=up")[1]
+
+
+def write_large_line(node):
+    return push(node, {"app": "a"}, [[str(time.time_ns()), os.urandom(8000).hex()]])[0]
+
+
+def without_large_packets(backends, nodes):
+    port = backends.brokers.rpartition(":")[2]
+    return firewall(
+        "output", "".join(f"meta skgid {n.group_id} tcp dport {port} meta length > 1400 drop; " for n in nodes)
+    )
+
+
+def check_stays_true(what, condition, seconds):
+    deadline = time.monotonic() + seconds
+
+    def has_ended():
+        check(condition(), what)
+        return time.monotonic() > deadline
+
+    wait(what, has_ended, 2 * seconds)
+
+
 def check_a_leader_whose_large_packets_are_lost_steps_down(backends):
     with cluster_in_groups(backends) as cluster:
         wait_for_balance(cluster)
-        leader, port = cluster.leader(), backends.brokers.rpartition(":")[2]
-
-        def has_stepped_down():
-            push(leader, {"app": "a"}, [[str(time.time_ns()), os.urandom(8000).hex()]])
-            return cluster.leader() is not leader
-
-        with firewall("output", f"meta skgid {leader.group_id} tcp dport {port} meta length > 1400 drop; "):
-            wait("another leader", has_stepped_down, 90)
-            wait("the hold", lambda: b"was blocked" in cluster.leader().request("GET", "/api/v1/query?query=up")[1])
+        leader = cluster.leader()
+        with without_large_packets(backends, [leader]):
+            check(write_large_line(leader) == 503, "the only write")
+            wait("another leader", lambda: cluster.leader() is not leader, 90)
+            wait("the hold", lambda: has_outage_warning(cluster.leader()))
+            check_stays_true("load balancers avoid it", lambda: leader.request("GET", "/-/writable")[0] == 503, 30)
         wait_for_balance(cluster)
+
+
+def check_nothing_moves_if_all_nodes_lose_large_packets(backends):
+    with cluster_in_groups(backends) as cluster:
+        wait_for_balance(cluster)
+        leader = cluster.leader()
+        with without_large_packets(backends, cluster.nodes):
+            check(write_large_line(leader) == 503, "the only write")
+            wait("the hold", lambda: has_outage_warning(leader), 60)
+            check_stays_true(
+                "the same leader warns", lambda: cluster.leader() is leader and has_outage_warning(leader), 45
+            )
+        for node in cluster.nodes:
+            wait("recovery without a write", lambda: node.counter("belfry_shards_failing") == 0, 90)
+            check("leaving the consumer group" not in "".join(node.output), "it has kept its shards")
+        check(write_large_line(leader) == 204 and len(lines_of(leader, '{app="a"}')) == 1, "the shards skip probes")
 
 
 def check_an_isolated_node_hands_its_shards_to_the_majority(backends):
