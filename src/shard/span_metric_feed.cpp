@@ -82,8 +82,9 @@ Result<uint64_t> write_merged(ShardWriter& writer,
 
 Status SpanMetricFeed::advance(const std::string& tenant,
                                const ThresholdMetrics::Merged& wanted,
-                               int64_t& written_ms) const {
+                               Progress& progress) const {
     using model::Matcher;
+    int64_t& written_ms = progress.written_ms;
     const int64_t now_ms = parts_.clock.now_ms();
     const int64_t oldest_ms = now_ms - FEED_CATCH_UP_MS_MAX;
     const bool is_recovering = written_ms < oldest_ms || written_ms > now_ms;
@@ -97,10 +98,12 @@ Status SpanMetricFeed::advance(const std::string& tenant,
     context.accept_ingestion_gap();
     parts_.local_metrics.catch_up();
     if (is_recovering) {
-        const int64_t from_ms = std::clamp(wanted.since_ms, oldest_ms, now_ms);
+        const int64_t since_ms = std::clamp(wanted.since_ms, oldest_ms, now_ms);
+        const int64_t from_ms = progress.is_inherited ? oldest_ms : since_ms;
+        const int64_t newest_ms =
+            TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {from_ms, now_ms + 1}));
         // The previous leader may have written only some series of its last interval.
-        written_ms = TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {from_ms, now_ms + 1}));
-        written_ms = std::max(from_ms, written_ms - SPAN_METRIC_INTERVAL_MS);
+        written_ms = newest_ms == from_ms ? since_ms : std::max(from_ms, newest_ms - SPAN_METRIC_INTERVAL_MS);
         written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
     }
     const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
@@ -115,11 +118,11 @@ Status SpanMetricFeed::advance(const std::string& tenant,
 
 Status SpanMetricFeed::catch_up(const std::string& tenant,
                                 const ThresholdMetrics::Merged& wanted,
-                                int64_t& written_ms) const {
+                                Progress& progress) const {
     for (;;) {
-        const int64_t before_ms = written_ms;
-        TRY(advance(tenant, wanted, written_ms));
-        if (written_ms - before_ms < FEED_RANGE_MS_MAX) return {};
+        const int64_t before_ms = progress.written_ms;
+        TRY(advance(tenant, wanted, progress));
+        if (progress.written_ms - before_ms < FEED_RANGE_MS_MAX) return {};
     }
 }
 
@@ -158,18 +161,21 @@ ThresholdMetrics::MergedByTenant SpanMetricFeed::wanted_metrics(TransformCounter
 
 void SpanMetricFeed::tick(bool is_leader) {
     std::unique_lock lock(mutex_);
-    if (!is_leader || !transforms_) return progress_.clear();
+    const bool is_takeover = !std::exchange(was_leader_, is_leader && transforms_);
+    if (!was_leader_) return progress_.clear();
     TransformCounters counters = transforms_();
     lock.unlock();
     const ThresholdMetrics::MergedByTenant wanted = wanted_metrics(std::move(counters));
     lock.lock();
     std::erase_if(progress_, [&](const auto& entry) { return !wanted.contains(entry.first); });
+    for (const auto& [tenant, metrics] : wanted)
+        progress_.try_emplace(tenant, Progress{.is_inherited = is_takeover});
     for (const auto& [tenant, metrics] : wanted) {
         Progress progress = progress_[tenant];
         if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
         lock.unlock();
         const int64_t from_ms = progress.written_ms;
-        const Status advanced = catch_up(tenant, metrics, progress.written_ms);
+        const Status advanced = catch_up(tenant, metrics, progress);
         if (!advanced.ok() || progress.written_ms != from_ms)
             progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;

@@ -41,21 +41,23 @@ class SpanMetricFeed {
         int64_t written_ms = 0;  // 0 until it has been recovered
         int64_t due_ms = 0;      // monotonic
         bool is_failing = false;
+        bool is_inherited = false;  // the previous leader was merging for this tenant
     };
 
     [[nodiscard]] ThresholdMetrics::MergedByTenant wanted_metrics(TransformCounters counters);
     void refresh_stored_tenants();
     [[nodiscard]] Status catch_up(const std::string& tenant,
                                   const ThresholdMetrics::Merged& wanted,
-                                  int64_t& written_ms) const;
+                                  Progress& progress) const;
     /// By at most two minutes.
     [[nodiscard]] Status advance(const std::string& tenant,
                                  const ThresholdMetrics::Merged& wanted,
-                                 int64_t& written_ms) const;
+                                 Progress& progress) const;
 
     const Parts parts_;
     std::vector<std::string> stored_tenants_;  // of `tick`; without the default one
     int64_t next_listing_ms_ = 0;              // likewise; monotonic
+    bool was_leader_ = false;                  // likewise
 
     mutable std::mutex mutex_;  // guards both below
     std::function<TransformCounters()> transforms_;

@@ -8,7 +8,7 @@ from alarms_test import call
 from cluster_test import wait
 from harness import Server, check
 from shards_rig import own_backends, start_all, wait_for_shards
-from shards_thresholds_test import API, CALLS, MERGED, values_of
+from shards_thresholds_test import API, CALLS, MERGED, TOTAL, alarm_named, values_of
 from transforms_test import PRE, SPEC
 
 
@@ -56,13 +56,18 @@ def check_a_counter_keeps_the_count_of_an_idle_shard(env, add_specs):
             {"__name__": CALLS, "service": "shop", "belfry_shard": shard},
             [(start_ms + 10_000 * step, value) for step, value in enumerate(values)],
         )
-        server.write([part("0", range(120)), part("1", [0] + [500] * 60)])
+        server.write([part("0", [*range(120)] + [119] * 30), part("1", [0] + [500] * 60)])
         wait("the count of the active shard", lambda: values_of(server, MERGED) == [119])
         server.stop()
         server.env.update(env)
         wait_for_shards(server.start())
         add_specs(server)
         wait("the count of both", lambda: values_of(server, MERGED) == [619], 90)
+        wait("an interval that is not merged yet", lambda: time.time() % 10 < 1, 60)
+        call(server, "POST", f"{API}/alarm-definitions", TOTAL, 201)
+        server.kill()
+        wait_for_shards(server.start())
+        wait("the count outlasts a new alarm and a crash", lambda: alarm_named(server, "total").get("value") == 619, 60)
 
 
 def test_a_tenants_transform_keeps_the_origin_of_a_merged_counter():
