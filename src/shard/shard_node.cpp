@@ -164,6 +164,7 @@ ShardNode::ShardNode(Parts parts,
               },
               [this] { return parts_.links != nullptr ? parts_.leader() : self_; }} {
     redirect_data_path();
+    if (ingestion_gap_.is_open()) topic_->request_probe();
     if (parts_.links == nullptr) return;
     parts_.links->on_message(cluster::Channel::shard_reads, [this](cluster::NodeId from, const std::string& message) {
         exchange_.receive(from, message);
@@ -291,7 +292,7 @@ void ShardNode::tick_report() {
     const std::lock_guard reporting(report_mutex_);
     NodeReport report{.name = parts_.name, .is_blocked = writer_.is_blocked() || lacks_broker_, .kafka = kafka_reach_};
     if (report.kafka != KafkaReach::cut_off && topic_->are_writes_timing_out()) report.kafka = KafkaReach::timing_out;
-    topic_->set_peer_timing_out(!reader_.peers_with(KafkaReach::timing_out).empty());
+    if (!reader_.peers_with(KafkaReach::timing_out).empty()) topic_->request_probe();
     {
         const std::lock_guard lock(mutex_);
         for (const auto& [shard, owner] : owners_)

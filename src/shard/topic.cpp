@@ -189,7 +189,7 @@ void ShardTopic::poll() {
 
 // The topic's state explains the other failures, and shows their end.
 bool ShardTopic::should_probe() const {
-    if (!(are_writes_failing() || is_peer_timing_out_) || !check_writable().ok()) return false;
+    if (!(are_writes_failing() || is_probe_requested_) || !check_writable().ok()) return false;
     const std::lock_guard lock(mutex_);
     return !problem_ && facts_ && facts_->unwritable_partitions.empty();
 }
@@ -198,6 +198,7 @@ void ShardTopic::poll_probe() {
     if (!probe_) {
         if (clock_.monotonic_ms() < next_probe_ms_ || !should_probe()) return;
         next_probe_ms_ = clock_.monotonic_ms() + PROBE_INTERVAL_MS;
+        is_probe_requested_ = false;
         auto sent = WriteProbe::send(config_, PRODUCE_TIMEOUT_MS, [](rd_kafka_conf_t& conf) {
             rd_kafka_conf_set_socket_cb(&conf, open_abortive_socket);
         });

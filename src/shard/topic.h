@@ -45,8 +45,8 @@ class ShardTopic {
     [[nodiscard]] bool are_writes_failing() const;
     /// They fail by timeouts that the topic's state does not explain.
     [[nodiscard]] bool are_writes_timing_out() const;
-    /// While a peer's writes time out, this node probes its own, as it does after a failure.
-    void set_peer_timing_out(bool is_timing_out) { is_peer_timing_out_ = is_timing_out; }
+    /// Tests whether writes work, as after a failure.
+    void request_probe() { is_probe_requested_ = true; }
 
     /// Returns when all in-sync replicas have all pieces. After an error, some of them may have been written.
     [[nodiscard]] Status produce(Pieces pieces);
@@ -113,7 +113,7 @@ class ShardTopic {
     std::atomic<const rd_kafka_t*> timed_out_producer_{nullptr};  // only compared
     std::vector<std::atomic<bool>> has_timed_out_;                // by shard: its last write
     std::mutex retry_mutex_;                                      // held by the `produce` that tries again
-    std::atomic<bool> is_peer_timing_out_{false};
+    std::atomic<bool> is_probe_requested_{false};
     std::unique_ptr<WriteProbe> probe_;  // of the poller
     int64_t next_probe_ms_ = 0;          // likewise; monotonic
     std::atomic<bool> is_stopping_{false};

@@ -15,7 +15,7 @@ class WriteFailures {
 
     [[nodiscard]] bool are_ongoing(int64_t now_ms) const { return cause(now_ms) != Cause::none; }
     [[nodiscard]] Cause cause(int64_t now_ms) const {
-        return of_probe_ == Cause::none && now_ms < until_ms_ ? of_write_ : of_probe_;
+        return of_probe_ == Cause::none && (awaits_probe_ || now_ms < until_ms_) ? of_write_ : of_probe_;
     }
 
     void on_start(uint64_t bytes, int64_t now_ms) {
@@ -25,11 +25,17 @@ class WriteFailures {
         failed_bytes_ = now_ms < until_ms_ ? std::max(failed_bytes_, bytes) : bytes;
         until_ms_ = now_ms + WINDOW_MS;
         of_write_ = failure;
+        awaits_probe_ = true;
     }
-    /// A failed probe counts until one succeeds, also if the senders have paused or moved to another node.
-    void on_probe(Cause failure) { of_probe_ = failure; }
+    /// A failure counts until a probe succeeds, also if the senders have paused or moved to another node.
+    void on_probe(Cause failure) {
+        of_probe_ = failure;
+        awaits_probe_ = false;
+    }
     void on_success(uint64_t bytes) {
-        if (is_comparable(bytes)) until_ms_ = INT64_MIN;
+        if (!is_comparable(bytes)) return;
+        until_ms_ = INT64_MIN;
+        awaits_probe_ = false;
     }
 
   private:
@@ -43,6 +49,7 @@ class WriteFailures {
     uint64_t failed_bytes_ = 0;  // of the largest one
     Cause of_write_ = Cause::none;
     Cause of_probe_ = Cause::none;
+    bool awaits_probe_ = false;
 };
 
 }  // namespace belfry::shard

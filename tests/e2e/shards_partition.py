@@ -9,7 +9,7 @@ import types
 from cluster_test import Cluster, wait
 from harness import BINARY, check
 from logs_test import lines_of, push
-from shards_rig import NumberedLoad, shard_status, wait_for_balance
+from shards_rig import NumberedLoad, restart_all, shard_status, wait_for_balance
 from shards_test import status_text
 
 FIRST_GROUP_ID = 20_000  # the firewall tells the nodes apart by their group
@@ -111,9 +111,14 @@ def check_nothing_moves_if_all_nodes_lose_large_packets(backends):
             check_stays_true(
                 "the same leader warns", lambda: cluster.leader() is leader and has_outage_warning(leader), 45
             )
+            check(
+                all("leaving the consumer group" not in "".join(n.output) for n in cluster.nodes), "no shard has moved"
+            )
+            restart_all(cluster)
+            wait("the outage outlasts a restart", lambda: leader.counter("belfry_shards_failing") == 1, 60)
         for node in cluster.nodes:
             wait("recovery without a write", lambda: node.counter("belfry_shards_failing") == 0, 90)
-            check("leaving the consumer group" not in "".join(node.output), "it has kept its shards")
+        wait_for_balance(cluster)
         check(write_large_line(leader) == 204 and len(lines_of(leader, '{app="a"}')) == 1, "the shards skip probes")
 
 

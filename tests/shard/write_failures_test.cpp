@@ -14,6 +14,8 @@ TEST_CASE("write failures continue until a comparable write succeeds, or none is
     failures.on_start(100, 20'000);
     failures.on_success(100);
     CHECK(failures.are_ongoing(20'000));
+    CHECK(failures.are_ongoing(60'000));
+    failures.on_probe(WriteFailures::Cause::none);
     CHECK_FALSE(failures.are_ongoing(10'000 + IngestionGap::OUTAGE_MS_MIN));
     failures.on_start(8'000, 20'000);
     CHECK(failures.are_ongoing(30'000));
