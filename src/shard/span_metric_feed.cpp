@@ -98,20 +98,23 @@ Status SpanMetricFeed::advance(const std::string& tenant,
     context.accept_ingestion_gap();
     parts_.local_metrics.catch_up();
     if (is_recovering) {
-        const int64_t since_ms = std::clamp(wanted.since_ms, oldest_ms, now_ms);
-        const int64_t from_ms = progress.is_inherited ? oldest_ms : since_ms;
         const int64_t newest_ms =
-            TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {from_ms, now_ms + 1}));
+            TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {oldest_ms, now_ms + 1}));
         // The previous leader may have written only some series of its last interval.
-        written_ms = newest_ms == from_ms ? since_ms : std::max(from_ms, newest_ms - SPAN_METRIC_INTERVAL_MS);
+        const int64_t complete_ms = newest_ms - SPAN_METRIC_INTERVAL_MS;
+        progress.stored_ms = newest_ms > oldest_ms ? std::optional(complete_ms) : std::nullopt;
+        written_ms = std::max(std::clamp(wanted.since_ms, oldest_ms, now_ms), complete_ms);
         written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
     }
     const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
-    MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {written_ms, to_ms + 1}));
+    const int64_t from_ms = std::min(written_ms, progress.stored_ms.value_or(written_ms));
+    MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {from_ms, to_ms + 1}));
     uint64_t rejected = 0;
     const auto batches = batches_of(std::move(merged.series));
-    for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS)
+    for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS) {
         rejected += TRY(write_merged(parts_.writer, tenant, batches, written_ms + SPAN_METRIC_INTERVAL_MS));
+        progress.stored_ms.reset();
+    }
     if (rejected == 0) return {};
     return make_error(Code::exhausted, "the leader has rejected {} merged samples; check its series limits", rejected);
 }
@@ -161,15 +164,12 @@ ThresholdMetrics::MergedByTenant SpanMetricFeed::wanted_metrics(TransformCounter
 
 void SpanMetricFeed::tick(bool is_leader) {
     std::unique_lock lock(mutex_);
-    const bool is_takeover = !std::exchange(was_leader_, is_leader && transforms_);
-    if (!was_leader_) return progress_.clear();
+    if (!is_leader || !transforms_) return progress_.clear();
     TransformCounters counters = transforms_();
     lock.unlock();
     const ThresholdMetrics::MergedByTenant wanted = wanted_metrics(std::move(counters));
     lock.lock();
     std::erase_if(progress_, [&](const auto& entry) { return !wanted.contains(entry.first); });
-    for (const auto& [tenant, metrics] : wanted)
-        progress_.try_emplace(tenant, Progress{.is_inherited = is_takeover});
     for (const auto& [tenant, metrics] : wanted) {
         Progress progress = progress_[tenant];
         if (parts_.clock.monotonic_ms() < progress.due_ms) continue;
@@ -178,6 +178,7 @@ void SpanMetricFeed::tick(bool is_leader) {
         const Status advanced = catch_up(tenant, metrics, progress);
         if (!advanced.ok() || progress.written_ms != from_ms)
             progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
+        if (progress.is_failing) progress.stored_ms.reset();  // its range may exceed a query limit
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
         if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
             log_warn("shard", "cannot merge span metrics",

@@ -41,7 +41,8 @@ class SpanMetricFeed {
         int64_t written_ms = 0;  // 0 until it has been recovered
         int64_t due_ms = 0;      // monotonic
         bool is_failing = false;
-        bool is_inherited = false;  // the previous leader was merging for this tenant
+        /// Until the first write, merging starts at these stored samples, so that counters continue them.
+        std::optional<int64_t> stored_ms;
     };
 
     [[nodiscard]] ThresholdMetrics::MergedByTenant wanted_metrics(TransformCounters counters);
@@ -57,7 +58,6 @@ class SpanMetricFeed {
     const Parts parts_;
     std::vector<std::string> stored_tenants_;  // of `tick`; without the default one
     int64_t next_listing_ms_ = 0;              // likewise; monotonic
-    bool was_leader_ = false;                  // likewise
 
     mutable std::mutex mutex_;  // guards both below
     std::function<TransformCounters()> transforms_;

@@ -100,3 +100,31 @@ def test_a_merge_past_a_query_limit_is_reported():
         wait("the report", is_reported, 60)
         call(server, "DELETE", f"{API}/alarm-definitions/{created['id']}", None, 204)
         wait("the end of the report", lambda: not is_reported())
+
+
+def test_an_alarm_that_is_created_again_gets_no_earlier_samples_after_a_restart():
+    gauge = "traces_spanmetrics_latency_max"
+    with own_backends() as backends, Server(env=backends.env()) as server:
+        wait_for_shards(server)
+        create = lambda: call(
+            server, "POST", f"{API}/alarm-definitions", {"name": "slow", "expression": f"last({gauge}) > 2"}, 201
+        )
+
+        def write_next_interval(value):
+            time_s = int(time.time()) // 10 * 10 + 10
+            server.write([({"__name__": gauge, "service": "shop", "belfry_shard": "0"}, [(time_s * 1000, value)])])
+            return time_s
+
+        first = create()
+        write_next_interval(1)
+        wait("a merged sample", lambda: alarm_named(server, "slow").get("value") == 1, 60)
+        call(server, "DELETE", f"{API}/alarm-definitions/{first['id']}", None, 204)
+        breach_s = write_next_interval(5)
+        wait("the breach is in the past", lambda: time.time() > breach_s)
+        create()
+        server.stop()
+        wait_for_shards(server.start())
+        write_next_interval(0.5)
+        wait("the next sample", lambda: alarm_named(server, "slow").get("value") == 0.5, 60)
+        history = call(server, "GET", f"{API}/alarms/{alarm_named(server, 'slow')['id']}/history")["entries"]
+        check(all(entry["old"] != "ALARM" for entry in history), history)
