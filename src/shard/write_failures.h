@@ -15,13 +15,15 @@ class WriteFailures {
 
     [[nodiscard]] bool are_ongoing(int64_t now_ms) const { return cause(now_ms) != Cause::none; }
     [[nodiscard]] Cause cause(int64_t now_ms) const {
-        return of_probe_ == Cause::none && (awaits_probe_ || now_ms < until_ms_) ? of_write_ : of_probe_;
+        return of_probe_ == Cause::none && (awaits_probe_ || (is_recurring_ && now_ms < until_ms_)) ? of_write_
+                                                                                                    : of_probe_;
     }
 
     void on_start(uint64_t bytes, int64_t now_ms) {
         if (now_ms < until_ms_ && is_comparable(bytes)) until_ms_ = now_ms + WINDOW_MS;
     }
     void on_failure(Cause failure, uint64_t bytes, int64_t now_ms) {
+        is_recurring_ = now_ms < until_ms_ && (is_recurring_ || !awaits_probe_);
         failed_bytes_ = now_ms < until_ms_ ? std::max(failed_bytes_, bytes) : bytes;
         until_ms_ = now_ms + WINDOW_MS;
         of_write_ = failure;
@@ -39,7 +41,7 @@ class WriteFailures {
     }
 
   private:
-    /// Longer than a write's timeout, but a single failure is no outage.
+    /// Longer than a write's timeout, and shorter than an outage.
     static constexpr int64_t WINDOW_MS = IngestionGap::OUTAGE_MS_MIN - 1'000;
     static constexpr uint64_t LARGE_BYTES = 64 << 10;
 
@@ -50,6 +52,7 @@ class WriteFailures {
     Cause of_write_ = Cause::none;
     Cause of_probe_ = Cause::none;
     bool awaits_probe_ = false;
+    bool is_recurring_ = false;  // writes have failed before and after a probe, which may be too small to fail
 };
 
 }  // namespace belfry::shard
