@@ -166,7 +166,7 @@ class ShardNode {
     TailFeed tail_feed_{reader_, parts_.local.logs().tails()};
     SpanMetricFeed span_metric_feed_{{parts_.clock, query::background_limits(parts_.config.query),
                                       parts_.config.threshold.delay_ms, thresholds_, metrics_, parts_.local.metrics(),
-                                      writer_}};
+                                      writer_, parts_.catalog, parts_.changes}};
 };
 
 }  // namespace belfry::shard

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "query/metric_store_source.h"
+#include "shard/merge_starts.h"
 #include "shard/span_metric_merge.h"
 
 namespace belfry::shard {
@@ -90,8 +91,11 @@ Status SpanMetricFeed::advance(const std::string& tenant,
     const bool is_recovering = written_ms < oldest_ms || written_ms > now_ms;
     if (!is_recovering && now_ms < written_ms + SPAN_METRIC_INTERVAL_MS + FEED_DELAY_MS) return {};
     std::string names;
-    for (const std::string& name : wanted.names)
+    int64_t earliest_ms = now_ms;
+    for (const auto& [name, since_ms] : wanted) {
+        earliest_ms = std::min(earliest_ms, since_ms);
         names += fmt::format(R"({}\Q{}\E)", names.empty() ? "" : "|", name);
+    }
     const Matcher any_name = TRY(Matcher::make(Matcher::Op::regex, std::string(model::METRIC_NAME), names));
     const model::Matchers matchers = with_all_shards({any_name});
     query::Context context(tenant, parts_.limits, parts_.clock);
@@ -103,13 +107,16 @@ Status SpanMetricFeed::advance(const std::string& tenant,
         // The previous leader may have written only some series of its last interval.
         const int64_t complete_ms = newest_ms - SPAN_METRIC_INTERVAL_MS;
         progress.stored_ms = newest_ms > oldest_ms ? std::optional(complete_ms) : std::nullopt;
-        written_ms = std::max(std::clamp(wanted.since_ms, oldest_ms, now_ms), complete_ms);
+        written_ms = std::max({earliest_ms, oldest_ms, complete_ms});
         written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
     }
     const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
     const int64_t from_ms = std::min(written_ms, progress.stored_ms.value_or(written_ms));
     MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {from_ms, to_ms + 1}));
     uint64_t rejected = 0;
+    for (MergedSeries& series : merged.series)
+        if (const auto since = wanted.find(series.labels.view().metric_name()); since != wanted.end())
+            series.sharded_from_ms = std::max(series.sharded_from_ms, since->second + 1);
     const auto batches = batches_of(std::move(merged.series));
     for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS) {
         rejected += TRY(write_merged(parts_.writer, tenant, batches, written_ms + SPAN_METRIC_INTERVAL_MS));
@@ -156,9 +163,13 @@ ThresholdMetrics::MergedByTenant SpanMetricFeed::wanted_metrics(TransformCounter
             counters.by_tenant.try_emplace(tenant, counters.of_other_tenants);
     }
     // The current hour is merged from its start, unless an alarm would get samples from before its creation.
-    for (auto& [tenant, names] : counters.by_tenant)
-        if (!names.empty())
-            out.try_emplace(tenant, ThresholdMetrics::Merged{.since_ms = 0}).first->second.names.merge(names);
+    for (const auto& [tenant, names] : counters.by_tenant)
+        for (const std::string& name : names)
+            out[tenant].try_emplace(name, 0);
+    const Status saved = sync_merge_starts(out, parts_.catalog, parts_.changes, parts_.clock.now_ms());
+    if (uint64_t more = 0; !saved.ok() && feed_log.allow(&more))
+        log_warn("shard", "cannot save the start times of merged span metrics; retrying",
+                 {{"error", saved.error().message}, {"more", more}});
     return out;
 }
 

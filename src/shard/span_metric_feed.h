@@ -1,7 +1,10 @@
 #pragma once
 
+#include "catalog/changes.h"
 #include "shard/metric_source.h"
 #include "shard/writer.h"
+
+#include <set>
 
 namespace belfry::shard {
 
@@ -18,6 +21,8 @@ class SpanMetricFeed {
         const ShardedMetrics& source;
         datapath::Metrics& local_metrics;
         ShardWriter& writer;
+        const catalog::Catalog& catalog;
+        catalog::Changes& changes;
     };
     explicit SpanMetricFeed(Parts parts) : parts_(std::move(parts)) {}
 

@@ -37,8 +37,8 @@ void ThresholdMetrics::refresh() {
             (*names)[comparison.metric] |= !is_merged;
             if (!is_merged) continue;
             Merged& wanted = (*merged_)[document->tenant];
-            wanted.names.insert(comparison.metric);
-            wanted.since_ms = std::min(wanted.since_ms, definition->updated_ms);
+            int64_t& since_ms = wanted.try_emplace(comparison.metric, INT64_MAX).first->second;
+            since_ms = std::min(since_ms, definition->updated_ms);
         }
     }
 }

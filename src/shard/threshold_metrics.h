@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 
 namespace belfry::shard {
@@ -23,11 +22,8 @@ class ThresholdMetrics {
 
     /// Never null.
     [[nodiscard]] std::shared_ptr<const Names> of(std::string_view tenant);
-    /// The span metrics whose merged series a tenant needs.
-    struct Merged {
-        std::set<std::string> names;
-        int64_t since_ms = INT64_MAX;
-    };
+    /// The span metrics whose merged series a tenant needs, each with the time after which it does; 0 asks for a backfill.
+    using Merged = std::map<std::string, int64_t, std::less<>>;
     using MergedByTenant = std::map<std::string, Merged>;
     /// Never null.
     [[nodiscard]] std::shared_ptr<const MergedByTenant> merged();

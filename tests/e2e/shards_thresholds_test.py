@@ -12,6 +12,8 @@ API = "/api/v1/belfry"
 CALLS = "traces_spanmetrics_calls_total"
 MERGED = CALLS + '{belfry_shard="all"}'
 TOTAL = {"name": "total", "expression": f"last({CALLS}) >= 60"}
+MAXIMUM = "traces_spanmetrics_latency_max"
+SLOW = {"name": "slow", "expression": f"last({MAXIMUM}) > 2"}
 
 
 def send_calls(node, traces):
@@ -102,29 +104,40 @@ def test_a_merge_past_a_query_limit_is_reported():
         wait("the end of the report", lambda: not is_reported())
 
 
-def test_an_alarm_that_is_created_again_gets_no_earlier_samples_after_a_restart():
-    gauge = "traces_spanmetrics_latency_max"
+def write_next_maximum(server, value):
+    time_s = int(time.time() + 1) // 10 * 10 + 10
+    server.write([({"__name__": MAXIMUM, "service": "shop", "belfry_shard": "0"}, [(time_s * 1000, value)])])
+    return time_s
+
+
+def has_fired_around_a_restart(before_breach, after_breach):
+    """The callbacks get the server and the path of the definition. The second runs before the breach is merged."""
     with own_backends() as backends, Server(env=backends.env()) as server:
         wait_for_shards(server)
-        create = lambda: call(
-            server, "POST", f"{API}/alarm-definitions", {"name": "slow", "expression": f"last({gauge}) > 2"}, 201
-        )
-
-        def write_next_interval(value):
-            time_s = int(time.time()) // 10 * 10 + 10
-            server.write([({"__name__": gauge, "service": "shop", "belfry_shard": "0"}, [(time_s * 1000, value)])])
-            return time_s
-
-        first = create()
-        write_next_interval(1)
+        path = f"{API}/alarm-definitions/" + call(server, "POST", f"{API}/alarm-definitions", SLOW, 201)["id"]
+        write_next_maximum(server, 1)
         wait("a merged sample", lambda: alarm_named(server, "slow").get("value") == 1, 60)
-        call(server, "DELETE", f"{API}/alarm-definitions/{first['id']}", None, 204)
-        breach_s = write_next_interval(5)
+        before_breach(server, path)
+        breach_s = write_next_maximum(server, 5)
         wait("the breach is in the past", lambda: time.time() > breach_s)
-        create()
+        after_breach(server, path)
         server.stop()
         wait_for_shards(server.start())
-        write_next_interval(0.5)
+        write_next_maximum(server, 0.5)
         wait("the next sample", lambda: alarm_named(server, "slow").get("value") == 0.5, 60)
         history = call(server, "GET", f"{API}/alarms/{alarm_named(server, 'slow')['id']}/history")["entries"]
-        check(all(entry["old"] != "ALARM" for entry in history), history)
+        return any(entry["new"] == "ALARM" for entry in history)
+
+
+def test_an_alarm_that_is_created_again_gets_no_earlier_samples_after_a_restart():
+    def replace(server, path):
+        call(server, "POST", f"{API}/alarm-definitions", TOTAL, 201)
+        call(server, "DELETE", path, None, 204)
+
+    create = lambda server, path: call(server, "POST", f"{API}/alarm-definitions", SLOW, 201)
+    check(not has_fired_around_a_restart(replace, create), "the breach precedes the alarm")
+
+
+def test_an_alarm_that_is_edited_skips_no_sample_after_a_restart():
+    edit = lambda server, path: call(server, "PATCH", path.replace(API, "/monasca/v2.0"), {"description": "edited"})
+    check(has_fired_around_a_restart(lambda server, path: None, edit), "the breach precedes only the edit")
