@@ -9,7 +9,7 @@ import urllib.parse
 
 from cluster_test import QUIET
 from harness import WRITE_HEADERS, Server, check, double_field, field, int_field, snappy, varint, zigzag
-from shards_queries import FROM_S, NOW_S, difference
+from shards_queries import FROM_S, STEP_END_S, difference
 from shards_rig import AS_JSON, disable_pushdown, make_span, send_spans
 from trace_queries_test import attribute, resource
 
@@ -119,7 +119,13 @@ def load_traces(nodes):
         check(send_spans(node, [resource("shop", spans)])[0] == 200, "spans are accepted")
     for kind, query in re.findall(r"^(parse|series) (.*)", (GOLDEN / "traceql/parse.test").read_text(), re.M):
         route = "search" if kind == "parse" else "metrics/query_range"
-        yield "/tempo/api/" + route, {"q": query, "start": FROM_S, "end": NOW_S, "step": "5m", "limit": 99}, {}, None
+        yield "/tempo/api/" + route, {
+            "q": query,
+            "start": FROM_S,
+            "end": STEP_END_S,
+            "step": "5m",
+            "limit": 99,
+        }, {}, None
 
 
 def respond(node, route, params, tenant):
