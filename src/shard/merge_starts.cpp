@@ -11,9 +11,8 @@ constexpr std::string_view MERGE_STARTS_KIND = "shard_merge_starts";  // a docum
 void restore_starts(ThresholdMetrics::Merged& metrics, std::string_view saved, int64_t now_ms) {
     const Result<JsonView> json = JsonView::parse(saved);
     if (!json.ok()) return;
-    // A metric that joins a running merge is not backfilled.
     for (auto& [name, since_ms] : metrics)
-        since_ms = std::min(json->int_or(name, since_ms != 0 ? since_ms : now_ms), now_ms);
+        since_ms = std::min(json->int_or(name, since_ms), now_ms);
 }
 
 std::string encode_starts(const ThresholdMetrics::Merged& metrics) {

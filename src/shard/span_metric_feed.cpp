@@ -106,12 +106,12 @@ Status SpanMetricFeed::advance(const std::string& tenant,
             TRY(newest_merged_ms(parts_.local_metrics.store(), context, matchers, {oldest_ms, now_ms + 1}));
         // The previous leader may have written only some series of its last interval.
         const int64_t complete_ms = newest_ms - SPAN_METRIC_INTERVAL_MS;
-        progress.stored_ms = newest_ms > oldest_ms ? std::optional(complete_ms) : std::nullopt;
+        progress.origin_ms = complete_ms;
         written_ms = std::max({earliest_ms, oldest_ms, complete_ms});
         written_ms -= written_ms % SPAN_METRIC_INTERVAL_MS;
     }
     const int64_t to_ms = std::min(written_ms + FEED_RANGE_MS_MAX, now_ms - now_ms % SPAN_METRIC_INTERVAL_MS);
-    const int64_t from_ms = std::min(written_ms, progress.stored_ms.value_or(written_ms));
+    const int64_t from_ms = std::min(written_ms, progress.origin_ms.value_or(written_ms));
     MergedSpanMetric merged = TRY(parts_.source.merge(context, matchers, {from_ms, to_ms + 1}));
     uint64_t rejected = 0;
     for (MergedSeries& series : merged.series)
@@ -120,7 +120,7 @@ Status SpanMetricFeed::advance(const std::string& tenant,
     const auto batches = batches_of(std::move(merged.series));
     for (; written_ms + SPAN_METRIC_INTERVAL_MS <= merged.complete_ms; written_ms += SPAN_METRIC_INTERVAL_MS) {
         rejected += TRY(write_merged(parts_.writer, tenant, batches, written_ms + SPAN_METRIC_INTERVAL_MS));
-        progress.stored_ms.reset();
+        progress.origin_ms.reset();
     }
     if (rejected == 0) return {};
     return make_error(Code::exhausted, "the leader has rejected {} merged samples; check its series limits", rejected);
@@ -141,7 +141,7 @@ void SpanMetricFeed::set_transforms(std::function<TransformCounters()> counters)
     transforms_ = std::move(counters);
 }
 
-// A tenant that is found late, as after a failure, catches up.
+// A tenant that is found late, as after a failure, keeps its counts of the last hour.
 void SpanMetricFeed::refresh_stored_tenants() {
     if (parts_.clock.monotonic_ms() < next_listing_ms_) return;
     query::Context context(model::DEFAULT_TENANT, parts_.limits, parts_.clock);
@@ -162,10 +162,9 @@ ThresholdMetrics::MergedByTenant SpanMetricFeed::wanted_metrics(TransformCounter
         for (const auto& [tenant, metrics] : out)
             counters.by_tenant.try_emplace(tenant, counters.of_other_tenants);
     }
-    // The current hour is merged from its start, unless an alarm would get samples from before its creation.
     for (const auto& [tenant, names] : counters.by_tenant)
         for (const std::string& name : names)
-            out[tenant].try_emplace(name, 0);
+            out[tenant].try_emplace(name, parts_.clock.now_ms());
     const Status saved = sync_merge_starts(out, parts_.catalog, parts_.changes, parts_.clock.now_ms());
     if (uint64_t more = 0; !saved.ok() && feed_log.allow(&more))
         log_warn("shard", "cannot save the start times of merged span metrics; retrying",
@@ -189,7 +188,7 @@ void SpanMetricFeed::tick(bool is_leader) {
         const Status advanced = catch_up(tenant, metrics, progress);
         if (!advanced.ok() || progress.written_ms != from_ms)
             progress.is_failing = !advanced.ok() && !is_shard_outage(advanced.error());
-        if (progress.is_failing) progress.stored_ms.reset();  // its range may exceed a query limit
+        if (progress.is_failing) progress.origin_ms.reset();  // its range may exceed a query limit
         if (!advanced.ok()) progress.due_ms = parts_.clock.monotonic_ms() + SPAN_METRIC_INTERVAL_MS / 2;
         if (uint64_t more = 0; !advanced.ok() && feed_log.allow(&more))
             log_warn("shard", "cannot merge span metrics",

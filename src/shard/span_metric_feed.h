@@ -46,8 +46,8 @@ class SpanMetricFeed {
         int64_t written_ms = 0;  // 0 until it has been recovered
         int64_t due_ms = 0;      // monotonic
         bool is_failing = false;
-        /// Until the first write, merging starts at these stored samples, so that counters continue them.
-        std::optional<int64_t> stored_ms;
+        /// Until the first write, merging starts here, so that counters continue the stored samples or the last hour.
+        std::optional<int64_t> origin_ms;
     };
 
     [[nodiscard]] ThresholdMetrics::MergedByTenant wanted_metrics(TransformCounters counters);

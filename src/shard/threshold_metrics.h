@@ -22,7 +22,7 @@ class ThresholdMetrics {
 
     /// Never null.
     [[nodiscard]] std::shared_ptr<const Names> of(std::string_view tenant);
-    /// The span metrics whose merged series a tenant needs, each with the time after which it does; 0 asks for a backfill.
+    /// The span metrics whose merged series a tenant needs, each with the time after which it does.
     using Merged = std::map<std::string, int64_t, std::less<>>;
     using MergedByTenant = std::map<std::string, Merged>;
     /// Never null.

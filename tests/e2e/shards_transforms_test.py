@@ -11,6 +11,8 @@ from shards_rig import own_backends, start_all, wait_for_shards
 from shards_thresholds_test import API, CALLS, MERGED, TOTAL, alarm_named, values_of
 from transforms_test import PRE, SPEC
 
+COUNTER_SPECS = {"pre_transform_specs": PRE.replace("mem.total_mb", CALLS), "transform_specs": SPEC}
+
 
 def test_a_new_leader_aggregates_the_pending_hour_of_a_tenant_without_a_project():
     with tempfile.TemporaryDirectory() as specs, own_backends() as backends:
@@ -71,8 +73,20 @@ def check_a_counter_keeps_the_count_of_an_idle_shard(env, add_specs):
 
 
 def test_a_tenants_transform_keeps_the_origin_of_a_merged_counter():
-    specs = {"pre_transform_specs": PRE.replace("mem.total_mb", CALLS), "transform_specs": SPEC}
-    check_a_counter_keeps_the_count_of_an_idle_shard({}, lambda server: call(server, "PUT", f"{API}/transforms", specs))
+    check_a_counter_keeps_the_count_of_an_idle_shard(
+        {}, lambda server: call(server, "PUT", f"{API}/transforms", COUNTER_SPECS)
+    )
+
+
+def test_an_alarm_right_after_a_transform_gets_the_whole_count_and_no_earlier_value():
+    def add_both(server):
+        call(server, "PUT", f"{API}/transforms", COUNTER_SPECS)
+        call(server, "POST", f"{API}/alarm-definitions", {"name": "low", "expression": f"last({CALLS}) < 600"}, 201)
+        wait("the whole count", lambda: alarm_named(server, "low").get("value") == 619, 60)
+        history = call(server, "GET", f"{API}/alarms/{alarm_named(server, 'low')['id']}/history")["entries"]
+        check(all(entry["new"] != "ALARM" for entry in history), history)
+
+    check_a_counter_keeps_the_count_of_an_idle_shard({}, add_both)
 
 
 def test_a_transform_from_files_keeps_the_origin_of_a_merged_counter():
