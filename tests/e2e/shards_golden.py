@@ -9,7 +9,7 @@ import urllib.parse
 
 from cluster_test import QUIET
 from harness import WRITE_HEADERS, Server, check, double_field, field, int_field, snappy, varint, zigzag
-from shards_queries import FROM_S, STEP_END_S, difference
+from shards_queries import FROM_S, TRACEQL_END_S, difference
 from shards_rig import AS_JSON, disable_pushdown, make_span, send_spans
 from trace_queries_test import attribute, resource
 
@@ -122,7 +122,7 @@ def load_traces(nodes):
         yield "/tempo/api/" + route, {
             "q": query,
             "start": FROM_S,
-            "end": STEP_END_S,
+            "end": TRACEQL_END_S,
             "step": "5m",
             "limit": 99,
         }, {}, None

@@ -11,7 +11,7 @@ from trace_queries_test import attribute, resource
 
 NOW_S = int(time.time()) // 60 * 60
 FROM_S = NOW_S - 1200
-STEP_END_S = NOW_S - NOW_S % 300  # a later step of TraceQL metrics could end between two requests
+TRACEQL_END_S = NOW_S - NOW_S % 300 - 60  # within the last complete step; the next could end between two requests
 TRACES = 60
 
 PROMQL = (
@@ -108,7 +108,7 @@ def requests():
     for query in TRACEQL:
         yield "/tempo/api/search", {"q": query, "limit": 12, **period}
     for query in TRACEQL_METRICS:
-        yield "/tempo/api/metrics/query_range", {"q": query, "step": "5m", **period, "end": STEP_END_S}
+        yield "/tempo/api/metrics/query_range", {"q": query, "step": "5m", **period, "end": TRACEQL_END_S}
     yield "/tempo/api/v2/search/tag/span.items/values", period
     yield "/jaeger/api/services", {}
     for trace in (1, 2, TRACES + 1):

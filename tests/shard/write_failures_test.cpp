@@ -41,6 +41,10 @@ TEST_CASE("a failed probe counts until one succeeds, which does not hide repeate
     failures.on_probe(none);
     CHECK(failures.cause(81'000) == other);
     CHECK_FALSE(failures.are_ongoing(80'000 + IngestionGap::OUTAGE_MS_MIN));
+    failures.on_start(100, 90'000);
+    CHECK_FALSE(failures.are_ongoing(100'000));
+    failures.on_start(1'000'000, 90'000);
+    CHECK(failures.are_ongoing(100'000));
 }
 
 }  // namespace
