@@ -8,8 +8,8 @@
 
 namespace belfry::shard {
 
-/// On the leader, writes the merged span metrics that threshold alarms and transforms need to the cluster's WAL. A sample waits until every shard has its
-/// part. Any thread.
+/// On the leader, writes the merged span metrics that threshold alarms and transforms need to the cluster's WAL.
+/// A sample waits until every shard has its part. Any thread.
 class SpanMetricFeed {
   public:
     /// The references outlive this.
