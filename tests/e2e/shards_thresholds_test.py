@@ -141,3 +141,23 @@ def test_an_alarm_that_is_created_again_gets_no_earlier_samples_after_a_restart(
 def test_an_alarm_that_is_edited_skips_no_sample_after_a_restart():
     edit = lambda server, path: call(server, "PATCH", path.replace(API, "/monasca/v2.0"), {"description": "edited"})
     check(has_fired_around_a_restart(lambda server, path: None, edit), "the breach precedes only the edit")
+
+
+def test_a_second_alarm_on_a_metric_gets_no_earlier_samples():
+    def replace(server, path):
+        call(server, "PATCH", path.replace(API, "/monasca/v2.0"), {"name": "first"})
+        call(server, "POST", f"{API}/alarm-definitions", SLOW, 201)
+
+    check(not has_fired_around_a_restart(lambda server, path: None, replace), "the breach precedes the alarm")
+
+
+def test_merging_starts_without_the_previous_hour_if_that_exceeds_a_query_limit():
+    with own_backends() as backends, Server(env={**backends.env(), "BELFRY_QUERY__SAMPLES_MAX": "200"}) as server:
+        wait_for_shards(server)
+        start_ms = int(time.time()) // 10 * 10_000 - 3_000_000
+        samples = [(start_ms + 10_000 * step, min(step, 70)) for step in range(312)]
+        server.write([({"__name__": CALLS, "service": "shop", "belfry_shard": "0"}, samples)])
+        check("200 samples" in str(values_of(server, f"max_over_time({MERGED}[1h])")), "an hour is too much")
+        call(server, "POST", f"{API}/alarm-definitions", TOTAL, 201)
+        wait("the total", lambda: alarm_named(server, "total").get("value") == 70, 90)
+        wait("no report", lambda: "cannot be merged" not in str(call(server, "GET", f"{API}/status")))

@@ -55,12 +55,17 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
     std::unordered_map<model::HeadId, size_t> brought;
     for (size_t i = 0; i < batch.series.size(); ++i)
         brought[batch.series[i].id] = i;
+    const int64_t newest_ms = parts_.has_shards ? std::ranges::max(batch.times_ms) : logged_ms;
+    std::vector<model::HeadId> deferred;  // resolved again at their next sample
+    const auto resolve_or_defer = [&](model::HeadId id, model::LabelsView labels) {
+        if (!resolve(id, labels, newest_ms)) deferred.push_back(id);
+    };
     std::vector<model::HeadId> unknown;
     for (const model::HeadId id : batch.ids) {
         HeadTable::Head& head = heads_.find(id);
         if (head.known) continue;
         if (const auto found = brought.find(id); found != brought.end())
-            resolve(id, batch.labels(batch.series[found->second]));
+            resolve_or_defer(id, batch.labels(batch.series[found->second]));
         else
             unknown.push_back(id);
     }
@@ -68,7 +73,7 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
         std::sort(unknown.begin(), unknown.end());
         unknown.erase(std::unique(unknown.begin(), unknown.end()), unknown.end());
         labels_of(unknown, [&](size_t i, std::string_view labels) {
-            if (!labels.empty()) resolve(unknown[i], model::LabelsView(labels));
+            if (!labels.empty()) resolve_or_defer(unknown[i], model::LabelsView(labels));
         });
     }
     size_t next_histogram = 0;
@@ -102,6 +107,8 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
                 feed_waiting(target & ~HeadTable::WAITING, time_ms, value);
         }
     }
+    for (const model::HeadId id : deferred)
+        heads_.find(id).known = false;
     threshold_samples.add(fed);
     if (lost > 0) threshold_unknown_series.add(lost);
     combine_marked();

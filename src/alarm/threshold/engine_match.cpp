@@ -48,13 +48,13 @@ model::Dimensions alarm_labels(const catalog::AlarmDefinition& definition, const
     return {labels.begin(), labels.end()};
 }
 
-void ThresholdEngine::resolve(model::HeadId id, model::LabelsView labels) {
+bool ThresholdEngine::resolve(model::HeadId id, model::LabelsView labels, int64_t sample_ms) {
     HeadTable::Head& head = heads_.find(id);
     const std::string key = std::string(labels.tenant()) + '\0' + std::string(labels.metric_name());
     head.name = static_cast<uint32_t>(hash64(key));
     head.known = true;
     const auto found = candidates_.find(key);
-    if (found == candidates_.end()) return;
+    if (found == candidates_.end()) return true;
     std::map<uint32_t, std::vector<uint32_t>> matching;  // definition -> places
     for (const Candidate& candidate : found->second) {
         const Definition& definition = *definitions_[candidate.definition];
@@ -63,8 +63,15 @@ void ThresholdEngine::resolve(model::HeadId id, model::LabelsView labels) {
                               : has_all(labels, sub.dimensions))
             matching[candidate.definition].push_back(candidate.place);
     }
+    const bool is_merged_series = parts_.has_shards && labels.get(model::SHARD_LABEL) == model::ALL_SHARDS;
+    const size_t skipped = std::erase_if(matching, [&](const auto& entry) {
+        const int64_t started_ms = definitions_[entry.first]->started_ms;
+        // A start in the future is from a clock that was ahead.
+        return is_merged_series && sample_ms < started_ms && started_ms <= now_ms_;
+    });
     for (const auto& [definition, subs] : matching)
         match(id, labels, definition, subs);
+    return skipped == 0;
 }
 
 void ThresholdEngine::match(model::HeadId id,

@@ -274,7 +274,7 @@ Result<uint64_t> ThresholdEngine::load(std::string_view snapshot) {
     for (uint32_t place = 0; place < windows_.size(); ++place)
         if (windows_.at(place).alarm != NONE) schedule(place);
     for (const SavedMetric& metric : saved.waiting) {
-        resolve(metric.id, model::LabelsView(metric.labels));
+        if (!resolve(metric.id, model::LabelsView(metric.labels), metric.time_ms)) heads_.find(metric.id).known = false;
         for (const uint32_t target : heads_.targets(heads_.find(metric.id))) {
             if (target < HeadTable::WAITING) continue;
             Member& member = members_[target & ~HeadTable::WAITING];

@@ -42,6 +42,7 @@ struct EngineDriver {
     void define(const catalog::AlarmDefinition& d) {
         catalog::Document document = catalog::to_document(d);
         document.created_ms = d.created_ms;
+        document.updated_ms = d.updated_ms;
         documents[d.id] = std::make_shared<const catalog::Document>(std::move(document));
         engine.set_definitions(documents, engine.now_ms());
         note();

@@ -109,5 +109,40 @@ TEST_CASE("a merged value is not combined with newer samples of another metric w
     CHECK(driver.states() == "U O@1 A@41");
 }
 
+TEST_CASE("a definition gets no merged samples from before its start") {
+    const std::string name = "traces_spanmetrics_latency_max";
+    EngineDriver driver({}, nullptr, true);
+    const auto merged = [&](int64_t at_s, int64_t time_s, double value) {
+        driver.sample(at_s, name, value, {{"belfry_shard", "all"}}, time_s);
+    };
+    driver.define(EngineDriver::definition("last(" + name + ") > 2"));
+    auto second = EngineDriver::definition("last(other) > 2");
+    second.id = "d2";
+    second.labels = {{"order", "second"}};
+    second.updated_ms = EngineDriver::BASE_MS + 25'000;
+    std::string expected = "U O@42 A@43";
+    SUBCASE("created") {
+        second.created_ms = second.updated_ms;
+    }
+    SUBCASE("changed to the metric") {
+        driver.define(second);
+    }
+    SUBCASE("only its threshold is changed") {
+        second.expression = "last(" + name + ") > 3";
+        driver.define(second);
+        expected = "U O@3 A@40 O@42 A@43";
+    }
+    merged(3, 0, 1);
+    driver.until(25);
+    second.expression = "last(" + name + ") > 2";
+    driver.define(second);
+    merged(40, 10, 5);
+    merged(41, 20, 5);
+    merged(42, 30, 1);
+    merged(43, 40, 5);
+    CHECK(driver.states() == "U O@3 A@40 O@42 A@43");
+    CHECK(driver.states({{"order", "second"}}) == expected);
+}
+
 }  // namespace
 }  // namespace belfry::alarm
