@@ -211,7 +211,7 @@ void TablePersistence::delete_obsolete(int64_t now_ns) {
 
 void TablePersistence::enforce_budget() {
     const auto smaller = [](const auto& a, const auto& b) { return a.second.bytes() < b.second.bytes(); };
-    while (disk_bytes() > tables_.options().bytes_max) {
+    while (disk_bytes() > std::max(tables_.options().bytes_max, options_.budget_bytes_min)) {
         std::deque<StoredFile>& largest = std::max_element(stored_.begin(), stored_.end(), smaller)->second.files;
         delete_file(largest.front().name);
         largest.pop_front();

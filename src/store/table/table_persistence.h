@@ -21,6 +21,8 @@ struct TablePersistenceOptions {
     std::function<std::shared_ptr<const table::Process>(const table::Uint128&)> find_process;
     /// Called by `load`, possibly several times for one process.
     std::function<void(const PersistedProcess&)> restore_process;
+    /// Replaces a smaller budget of the store, which the fixed overhead of the files would fill.
+    uint64_t budget_bytes_min = 8ULL << 20;
 };
 
 /// Mirrors the sealed batches of a table store on disk, within the store's byte budget and retention period. Queries never read

@@ -22,14 +22,21 @@ using table::TableId;
 
 /// One run of a server that persists its tables in the host's `data/capture`.
 struct PersistentRun {
-    explicit PersistentRun(tests::ProcTree& tree, const store::TableStoreOptions& limits = {})
+    explicit PersistentRun(tests::ProcTree& tree,
+                           const store::TableStoreOptions& limits = {},
+                           std::optional<uint64_t> budget_bytes_min = {})
         : host(tree),
           tables(limits),
           registry(host.clock, tables, host.options()),
-          persistence(real_file_system(), tables, registry.persistence_options(host.path("data/capture"))) {
+          persistence(real_file_system(), tables, options(budget_bytes_min)) {
         persistence.load(host.clock.now_ns());
     }
 
+    store::TablePersistenceOptions options(std::optional<uint64_t> budget_bytes_min) {
+        store::TablePersistenceOptions out = registry.persistence_options(host.path("data/capture"));
+        out.budget_bytes_min = budget_bytes_min.value_or(out.budget_bytes_min);
+        return out;
+    }
     void add_exit(const table::Uint128& upid, std::string_view name) {
         registry.on_event({.kind = ProcessEvent::Kind::exit,
                            .time_ns = host.clock.now_ns(),
@@ -140,7 +147,7 @@ TEST_CASE("files of captured rows stay within the byte budget, also after it is 
     constexpr uint64_t BYTES_MAX = 300'000;
     tests::ProcTree host;
     std::mt19937_64 random(1);
-    PersistentRun run(host, {.bytes_max = BYTES_MAX});
+    PersistentRun run(host, {.bytes_max = BYTES_MAX}, 0);
     run.add_exit({1, 1}, "job");
     for (int row = 0; row < 20; ++row) {
         host.clock.advance_ms(1);
@@ -153,10 +160,22 @@ TEST_CASE("files of captured rows stay within the byte budget, also after it is 
     CHECK(bytes == run.persistence.disk_bytes());
     CHECK(bytes <= BYTES_MAX);
 
-    const PersistentRun smaller(host, {.bytes_max = BYTES_MAX / 2});
+    const PersistentRun smaller(host, {.bytes_max = BYTES_MAX / 2}, 0);
     CHECK(smaller.persistence.disk_bytes() <= BYTES_MAX / 2);
     CHECK(smaller.rows() == 1);
     CHECK(smaller.tables.scan(TableId::stack_traces, {.from_ns = host.clock.now_ns()}).next().value().has_value());
+}
+
+TEST_CASE("full tables with a small budget keep their rows on a restart") {
+    const store::TableStoreOptions limits{.bytes_max = 1 << 20};
+    tests::ProcTree host;
+    std::mt19937_64 random(1);
+    PersistentRun run(host, limits);
+    for (int row = 0; row < 150; ++row)
+        run.add_large_row(random);
+    REQUIRE(run.flush().ok());
+    REQUIRE(run.rows(TableId::stack_traces) < 150);
+    CHECK(PersistentRun(host, limits).rows(TableId::stack_traces) == run.rows(TableId::stack_traces));
 }
 
 TEST_CASE("a corrupt file of captured rows is repaired or costs only its own rows") {
@@ -282,7 +301,7 @@ TEST_CASE("a file of captured rows is readable after its table has gained and lo
 TEST_CASE("evictions and dropped events are still known after restarts") {
     tests::ProcTree host;
     std::mt19937_64 random(1);
-    PersistentRun first(host, {.bytes_max = 1 << 20});
+    PersistentRun first(host, {.bytes_max = 1 << 20}, 0);
     const int64_t drop_ns = host.clock.now_ns();
     first.tables.set_last_drop(drop_ns);
     first.add_exit({}, "curl");
