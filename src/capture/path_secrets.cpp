@@ -60,13 +60,23 @@ bool is_route_name(std::string_view segment) {
     return !is_capitalized || word_size > 1;
 }
 
+/// `GetOAuth2TokenByUserId`. Two random tokens in a million begin like this.
+bool is_rpc_method(std::string_view segment) {
+    constexpr std::string_view VERBS[] = {"Get",    "List",  "Describe", "Create", "Update",
+                                          "Delete", "Batch", "Search",   "Find"};
+    return std::ranges::any_of(VERBS, [&](std::string_view verb) {
+        return segment.size() > verb.size() && segment.starts_with(verb) &&
+               path_byte(segment[verb.size()]) == PathByte::capital;
+    });
+}
+
 /// Mixed case in about equal parts, unlike camel case and unlike IDs such as UUIDs, hashes and ULIDs.
 bool is_random_token(std::string_view segment) {
     if (segment.size() < RANDOM_SECRET_BYTES_MIN || segment.find('%') != segment.npos) return false;
     const auto is_frequent = [&](PathByte kind) {
         return static_cast<size_t>(std::ranges::count(segment, kind, path_byte)) * 5 >= segment.size();
     };
-    return is_frequent(PathByte::small) && is_frequent(PathByte::capital);
+    return is_frequent(PathByte::small) && is_frequent(PathByte::capital) && !is_rpc_method(segment);
 }
 
 /// `/package.Service/`, which a method name follows.

@@ -31,8 +31,9 @@ TEST_CASE("path secrets: values after a secret word and random tokens are redact
 TEST_CASE("path secrets: routes and resource IDs are kept") {
     for (const std::string_view text :
          {"/", "//", "://", "/password/reset/confirm", "/oauth/token/accessToken", "/keys/jwks.json", "/verify/oauth2",
-          "/sessions/42", "/users/550e8400-e29b-41d4-a716-446655440000", "/orders/01ARZ3NDEKTSV4RRFFQ69G5FAV",
-          "/monkeys/1234567", "/assets/vendor-react-dom-BxK3j9aZ.js", "/auth.v1.TokenService/GetV2TokenByID",
+          "/sessions/42", "/rpc/ListS3BucketsByAccountId", "/GetOAuth2TokenByUserId",
+          "/users/550e8400-e29b-41d4-a716-446655440000", "/orders/01ARZ3NDEKTSV4RRFFQ69G5FAV", "/monkeys/1234567",
+          "/assets/vendor-react-dom-BxK3j9aZ.js", "/auth.v1.TokenService/GetV2TokenByID",
           "/iam.Roles/ListAWSIAMRolesForEC2Instance", "https://token.example/1234567", "text/xYzAbCdEfGh1IjKlMnOpQr"}) {
         CAPTURE(text);
         CHECK_FALSE(redact_path_secrets(text).has_value());
