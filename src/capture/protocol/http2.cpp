@@ -180,7 +180,7 @@ class Http2Parser final : public Parser {
             direction.clear_block();
             const auto found = streams_.find(frame.stream_id);
             if (found == streams_.end()) return;
-            found->second.reset(error_code);
+            found->second.reset(sender, error_code);
             found->second.message(Sender::server).end_ns = time_ns;
             finish(found, &sink);
         }

@@ -98,7 +98,11 @@ void Http2Stream::end_response_headers() {
     }
 }
 
-void Http2Stream::reset(uint32_t error_code) {
+void Http2Stream::reset(Sender sender, uint32_t error_code) {
+    // curl does not wait for an END_STREAM that follows the body in a frame of its own.
+    const bool is_complete = content_lengths_[SERVER] == response_.body_bytes || request_.method == "HEAD" ||
+                             response_.status == 204 || response_.status == 304;
+    if (sender == Sender::client && error_code == NGHTTP2_STREAM_CLOSED && has_response() && is_complete) return;
     reset_code_ = error_code;
 }
 

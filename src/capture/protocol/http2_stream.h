@@ -17,7 +17,7 @@ class Http2Stream {
     void add_field(Sender sender, std::string_view name, std::string_view value, const ParserOptions& options);
     /// Follows the fields of each of the server's header blocks.
     void end_response_headers();
-    void reset(uint32_t error_code);
+    void reset(Sender sender, uint32_t error_code);
     /// The connection was closed before a response.
     void fail(int64_t time_ns);
     /// Some of the sender's frames may have been in a gap.

@@ -120,6 +120,18 @@ TEST_CASE("captured HTTP/2: RST_STREAM ends a request, which fails if it has no 
     CHECK(rig.tracker.stats().discarded_exchanges == 0);
 }
 
+TEST_CASE("captured HTTP/2: a client that closes a stream after the whole body has not failed") {
+    TrackerRig rig;
+    const std::string ok_with_length = "\x88\x0f\x0d\x01";
+    for (const auto& [id, body] : {std::pair{1U, "ab"}, {3U, "a"}})
+        rig.play_all({h2_get(id, "\x84"),
+                      from_server(h2_frame(Http2Frame::headers, Http2Frame::end_headers, id, ok_with_length + "2")),
+                      from_server(h2_frame(Http2Frame::data, 0, id, body)),
+                      from_client(h2_frame(Http2Frame::reset, 0, id, "\0\0\0\5"s))});
+    CHECK(rig.take_text({"resp_status", "resp_message"}) == "200 ; 200 RST_STREAM STREAM_CLOSED");
+    CHECK(rig.requests == std::vector<std::string>{"GET  / false", "GET  / true"});
+}
+
 TEST_CASE("captured HTTP/2: a gRPC stream that is canceled at its deadline has failed") {
     TrackerRig rig;
     for (const auto& [id, timeout] : {std::pair{1U, "100m"}, {3U, "100S"}}) {
