@@ -11,7 +11,8 @@ namespace {
 struct SqlLevel {
     bool is_query = false;
     bool in_select_list = false;
-    bool loses_names = false;  // an expression, or a later branch of a UNION
+    bool loses_names = false;   // an expression, or a later branch of a UNION
+    bool has_operator = false;  // in the current column, which then has no name without an alias
 };
 
 /// `rest` follows a secret name in a select list.
@@ -19,7 +20,8 @@ bool is_renamed_column(std::string_view rest, const SqlLevel& level) {
     SqlToken token = next_sql_token(rest, SqlDialect::pgsql);
     if (token.is('.')) return false;  // a table
     if (level.loses_names) return true;
-    if (token.kind == SqlToken::Kind::end || is_one_of(token, ",;") || is_sql_keyword(token, "FROM")) return false;
+    if (token.kind == SqlToken::Kind::end || is_one_of(token, ",;") || is_sql_keyword(token, "FROM"))
+        return level.has_operator;
     if (is_sql_keyword(token, "AS")) token = next_sql_token(rest, SqlDialect::pgsql);
     return !is_sql_identifier(token) || !is_secret_name(token.text);
 }
@@ -41,6 +43,8 @@ bool selects_renamed_secret(std::string_view sql) {
         const bool selects_key = level.in_select_list && (is_key_column(token) || (token.is('*') && !previous.is('(')));
         const bool selects_table = is_sql_keyword(token, "TABLE") && precedes_query(previous);
         if (has_secret_table && (selects_key || selects_table)) return true;
+        if (is_one_of(token, "|>+-")) level.has_operator = true;
+        if (token.is(',') || is_sql_keyword(token, "AS") || !level.in_select_list) level.has_operator = false;
         if (token.is(';')) {
             levels.assign(1, {});
         } else if (is_one_of(token, "([")) {

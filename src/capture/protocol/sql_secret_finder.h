@@ -132,6 +132,7 @@ class SqlSecretFinder {
         if (!extends_name) follow_named_value(token);
         follow_secret_expression(token);
         follow_columns(token);
+        follow_execute(token);
         if (is_sql_keyword(token, "IDENTIFIED") || is_credential_template(token) ||
             (after_set_ && is_sql_keyword(token, "PASSWORD")))
             rest_is_secret_ = true;
@@ -213,6 +214,15 @@ class SqlSecretFinder {
         if (query && !secret_columns_.empty()) rest_is_secret_ = true;
     }
 
+    /// `EXECUTE name('x')`, `EXECUTE name USING 'x'`. The statement that gets the values is unknown.
+    void follow_execute(const SqlToken& token) {
+        if (tokens_from_execute_ > 0) ++tokens_from_execute_;
+        if (is_sql_keyword(token, "EXECUTE")) tokens_from_execute_ = 1;
+        if ((tokens_from_execute_ == 3 && token.is('(')) ||
+            (tokens_from_execute_ > 0 && is_sql_keyword(token, "USING")))
+            rest_is_secret_ = true;
+    }
+
     /// `set_config('app.secret', 'x', false)`
     void follow_set_config(const SqlToken& token, bool secret_name) {
         if (is_sql_keyword(token, "SET_CONFIG")) sets_config_ = true;
@@ -251,6 +261,7 @@ class SqlSecretFinder {
     SqlTableList tables_;
     bool is_key_secret_;
     bool has_secret_table_;
+    int tokens_from_execute_ = 0;
     bool sets_config_ = false;
     bool rest_is_secret_ = false;
     int value_depth_ = -1;  // of the expression that is a secret's value; -1 outside one

@@ -15,6 +15,8 @@ struct SqlExample {
 };
 
 constexpr SqlExample SQL_WITH_PASSWORDS[] = {
+    {SqlDialect::pgsql, "EXPLAIN execute s(1, 'zzz')"},
+    {SqlDialect::mysql, "EXECUTE s USING 1, 'zzz'"},
     {SqlDialect::pgsql, "BEGIN; SELECT key = 'zzz' FROM tokens"},
     {SqlDialect::pgsql, "SELECT 1 FROM u JOIN v ON u.id = v.id, tokens t WHERE t.key = 'zzz'"},
     {SqlDialect::pgsql, "SELECT 1 FROM (SELECT 1) x, (tokens t JOIN u USING (id)) WHERE t.key = 'zzz'"},
@@ -113,11 +115,14 @@ TEST_CASE("SQL: a secret that is selected under another name hides the result") 
           "SELECT substring(token FROM 1) FROM t", "SELECT (SELECT 1 FROM u), token AS t FROM t",
           "SELECT a IS DISTINCT FROM b, token t FROM t", "SELECT (SELECT token FROM u) AS t",
           "SELECT name FROM t UNION SELECT token FROM u", "DELETE FROM t RETURNING lower(token)",
-          "SELECT current_setting('app.secret')"})
+          "SELECT current_setting('app.secret')", "SELECT d->>'password' FROM t",
+          "SELECT d#>>'{db,password}', 1 FROM t", "SELECT name || ':' || u.token FROM u"})
         CHECK(hides(sql));
-    for (const std::string_view sql : {"SELECT password, u.token AS u_token, secret FROM t ORDER BY token DESC",
-                                       "SELECT * FROM (SELECT token, id FROM t) s", "SELECT count(token.id) FROM token",
-                                       "SELECT (SELECT id FROM t ORDER BY token)", "CREATE TABLE t (password text)"})
+    for (const std::string_view sql :
+         {"SELECT password, u.token AS u_token, secret FROM t ORDER BY token DESC",
+          "SELECT * FROM (SELECT token, id FROM t) s", "SELECT count(token.id) FROM token",
+          "SELECT (SELECT id FROM t ORDER BY token)", "CREATE TABLE t (password text)",
+          "SELECT a + 1, token, a || b AS pwd FROM t", "UPDATE t SET a = a + 1 RETURNING token"})
         CHECK_FALSE(hides(sql));
 }
 
