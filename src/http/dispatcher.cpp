@@ -55,8 +55,8 @@ Response needs_login(std::string_view message) {
     return out;
 }
 
-Response refuse_shed_query() {
-    return refuse("queue_full", 503, "unavailable", "too many queries are waiting (http.queue_max); try again");
+Response refuse_shed_request() {
+    return refuse("queue_full", 503, "unavailable", "too many requests are waiting (http.queue_max); try again");
 }
 
 bool is_cross_site(const Job& job, const Request& request) {
@@ -186,7 +186,7 @@ void Dispatcher::compress(const Request& request, Response& response) const {
 }
 
 Response Dispatcher::run(Job& job, Request& request, std::string* route_label) const {
-    if (job.is_shed) return refuse_shed_query();
+    if (job.is_shed) return refuse_shed_request();
     if (auto refused = check_origin(job, request)) return *std::move(refused);
     if (auto preflight = preflight_response(parts_.router, job.entrance->path_prefix, request)) {
         *route_label = "preflight";
@@ -266,7 +266,7 @@ Response Dispatcher::resume(Job& job) const {
     if (job.disconnected && job.disconnected->load(std::memory_order_relaxed))
         response = error_response(503, "unavailable", "the client closed the connection while its request was waiting");
     else if (job.is_shed)
-        response = refuse_shed_query();
+        response = refuse_shed_request();
     else if (route.access != Access::open && !is_still_allowed(request, route.access))
         response = needs_login("the credential was revoked while the request was waiting");
     else

@@ -48,7 +48,7 @@ struct Job {
     int32_t stream = 0;                         // of HTTP/2; 0 in HTTP/1
     std::shared_ptr<DeferredRequest> deferred;  // set: no response yet, the handler is to be called again
     bool last_attempt = false;                  // it may not be deferred again
-    bool is_shed = false;                       // a query that is rejected because too many are waiting
+    bool is_shed = false;                       // a query or write that is rejected because too many are waiting
     std::optional<RouteMatch> match;            // set by the dispatcher when it first routes the job
     std::optional<Result<Identity>> identity;   // of a query, which is authenticated before it is scheduled
 };

@@ -52,6 +52,11 @@ std::unique_ptr<Job> QueryScheduler::shed_one() {
     return out;
 }
 
+size_t QueryScheduler::waiting_count() {
+    const std::lock_guard lock(mutex_);
+    return waiting_;
+}
+
 void QueryScheduler::forget_idle_tenants() {
     tenants_.remove_if([](const Tenant& tenant) { return tenant.running == 0 && tenant.waiting.empty(); });
 }

@@ -32,6 +32,7 @@ class QueryScheduler {
     [[nodiscard]] Submitted submit(Query query);
     /// Frees the slot of a tenant's query, and returns the query that takes it over, if any.
     [[nodiscard]] std::optional<Query> finish(const std::string& tenant);
+    [[nodiscard]] size_t waiting_count();
 
   private:
     struct Tenant {

@@ -39,6 +39,11 @@ uint64_t raise_file_limit() {
     return limit.rlim_cur;
 }
 
+/// For a job that `Dispatcher::query_tenant` has routed.
+bool is_ingestion(const Job& job) {
+    return job.upload || (job.match && job.match->route != nullptr && job.match->route->access == Access::ingest);
+}
+
 }  // namespace
 
 Server::Server(const Parts& parts) : parts_(parts), proxies_(parts.proxy_programs, parts.clock) {}
@@ -74,7 +79,11 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
     // Even with the scheduler's reserved slot in use, a worker is left for ingestion and probes.
     out->queries_ = std::make_unique<QueryScheduler>(QueryScheduler::Limits{
         .slots = workers > WORKERS_MIN ? workers - RESERVED_WORKERS : workers, .waiting_max = parts.config.queue_max});
-    for (uint64_t i = 0; i < workers + parts.extra_workers; ++i)
+    const uint64_t ingestion_slots = parts.extra_workers > 0 ? workers + parts.extra_workers : 0;
+    if (ingestion_slots > 0)
+        out->ingestion_ = std::make_unique<QueryScheduler>(
+            QueryScheduler::Limits{.slots = ingestion_slots, .waiting_max = parts.config.queue_max});
+    for (uint64_t i = 0; i < workers + ingestion_slots; ++i)
         out->workers_.emplace_back([server = out.get()] { server->work(); });
     return out;
 }
@@ -107,23 +116,25 @@ void Server::work() {
     Runner runner([this](Job& job) { return dispatcher_->answer(job); }, [this] { return front_->draining(); },
                   parts_.config.idle_timeout_ms);
     while (auto next = front_->jobs.pop()) {
-        queue_depth.set(static_cast<double>(front_->jobs.depth()));
+        queue_depth.set(static_cast<double>(front_->jobs.depth() + (ingestion_ ? ingestion_->waiting_count() : 0)));
         if (auto tenant = dispatcher_->query_tenant(**next))
-            run_query(runner, *std::move(tenant), *std::move(next));
+            run_scheduled(runner, *queries_, *std::move(tenant), *std::move(next));
+        else if (ingestion_ && is_ingestion(**next))
+            run_scheduled(runner, *ingestion_, "", *std::move(next));
         else
             run(runner, *std::move(next));
     }
 }
 
-void Server::run_query(Runner& runner, std::string tenant, std::unique_ptr<Job> job) {
-    QueryScheduler::Submitted submitted = queries_->submit({std::move(tenant), std::move(job)});
+void Server::run_scheduled(Runner& runner, QueryScheduler& scheduler, std::string tenant, std::unique_ptr<Job> job) {
+    QueryScheduler::Submitted submitted = scheduler.submit({std::move(tenant), std::move(job)});
     if (submitted.shed) {
         submitted.shed->is_shed = true;
         run(runner, std::move(submitted.shed));
     }
     for (auto query = std::move(submitted.started); query;) {
         run(runner, std::move(query->job));
-        query = queries_->finish(query->tenant);
+        query = scheduler.finish(query->tenant);
         if (query) query->job->identity.reset();  // its credential may have been revoked while it waited
     }
 }

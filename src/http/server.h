@@ -40,7 +40,7 @@ class Server {
         std::function<void(int socket, std::string received)> take_link = {};
         std::function<bool()> links_only = {};
         ReserveMemory reserve_memory = {};  // for compressing large responses
-        /// For writes that wait for another system. They add no query slots.
+        /// For writes that wait for another system. If set, ingestion has workers of its own: this many more than the rest.
         uint64_t extra_workers = 0;
     };
     [[nodiscard]] static Result<std::unique_ptr<Server>> start(const Parts& parts);
@@ -64,8 +64,8 @@ class Server {
     explicit Server(const Parts& parts);
     void work();
     void run(Runner& runner, std::unique_ptr<Job> job);
-    /// Runs the query and then waiting ones, or leaves it to a worker that has a query slot.
-    void run_query(Runner& runner, std::string tenant, std::unique_ptr<Job> job);
+    /// Runs the job and then waiting ones, or leaves it to a worker that has one of the scheduler's slots.
+    void run_scheduled(Runner& runner, QueryScheduler& scheduler, std::string tenant, std::unique_ptr<Job> job);
     void defer_job(std::unique_ptr<Job> job);
 
     Parts parts_;
@@ -77,6 +77,7 @@ class Server {
     std::vector<std::unique_ptr<net::TcpListener>> listeners_;
     std::vector<std::shared_ptr<const Entrance>> entrances_;
     std::unique_ptr<QueryScheduler> queries_;
+    std::unique_ptr<QueryScheduler> ingestion_;  // null without extra workers
     std::vector<std::thread> workers_;
     bool stopped_ = false;
 };

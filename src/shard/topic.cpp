@@ -189,7 +189,7 @@ void ShardTopic::poll() {
 
 // The topic's state explains the other failures, and shows their end.
 bool ShardTopic::should_probe() const {
-    if (!(are_writes_failing() || is_probe_requested_) || !check_writable().ok()) return false;
+    if (!(are_writes_failing() || is_probe_requested_ || has_any_timed_out()) || !check_writable().ok()) return false;
     const std::lock_guard lock(mutex_);
     return !problem_ && facts_ && facts_->unwritable_partitions.empty();
 }
@@ -211,7 +211,8 @@ void ShardTopic::poll_probe() {
     const Error error = not_accepted(*outcome);
     const std::lock_guard lock(mutex_);
     write_failures_.on_probe(cause_of(*outcome));
-    if (outcome != RD_KAFKA_RESP_ERR_NO_ERROR) report_write_error(error);
+    if (outcome != RD_KAFKA_RESP_ERR_NO_ERROR) return report_write_error(error);
+    std::fill(has_timed_out_.begin(), has_timed_out_.end(), false);
 }
 
 void ShardTopic::report_write_error(const Error& error) {
@@ -434,8 +435,12 @@ Status ShardTopic::check_writable() const {
     return {};
 }
 
+bool ShardTopic::has_any_timed_out() const {
+    return std::ranges::any_of(has_timed_out_, [](const auto& one) { return one.load(); });
+}
+
 bool ShardTopic::is_likely_to_time_out(const Pieces& pieces) const {
-    if (!problem().empty()) return std::ranges::any_of(has_timed_out_, [](const auto& one) { return one.load(); });
+    if (!problem().empty()) return has_any_timed_out();
     return std::ranges::any_of(pieces, [this](const Piece& piece) { return has_timed_out_[piece.shard].load(); });
 }
 
@@ -446,7 +451,7 @@ Status ShardTopic::produce(Pieces pieces) {
         bytes += piece.bytes.size();
     TRY(check_request_bytes(bytes));
     const auto client = producer();
-    // In an outage, only one request waits for the timeout. The others would occupy every HTTP worker.
+    // In an outage, only one request waits for the timeout. The others would occupy every ingestion slot.
     std::unique_lock retrying(retry_mutex_, std::defer_lock);
     if (is_likely_to_time_out(pieces) && !retrying.try_lock()) return not_accepted(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
     std::ranges::for_each(pieces, compress_samples);

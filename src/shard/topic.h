@@ -81,6 +81,7 @@ class ShardTopic {
     void poll_probe();
     /// With `mutex_` held.
     void report_write_error(const Error& error);
+    [[nodiscard]] bool has_any_timed_out() const;
     [[nodiscard]] bool is_likely_to_time_out(const Pieces& pieces) const;
     [[nodiscard]] Result<Facts> describe(const std::optional<Facts>& known);
     [[nodiscard]] Status create();
@@ -111,7 +112,7 @@ class ShardTopic {
     mutable std::mutex producer_mutex_;
     std::shared_ptr<rd_kafka_t> producer_;
     std::atomic<const rd_kafka_t*> timed_out_producer_{nullptr};  // only compared
-    std::vector<std::atomic<bool>> has_timed_out_;                // by shard: its last write
+    std::vector<std::atomic<bool>> has_timed_out_;                // by shard: its last write, until a probe succeeds
     std::mutex retry_mutex_;                                      // held by the `produce` that tries again
     std::atomic<bool> is_probe_requested_{false};
     std::unique_ptr<WriteProbe> probe_;  // of the poller

@@ -291,3 +291,22 @@ def test_a_followers_new_address_is_recorded():
         moved.flags[moved.flags.index("--listen") + 1] = address
         moved.start(wait_s=60)
         wait("the new address", lambda: address in [node["address"] for node in cluster.report(leader)["nodes"]])
+
+
+def test_a_frozen_broker_blocks_no_probes_and_causes_no_later_rejections():
+    with own_backends() as backends, Server(env={**backends.env(), "BELFRY_HTTP__WORKERS": "6"}) as server:
+        wait_for_shards(server)
+        write_lines(server, 1)
+        send = lambda app: push(server, {"app": str(app)}, [[str(time.time_ns()), "line"]])[0]
+        with concurrent.futures.ThreadPoolExecutor(40) as pool:
+            backends.broker.process.send_signal(signal.SIGSTOP)
+            try:
+                writes = [pool.submit(send, app) for app in range(40)]
+                time.sleep(1)
+                check(server.request("GET", "/-/ready")[0] == 200, "the probe succeeds")
+                check(not concurrent.futures.wait(writes, 1).done, "it has not waited for a write's timeout")
+                check({write.result() for write in writes} == {503}, "the writes fail")
+            finally:
+                backends.broker.process.send_signal(signal.SIGCONT)
+            wait("the recovery", lambda: not status_text(server), 120)
+            check(set(pool.map(send, range(40))) == {204}, "concurrent writes succeed")
