@@ -32,6 +32,7 @@ Document to_document(const AlarmDefinition& d) {
     json.field("keep_firing_for_ms", d.keep_firing_for_ms).field("no_data", to_string(d.no_data));
     write_pairs(json, "labels", d.labels);
     write_pairs(json, "annotations", d.annotations);
+    if (d.earlier_start_ms != 0) json.field("earlier_start_ms", d.earlier_start_ms);
     json.field("ready_made", d.ready_made).end_object();
     return {.kind = std::string(ALARM_DEFINITION),
             .id = d.id,
@@ -69,6 +70,7 @@ Result<AlarmDefinition> read_alarm_definition(const Document& document) {
     out.labels = read_pairs(json.get("labels"));
     out.annotations = read_pairs(json.get("annotations"));
     out.ready_made = json.bool_or("ready_made", false);
+    out.earlier_start_ms = json.int_or("earlier_start_ms", 0);
     out.created_ms = document.created_ms;
     out.updated_ms = document.updated_ms;
     return out;

@@ -44,6 +44,10 @@ struct AlarmDefinition {
     bool ready_made = false;        // came with Belfry
     int64_t created_ms = 0;         // kept by the document
     int64_t updated_ms = 0;
+    int64_t earlier_start_ms = 0;  // with shards, set by an edit that keeps the alarms
+
+    /// With shards, the time of its creation or of the last edit that replaced its alarms.
+    [[nodiscard]] int64_t started_ms() const { return earlier_start_ms != 0 ? earlier_start_ms : updated_ms; }
 };
 
 [[nodiscard]] Document to_document(const AlarmDefinition& definition);

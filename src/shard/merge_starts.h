@@ -6,7 +6,7 @@
 namespace belfry::shard {
 
 /// Replaces each metric's time with the one from when its merging began, and saves the result in the catalog if it has changed. The
-/// definitions cannot tell that time to the next leader, because any edit changes theirs. `wanted` is usable after an error too.
+/// definitions cannot tell that time to the next leader, because the first one can be deleted. `wanted` is usable after an error too.
 [[nodiscard]] Status sync_merge_starts(ThresholdMetrics::MergedByTenant& wanted,
                                        const catalog::Catalog& catalog,
                                        catalog::Changes& changes,

@@ -38,7 +38,7 @@ void ThresholdMetrics::refresh() {
             if (!is_merged) continue;
             Merged& wanted = (*merged_)[document->tenant];
             int64_t& since_ms = wanted.try_emplace(comparison.metric, INT64_MAX).first->second;
-            since_ms = std::min(since_ms, definition->updated_ms);
+            since_ms = std::min(since_ms, definition->started_ms());
         }
     }
 }

@@ -151,6 +151,11 @@ def test_a_second_alarm_on_a_metric_gets_no_earlier_samples():
     check(not has_fired_around_a_restart(lambda server, path: None, replace), "the breach precedes the alarm")
 
 
+def test_an_alarm_that_an_edit_replaces_gets_no_earlier_samples_after_a_restart():
+    regroup = lambda server, path: call(server, "PUT", path, {**SLOW, "match_by": ["service"]})
+    check(not has_fired_around_a_restart(lambda server, path: None, regroup), "the breach precedes the new alarm")
+
+
 def test_merging_starts_without_the_previous_hour_if_that_exceeds_a_query_limit():
     with own_backends() as backends, Server(env={**backends.env(), "BELFRY_QUERY__SAMPLES_MAX": "200"}) as server:
         wait_for_shards(server)

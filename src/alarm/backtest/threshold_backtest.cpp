@@ -36,6 +36,7 @@ struct Run {
         played.tenant = std::string(model::DEFAULT_TENANT);  // labels of a selection have no tenant
         played.created_ms = start_ms;
         played.updated_ms = start_ms;
+        played.earlier_start_ms = 0;
         documents[played.id] = std::make_shared<const catalog::Document>(catalog::to_document(played));
         engine->set_definitions(documents, start_ms);
     }

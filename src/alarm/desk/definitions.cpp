@@ -202,6 +202,13 @@ Result<Definitions::Ptr> Definitions::update(AlarmDefinition definition, ChangeR
         const ParsedDefinition new_expression = TRY(parse(definition.language, definition.expression));
         TRY(match_change(*old_expression.monasca, *new_expression.monasca));
     }
+    definition.earlier_start_ms = 0;
+    if (parts_.has_shards && definition.language == AlarmLanguage::monasca && definition.match_by == before->match_by) {
+        const auto was = parse(before->language, before->expression);
+        const ParsedDefinition is = TRY(parse(definition.language, definition.expression));
+        if (was.ok() && match_change(*was->monasca, *is.monasca).ok())
+            definition.earlier_start_ms = before->started_ms();
+    }
     return save(definition, by);
 }
 

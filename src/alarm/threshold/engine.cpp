@@ -55,10 +55,12 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
     std::unordered_map<model::HeadId, size_t> brought;
     for (size_t i = 0; i < batch.series.size(); ++i)
         brought[batch.series[i].id] = i;
-    const int64_t newest_ms = parts_.has_shards ? std::ranges::max(batch.times_ms) : logged_ms;
-    std::vector<model::HeadId> deferred;  // resolved again at their next sample
+    const auto times_ms = std::ranges::minmax(batch.times_ms);
+    std::unordered_map<model::HeadId, std::string> deferred;  // labels of series to resolve again at their next sample
     const auto resolve_or_defer = [&](model::HeadId id, model::LabelsView labels) {
-        if (!resolve(id, labels, newest_ms)) deferred.push_back(id);
+        // A merged batch is one interval, in which a counter's leading zero is backdated.
+        const bool is_one_interval = parts_.has_shards && labels.get(model::SHARD_LABEL) == model::ALL_SHARDS;
+        if (!resolve(id, labels, is_one_interval ? times_ms.max : times_ms.min)) deferred.emplace(id, labels.bytes());
     };
     std::vector<model::HeadId> unknown;
     for (const model::HeadId id : batch.ids) {
@@ -84,6 +86,11 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
             ++next_histogram;  // an expression compares numbers
             continue;
         }
+        if (!deferred.empty())
+            if (const auto found = deferred.find(batch.ids[row]);
+                found != deferred.end() &&
+                resolve(found->first, model::LabelsView(found->second), batch.times_ms[batch.time_index[row]]))
+                deferred.erase(found);
         const HeadTable::Head& head = heads_.find(batch.ids[row]);
         if (head.count == 0) {
             lost += head.known ? 0 : 1;
@@ -107,7 +114,7 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
                 feed_waiting(target & ~HeadTable::WAITING, time_ms, value);
         }
     }
-    for (const model::HeadId id : deferred)
+    for (const auto& [id, labels] : deferred)
         heads_.find(id).known = false;
     threshold_samples.add(fed);
     if (lost > 0) threshold_unknown_series.add(lost);

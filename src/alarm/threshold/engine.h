@@ -95,7 +95,6 @@ class ThresholdEngine {
         std::unique_ptr<MatchGroups> groups;
         std::vector<uint32_t> alarms;
         bool active = false;
-        int64_t started_ms = 0;  // its creation, or an edit that has replaced its alarms
     };
     struct AlarmRow {
         uint32_t definition = NONE;  // NONE: the place is free
@@ -125,8 +124,7 @@ class ThresholdEngine {
     // engine_definitions.cpp
     void add_definition(catalog::AlarmDefinition facts,
                         AlarmExpression expression,
-                        std::shared_ptr<const catalog::Document> document,
-                        int64_t started_ms);
+                        std::shared_ptr<const catalog::Document> document);
     [[nodiscard]] bool change_definition(uint32_t index,
                                          const catalog::AlarmDefinition& facts,
                                          const AlarmExpression& expression);
@@ -136,8 +134,8 @@ class ThresholdEngine {
     void forget_names(const Definition& definition);
 
     // engine_match.cpp
-    /// Merged samples arrive late, so they skip the definitions that started after `sample_ms`. Returns false if any did.
-    bool resolve(model::HeadId id, model::LabelsView labels, int64_t sample_ms);
+    /// A shard's samples can be delayed, so they skip the definitions that started after `sample_ms`. Returns false if any did.
+    [[nodiscard]] bool resolve(model::HeadId id, model::LabelsView labels, int64_t sample_ms);
     void match(model::HeadId id, model::LabelsView labels, uint32_t index, const std::vector<uint32_t>& subs);
     [[nodiscard]] bool complete(const Definition& definition, const Group& group) const;
     void try_create(uint32_t definition, uint32_t group);

@@ -52,20 +52,18 @@ void ThresholdEngine::set_definitions(const catalog::Documents& documents, int64
             continue;
         }
         refused_.erase(id);
-        const int64_t started_ms = known == definitions_by_id_.end() ? facts->created_ms : facts->updated_ms;
         if (known != definitions_by_id_.end()) {
             definitions_[known->second]->document = document;
             if (change_definition(known->second, *facts, *expression)) continue;
             remove_definition(known->second, true);
         }
-        add_definition(std::move(*facts), std::move(*expression), document, started_ms);
+        add_definition(std::move(*facts), std::move(*expression), document);
     }
 }
 
 void ThresholdEngine::add_definition(catalog::AlarmDefinition facts,
                                      AlarmExpression expression,
-                                     std::shared_ptr<const catalog::Document> document,
-                                     int64_t started_ms) {
+                                     std::shared_ptr<const catalog::Document> document) {
     auto definition = std::make_unique<Definition>();
     definition->groups = std::make_unique<MatchGroups>(facts.match_by.size());
     for (uint32_t i = 0; i < expression.subs.size(); ++i) {
@@ -75,7 +73,6 @@ void ThresholdEngine::add_definition(catalog::AlarmDefinition facts,
     definition->facts = std::move(facts);
     definition->expression = std::move(expression);
     definition->document = std::move(document);
-    definition->started_ms = started_ms;
     uint32_t index = 0;
     while (index < definitions_.size() && definitions_[index])
         ++index;

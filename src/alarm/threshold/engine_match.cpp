@@ -63,11 +63,11 @@ bool ThresholdEngine::resolve(model::HeadId id, model::LabelsView labels, int64_
                               : has_all(labels, sub.dimensions))
             matching[candidate.definition].push_back(candidate.place);
     }
-    const bool is_merged_series = parts_.has_shards && labels.get(model::SHARD_LABEL) == model::ALL_SHARDS;
+    const bool is_from_shards = parts_.has_shards && !labels.get(model::SHARD_LABEL).empty();
     const size_t skipped = std::erase_if(matching, [&](const auto& entry) {
-        const int64_t started_ms = definitions_[entry.first]->started_ms;
+        const int64_t started_ms = definitions_[entry.first]->facts.started_ms();
         // A start in the future is from a clock that was ahead.
-        return is_merged_series && sample_ms < started_ms && started_ms <= now_ms_;
+        return is_from_shards && sample_ms < started_ms && started_ms <= now_ms_;
     });
     for (const auto& [definition, subs] : matching)
         match(id, labels, definition, subs);

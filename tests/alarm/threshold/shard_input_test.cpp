@@ -109,39 +109,49 @@ TEST_CASE("a merged value is not combined with newer samples of another metric w
     CHECK(driver.states() == "U O@1 A@41");
 }
 
-TEST_CASE("a definition gets no merged samples from before its start") {
-    const std::string name = "traces_spanmetrics_latency_max";
-    EngineDriver driver({}, nullptr, true);
-    const auto merged = [&](int64_t at_s, int64_t time_s, double value) {
-        driver.sample(at_s, name, value, {{"belfry_shard", "all"}}, time_s);
+TEST_CASE("a definition gets no delayed samples from before its start") {
+    for (const std::string shard : {"all", "0"}) {
+        EngineDriver driver({}, nullptr, true);
+        const auto delayed = [&](int64_t at_s, int64_t time_s, double value) {
+            driver.sample(at_s, "traces_spanmetrics_latency_max", value, {{"belfry_shard", shard}}, time_s);
+        };
+        auto definition =
+            EngineDriver::definition("last(traces_spanmetrics_latency_max{belfry_shard=" + shard + "}) > 2");
+        driver.define(definition);
+        delayed(3, 0, 1);
+        driver.until(25);
+        definition.id = "d2";
+        definition.labels = {{"order", "second"}};
+        definition.updated_ms = driver.engine.now_ms();
+        driver.define(definition);
+        delayed(40, 10, 5);
+        delayed(41, 20, 5);
+        delayed(42, 30, 1);
+        delayed(43, 40, 5);
+        CHECK(driver.states() == "U O@3 A@40 O@42 A@43");
+        CHECK(driver.states(definition.labels) == "U O@42 A@43");
+    }
+}
+
+TEST_CASE("of a replayed batch of log counts, a definition gets those from its start on") {
+    const auto sum = [](bool has_shards) {
+        EngineDriver driver({}, nullptr, has_shards);
+        driver.until(25);
+        auto definition = EngineDriver::definition("sum(log.error) > 0");
+        const int64_t start_ms = definition.updated_ms = driver.engine.now_ms();
+        driver.define(definition);
+        const std::vector<model::Label> labels{{model::METRIC_NAME, "log.error"}, {"belfry_shard", "0"}};
+        model::MetricBatch batch;
+        batch.add_series(1, model::Labels::from(labels).bytes());
+        batch.times_ms = {start_ms - 1, start_ms, start_ms + 1};
+        batch.ids = {1, 1, 1};
+        batch.time_index = {0, 1, 2};
+        batch.values = {1, 2, 4};
+        driver.engine.apply(batch, start_ms + 10'000, nullptr);
+        return driver.engine.current_value(driver.engine.take_events().at(0).alarm.id).value_or(-1);
     };
-    driver.define(EngineDriver::definition("last(" + name + ") > 2"));
-    auto second = EngineDriver::definition("last(other) > 2");
-    second.id = "d2";
-    second.labels = {{"order", "second"}};
-    second.updated_ms = EngineDriver::BASE_MS + 25'000;
-    std::string expected = "U O@42 A@43";
-    SUBCASE("created") {
-        second.created_ms = second.updated_ms;
-    }
-    SUBCASE("changed to the metric") {
-        driver.define(second);
-    }
-    SUBCASE("only its threshold is changed") {
-        second.expression = "last(" + name + ") > 3";
-        driver.define(second);
-        expected = "U O@3 A@40 O@42 A@43";
-    }
-    merged(3, 0, 1);
-    driver.until(25);
-    second.expression = "last(" + name + ") > 2";
-    driver.define(second);
-    merged(40, 10, 5);
-    merged(41, 20, 5);
-    merged(42, 30, 1);
-    merged(43, 40, 5);
-    CHECK(driver.states() == "U O@3 A@40 O@42 A@43");
-    CHECK(driver.states({{"order", "second"}}) == expected);
+    CHECK(sum(true) == 6);
+    CHECK(sum(false) == 7);
 }
 
 }  // namespace
