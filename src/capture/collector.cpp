@@ -29,7 +29,8 @@ Collector::Collector(Parts parts)
     : parts_(std::move(parts)),
       processes_(parts_.clock, parts_.rows, registry_options()),
       sampler_(parts_.clock, parts_.rows, processes_),
-      service_metrics_(parts_.node_name, parts_.config.routes_max, parts_.metrics, parts_.clock.now_ms()),
+      service_metrics_(
+          parts_.node_name, parts_.config.routes_max, parts_.metrics, parts_.clock.now_ms(), parts_.is_forwarded),
       tracker_(parts_.config, parts_.rows, tracker_callbacks()) {}
 
 Collector::~Collector() {

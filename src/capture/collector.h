@@ -29,6 +29,7 @@ class Collector final : private EventSink {
         std::string node_name;
         ingest::MetricSink metrics;
         std::function<std::vector<std::string>()> instrumented_services;  // those that have recently sent spans
+        bool is_forwarded = false;                                        // see ServiceMetrics
         std::string host_root;
         ingest::kubernetes::PodSource pods;
         std::function<void(int64_t time_ns)> on_drop;  // the kernel has dropped events

@@ -51,9 +51,11 @@ std::string external_name(const ObservedRequest& request, const ServiceMetrics::
 
 }  // namespace
 
-ServiceMetrics::ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms)
+ServiceMetrics::ServiceMetrics(
+    std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms, bool is_forwarded)
     : node_(std::move(node)),
       routes_max_(routes_max),
+      is_forwarded_(is_forwarded),
       span_budget_{.max = ROWS_MAX},
       edge_budget_{.max = ROWS_MAX},
       spans_(trend::span_family(), span_budget_),
@@ -124,7 +126,10 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
             capture_uncounted_requests.add(1 + request.repeats);
             continue;
         }
-        if (request.exports_spans && !request.failed) own.service->instrumented_until_ms = now_ms + IDLE_MS;
+        if (request.exports_spans && !request.failed) {
+            own.service->exporting_until_ms = now_ms + IDLE_MS;
+            if (is_forwarded_ || has_spans_) own.service->instrumented_until_ms = now_ms + IDLE_MS;
+        }
         if (own.service->instrumented_until_ms > now_ms) continue;
         for (uint32_t i = 0; i <= request.repeats; ++i) {
             if (request.role == Role::server)
@@ -248,6 +253,10 @@ void ServiceMetrics::drop_instrumented(trend::RowTable& table, int64_t now_ms) {
 }
 
 void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t now_ms) {
+    has_spans_ = !instrumented.empty();
+    for (auto& [name, service] : services_)
+        if (has_spans_)
+            service.instrumented_until_ms = std::max(service.instrumented_until_ms, service.exporting_until_ms);
     for (const std::string& name : instrumented)
         if (const auto service = services_.find(name); service != services_.end())
             service->second.instrumented_until_ms = now_ms + IDLE_MS;
@@ -258,7 +267,8 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     const int64_t idle_ms = now_ms - IDLE_MS;
     std::erase_if(services_, [&](const auto& entry) {
         const Service& service = entry.second;
-        return service.active_ms < idle_ms || (!service.is_server && service.instrumented_until_ms <= now_ms);
+        return service.active_ms < idle_ms ||
+               (!service.is_server && std::max(service.instrumented_until_ms, service.exporting_until_ms) <= now_ms);
     });
     server_count_ = 0;
     for (auto& [name, service] : services_) {

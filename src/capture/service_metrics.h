@@ -40,7 +40,8 @@ class ServiceMetrics {
         std::function<std::optional<std::string>(std::string_view address)> host;
     };
 
-    ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms);
+    /// `is_forwarded`: the metrics go to another server, which may get spans that this one does not.
+    ServiceMetrics(std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms, bool is_forwarded);
 
     /// Queues a request, and never waits for the other methods. Returns whether `count` is urgent. Any thread.
     bool observe(const ExchangeSide& side, const Exchange& exchange);
@@ -64,7 +65,8 @@ class ServiceMetrics {
         std::unordered_map<std::string, Operation, trend::RowTable::Hash> operations;  // with series of their own
         int64_t active_ms = 0;
         int64_t instrumented_until_ms = 0;
-        bool is_server = false;  // only servers are limited, and kept while idle
+        int64_t exporting_until_ms = 0;  // to any backend
+        bool is_server = false;          // only servers are limited, and kept while idle
     };
     /// The server that last responded at an address.
     struct Destination {
@@ -108,11 +110,13 @@ class ServiceMetrics {
 
     const std::string node_;
     const uint64_t routes_max_;
+    const bool is_forwarded_;
     std::mutex mutex_;  // guards queue_
     std::unique_ptr<Queue> queue_ = std::make_unique<Queue>();
 
     std::map<std::string, Service, std::less<>> services_;
     size_t server_count_ = 0;  // among them
+    bool has_spans_ = false;   // of any service; otherwise, exports go to another backend
     std::map<DestinationKey, Destination> destinations_;
     Destination unlisted_;  // when those are too many
     trend::RowBudget span_budget_;

@@ -21,11 +21,11 @@ constexpr Endpoint OUTSIDE{AF_INET, 5432, {192, 0, 2, 1}};
 
 struct Rig {
     tests::RecordingSink sink;
-    ServiceMetrics metrics{"node-a", 3, sink.sink(), NOW_MS - 2'000};
+    ServiceMetrics metrics;
     table::Metadata metadata;
     bool remote_traced = true;  // of captured peers
 
-    Rig() {
+    explicit Rig(bool is_forwarded = false) : metrics("node-a", 3, sink.sink(), NOW_MS - 2'000, is_forwarded) {
         for (const auto& [upid, name] : {std::pair{SHOP, "system/shop"}, std::pair{PROXY, "system/proxy"}})
             metadata.processes[upid] = std::make_shared<table::Process>(
                 table::Process{.workload = std::make_shared<table::Workload>(table::Workload{.service_name = name})});
@@ -127,9 +127,19 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
     }
     SUBCASE("known by its export request") {
         rig.metrics.observe({SHOP, Role::client, Protocol::http, OUTSIDE, true}, {.operation = "POST"});
-        rig.write();
+        rig.write({"its name in spans"});
     }
     CHECK(rig.sink.rows.empty());
+}
+
+TEST_CASE("a service that exports to another backend is counted, unless that backend may get its metrics too") {
+    for (const bool is_forwarded : {false, true}) {
+        Rig rig(is_forwarded);
+        rig.metrics.observe({SHOP, Role::client, Protocol::http, OUTSIDE, true}, {.operation = "POST"});
+        rig.serve("/a", false, OUTSIDE);
+        rig.write();
+        CHECK(rig.total(CALLS) == (is_forwarded ? 0 : 1));
+    }
 }
 
 TEST_CASE("a request whose status is unknown counts as a call, so that it cannot raise the error rate") {

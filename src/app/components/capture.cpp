@@ -48,6 +48,7 @@ Status CaptureComponent::open() {
     if (!config_.enabled) return {};
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
+    const auto& forwarding = shared_.config.forward;
     collector_ = std::make_unique<capture::Collector>(
         capture::Collector::Parts{.config = config_,
                                   .clock = shared_.clock,
@@ -56,6 +57,7 @@ Status CaptureComponent::open() {
                                   .node_name = captured_node_name(shared_),
                                   .metrics = metrics_.sink("capture"),
                                   .instrumented_services = [this] { return instrumented_services(); },
+                                  .is_forwarded = !forwarding.to.empty() || !forwarding.file.empty(),
                                   .host_root = shared_.config.host.root,
                                   .pods = node_pod_source(shared_),
                                   .on_drop = [this](int64_t time_ns) { store_.set_last_drop(time_ns); }});
