@@ -65,7 +65,8 @@ LeaderProxy::Parts Node::proxy_parts() {
                 },
             .ends = [this] { return progress_.ends(); },
             .wait_for = [this](const std::vector<uint64_t>& ends) { progress_.wait_for(ends); },
-            .before_read = [this] { return progress_.catch_up(); }};
+            .before_read = [this] { return progress_.catch_up(); },
+            .has_shards = context_.config.shards.is_enabled()};
 }
 
 StoreRepair::Parts Node::repair_parts() {
@@ -119,7 +120,7 @@ void Node::tick_membership() {
 
 void Node::stop() {
     for (const Call call : {Call::leader, Call::status, Call::join, Call::copy_begin, Call::copy_read, Call::copy_end,
-                            Call::samples, Call::request, Call::ends, Call::record, Call::repair_begin})
+                            Call::samples, Call::request, Call::ends, Call::record, Call::repair_begin, Call::ingest})
         context_.links().rpc_server().set_handler(call, nullptr);
     snapshots_.reset();
 }

@@ -289,8 +289,10 @@ Result<std::vector<uint64_t>> ShardTopic::group_members(std::string_view prefix)
         const std::string_view host = rd_kafka_MemberDescription_host(member);  // Kafka sends "/192.0.2.1"
         if (instance == nullptr) continue;
         if (!std::string_view(instance).starts_with(prefix))
-            return make_error(Code::conflict, "a server outside this cluster, at {}, uses shards.topic",
-                              host.substr(host.find('/') + 1));
+            return make_error(
+                Code::conflict,
+                "a server outside this cluster, at {}, uses shards.topic, or has stopped within shards.session_timeout",
+                host.substr(host.find('/') + 1));
         members.push_back(parse_uint(instance + prefix.size()).value_or(0));
     }
     return members;

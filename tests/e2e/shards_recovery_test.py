@@ -1,6 +1,7 @@
 """Sharded mode when Kafka or the bucket has lost data, or a Kafka client has stalled."""
 import concurrent.futures
 import contextlib
+import json
 import shutil
 import signal
 import subprocess
@@ -310,3 +311,26 @@ def test_a_frozen_broker_blocks_no_probes_and_causes_no_later_rejections():
                 backends.broker.process.send_signal(signal.SIGCONT)
             wait("the recovery", lambda: not status_text(server), 120)
             check(set(pool.map(send, range(40))) == {204}, "concurrent writes succeed")
+
+
+def test_proxied_writes_that_wait_for_a_frozen_broker_block_no_other_calls_to_the_leader():
+    with own_backends() as backends, backends.cluster() as cluster:
+        leader = cluster.leader()
+        follower, idle = (node for node in cluster.nodes if node is not leader)
+
+        def send(number):
+            sample = json.dumps({"name": f"m{number}", "timestamp": int(time.time() * 1000), "value": 1})
+            headers = {**follower.admin(), "Content-Type": "application/json"}
+            return follower.request("POST", "/monasca/v2.0/metrics", sample, headers)[0]
+
+        wait("an accepted write", lambda: send(0) == 204)
+        with concurrent.futures.ThreadPoolExecutor(40) as pool:
+            backends.broker.process.send_signal(signal.SIGSTOP)
+            try:
+                writes = [pool.submit(send, number) for number in range(40)]
+                time.sleep(1)
+                for path in ("/api/v1/belfry/alarms", "/-/writable"):
+                    check(idle.request("GET", path)[0] == 200, path)
+                check(not concurrent.futures.wait(writes, 1).done, "they have not waited for a write's timeout")
+            finally:
+                backends.broker.process.send_signal(signal.SIGCONT)

@@ -87,6 +87,7 @@ bool runs_at_leader(const http::Route& route) {
 
 LeaderProxy::~LeaderProxy() {
     parts_.links.rpc_server().set_handler(Call::request, nullptr);
+    parts_.links.rpc_server().set_handler(Call::ingest, nullptr);
 }
 
 http::Handler LeaderProxy::wrap(const http::Route& route) {
@@ -139,7 +140,8 @@ http::Response LeaderProxy::forward(const std::string& pattern,
         if (upload == nullptr) return begun_elsewhere();
         passed.upload = upload->number;
     }
-    const auto send = [&] { return parts_.links.call(leader, Call::request, encode_request(passed), ANSWER_MS); };
+    const Call call = parts_.has_shards && !changes ? Call::ingest : Call::request;
+    const auto send = [&] { return parts_.links.call(leader, call, encode_request(passed), ANSWER_MS); };
     const Result<std::string> bytes = changes ? fence_.await(passed.request, send) : send();
     if (!bytes.ok() && bytes.error().code == Code::too_large) return http::error_response(bytes.error());
     if (!bytes.ok()) {
@@ -156,8 +158,10 @@ http::Response LeaderProxy::forward(const std::string& pattern,
 void LeaderProxy::serve_forwarded(const http::Router& router) {
     for (const http::Route& route : router.routes())
         routes_[{route.method, route.pattern}] = &route;
-    parts_.links.rpc_server().set_handler(
-        Call::request, [this](NodeId from, const std::string& bytes) { return answer(from, bytes); });
+    RpcServer& rpc = parts_.links.rpc_server();
+    if (parts_.has_shards) rpc.start_ingestion_threads();
+    for (const Call call : {Call::request, Call::ingest})
+        rpc.set_handler(call, [this](NodeId from, const std::string& bytes) { return answer(from, bytes); });
 }
 
 Result<std::string> LeaderProxy::answer(NodeId from, std::string_view bytes) {

@@ -40,6 +40,7 @@ class LeaderProxy {
         std::function<void(const std::vector<uint64_t>&)> wait_for;
         /// Called before this node answers a read. False: the response may be stale. May be null.
         std::function<bool()> before_read = {};
+        bool has_shards = false;
     };
     explicit LeaderProxy(Parts parts) : parts_(std::move(parts)) {}
     /// Answers no more requests of other nodes.

@@ -10,7 +10,13 @@ namespace belfry::cluster {
 
 RpcServer::RpcServer(size_t threads) {
     for (size_t i = 0; i < threads; ++i)
-        threads_.emplace_back([this] { work(); });
+        threads_.emplace_back([this] { work(tasks_); });
+}
+
+void RpcServer::start_ingestion_threads() {
+    for (size_t left = threads_.size(); left > 0; --left)
+        threads_.emplace_back([this] { work(ingestion_tasks_); });
+    has_ingestion_threads_ = true;
 }
 
 RpcServer::~RpcServer() {
@@ -19,6 +25,7 @@ RpcServer::~RpcServer() {
 
 void RpcServer::stop() {
     tasks_.close();
+    ingestion_tasks_.close();
     for (std::thread& thread : threads_)
         thread.join();
     threads_.clear();
@@ -39,13 +46,14 @@ std::string RpcServer::message_of(Call call, std::string_view body) {
 
 void RpcServer::take(NodeId from, std::string message, std::function<void(Result<std::string>)> answered) {
     const auto copy = answered;
-    if (!tasks_.try_push({from, std::move(message), std::move(answered)}))
+    const bool is_ingestion = has_ingestion_threads_ && message.starts_with(static_cast<char>(Call::ingest));
+    if (!(is_ingestion ? ingestion_tasks_ : tasks_).try_push({from, std::move(message), std::move(answered)}))
         copy(make_error(Code::try_again, "too many pending calls from other nodes"));
 }
 
-void RpcServer::work() {
+void RpcServer::work(BoundedQueue<Task>& tasks) {
     ::pthread_setname_np(::pthread_self(), "cluster-worker");
-    while (auto task = tasks_.pop())
+    while (auto task = tasks.pop())
         task->answered(answer(task->from, std::move(task->message)));
 }
 

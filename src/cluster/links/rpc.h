@@ -32,10 +32,11 @@ enum class Call : uint8_t {
     record,        // of lines or spans that a node took itself, for the leader to write
     repair_begin,  // like `copy_begin`, for a node that needs only some stores; any node may serve it
     confirm,       // the leader asks whether a follower still waits for a proxied change
+    ingest,        // like `request`, for a write in sharded mode, which can wait ten seconds for Kafka
 };
-inline constexpr std::array<std::string_view, 13> CALL_NAMES = {
+inline constexpr std::array<std::string_view, 14> CALL_NAMES = {
     "join",   "copy_begin", "copy_read", "copy_end", "request",      "samples", "leader",
-    "status", "ends",       "topics",    "record",   "repair_begin", "confirm"};
+    "status", "ends",       "topics",    "record",   "repair_begin", "confirm", "ingest"};
 
 /// Answers calls of other nodes on threads of its own: a handler may wait for a disk or for the log. Any thread.
 class RpcServer {
@@ -44,6 +45,8 @@ class RpcServer {
 
     explicit RpcServer(size_t threads);
     ~RpcServer();
+    /// Gives `Call::ingest` as many threads of its own, so that it blocks no other call. Once, by the thread that calls `stop`.
+    void start_ingestion_threads();
     /// Takes no more, and waits for running handlers.
     void stop();
     RpcServer(const RpcServer&) = delete;
@@ -67,10 +70,12 @@ class RpcServer {
         std::shared_ptr<const Handler> handler;
         size_t running = 0;
     };
-    void work();
+    void work(BoundedQueue<Task>& tasks);
     [[nodiscard]] Result<std::string> answer(NodeId from, std::string message);
 
     BoundedQueue<Task> tasks_{WAITING_MAX};
+    BoundedQueue<Task> ingestion_tasks_{WAITING_MAX};
+    std::atomic<bool> has_ingestion_threads_{false};
     std::mutex mutex_;  // guards places_
     std::condition_variable idle_;
     std::array<Place, CALL_NAMES.size()> places_;
