@@ -61,7 +61,9 @@ LeaderProxy::Parts Node::proxy_parts() {
             .leader =
                 [this] {
                     const LeaderState now = context_.wal().leadership();
-                    return LeaderProxy::Leader{.node = now.leader, .here = now.open && now.leader == context_.self()};
+                    return LeaderProxy::Leader{.node = now.leader,
+                                               .here = now.open && now.leader == context_.self(),
+                                               .has_lease = context_.leadership.may_act()};
                 },
             .ends = [this] { return progress_.ends(); },
             .wait_for = [this](const std::vector<uint64_t>& ends) { progress_.wait_for(ends); },

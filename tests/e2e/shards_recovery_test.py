@@ -334,3 +334,26 @@ def test_proxied_writes_that_wait_for_a_frozen_broker_block_no_other_calls_to_th
                 check(not concurrent.futures.wait(writes, 1).done, "they have not waited for a write's timeout")
             finally:
                 backends.broker.process.send_signal(signal.SIGCONT)
+
+
+def test_a_leader_that_resumes_does_not_run_the_writes_that_were_retried_at_its_successor():
+    with own_backends() as backends, backends.cluster(session_timeout="30s") as cluster:
+        leader = cluster.leader()
+        follower = next(node for node in cluster.nodes if node is not leader)
+        paths = [f"/api/v1/belfry/blobs/key{number}" for number in range(12)]
+
+        def overwrite(path):
+            for body in ("old", "new"):
+                wait("an accepted blob", lambda: follower.request("POST", path, body)[0] == 204)
+
+        overwrite(paths[0])
+        leader.process.send_signal(signal.SIGSTOP)
+        try:
+            with concurrent.futures.ThreadPoolExecutor(len(paths)) as pool:
+                list(pool.map(overwrite, paths))
+        finally:
+            leader.process.send_signal(signal.SIGCONT)
+        time.sleep(4)  # for the late writes
+        wait_for_balance(cluster)
+        bodies = {follower.request("GET", path)[1] for path in paths}
+        check(bodies == {b"new"}, bodies)

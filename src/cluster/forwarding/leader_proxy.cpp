@@ -119,6 +119,9 @@ http::Response LeaderProxy::run_at_leader(const std::string& pattern,
                                           bool changes) {
     const Leader leader = parts_.leader();
     if (leader.here) {
+        // Unlike the WAL, Kafka accepts the writes of a former leader, which may already have been retried at the new one.
+        if (parts_.has_shards && !changes && !leader.has_lease)
+            return not_carried_out("this node cannot confirm that it is still the leader; try again");
         const std::any* memory = request.block.memory;
         const bool was_passed_on = memory != nullptr && std::any_cast<PassedUpload>(memory) != nullptr;
         return was_passed_on ? begun_elsewhere() : inner(request);

@@ -28,8 +28,9 @@ namespace belfry::cluster {
 class LeaderProxy {
   public:
     struct Leader {
-        NodeId node = 0;    // 0: none is known
-        bool here = false;  // this node leads and takes writes
+        NodeId node = 0;        // 0: none is known
+        bool here = false;      // this node leads and takes writes
+        bool has_lease = true;  // no other node can have been elected
     };
     struct Parts {
         Clock& clock;  // outlives this
