@@ -4,6 +4,7 @@
 #include "model/span_parts.h"
 #include "model/span_text.h"
 #include "trend/late_spans.h"
+#include "trend/opt_out.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
@@ -321,6 +322,7 @@ void ServiceGraph::add(const model::SpanBatch& batch,
     counting_ = counting;
     uint32_t scope = UINT32_MAX;
     Node* service = nullptr;  // in use while the scope's spans are read
+    bool is_excluded = false;
     for (size_t i = 0; i < batch.spans.size(); ++i) {
         const model::Span& span = batch.spans[i];
         const bool is_part = !skipped.empty() && skipped[i] != 0;
@@ -328,7 +330,9 @@ void ServiceGraph::add(const model::SpanBatch& batch,
         if (span.scope != scope) {
             scope = span.scope;
             release(std::exchange(service, use(model::service_of(batch, span))));
+            is_excluded = has_opted_out(batch, span);
         }
+        if (is_excluded) continue;
         WaitingSpan waiting = is_part ? error_part_of(span, time_ms) : read(batch, span, service->name);
         waiting.service = service;
         ++service->uses;

@@ -4,6 +4,7 @@
 #include "codec/otlp_spans.h"
 #include "model/span_text.h"
 #include "trend/late_spans.h"
+#include "trend/opt_out.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
@@ -51,13 +52,16 @@ void SpanMetrics::count(const model::SpanBatch& batch,
     uint64_t late = 0;
     uint32_t scope = UINT32_MAX;
     std::string_view service;
+    bool is_excluded = false;
     for (size_t i = 0; i < batch.spans.size(); ++i) {
         if (skipped[i] != 0) continue;
         const model::Span& span = batch.spans[i];
         if (span.scope != scope) {
             scope = span.scope;
             service = model::service_of(batch, span);
+            is_excluded = has_opted_out(batch, span);
         }
+        if (is_excluded) continue;
         const int64_t duration_ns = model::duration_ns_of(span);
         Row& row = row_of(service, span);
         const uint32_t late_slot = late_slot_of(span, time_ms);

@@ -7,9 +7,12 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 
-from capture_rig import CLIENT, SERVER, CaptureServer, eventually, in_namespace, output_of, program
+from capture_rig import CLIENT, SERVER, CaptureServer, check_same, eventually, in_namespace, output_of, program
 from harness import BINARY, Server, check
+from shards_rig import make_span, send_spans
+from trace_queries_test import resource
 
 SHOP = """
 import http.server, time
@@ -20,7 +23,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path == "/slow":
             time.sleep(0.3)
         body = b'{"path": "%s"}' % self.path.split("?")[0].encode()
-        self.send_response(500 if self.path == "/broken" else 200)
+        self.send_response({"/broken": 500, "/unrouted": 404}.get(self.path, 200))
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -114,6 +117,30 @@ def test_an_uninstrumented_program_has_service_metrics():
         eventually(lambda: calls() == expected, "the calls are counted")
         edges = server.query('sum by (client) (traces_service_graph_request_total{virtual_node=""})')
         check([edge["value"][1] for edge in edges] == ["21"], edges)
+
+
+@in_namespace
+def test_the_presets_join_traces_and_add_neither_services_nor_a_scanners_routes():
+    trace, parent = "ab" * 16, "cd" * 8
+    with CaptureServer() as server, shop():
+        curl("-H", f"Traceparent: 00-{trace}-{parent}-01", f"{URL}/broken")
+        curl(f"{URL}/broken", f"{URL}/unrouted")
+        server.exactly(6, "http_events", TO_SHOP)
+        for preset in json.loads(server.request("GET", "/api/v1/pxl/presets", headers=server.admin())[1])["presets"]:
+            script = preset["script"].replace("px.plugin.start_time", "'-5m'")
+            server.pxl(script=script.replace("px.plugin.end_time", "px.now()"))
+        spans = server.pxl(script="import px\npx.display(px.DataFrame('spans'))")["output"]
+        check_same(
+            [(span["trace_id"] == trace, span["parent_span_id"]) for span in spans], [(True, parent), (False, "")]
+        )
+        check_same(
+            [row["metric"]["http_route"] for row in server.query("captured_http_requests")], ["/broken", "other"]
+        )
+
+        send_spans(server, [resource("sdk", [make_span(1, 1, 0, "GET", time.time_ns(), 1, kind=2)])])
+        eventually(lambda: server.query('traces_service_graph_request_total{server="sdk"}'), "a later span counts", 90)
+        for selector in ('traces_spanmetrics_calls_total{service=~".*/.*"}', '{server=~".+/.*"}'):
+            check(not server.query(selector), selector)
 
 
 @in_namespace
