@@ -109,13 +109,16 @@ Status serve_blobs(const ReadCall& call) {
     return found.ok() || found.error().code == Code::not_found ? Status() : found;
 }
 
-/// Visits one version of each key. The shards' are newer than those in the local stores. Returns how many there were.
-Result<size_t> visit_blobs(const ShardStreams& streams, const query::BlobSource::Visit& visit) {
-    std::set<std::string> keys;
-    for (auto stream = streams.rbegin(); stream != streams.rend(); ++stream)
-        for (codec::BlobRecord blob; TRY((*stream)->next(blob));)
-            if (keys.emplace(blob.key).second) TRY(visit(blob));
-    return keys.size();
+/// The data from before sharding, and then the key's shard.
+Result<ShardStreams> open_blob(const ShardReader& reader, query::Context& context, std::string_view key) {
+    const uint32_t shard = shard_of_key(context.tenant(), key, reader.shard_count);
+    return reader.open(context, ReadKind::blob, to_wire(key, model::TraceId{}), shard);
+}
+
+Result<bool> is_in_a_shard(const ShardReader& reader, query::Context& context, std::string_view key) {
+    const ShardStreams streams = TRY(open_blob(reader, context, key));
+    codec::BlobRecord blob;
+    return streams.back()->next(blob);
 }
 
 }  // namespace
@@ -219,14 +222,20 @@ query::BlobSource ShardedTraces::blobs() const {
     using VisitBlob = query::BlobSource::Visit;
     query::BlobSource out;
     out.find = [this](query::Context& context, std::string_view key, const VisitBlob& visit) -> Status {
-        const uint32_t shard = shard_of_key(context.tenant(), key, reader_.shard_count);
-        const ShardStreams streams = TRY(reader_.open(context, ReadKind::blob, to_wire(key, model::TraceId{}), shard));
-        if (TRY(visit_blobs(streams, visit)) == 0) return make_error(Code::not_found, "blob {} not found", key);
-        return {};
+        const ShardStreams streams = TRY(open_blob(reader_, context, key));
+        for (auto stream = streams.rbegin(); stream != streams.rend(); ++stream)
+            if (codec::BlobRecord blob; TRY((*stream)->next(blob))) return visit(blob);
+        return make_error(Code::not_found, "blob {} not found", key);
     };
     out.of_trace = [this](query::Context& context, const model::TraceId& id, const VisitBlob& visit) -> Status {
         const ShardStreams streams = TRY(reader_.open(context, ReadKind::trace_blobs, to_wire(std::string_view(), id)));
-        TRY(visit_blobs(streams, visit));
+        std::set<std::string> keys;
+        for (auto stream = streams.rbegin(); stream != streams.rend(); ++stream)
+            for (codec::BlobRecord blob; TRY((*stream)->next(blob));) {
+                // A shard's version replaces an earlier one, also if it belongs to another trace.
+                if (!keys.emplace(blob.key).second) continue;
+                if (*stream != streams.front() || !TRY(is_in_a_shard(reader_, context, blob.key))) TRY(visit(blob));
+            }
         return {};
     };
     return out;

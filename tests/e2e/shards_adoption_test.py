@@ -229,3 +229,26 @@ def test_the_data_of_every_release_can_be_adopted():
                 server.kill()
                 shutil.rmtree(os.path.join(server.data, "shards"))
                 check_release(server.start(), fixture, data)
+
+
+def test_retries_and_overwrites_across_the_migration():
+    with own_backends() as backends, Server(env=QUIET) as server:
+        blobs = "/api/v1/belfry/blobs"
+
+        def write(traces):
+            check(push(server, {"app": "a"}, [[str(NOW_S * 10**9 + 1), "once"]])[0] == 204, "the line")
+            for key, trace in traces.items():
+                check(server.request("POST", f"{blobs}/{key}?trace={trace}", "body")[0] == 204, key)
+
+        def listed(trace):
+            return sorted(
+                blob["key"] for blob in json.loads(server.request("GET", f"{blobs}?trace={trace}")[1])["blobs"]
+            )
+
+        write({"kept": 1, "moved": 1, "replaced": 1})
+        restart(server, backends.env())
+        write({"moved": 2, "replaced": 1})
+        check(stored_lines(server) == ["once"], stored_lines(server))
+        check((listed(1), listed(2)) == (["kept", "replaced"], ["moved"]), listed(1))
+        adopt(server)
+        check((listed(1), listed(2)) == (["kept", "replaced"], ["moved"]), listed(1))
