@@ -56,8 +56,9 @@ constexpr Protocol PROTOCOLS[] = {
     {"otlp", "OpenTelemetry",
      [](Door d) {
          const auto redact = [&lines = d.lines](std::string_view bytes) { return lines.redact(bytes); };
-         ingest::otlp::register_routes(d.router, std::make_shared<ingest::otlp::MetricsReceiver>(
-                                                     d.clock, d.config.otlp, d.sink, d.stats, d.unpacked, redact));
+         ingest::otlp::register_routes(
+             d.router, std::make_shared<ingest::otlp::MetricsReceiver>(
+                           d.clock, d.config.otlp, d.sink, d.stats, d.unpacked, redact, d.config.shards.is_enabled()));
      }},
     {"otlp_traces", "OpenTelemetry traces",
      [](Door d) { ingest::otlp::register_span_routes(d.router, d.spans, d.stats, d.unpacked); }},

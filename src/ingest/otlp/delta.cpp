@@ -60,6 +60,7 @@ void DeltaStreams::remember(const RecentPoint& point) {
     if (recent_.size() <= RECENT_POINTS_MAX) return;
     forgotten_ms_ = std::max(forgotten_ms_, recent_.front().time_ms);
     fingerprints_.erase(recent_.front().fingerprint);
+    unconfirmed_.erase(recent_.front().fingerprint);
     recent_.pop_front();
 }
 
@@ -71,6 +72,13 @@ DeltaVerdict DeltaStreams::Transaction::begin(
     const uint64_t identity[] = {key.low,        key.high,      source_,
                                  point.start_ns, point.time_ns, std::bit_cast<uint64_t>(value)};
     const uint64_t fingerprint = hash64({reinterpret_cast<const char*>(identity), sizeof identity});
+    fingerprint_ = fingerprint;
+    if (const auto failed = streams_.unconfirmed_.find(fingerprint); failed != streams_.unconfirmed_.end()) {
+        const SavedSum& saved = saved_[fingerprint] = failed->second;
+        *sum = saved.sum;
+        sum->distribution = &saved.distribution;
+        return DeltaVerdict::taken;
+    }
     if (streams_.fingerprints_.contains(fingerprint)) return DeltaVerdict::repeated;
     auto at = streams_.streams_.find(key);
     if (at == streams_.streams_.end()) {
@@ -98,8 +106,8 @@ DeltaVerdict DeltaStreams::Transaction::begin(
         // behind the last sample of an earlier life, which may stand exactly at this one's start
         const int64_t after_start_ms = point.start_ns == 0 ? point.time_ms() - 1 : point.start_ms() + 1;
         p.start_ms = std::max(std::min(after_start_ms, point.time_ms() - 1), point.time_ms() - streams_.idle_ms_);
-        sum->zero_ms = p.start_ms;
     }
+    if (std::exchange(p.lacks_zero, false) || first) sum->zero_ms = p.start_ms;
     // Late points take the following milliseconds, unless that would push the stream into the future.
     const int64_t late_ms = p.last_ms + (p.last_ms < now_ms + SHIFT_AHEAD_MS_MAX ? 1 : 0);
     p.previous_ms = std::exchange(p.last_ms, is_late ? late_ms : point.time_ms());
@@ -113,10 +121,10 @@ DeltaVerdict DeltaStreams::Transaction::begin(
 
 DeltaVerdict DeltaStreams::Transaction::add_number(const Hash128& key, const Point& point, double value, Sum* sum) {
     Stream* stream = nullptr;
-    if (const DeltaVerdict verdict = begin(key, point, value, &stream, sum); verdict != DeltaVerdict::taken)
-        return verdict;
+    if (const DeltaVerdict verdict = begin(key, point, value, &stream, sum); stream == nullptr) return verdict;
     stream->pending.number += value;
     sum->number = stream->pending.number;
+    save(*sum);
     return DeltaVerdict::taken;
 }
 
@@ -126,9 +134,9 @@ DeltaVerdict DeltaStreams::Transaction::add_distribution(const Hash128& key,
                                                          Sum* sum) {
     Stream* stream = nullptr;
     const DeltaVerdict verdict = begin(key, point, static_cast<double>(value.count) + value.sum, &stream, sum);
-    if (verdict != DeltaVerdict::taken) return verdict;
+    if (stream == nullptr) return verdict;
     State& p = stream->pending;
-    if (sum->zero_ms) {
+    if (p.previous_ms == 0) {
         p.distribution = value;
     } else if (Distribution both = p.distribution; both.add(value)) {
         p.distribution = std::move(both);
@@ -141,11 +149,33 @@ DeltaVerdict DeltaStreams::Transaction::add_distribution(const Hash128& key,
         sum->zero_ms = p.start_ms;
     }
     sum->distribution = &p.distribution;
+    save(*sum);
     return DeltaVerdict::taken;
+}
+
+void DeltaStreams::Transaction::save(const Sum& sum) {
+    if (saves_sums_) saved_[fingerprint_] = {sum, sum.distribution != nullptr ? *sum.distribution : Distribution()};
 }
 
 void DeltaStreams::Transaction::commit() {
     const std::lock_guard lock(streams_.mutex_);
+    for (const auto& [fingerprint, sum] : saved_)
+        streams_.unconfirmed_.erase(fingerprint);
+    publish();
+}
+
+void DeltaStreams::Transaction::commit_unconfirmed() {
+    const std::lock_guard lock(streams_.mutex_);
+    for (Map::value_type* at : touched_) {
+        Stream& s = at->second;
+        s.pending.lacks_zero = s.state.lacks_zero || s.pending.start_ms != s.state.start_ms;
+    }
+    for (const RecentPoint& point : taken_)
+        streams_.unconfirmed_.insert(saved_.extract(point.fingerprint));
+    publish();
+}
+
+void DeltaStreams::Transaction::publish() {
     for (Map::value_type* at : touched_) {
         Stream& s = at->second;
         s.state = std::move(s.pending);

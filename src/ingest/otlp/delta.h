@@ -55,6 +55,7 @@ class DeltaStreams {
         int64_t start_ms = 0;
         int64_t last_ms = 0;      // of the last sample; 0: none
         int64_t previous_ms = 0;  // of the sample before it
+        bool lacks_zero = false;  // no write of the zero at `start_ms` has succeeded
         double number = 0;
         Distribution distribution;
     };
@@ -65,6 +66,12 @@ class DeltaStreams {
         bool fresh = true;  // nothing is stored yet
         int64_t seen_ms = 0;
     };
+    /// The sample of a point, so that a retry can write the same one again.
+    struct SavedSum {
+        Sum sum;
+        Distribution distribution;
+    };
+    using SavedSums = std::unordered_map<uint64_t, SavedSum>;  // by fingerprint
     struct KeyHash {
         size_t operator()(const Hash128& key) const { return key.low; }
     };
@@ -74,7 +81,9 @@ class DeltaStreams {
     /// The points of one request: all of them count, or none. Undone when it is dropped without `commit`.
     class Transaction {
       public:
-        explicit Transaction(DeltaStreams& streams) : streams_(streams) {}
+        /// `commit_unconfirmed` needs `saves_sums`.
+        explicit Transaction(DeltaStreams& streams, bool saves_sums = false)
+            : streams_(streams), saves_sums_(saves_sums) {}
         ~Transaction();
         Transaction(const Transaction&) = delete;
         Transaction& operator=(const Transaction&) = delete;
@@ -87,13 +96,23 @@ class DeltaStreams {
         /// Identifies the sender of the following points, which the labels of a stream may not.
         void set_source(std::string_view resource) { source_ = hash64(resource); }
         void commit();
+        /// After a failed write that may have stored samples. The points count, because a later sum without them could be lower
+        /// than a stored one, which is a counter reset. Their retries get the same samples again.
+        void commit_unconfirmed();
 
       private:
+        void save(const Sum& sum);
+        /// With the mutex held.
+        void publish();
+        /// `stream` stays null if nothing is to be added.
         DeltaVerdict begin(const Hash128& key, const Point& point, double value, Stream** stream, Sum* sum);
         DeltaStreams& streams_;  // outlives this
         std::vector<Map::value_type*> touched_;
         std::vector<RecentPoint> taken_;
         uint64_t source_ = 0;
+        const bool saves_sums_;
+        uint64_t fingerprint_ = 0;  // of the current point
+        SavedSums saved_;
     };
 
     /// The stream of a series: equal for equal sets of attributes in whatever order they came.
@@ -113,6 +132,7 @@ class DeltaStreams {
     int64_t next_sweep_ms_ = 0;
     std::deque<RecentPoint> recent_;             // oldest first
     std::unordered_set<uint64_t> fingerprints_;  // of recent_
+    SavedSums unconfirmed_;                      // some of recent_
     int64_t forgotten_ms_ = 0;                   // the time of the newest point that was evicted from recent_
 };
 

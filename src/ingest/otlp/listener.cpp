@@ -30,7 +30,8 @@ MetricsReceiver::MetricsReceiver(Clock& clock,
                                  MetricSink sink,
                                  ReceiverStats& stats,
                                  codec::DecompressLimits limits,
-                                 codec::BytesFilter redact)
+                                 codec::BytesFilter redact,
+                                 bool has_partial_writes)
     : clock_(clock),
       config_(config),
       labels_(config.translation),
@@ -38,13 +39,14 @@ MetricsReceiver::MetricsReceiver(Clock& clock,
       stats_(stats),
       limits_(limits),
       redact_(std::move(redact)),
+      has_partial_writes_(has_partial_writes),
       deltas_(clock, config.delta_streams_max, config.delta_idle_ms) {}
 
 ExportOutcome MetricsReceiver::take(std::string_view message, const http::Request& request, size_t wire_bytes) {
     Scratch& own = scratch();
     own.batch.clear();
     MappedCounts counts;
-    DeltaStreams::Transaction deltas(deltas_);
+    DeltaStreams::Transaction deltas(deltas_, has_partial_writes_);
     const int64_t now_ms = clock_.now_ms();
     const MetricsMapper::Parts parts{.config = config_,
                                      .labels = labels_,
@@ -66,6 +68,7 @@ ExportOutcome MetricsReceiver::take(std::string_view message, const http::Reques
     if (!own.batch.series.empty() || !own.batch.metadata.empty()) {
         Result<WriteOutcome> outcome = sink_(own.batch);
         if (!outcome.ok()) {
+            if (has_partial_writes_) deltas.commit_unconfirmed();
             const std::string_view reason = refusal_reason(outcome.error());
             return refuse_export(std::move(outcome).error(), reason, stats_);
         }

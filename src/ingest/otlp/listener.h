@@ -24,7 +24,8 @@ class MetricsReceiver {
                     MetricSink sink,
                     ReceiverStats& stats,
                     codec::DecompressLimits limits,
-                    codec::BytesFilter redact = {});
+                    codec::BytesFilter redact = {},
+                    bool has_partial_writes = false);
 
     /// An ExportMetricsServiceRequest in its protobuf form; `wire_bytes` is what it took on the wire.
     [[nodiscard]] ExportOutcome take(std::string_view message, const http::Request& request, size_t wire_bytes);
@@ -42,6 +43,7 @@ class MetricsReceiver {
     ReceiverStats& stats_;  // outlives this
     const codec::DecompressLimits limits_;
     const codec::BytesFilter redact_;
+    const bool has_partial_writes_;  // a write that fails may have stored samples
     SeenMetadata seen_;
     StartTimes starts_;
     DeltaStreams deltas_;

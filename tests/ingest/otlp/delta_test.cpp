@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
 #include <random>
 
 using namespace belfry;
@@ -76,6 +77,40 @@ TEST_CASE("a delta point from the future does not hold up its stream, and one th
     CHECK(sum.time_ms == 1'000'000);
     CHECK(sum.number == 5);
     CHECK(request.add_number({1, 2}, point(800, 810), 5, &sum) == DeltaVerdict::out_of_order);
+}
+
+TEST_CASE("a delta counter never decreases, whichever failed writes were stored or retried") {
+    for (uint32_t seed = 0; seed < 200; ++seed) {
+        CAPTURE(seed);
+        ManualClock clock{1'000'000};
+        DeltaStreams streams(clock, 10, 600'000);
+        std::mt19937 random(seed);
+        std::map<int64_t, double> stored;
+        const auto send = [&](uint64_t number, bool fails) {
+            DeltaStreams::Transaction request(streams, true);
+            DeltaStreams::Sum sum;
+            Distribution value;
+            value.count = 20 - number;
+            const Point at = point(900 + number, 901 + number);
+            const bool is_number = seed % 2 == 0;
+            const DeltaVerdict verdict = is_number
+                                             ? request.add_number({1, 2}, at, static_cast<double>(value.count), &sum)
+                                             : request.add_distribution({1, 2}, at, value, &sum);
+            if (verdict == DeltaVerdict::taken && (!fails || random() % 2 == 0)) {
+                if (sum.zero_ms) stored[*sum.zero_ms] = 0;
+                stored[sum.time_ms] = is_number ? sum.number : static_cast<double>(sum.distribution->count);
+            }
+            fails ? request.commit_unconfirmed() : request.commit();
+        };
+        for (uint64_t number = 0; number < 10; ++number) {
+            send(number, random() % 2 == 0);
+            send(random() % (number + 1), random() % 2 == 0);
+        }
+        send(9, false);
+        CHECK(stored.begin()->second == 0);
+        CHECK(stored.rbegin()->second == 155);
+        CHECK(std::ranges::is_sorted(stored, {}, [](const auto& sample) { return sample.second; }));
+    }
 }
 
 TEST_CASE("sums of exponential histograms stay within their buckets") {
