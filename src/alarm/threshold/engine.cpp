@@ -55,7 +55,8 @@ void ThresholdEngine::apply(const model::MetricBatch& batch, int64_t logged_ms, 
     std::unordered_map<model::HeadId, size_t> brought;
     for (size_t i = 0; i < batch.series.size(); ++i)
         brought[batch.series[i].id] = i;
-    const auto times_ms = std::ranges::minmax(batch.times_ms);
+    const auto times_ms =
+        parts_.has_shards ? std::ranges::minmax(batch.times_ms) : std::ranges::minmax_result<int64_t>{};
     std::unordered_map<model::HeadId, std::string> deferred;  // labels of series to resolve again at their next sample
     const auto resolve_or_defer = [&](model::HeadId id, model::LabelsView labels) {
         // A merged batch is one interval, in which a counter's leading zero is backdated.
