@@ -2,8 +2,10 @@
 
 #include "base/result.h"
 #include "model/span.h"
+#include "shard/leader_fence.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +13,7 @@
 namespace belfry::shard {
 
 // A record of the Kafka topic: u8 version | u8 kind | payload
+// If the kind's highest bit is set, a LeaderMark of 3 x 8 bytes precedes the payload.
 
 inline constexpr uint8_t SHARD_RECORD_VERSION = 1;
 
@@ -27,6 +30,7 @@ enum class RecordKind : uint8_t {
 struct RecordView {
     RecordKind kind = RecordKind::samples;
     std::string_view payload;
+    std::optional<LeaderMark> leader;
 };
 /// `corrupt` for an unknown version or kind.
 [[nodiscard]] Result<RecordView> parse_record(std::string_view bytes);
@@ -45,6 +49,8 @@ struct Piece {
     std::string bytes;
 };
 using Pieces = std::vector<Piece>;
+
+void add_leader_mark(Piece& piece, const LeaderMark& mark);
 
 /// Compresses a `samples` record if that makes it smaller. Spans and lines are compressed when they are encoded.
 /// Kafka's compression would run on one thread per broker, with a fixed cost per batch that grows with the number of nodes.

@@ -115,7 +115,9 @@ ShardNode::ShardNode(Parts parts,
       fetcher_(std::move(fetcher)),
       directory_(parts_.clock, shard_config_.shards.count),
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
-      writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics()}),
+      leader_term_({parts_.clock, parts_.leadership, parts_.local.wal(), *topic_, hash64(parts_.installation)}),
+      writer_(
+          {shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics(), leader_term_}),
       owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
                              std::bind_front(&ShardWriter::select_derived, &writer_), [this] { return destinations(); },
                              [this](const std::string& consumer) {

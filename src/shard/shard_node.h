@@ -33,6 +33,7 @@ class ShardNode {
         datapath::DataPath& local;
         const catalog::Catalog& catalog;
         catalog::Changes& changes;
+        const cluster::Leadership& leadership;
         cluster::Links* links = nullptr;  // null on a single node
         /// The cluster's leader as this node knows it, or 0. Used only with `links`.
         std::function<cluster::NodeId()> leader;
@@ -129,6 +130,7 @@ class ShardNode {
     const std::unique_ptr<FetchClient> fetcher_;
     ShardDirectory directory_;
     ThresholdMetrics thresholds_;
+    LeaderTerm leader_term_;
     ShardWriter writer_;
     const ShardOwner::Parts owner_parts_;
     std::optional<forward::Destinations> own_destinations_;  // of forward.file at startup

@@ -106,6 +106,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         int64_t watermark_ms = INT64_MAX;
         if (!in.done()) TRY(in.read(watermark_ms));
         if (!in.done()) TRY(in.read(out->deletions_.applied));
+        if (!in.done()) TRY(in.read(out->leaders_.applied));
         out->advance_watermark(watermark_ms);
     }
     if (const auto bytes = TRY(read_saved(DERIVED_BACKLOG_FILE))) TRY(out->derived_backlog_.restore(*bytes));
@@ -196,7 +197,7 @@ Result<size_t> ShardStore::apply_samples(const RecordView& head, std::span<const
     samples.batch.samples.reserve(expected(samples.batch.samples.size()));
     for (const std::string_view record : later) {
         const Result<RecordView> view = parse_record(record);
-        if (!view.ok() || !has_samples(*view)) break;
+        if (!view.ok() || !has_samples(*view) || view->leader != head.leader) break;
         const Result<cluster::ForwardedSamples> next = decode(*view);
         if (!next.ok() || next->tenant != samples.tenant || next->receiver != samples.receiver) break;
         samples.batch.append_request(next->batch);
@@ -225,10 +226,18 @@ Status ShardStore::apply_logs(std::string_view payload) {
 
 Result<size_t> ShardStore::apply(std::span<const std::string_view> records, int64_t offset) {
     // Offsets are reused after a gap, and in a new topic.
-    if (last_record_.offset < 0 || offset <= last_record_.offset) deletions_ = {};
+    if (last_record_.offset < 0 || offset <= last_record_.offset) {
+        deletions_ = {};
+        leaders_ = {};
+    }
     const RecordView view = TRY(parse_record(records.front()));
     has_applied_ = true;
     if (applies_only_deletions_ && !deletes_data(view)) return size_t{1};
+    if (view.leader && leaders_.is_superseded(*view.leader)) {
+        log_info("shard", "skipping a former leader's unacknowledged write", {{"offset", offset}});
+        return size_t{1};
+    }
+    if (view.leader) leaders_.add(*view.leader, offset);
     switch (view.kind) {
         case RecordKind::samples:
         case RecordKind::compressed_samples: return apply_samples(view, records.subspan(1));
@@ -279,7 +288,7 @@ Status ShardStore::snapshot(const std::string& target) {
     TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
     TRY(write_file_atomically(files_, copy.file(LAST_RECORD_FILE),
                               to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms,
-                                      watermark_ms_.load(), deletions_.applied)));
+                                      watermark_ms_.load(), deletions_.applied, leaders_.applied)));
     ingest::LineCounts* const counts = path_->logs().counts();
     if (const std::string times = counts != nullptr ? counts->encode_used_times() : ""; !times.empty())
         TRY(write_file_atomically(files_, copy.file(LOG_COUNT_TIMES_FILE), times));

@@ -104,6 +104,7 @@ class ShardStore {
     DerivedBacklog derived_backlog_;
     RecentPieces recent_logs_;
     DeletionFence deletions_;
+    LeaderFence leaders_;
     LastRecord last_record_;
     std::unique_ptr<BucketOrigin> origin_;
     std::unique_ptr<datapath::DataPath> path_;

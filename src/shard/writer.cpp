@@ -23,6 +23,11 @@ bool is_log_record(const queue::Append& record) {
     return record.topic == static_cast<uint32_t>(queue::Topic::logs);
 }
 
+/// The late samples of a scrape or a rule have no retry that they could undo, so they are kept.
+bool is_retried_at_next_leader(std::string_view receiver) {
+    return receiver == "otlp" || receiver == "monasca";
+}
+
 bool is_deletion(const queue::Append& record) {
     return is_log_record(record) ? codec::decode_if_log_deletion(record.payload).has_value()
                                  : codec::is_span_deletion(record.payload);
@@ -72,10 +77,15 @@ bool ShardWriter::is_blocked() const {
            !check_checkpoint_age(BLOCKING_RETENTION_RATIO).ok();
 }
 
-Status ShardWriter::produce(Pieces pieces) {
+Status ShardWriter::produce(Pieces pieces, bool is_fenced) {
     if (pieces.empty()) return {};
     TRY(check_checkpoint_age(BLOCKING_RETENTION_RATIO));
-    return parts_.topic.produce(std::move(pieces));
+    if (!is_fenced) return parts_.topic.produce(std::move(pieces));
+    const uint64_t term = TRY(parts_.leader_term.mark(pieces));
+    Status produced = parts_.topic.produce(std::move(pieces));
+    // An oversized item is not retried, and the rest of its batch counts as stored.
+    if (produced.ok() || produced.error().code == Code::too_large) TRY(parts_.leader_term.confirm(term));
+    return produced;
 }
 
 Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, std::string_view receiver) {
@@ -86,7 +96,7 @@ Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, 
     if (!names->empty() && receiver != "trend")
         has_threshold = [&](std::string_view metric) { return names->contains(metric); };
     SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count, has_threshold));
-    TRY(produce(std::move(split.pieces)));
+    TRY(produce(std::move(split.pieces), is_retried_at_next_leader(receiver)));
     if (!split.replicated.samples.empty()) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));
     return valid.outcome;
 }
@@ -169,8 +179,9 @@ Result<uint64_t> ShardWriter::write(queue::Append record, const ingest::RecordWr
         TRY(parts_.topic.produce(std::move(pieces)));
         return offset;
     }
-    INVARIANT(record.decoded || codec::is_blob_record(record.payload), "spans and lines come decoded");
-    TRY(produce(TRY(pieces_of(record))));
+    const bool is_blob = !is_log_record(record) && codec::is_blob_record(record.payload);
+    INVARIANT(record.decoded || is_blob, "spans and lines come decoded");
+    TRY(produce(TRY(pieces_of(record)), is_blob));
     const std::string_view mark = is_log_record(record) ? codec::mark_of_log_record(record.payload) : "";
     if (mark.empty() || ingest::is_request_mark(mark)) return uint64_t{0};
     model::LogLines none;

@@ -3,6 +3,7 @@
 #include "datapath/metrics.h"
 #include "ingest/record_writer.h"
 #include "shard/directory.h"
+#include "shard/leader_term.h"
 #include "shard/threshold_metrics.h"
 #include "shard/topic.h"
 
@@ -22,6 +23,7 @@ class ShardWriter {
         const ShardDirectory& directory;
         ThresholdMetrics& thresholds;
         datapath::Metrics& local_metrics;
+        LeaderTerm& leader_term;
     };
     explicit ShardWriter(Parts parts) : parts_(parts) {}
 
@@ -47,7 +49,7 @@ class ShardWriter {
     [[nodiscard]] bool is_blocked() const;
 
   private:
-    [[nodiscard]] Status produce(Pieces pieces);
+    [[nodiscard]] Status produce(Pieces pieces, bool is_fenced);
     [[nodiscard]] Result<Pieces> pieces_of(const queue::Append& record) const;
 
     const Parts parts_;

@@ -45,6 +45,7 @@ Status ShardComponent::open() {
          .local = local_,
          .catalog = catalog_.catalog(),
          .changes = catalog_.changes(),
+         .leadership = shared_.leadership,
          .links = is_clustered ? &node_context(shared_).links() : nullptr,
          .leader = [this] { return node_context(shared_).wal().leadership().leader; },
          .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); }}));

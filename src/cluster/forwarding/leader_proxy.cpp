@@ -119,7 +119,7 @@ http::Response LeaderProxy::run_at_leader(const std::string& pattern,
                                           bool changes) {
     const Leader leader = parts_.leader();
     if (leader.here) {
-        // Unlike the WAL, Kafka accepts the writes of a former leader, which may already have been retried at the new one.
+        // A shard accepts a former leader's writes until it has a record of the new one.
         if (parts_.has_shards && !changes && !leader.has_lease)
             return not_carried_out("this node cannot confirm that it is still the leader; try again");
         const std::any* memory = request.block.memory;
