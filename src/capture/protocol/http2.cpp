@@ -15,7 +15,7 @@ constexpr size_t HEADER_BLOCK_BYTES_MAX = 32 << 10;
 /// Leaves room for the HTTP/1 parser that owns this one after an upgrade.
 constexpr size_t HTTP2_BYTES_MAX = PARSER_BYTES_MAX - (12 << 10);
 constexpr size_t MAP_NODE_BYTES = 48;
-/// A response that stays silent this long after a gap is taken to have ended within the gap.
+/// A response that stays silent this long after a gap, or after its whole body, is taken to have ended.
 constexpr int64_t GAP_SILENCE_NS = 1'000'000'000;
 /// Inference accepts only frames of the default size limit.
 constexpr uint32_t INFERRED_FRAME_BYTES_MAX = 16384;
@@ -69,9 +69,9 @@ class Http2Parser final : public Parser {
     }
 
     void expire(int64_t now_ns, ExchangeSink& sink) override {
-        if (!gap_ns_) return;
-        finish_interrupted(std::min(*gap_ns_, now_ns - GAP_SILENCE_NS), sink);
-        if (now_ns - *gap_ns_ >= GAP_SILENCE_NS) gap_ns_.reset();
+        for (auto at = streams_.begin(); at != streams_.end();)
+            if (const auto stream = at++; has_ended_silently(stream->second, now_ns)) finish(stream, &sink);
+        if (gap_ns_ && now_ns - *gap_ns_ >= GAP_SILENCE_NS) gap_ns_.reset();
     }
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override {
@@ -232,12 +232,11 @@ class Http2Parser final : public Parser {
         streams_.erase(stream);
     }
 
-    void finish_interrupted(int64_t silent_since_ns, ExchangeSink& sink) {
-        for (auto at = streams_.begin(); at != streams_.end();) {
-            const auto stream = at++;
-            if (stream->second.has_response() && stream->second.message(Sender::server).end_ns <= silent_since_ns)
-                finish(stream, &sink);
-        }
+    /// A server may never send END_STREAM if the client leaves after the body. gRPC's status is still to come then.
+    [[nodiscard]] bool has_ended_silently(Http2Stream& stream, int64_t now_ns) const {
+        const int64_t last_ns = stream.message(Sender::server).end_ns;
+        if (!stream.has_response() || last_ns > now_ns - GAP_SILENCE_NS) return false;
+        return (gap_ns_ && last_ns <= *gap_ns_) || (stream.has_whole_body() && !stream.is_grpc());
     }
 
     /// A stream whose response has begun is reported as far as it was seen. Returns whether it was.

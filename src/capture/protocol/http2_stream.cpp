@@ -98,11 +98,14 @@ void Http2Stream::end_response_headers() {
     }
 }
 
+bool Http2Stream::has_whole_body() const {
+    return has_response() && (content_lengths_[SERVER] == response_.body_bytes || request_.method == "HEAD" ||
+                              response_.status == 204 || response_.status == 304);
+}
+
 void Http2Stream::reset(Sender sender, uint32_t error_code) {
     // curl does not wait for an END_STREAM that follows the body in a frame of its own.
-    const bool is_complete = content_lengths_[SERVER] == response_.body_bytes || request_.method == "HEAD" ||
-                             response_.status == 204 || response_.status == 304;
-    if (sender == Sender::client && error_code == NGHTTP2_STREAM_CLOSED && has_response() && is_complete) return;
+    if (sender == Sender::client && error_code == NGHTTP2_STREAM_CLOSED && has_whole_body()) return;
     reset_code_ = error_code;
 }
 

@@ -28,10 +28,12 @@ class Http2Stream {
     void emit(uint32_t stream_id, const ParserOptions& options, ExchangeSink& sink);
 
     [[nodiscard]] bool has_response() const { return response_header_blocks_ > 0; }
+    /// The response has no more content, although END_STREAM or trailers may follow.
+    [[nodiscard]] bool has_whole_body() const;
+    [[nodiscard]] bool is_grpc() const;
     [[nodiscard]] size_t heap_bytes() const { return request_.heap_bytes() + response_.heap_bytes(); }
 
   private:
-    [[nodiscard]] bool is_grpc() const;
     /// Sets the response's status and reason. True for a gRPC server error or a reset with an error.
     [[nodiscard]] bool settle_status();
 

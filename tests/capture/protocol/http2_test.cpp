@@ -132,6 +132,20 @@ TEST_CASE("captured HTTP/2: a client that closes a stream after the whole body h
     CHECK(rig.requests == std::vector<std::string>{"GET  / false", "GET  / true"});
 }
 
+TEST_CASE("captured HTTP/2: a whole body without END_STREAM has one row before the connection closes") {
+    TrackerRig rig;
+    const std::string ok_with_length = "\x88\x0f\x0d\x01";
+    for (const auto& [id, body] : {std::pair{1U, "ab"}, {3U, "a"}})
+        rig.play_all({h2_get(id, "\x84"),
+                      from_server(h2_frame(Http2Frame::headers, Http2Frame::end_headers, id, ok_with_length + "2")),
+                      from_server(h2_frame(Http2Frame::data, 0, id, body))});
+    rig.now_ns += 2'000'000'000;
+    rig.tracker.flush(rig.now_ns);
+    CHECK(rig.take_text({"resp_status", "resp_body_size"}) == "200 2");
+    rig.play(from_server(h2_frame(Http2Frame::data, Http2Frame::end_stream, 1, "")));
+    CHECK(rig.requests.size() == 1);
+}
+
 TEST_CASE("captured HTTP/2: a gRPC stream that is canceled at its deadline has failed") {
     TrackerRig rig;
     for (const auto& [id, timeout] : {std::pair{1U, "100m"}, {3U, "100S"}}) {
