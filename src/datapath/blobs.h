@@ -24,6 +24,11 @@ class Blobs final : public StoreComponent {
         source_ = std::move(from);
     }
 
+    /// Whether size-based retention has deleted blobs since the start, or before `set_evicted`.
+    [[nodiscard]] bool has_evicted() const { return had_evicted_ || store_status().bytes_past_size > 0; }
+    /// Before the first use.
+    void set_evicted() { had_evicted_ = true; }
+
     /// Most records of its topic are spans, and the store merges its small files.
     [[nodiscard]] bool saves_cheaply() const override { return true; }
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
@@ -35,6 +40,7 @@ class Blobs final : public StoreComponent {
     std::unique_ptr<ingest::haystack::BlobWriter> writer_;
     std::unique_ptr<store::BlobStore> store_;
     query::BlobSource source_;
+    bool had_evicted_ = false;
 };
 
 }  // namespace belfry::datapath

@@ -100,13 +100,14 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         return std::optional(TRY(read_file(parts.files, path, UINT32_MAX)));
     };
     if (const auto bytes = TRY(read_saved(RECENT_LOGS_FILE))) out->recent_logs_ = TRY(RecentPieces::decode(*bytes));
+    bool has_evicted_blobs = false;
     if (const auto bytes = TRY(read_saved(LAST_RECORD_FILE))) {
         WireReader in(*bytes);
         TRY(in.read(out->last_record_.offset, out->last_record_.hash, out->last_record_.newest_ms));
         int64_t watermark_ms = INT64_MAX;
         if (!in.done()) TRY(in.read(watermark_ms));
         if (!in.done()) TRY(in.read(out->deletions_.applied));
-        if (!in.done()) TRY(in.read(out->leaders_.applied));
+        if (!in.done()) TRY(in.read(out->leaders_.applied, has_evicted_blobs));
         out->advance_watermark(watermark_ms);
     }
     if (const auto bytes = TRY(read_saved(DERIVED_BACKLOG_FILE))) TRY(out->derived_backlog_.restore(*bytes));
@@ -132,6 +133,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
                                               std::move(wal), parts.metric_store));
     for (const datapath::StoreComponent* store : out->path_->stores())
         store->base_store().use_clock_for_retention();
+    if (has_evicted_blobs) out->path_->blobs().set_evicted();
     ingest::LineCounts* const counts = out->path_->logs().counts();
     if (const auto bytes = TRY(read_saved(LOG_COUNT_TIMES_FILE)); bytes && counts != nullptr)
         TRY(counts->restore_used_times(*bytes));
@@ -286,9 +288,10 @@ Status ShardStore::snapshot(const std::string& target) {
     const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));
     TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
-    TRY(write_file_atomically(files_, copy.file(LAST_RECORD_FILE),
-                              to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms,
-                                      watermark_ms_.load(), deletions_.applied, leaders_.applied)));
+    TRY(write_file_atomically(
+        files_, copy.file(LAST_RECORD_FILE),
+        to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, watermark_ms_.load(),
+                deletions_.applied, leaders_.applied, path_->blobs().has_evicted())));
     ingest::LineCounts* const counts = path_->logs().counts();
     if (const std::string times = counts != nullptr ? counts->encode_used_times() : ""; !times.empty())
         TRY(write_file_atomically(files_, copy.file(LOG_COUNT_TIMES_FILE), times));

@@ -18,6 +18,21 @@ void fields(auto& wire, codec::BlobRecord& v) {
          v.compressed);
 }
 
+/// A store's answer to the lookup of a key.
+struct BlobLookup {
+    codec::BlobRecord blob;  // without a key if there is none
+    int64_t evicted_before_ms = INT64_MIN;
+
+    /// Whether a version from before sharding is outdated, or its replacement may have been evicted.
+    [[nodiscard]] bool hides(const codec::BlobRecord& earlier) const {
+        return !blob.key.empty() || earlier.time_ms < evicted_before_ms;
+    }
+};
+
+void fields(auto& wire, BlobLookup& v) {
+    wire(v.blob, v.evicted_before_ms);
+}
+
 namespace {
 
 bool has_valid_rows(const model::SpanBatch& batch) {
@@ -105,8 +120,10 @@ Status serve_blobs(const ReadCall& call) {
     model::TraceId id{};
     TRY(call.arguments.read(key, id));
     if (call.kind == ReadKind::trace_blobs) return source.of_trace(call.context, id, send);
-    const Status found = source.find(call.context, key, send);
-    return found.ok() || found.error().code == Code::not_found ? Status() : found;
+    Status found = source.find(call.context, key, [&](const auto& blob) { return call.out.add(BlobLookup{blob}); });
+    if (found.ok() || found.error().code != Code::not_found) return found;
+    if (!call.path.blobs().has_evicted()) return {};
+    return call.out.add(BlobLookup{.evicted_before_ms = call.path.blobs().store_status().oldest_ms});
 }
 
 /// The data from before sharding, and then the key's shard.
@@ -115,10 +132,17 @@ Result<ShardStreams> open_blob(const ShardReader& reader, query::Context& contex
     return reader.open(context, ReadKind::blob, to_wire(key, model::TraceId{}), shard);
 }
 
-Result<bool> is_in_a_shard(const ShardReader& reader, query::Context& context, std::string_view key) {
-    const ShardStreams streams = TRY(open_blob(reader, context, key));
-    codec::BlobRecord blob;
-    return streams.back()->next(blob);
+Result<BlobLookup> read_blob_lookup(ShardStream& stream) {
+    BlobLookup out;
+    (void)TRY(stream.next(out));
+    return out;
+}
+
+Result<bool> is_hidden_by_its_shard(const ShardReader& reader,
+                                    query::Context& context,
+                                    const codec::BlobRecord& earlier) {
+    const ShardStreams streams = TRY(open_blob(reader, context, earlier.key));
+    return TRY(read_blob_lookup(*streams.back())).hides(earlier);
 }
 
 }  // namespace
@@ -223,8 +247,10 @@ query::BlobSource ShardedTraces::blobs() const {
     query::BlobSource out;
     out.find = [this](query::Context& context, std::string_view key, const VisitBlob& visit) -> Status {
         const ShardStreams streams = TRY(open_blob(reader_, context, key));
-        for (auto stream = streams.rbegin(); stream != streams.rend(); ++stream)
-            if (codec::BlobRecord blob; TRY((*stream)->next(blob))) return visit(blob);
+        const BlobLookup shard = TRY(read_blob_lookup(*streams.back()));
+        if (!shard.blob.key.empty()) return visit(shard.blob);
+        const codec::BlobRecord earlier = TRY(read_blob_lookup(*streams.front())).blob;
+        if (!earlier.key.empty() && !shard.hides(earlier)) return visit(earlier);
         return make_error(Code::not_found, "blob {} not found", key);
     };
     out.of_trace = [this](query::Context& context, const model::TraceId& id, const VisitBlob& visit) -> Status {
@@ -234,7 +260,8 @@ query::BlobSource ShardedTraces::blobs() const {
             for (codec::BlobRecord blob; TRY((*stream)->next(blob));) {
                 // A shard's version replaces an earlier one, also if it belongs to another trace.
                 if (!keys.emplace(blob.key).second) continue;
-                if (*stream != streams.front() || !TRY(is_in_a_shard(reader_, context, blob.key))) TRY(visit(blob));
+                if (*stream != streams.front() || !TRY(is_hidden_by_its_shard(reader_, context, blob)))
+                    TRY(visit(blob));
             }
         return {};
     };

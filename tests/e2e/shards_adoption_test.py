@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import random
 import shutil
 import subprocess
 import tempfile
@@ -252,3 +253,28 @@ def test_retries_and_overwrites_across_the_migration():
         check((listed(1), listed(2)) == (["kept", "replaced"], ["moved"]), listed(1))
         adopt(server)
         check((listed(1), listed(2)) == (["kept", "replaced"], ["moved"]), listed(1))
+
+
+def test_an_overwritten_blob_does_not_reappear_when_its_replacement_is_evicted():
+    with own_backends() as backends, Server(env={**QUIET, "BELFRY_BLOB__RETENTION_BYTES": "16MiB"}) as server:
+        blobs, generator = "/api/v1/belfry/blobs", random.Random(1)
+
+        def put(key, body):
+            wait("an accepted blob", lambda: server.request("POST", f"{blobs}/{key}", body)[0] == 204)
+
+        def is_evicted_after_one_more():
+            put(generator.getrandbits(64), generator.randbytes(900_000))
+            return server.request("GET", f"{blobs}/key")[1] != b"new"
+
+        def check_gone():
+            check(server.request("GET", f"{blobs}/key")[0] == 404, "the lookup")
+            check(not json.loads(server.request("GET", f"{blobs}?trace=1")[1])["blobs"], "the list")
+
+        put("key?trace=1", "old")
+        restart(server, backends.env(count=1))
+        put("key?trace=2", "new")
+        wait("the eviction", is_evicted_after_one_more)
+        restart(server, backends.env(count=1))
+        check_gone()
+        adopt(server)
+        check_gone()
