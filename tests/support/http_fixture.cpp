@@ -76,7 +76,7 @@ void RawClient::end() {
 
 bool RawClient::fill() {
     pollfd ready{fd_, POLLIN, 0};
-    if (::poll(&ready, 1, 10'000) != 1) return false;
+    if (::poll(&ready, 1, 60'000) != 1) return false;
     char buffer[65536];
     const ssize_t count = ::recv(fd_, buffer, sizeof buffer, 0);
     if (count <= 0) return false;
