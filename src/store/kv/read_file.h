@@ -72,7 +72,7 @@ class ReadFile {
     /// For a value without a CRC of its own: verifies the pages that hold it, each once. Always succeeds in a file without page
     /// checksums.
     [[nodiscard]] Status check_pages(std::string_view value) const;
-    /// Makes both of the above verify everything again, after corruption was found in the open file.
+    /// Makes both of the above verify everything again.
     void forget_checks() const;
     /// The page on which a value of this file starts.
     [[nodiscard]] uint64_t page_of(std::string_view value) const;

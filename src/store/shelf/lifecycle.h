@@ -161,6 +161,8 @@ class Lifecycle : public Api {
     // After a takeover, the replay and the first queries have the bandwidth to themselves.
     static constexpr int64_t PREFETCH_DELAY_MS = 15'000;
     static constexpr size_t PREFETCH_FILES = 8;  // per `maintain`
+    // A verified page can leave the page cache, and be corrupt when it is read from the disk again.
+    static constexpr int64_t VERIFIED_FOR_MS = 60'000;
 
     /// A head that takes no more writes. Readers see it until its file is published.
     struct Frozen {
@@ -201,6 +203,7 @@ class Lifecycle : public Api {
     // under compaction_mutex_
     int64_t last_compaction_ms_;
     int64_t last_checkpoint_ms_ = 0;
+    int64_t verified_until_ms_ = 0;
 
     // under flush_mutex_
     int64_t last_flush_ms_;
@@ -228,6 +231,11 @@ Status Lifecycle<Api, View, Head>::maintain() {
     Status first_error;
     flush_if_due(first_error);
     const std::lock_guard lock(compaction_mutex_);
+    if (clock_.monotonic_ms() >= verified_until_ms_) {
+        verified_until_ms_ = clock_.monotonic_ms() + VERIFIED_FOR_MS;
+        for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& entry : seen->manifest.files)
+            if (const kv::ReadFile* file = seen->find(entry.name)) file->forget_checks();
+    }
     const auto repair = [&]() -> Status {
         corrupt_.keep_only(shelf_.view()->manifest.files);
         for (const std::string& name : corrupt_.suspects())

@@ -32,6 +32,11 @@ void flip(const std::string& path, uint64_t offset, unsigned mask) {
     file.put(static_cast<char>(byte ^ mask));
 }
 
+bool starts_large_value(std::string_view file, uint64_t page) {
+    const char* const header = file.data() + page * kv::PAGE_BYTES;
+    return get_le<uint64_t>(header) == page && header[10] == 4;
+}
+
 /// A store with parts and flushed files, of which each round corrupts a copy.
 struct Victim {
     Victim(const SubjectRow& row, int records) : subject(row.make(21)) {
@@ -109,6 +114,31 @@ TEST_CASE("a random corrupt byte in any file of a store never crashes it or sile
     }
 }
 
+TEST_CASE("a block that was read intact is verified again a minute later") {
+    for (const SubjectRow& row : std::span(tests::SUBJECTS).first(REAL_STORES)) {
+        Victim victim(row, 40);
+        int warnings = 0;
+        for (const std::string& name : victim.names) {
+            const std::string good = content_of(victim.dir.file("good/" + name));
+            for (uint64_t page = 2; page < good.size() / kv::PAGE_BYTES && warnings < 3; ++page) {
+                if (!starts_large_value(good, page)) continue;
+                INFO(std::string(row.name), " ", name, " page ", page);
+                const std::string path = victim.copy(name);
+                const auto store = victim.open(victim.dir.file("bad")).value();
+                REQUIRE(store->maintain().ok());
+                bool is_warned = false;
+                (void)victim.read(*store, is_warned);
+                victim.clock.advance_ms(60'000);
+                REQUIRE(store->maintain().ok());
+                flip(path, page * kv::PAGE_BYTES + 600, 1);
+                (void)victim.read(*store, is_warned);
+                warnings += is_warned ? 1 : 0;
+            }
+        }
+        CHECK_MESSAGE(warnings > 0, std::string(row.name));
+    }
+}
+
 TEST_CASE("a block that parity cannot restore costs only that block, and results warn before and after compaction") {
     for (const SubjectRow& row : std::span(tests::SUBJECTS).first(REAL_STORES)) {
         Victim victim(row, 40);
@@ -118,8 +148,7 @@ TEST_CASE("a block that parity cannot restore costs only that block, and results
             const std::string good = content_of(victim.dir.file("good/" + name));
             const uint64_t parity_page = (good.size() - kv::TAIL_BYTES) / kv::PAGE_BYTES - 1;
             for (uint64_t page = 2, tried = 0; page < parity_page && tried < 3; ++page) {
-                const char* const header = good.data() + page * kv::PAGE_BYTES;
-                if (get_le<uint64_t>(header) != page || header[10] != 4) continue;  // not the start of a large value
+                if (!starts_large_value(good, page)) continue;
                 ++tried;
                 INFO(std::string(row.name), " ", name, " page ", page);
                 const std::string path = victim.copy(name);
