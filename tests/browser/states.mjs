@@ -331,25 +331,17 @@ export const journeys = [
     [/500/],
   ),
 
-  journey(
-    'slow answers show progress, can be stopped, keep what was there',
-    { slow: 5000 },
-    async (w, m) => {
-      await w.page.goto(m.base + '/metrics?q=up');
-      await until('progress', async () => /Loading/.test(await w.page.locator('main').innerText()));
-      await until('a way to stop', () => w.page.getByRole('button', { name: 'Stop' }).count());
-      await until('stopped', async () => {
-        await w.page
-          .getByRole('button', { name: 'Stop' })
-          .first()
-          .click({ timeout: 1000 })
-          .catch(() => {});
-        return w.page.getByRole('button', { name: 'Run again' }).count();
-      });
-      await w.page.getByRole('button', { name: 'Run again' }).click();
-      await until('the answer', () => w.page.locator('.legend-t tbody tr').count(), 40_000);
-    },
-  ),
+  journey('slow answers show progress, can be stopped, keep what was there', {}, async (w, m) => {
+    let holds = true;
+    await w.page.route('**/query_range*', (route) => holds || route.continue());
+    await w.page.goto(m.base + '/metrics?q=up');
+    await until('progress', async () => /Loading/.test(await w.page.locator('main').innerText()));
+    await w.page.getByRole('button', { name: 'Stop' }).first().click();
+    await until('stopped', () => w.page.getByRole('button', { name: 'Run again' }).count());
+    holds = false;
+    await w.page.getByRole('button', { name: 'Run again' }).click();
+    await until('the answer', () => w.page.locator('.legend-t tbody tr').count(), 40_000);
+  }),
 
   journey(
     'a locked server shows the login and nothing else',
