@@ -118,7 +118,9 @@ class Forwarder::Destination {
     }
 
     [[nodiscard]] uint64_t offset() const { return done_; }
-    [[nodiscard]] int64_t progress_ms() const { return progress_ms_; }
+    [[nodiscard]] int64_t progress_ms() const {
+        return done_ >= parts_.queue.end_offset(topic_) ? PROGRESS_IDLE : progress_ms_.load();
+    }
     [[nodiscard]] uint32_t topic() const { return topic_; }
     /// Lets a forwarder that opens `directory` resend the pending request unchanged.
     [[nodiscard]] Status copy_batch_end(const std::string& directory) const {
@@ -171,7 +173,8 @@ class Forwarder::Destination {
     bool take(const std::vector<queue::RecordPtr>& records) {
         if (!records.empty()) polled_ = records.back()->next_offset();
         for (const queue::RecordPtr& record : records) {
-            if (!wait_for_turn(record->time_ms) || !outgoing_->add(*record, emit_)) return false;
+            if (!wait_for_turn(record->time_ms) || !separate_resend(*record) || !outgoing_->add(*record, emit_))
+                return false;
             const uint64_t next = record->next_offset();
             if (next == resend_end_ && !outgoing_->flush(emit_)) return false;
             taken_ = next;
@@ -193,6 +196,16 @@ class Forwarder::Destination {
         return true;
     }
 
+    /// Keeps resent and new samples in separate requests. False: stopped meanwhile.
+    bool separate_resend(const queue::Record& record) {
+        if (config.protocol != Protocol::remote_write) return true;
+        Resend resend = record.time_ms < opened_ms_ ? Resend::possibly : Resend::no;
+        if (parts_.was_sent && parts_.was_sent(consumer_name, record)) resend = Resend::certainly;
+        if (resend != sender.resend() && !outgoing_->flush(emit_)) return false;
+        sender.set_resend(resend);
+        return true;
+    }
+
     /// A destination recognizes resent lines only in an identical request. Size and tenant end a request at the same line
     /// every time, but the deadline does not, so a restart needs to know where the last batch ended.
     [[nodiscard]] bool repeats_batches() const { return config.protocol == Protocol::loki && !parts_.positions_in_log; }
@@ -211,7 +224,6 @@ class Forwarder::Destination {
     void settle() {
         done_ = std::max(offset(), taken_);
         consumer_->applied_up_to(done_);
-        if (done_ >= parts_.queue.end_offset(topic_)) progress_ms_ = PROGRESS_IDLE;
         // equal samples and spans are dropped where they arrive, equal lines are not, and a bucket drops nothing
         const bool must_save = std::exchange(has_sent_, false) && (config.protocol == Protocol::loki || config.bucket);
         if (must_save || parts_.clock.monotonic_ms() - saved_at_ms_ >= SAVE_MS) save();
@@ -267,6 +279,7 @@ class Forwarder::Destination {
         return true;
     };
     std::optional<Pacer> pacer_;
+    const int64_t opened_ms_ = parts_.clock.now_ms();
     int64_t record_ms_ = 0;  // of the record that is being added
     std::atomic<int64_t> progress_ms_ = PROGRESS_UNKNOWN;
     uint64_t polled_ = 0;                                    // below it all records were read from the WAL
@@ -333,7 +346,7 @@ std::vector<DestinationStatus> Forwarder::status() const {
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
                        d->given_up(), d->sender.rejection_status(), d->has_recent_loss(), d->config.bucket.has_value(),
-                       d->progress_ms()});
+                       d->progress_ms(), d->config.protocol == Protocol::remote_write});
     return out;
 }
 

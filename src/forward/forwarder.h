@@ -26,6 +26,7 @@ struct DestinationStatus {
     bool has_recent_loss = false;  // data was discarded in the last hour
     bool retries_every_rejection = false;
     int64_t progress_ms = PROGRESS_IDLE;  // see pacer.h
+    bool is_remote_write = false;
 };
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue
@@ -50,6 +51,8 @@ class Forwarder {
         std::optional<Destinations> destinations;
         /// Given a remote write destination's consumer name, if other forwarders send to it too.
         std::function<Pacer(const std::string& consumer)> make_pacer;
+        /// Whether such a destination already got a record from another forwarder; null if that is unknown. Any thread.
+        std::function<bool(const std::string& consumer, const queue::Record& record)> was_sent;
     };
 
     /// Takes its places in the queue; nothing is sent yet. Before `Queue::start_retention`. The parts outlive this.

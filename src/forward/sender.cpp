@@ -175,6 +175,10 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
 }
 
 Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, const std::string& response) {
+    if (resend_ == Resend::certainly) {
+        set_trouble("");
+        return Outcome::taken;
+    }
     const ItemCounters counters = counters_of(config_.protocol);
     counters.dropped.at({config_.name, reason}).add(items);
     if (uint64_t more = 0; refused_log.allow(&more))
@@ -215,8 +219,13 @@ std::optional<Sender::Outcome> Sender::resend_as_v2(const std::string& message,
 
 bool Sender::may_split_rejected(int64_t began_ms) {
     const int64_t now_ms = clock_.monotonic_ms();
-    if (splits_refilled_ms_ - now_ms >= SPLIT_BURST_MS * 100 / SPLIT_TIME_PERCENT) return false;
     const int64_t halves_ms = 2 * std::max<int64_t>(now_ms - began_ms, 1);
+    if (resend_ == Resend::certainly) return false;
+    if (resend_ == Resend::possibly && resend_split_left_ms_ > 0) {
+        resend_split_left_ms_ -= halves_ms;
+        return true;
+    }
+    if (splits_refilled_ms_ - now_ms >= SPLIT_BURST_MS * 100 / SPLIT_TIME_PERCENT) return false;
     splits_refilled_ms_ = std::max(splits_refilled_ms_, now_ms) + halves_ms * 100 / SPLIT_TIME_PERCENT;
     return true;
 }

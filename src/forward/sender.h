@@ -37,6 +37,13 @@ using MakePost = std::function<Post(const DestinationConfig& config, Clock& cloc
 /// How long the header asks to wait: seconds, or an HTTP date; nothing when it is neither.
 [[nodiscard]] std::optional<int64_t> retry_after_ms(std::string_view header, int64_t now_ms);
 
+/// Whether a remote write destination got a request's samples before a restart. Prometheus rejects those as out of order.
+enum class Resend : uint8_t {
+    no,
+    possibly,   // new samples can be among them, so splitting gets more time
+    certainly,  // a rejection is no loss
+};
+
 /// Sends requests in order, retrying each until it is accepted or permanently rejected, or `stop` is called. A request
 /// that is too large for the destination is sent in halves. So is one that it rejects because of one sample, unless it supports
 /// remote write 2.0, which stores the valid samples of such a request.
@@ -53,6 +60,9 @@ class Sender {
                                uint64_t items,
                                std::string_view tenant = {},
                                std::string_view key = {});
+    /// For the following requests.
+    void set_resend(Resend resend) { resend_ = resend; }
+    [[nodiscard]] Resend resend() const { return resend_; }
     /// Any thread.
     void stop();
     [[nodiscard]] bool stopped() const;
@@ -67,6 +77,7 @@ class Sender {
     /// Splitting requests with rejected samples can take two requests per sample, so it gets a share of the time, and a burst.
     static constexpr int64_t SPLIT_BURST_MS = 10'000;
     static constexpr int64_t SPLIT_TIME_PERCENT = 10;
+    static constexpr int64_t RESEND_SPLIT_MS = 300'000;  // once, in addition
 
   private:
     /// Nothing if the destination does not report what it has stored.
@@ -87,6 +98,8 @@ class Sender {
     Clock& clock_;                     // outlives this
     const int cancel_fd_;
     const Post post_;
+    Resend resend_ = Resend::no;
+    int64_t resend_split_left_ms_ = RESEND_SPLIT_MS;
     int64_t splits_refilled_ms_ = 0;  // when the whole burst is available again; monotonic; of `send`
     int64_t next_v2_attempt_ms_ = 0;  // likewise
     mutable std::mutex mutex_;        // guards what follows

@@ -81,9 +81,14 @@ void ShardGroup::rebalance(rd_kafka_resp_err_t event, rd_kafka_topic_partition_l
     set_problem("");
 }
 
-void ShardGroup::commit(uint32_t shard, int64_t offset) {
+void ShardGroup::commit(uint32_t shard, const CommittedOffset& committed) {
     const kafka::PartitionList offsets(rd_kafka_topic_partition_list_new(1));
-    rd_kafka_topic_partition_list_add(offsets.get(), topic_.c_str(), static_cast<int32_t>(shard))->offset = offset;
+    auto& entry = *rd_kafka_topic_partition_list_add(offsets.get(), topic_.c_str(), static_cast<int32_t>(shard));
+    entry.offset = committed.offset;
+    if (!committed.metadata.empty()) {
+        entry.metadata = rd_kafka_mem_malloc(nullptr, committed.metadata.size());  // the list frees it
+        entry.metadata_size = committed.metadata.copy(static_cast<char*>(entry.metadata), committed.metadata.size());
+    }
     (void)rd_kafka_commit(client_.get(), offsets.get(), 1);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kafka/client/external_client.h"
+#include "shard/committed_offset.h"
 #include "shard/config/shard_config.h"
 
 #include <atomic>
@@ -31,7 +32,7 @@ class ShardGroup {
     ShardGroup& operator=(const ShardGroup&) = delete;
 
     /// Shards resume at the offset in their checkpoint; this one only ends their replay. Does not block. Any thread.
-    void commit(uint32_t shard, int64_t offset);
+    void commit(uint32_t shard, const CommittedOffset& committed);
     /// Leaves and joins again, if the last rebalance has ended without new shards. Does not block. Any thread.
     void request_rebalance() { wants_rebalance_ = true; }
     /// A suspended member hands its shards over and stays out of the group. Does not block. Any thread.

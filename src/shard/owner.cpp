@@ -107,8 +107,11 @@ Status ShardOwner::own() {
     auto origin = std::make_unique<BucketOrigin>(
         BucketOrigin::Parts{files, connect, shard_, data, used_ratio_max, parts_.breaker});
     origin->set_checkpoint(state);
-    auto store =
-        TRY(ShardStore::open(adoption_ ? parts_.adopted_store : parts_.store, shard_, data, std::move(origin)));
+    // Without it, the threshold engine may count some replayed lines again, which is no reason to stay closed.
+    const Result<std::vector<CommittedOffset>> offsets = parts_.topic.committed_offsets();
+    const CommittedOffset committed = offsets.ok() ? (*offsets)[partition_of(shard_)] : CommittedOffset();
+    auto store = TRY(ShardStore::open(adoption_ ? parts_.adopted_store : parts_.store, shard_, data, std::move(origin),
+                                      ForwardProgress(committed.metadata)));
     std::unique_ptr<FetchClient> own_client;  // one client cannot read a partition twice
     if (adoption_) own_client = TRY(FetchClient::open(config_));
     const ShardConsumer::Parts source{config_, parts_.topic, own_client ? *own_client : parts_.fetcher, clock,
@@ -116,9 +119,7 @@ Status ShardOwner::own() {
     int64_t saved_until_ms = state.checkpoint_ms == 0 ? clock.now_ms() : state.checkpoint_ms;
     // A shard that was handed over before its first fetch has no watermark.
     if (store->watermark_ms() > 0) saved_until_ms = std::min(saved_until_ms, store->watermark_ms());
-    // Without it, the threshold engine may count some replayed lines again, which is no reason to stay closed.
-    const Result<std::vector<int64_t>> committed = parts_.topic.committed_offsets();
-    const int64_t derived_offset = std::max(state.offset, committed.ok() ? (*committed)[partition_of(shard_)] : 0);
+    const int64_t derived_offset = std::max(state.offset, committed.offset);
     if (derived_offset > state.offset) store->derived_backlog().clear();  // it was sent after the checkpoint
     const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset, derived_offset);
     log_info("shard", "opened a shard",
@@ -255,7 +256,8 @@ void ShardOwner::record(const ShardState& state, int64_t saved_until_ms) {
         for (const ShardState::File& file : state.files)
             report_.stored_bytes += file.bytes;
     }
-    parts_.on_checkpoint(shard_, std::max(state.offset, consumer()->derived_offset()));
+    parts_.on_checkpoint(
+        shard_, {std::max(state.offset, consumer()->derived_offset()), consumer()->store().encode_forward_progress()});
 }
 
 void ShardOwner::set_error(const Error& error) {

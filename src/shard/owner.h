@@ -30,7 +30,7 @@ class ShardOwner {
         std::string node_name;
         std::string directory;  // of all shards
         /// A shard has opened or written a checkpoint. The offset is the one to commit.
-        std::function<void(uint32_t shard, int64_t offset)> on_checkpoint;
+        std::function<void(uint32_t shard, const CommittedOffset& offset)> on_checkpoint;
         /// How many shards share this node's cache.
         std::function<size_t()> owned_count;
         std::shared_ptr<DownloadBreaker> breaker = std::make_shared<DownloadBreaker>(store.clock);

@@ -170,7 +170,7 @@ Result<size_t> ShardConsumer::apply(std::span<const kafka::ExternalMessage> mess
     const std::lock_guard applying(apply_mutex_);
     ShardStore::LastRecord& last = store_->last_record();
     if (store_->is_replaying() && messages[0]->offset >= derived_offset_) store_->end_replay();
-    store_->advance_watermark(time_of(messages[0]));
+    store_->advance_to_record(time_of(messages[0]));
     Result<size_t> applied =
         messages[0]->offset == last.offset ? Result<size_t>(size_t{1}) : store_->apply(payloads, messages[0]->offset);
     if (!applied.ok()) {

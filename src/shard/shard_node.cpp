@@ -134,7 +134,7 @@ ShardNode::ShardNode(Parts parts,
                    .node_name = parts_.name,
                    .directory = parts_.directory,
                    .on_checkpoint =
-                       [this](uint32_t shard, int64_t offset) {
+                       [this](uint32_t shard, const CommittedOffset& offset) {
                            tick_report();
                            const std::lock_guard lock(mutex_);
                            if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
@@ -421,11 +421,12 @@ void ShardNode::tick_log_counts() {
     for (const auto& consumer : consumers()) {
         const int64_t before = consumer->derived_offset();
         consumer->pass_on_derived(std::bind_front(&ShardWriter::send_derived, &writer_));
+        const CommittedOffset next{consumer->derived_offset(), consumer->store().encode_forward_progress()};
         const std::lock_guard lock(mutex_);
         const auto owner = owners_.find(consumer->partition());
         if (group_ && owner != owners_.end() && owner->second->consumer() == consumer &&
-            consumer->derived_offset() != before)
-            group_->commit(consumer->partition(), consumer->derived_offset());
+            (next.offset != before || !next.metadata.empty()))
+            group_->commit(consumer->partition(), next);
     }
 }
 

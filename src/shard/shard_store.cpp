@@ -90,9 +90,11 @@ config::Config config_of_adopted_shard(config::Config config) {
 Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
                                                      uint32_t shard,
                                                      std::string directory,
-                                                     std::unique_ptr<BucketOrigin> origin) {
+                                                     std::unique_ptr<BucketOrigin> origin,
+                                                     ForwardProgress forwarded) {
     std::unique_ptr<ShardStore> out(new ShardStore(parts, std::move(directory)));
     out->origin_ = std::move(origin);
+    out->forwarded_ = std::move(forwarded);
     out->applies_only_deletions_ = shard == ADOPTED_SHARD;
     const auto read_saved = [&](const char* name) -> Result<std::optional<std::string>> {
         const std::string path = out->layout_.file(name);
@@ -165,7 +167,10 @@ Status ShardStore::open_forwarder(const Parts& parts, uint32_t shard) {
                    .wait_applied = [&metrics](uint64_t offset) { metrics.wait_applied(offset); }},
          .post = post,
          .destinations = std::move(destinations),
-         .make_pacer = parts.make_pacer}));
+         .make_pacer = parts.make_pacer,
+         .was_sent = [this](const std::string& consumer, const queue::Record& record) {
+             return record.offset < replay_end_ && record.time_ms < forwarded_.sent_before_ms(consumer);
+         }}));
     if (forwarder_->status().empty() && !TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).is_empty()))
         log_error("shard", "discarding a forwarding backlog, because this node has no destinations",
                   {{"shard", shard_name(shard)}});
@@ -274,8 +279,27 @@ Status ShardStore::apply_sample_deletion(std::string_view payload) {
     return {};
 }
 
+void ShardStore::advance_watermark(int64_t time_ms) {
+    time_ms = std::min(std::max(watermark_ms_.load(), time_ms), clock_.now_ms());
+    // Derived samples lag behind a replay, and would otherwise get a time at which they do not count as forwarded.
+    if (is_replaying_ && has_applied_ && forwarded_.ends_between(watermark_ms_, time_ms))
+        path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
+    watermark_ms_ = time_ms;
+}
+
+void ShardStore::advance_to_record(int64_t time_ms) {
+    advance_watermark(time_ms);
+    if (!is_replaying_) skew_ms_ = std::max(skew_ms_.load(), watermark_ms_ - time_ms);
+}
+
+std::string ShardStore::encode_forward_progress() const {
+    const int64_t watermark_ms = watermark_ms_;  // first, because an idle destination has got everything before it
+    return forwarded_.encode(destinations(), watermark_ms, std::max(skew_ms_.load(), previous_skew_ms_.load()));
+}
+
 void ShardStore::end_replay() {
     if (has_applied_) path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
+    replay_end_ = path_->wal().end_offset(static_cast<uint32_t>(queue::Topic::metrics));
     is_replaying_ = false;
 }
 
@@ -284,6 +308,8 @@ Status ShardStore::snapshot(const std::string& target) {
     path_->logs().write_counts();
     for (const datapath::StoreComponent* store : path_->stores())
         TRY(catch_up(*store));
+    previous_skew_ms_ = skew_ms_.load();
+    skew_ms_ = 0;
     const datapath::Layout copy(target);
     const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));

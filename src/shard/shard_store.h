@@ -6,6 +6,7 @@
 #include "shard/deletion_fence.h"
 #include "shard/derived_backlog.h"
 #include "shard/file_cache.h"
+#include "shard/forward_progress.h"
 #include "shard/recent_pieces.h"
 #include "shard/record.h"
 
@@ -39,7 +40,8 @@ class ShardStore {
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
                                                                   uint32_t shard,
                                                                   std::string directory,
-                                                                  std::unique_ptr<BucketOrigin> origin);
+                                                                  std::unique_ptr<BucketOrigin> origin,
+                                                                  ForwardProgress forwarded = ForwardProgress());
     ~ShardStore();
     ShardStore(const ShardStore&) = delete;
     ShardStore& operator=(const ShardStore&) = delete;
@@ -49,9 +51,9 @@ class ShardStore {
     [[nodiscard]] Result<size_t> apply(std::span<const std::string_view> records, int64_t offset);
     /// All records that Kafka received before this time are applied, and the next ones get this time. Span metrics follow it instead of
     /// the clock, so a replay counts spans when they arrived. It never passes the clock. Not during a snapshot.
-    void advance_watermark(int64_t time_ms) {
-        watermark_ms_ = std::min(std::max(watermark_ms_.load(), time_ms), clock_.now_ms());
-    }
+    void advance_watermark(int64_t time_ms);
+    /// The same before a record, with its timestamp in Kafka.
+    void advance_to_record(int64_t time_ms);
     [[nodiscard]] int64_t watermark_ms() const { return watermark_ms_; }
     /// Shows whether Kafka still has the log that was applied. It is part of a snapshot, and must not change during one.
     struct LastRecord {
@@ -79,6 +81,7 @@ class ShardStore {
     /// Empty unless a store has corrupt files, its maintenance keeps failing, or it has just dropped samples.
     [[nodiscard]] std::string storage_error() const;
     [[nodiscard]] std::vector<forward::DestinationStatus> destinations() const { return forwarder_->status(); }
+    [[nodiscard]] std::string encode_forward_progress() const;
 
   private:
     ShardStore(const Parts& parts, std::string directory)
@@ -99,8 +102,12 @@ class ShardStore {
     bool has_applied_ = false;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     std::atomic<int64_t> watermark_ms_{0};
+    std::atomic<int64_t> skew_ms_{0};           // the watermark's largest lead on a record since the last snapshot
+    std::atomic<int64_t> previous_skew_ms_{0};  // before that snapshot, which may not be published yet
     std::unique_ptr<Clock> wal_clock_;
     std::atomic<bool> is_replaying_{true};
+    std::atomic<uint64_t> replay_end_{UINT64_MAX};  // in the WAL's topic of metrics
+    ForwardProgress forwarded_;
     DerivedBacklog derived_backlog_;
     RecentPieces recent_logs_;
     DeletionFence deletions_;

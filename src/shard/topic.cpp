@@ -299,11 +299,11 @@ Result<std::vector<uint64_t>> ShardTopic::group_members(std::string_view prefix)
 }
 
 Result<bool> ShardTopic::has_committed_offsets() const {
-    const std::vector<int64_t> offsets = TRY(committed_offsets());
-    return std::ranges::any_of(offsets, [](int64_t offset) { return offset >= 0; });
+    const std::vector<CommittedOffset> offsets = TRY(committed_offsets());
+    return std::ranges::any_of(offsets, [](const CommittedOffset& one) { return one.offset >= 0; });
 }
 
-Result<std::vector<int64_t>> ShardTopic::committed_offsets() const {
+Result<std::vector<CommittedOffset>> ShardTopic::committed_offsets() const {
     const auto client = producer();
     const kafka::PartitionList wanted(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_list_add_range(wanted.get(), config_.topic.c_str(), 0,
@@ -317,10 +317,13 @@ Result<std::vector<int64_t>> ShardTopic::committed_offsets() const {
     const auto** groups = rd_kafka_ListConsumerGroupOffsets_result_groups(
         rd_kafka_event_ListConsumerGroupOffsets_result(reply.get()), &count);
     const rd_kafka_topic_partition_list_t* found = count == 1 ? rd_kafka_group_result_partitions(groups[0]) : nullptr;
-    std::vector<int64_t> out(config_.count, -1);
-    for (int i = 0; found != nullptr && i < found->cnt; ++i)
-        if (const auto shard = static_cast<size_t>(found->elems[i].partition); shard < out.size())
-            out[shard] = found->elems[i].offset;
+    std::vector<CommittedOffset> out(config_.count);
+    for (int i = 0; found != nullptr && i < found->cnt; ++i) {
+        const rd_kafka_topic_partition_t& one = found->elems[i];
+        const std::string_view metadata(static_cast<const char*>(one.metadata), one.metadata_size);
+        if (const auto shard = static_cast<size_t>(one.partition); shard < out.size())
+            out[shard] = {one.offset, std::string(metadata)};
+    }
     return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "kafka/client/external_client.h"
+#include "shard/committed_offset.h"
 #include "shard/config/shard_config.h"
 #include "shard/record.h"
 #include "shard/write_failures.h"
@@ -65,8 +66,8 @@ class ShardTopic {
     [[nodiscard]] Result<std::vector<uint64_t>> group_members(std::string_view prefix) const;
     /// Whether the group has a committed offset, which shows that a shard has been opened in some bucket.
     [[nodiscard]] Result<bool> has_committed_offsets() const;
-    /// By shard; negative where the group has none.
-    [[nodiscard]] Result<std::vector<int64_t>> committed_offsets() const;
+    /// By shard.
+    [[nodiscard]] Result<std::vector<CommittedOffset>> committed_offsets() const;
 
     static constexpr int64_t PRODUCE_TIMEOUT_MS = 10'000;
 

@@ -42,7 +42,7 @@ struct OrderedReceiver {
         return {.status = 204};
     }
 
-    Sender::Outcome send(const std::vector<int64_t>& sent) {
+    Sender::Outcome send(const std::vector<int64_t>& sent, Resend resend = Resend::no) {
         std::string series;
         for (const int64_t time_ms : sent)
             codec::append_prometheus_sample(series, 2, time_ms, 1);
@@ -52,6 +52,7 @@ struct OrderedReceiver {
         Sender sender(config, clock, [this](const auto&, Clock&, int) -> Post {
             return [this](const auto&, const std::string& body) -> Result<PostAnswer> { return receive(body); };
         });
+        sender.set_resend(resend);
         return sender.send(message, sent.size());
     }
 };
@@ -70,6 +71,20 @@ TEST_CASE("a rejected remote write request is split within a time budget, and no
     OrderedReceiver other{.error = "invalid label"};
     CHECK(other.send({1, 101}) == Sender::Outcome::dropped);
     CHECK(other.requests == 1);
+}
+
+TEST_CASE("a possible resend is split for longer, and a certain one is not split or reported as a loss") {
+    std::vector<int64_t> sent(2'000, 1);
+    sent.push_back(101);
+    OrderedReceiver receiver;
+    CHECK(receiver.send(sent, Resend::possibly) == Sender::Outcome::dropped);
+    CHECK(receiver.times == std::vector<int64_t>{100, 101});
+    receiver.requests = 0;
+    CHECK(receiver.send(sent, Resend::certainly) == Sender::Outcome::taken);
+    CHECK(receiver.requests == 2);
+    OrderedReceiver flooded;
+    CHECK(flooded.send(std::vector<int64_t>(20'000, 1), Resend::possibly) == Sender::Outcome::dropped);
+    CHECK(flooded.clock.now_ms() < Sender::RESEND_SPLIT_MS + 2 * Sender::SPLIT_BURST_MS);
 }
 
 TEST_CASE("a large resend loses no new sample if the receiver supports remote write 2.0") {
