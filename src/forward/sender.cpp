@@ -141,6 +141,9 @@ int Sender::rejection_status() const {
 }
 
 void Sender::set_trouble(std::string text, int status) {
+    std::ranges::replace_if(
+        text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+    text.erase(text.find_last_not_of(' ') + 1);
     const std::lock_guard lock(mutex_);
     status_ = status;
     trouble_ = std::move(text);
@@ -215,6 +218,11 @@ std::optional<Sender::Outcome> Sender::resend_as_v2(const std::string& message,
                            answer->body.substr(0, answer->body.find('\n')));
     if (answer->status < 500 && answer->status != 429) next_v2_attempt_ms_ = clock_.monotonic_ms() + V2_BACKOFF_MS;
     return std::nullopt;
+}
+
+void Sender::set_resend(Resend resend) {
+    // The first new requests need the burst, because a restart writes the last span metrics again.
+    if (std::exchange(resend_, resend) != resend) splits_refilled_ms_ = 0;
 }
 
 bool Sender::may_split_rejected(int64_t began_ms) {

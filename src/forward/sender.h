@@ -61,7 +61,7 @@ class Sender {
                                std::string_view tenant = {},
                                std::string_view key = {});
     /// For the following requests.
-    void set_resend(Resend resend) { resend_ = resend; }
+    void set_resend(Resend resend);
     [[nodiscard]] Resend resend() const { return resend_; }
     /// Any thread.
     void stop();
