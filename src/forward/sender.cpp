@@ -220,6 +220,11 @@ std::optional<Sender::Outcome> Sender::resend_as_v2(const std::string& message,
     return std::nullopt;
 }
 
+Sender::Outcome Sender::resend_without_samples(std::string_view message, std::string_view tenant) {
+    const std::string rest = without_samples(message);
+    return rest.empty() ? Outcome::taken : send(rest, 0, tenant);
+}
+
 void Sender::set_resend(Resend resend) {
     // The first new requests need the burst, because a restart writes the last span metrics again.
     if (std::exchange(resend_, resend) != resend) splits_refilled_ms_ = 0;
@@ -265,11 +270,15 @@ Sender::Outcome Sender::send(const std::string& message,
                                        partial.message);
                 }
                 case Verdict::dropped:
-                    if (items <= 1 || config_.protocol != Protocol::remote_write ||
+                    if (items == 0 || config_.protocol != Protocol::remote_write ||
                         !rejects_all_for_one_sample(answer->body))
                         return drop("refused", items, answer->status, said);
-                    if (const std::optional<Outcome> resent = resend_as_v2(message, items, tenant)) return *resent;
-                    if (!may_split_rejected(began_ms)) return drop("refused", items, answer->status, said);
+                    if (const auto resent = items > 1 ? resend_as_v2(message, items, tenant) : std::nullopt)
+                        return std::max(*resent, resend_without_samples(message, tenant));
+                    if (items == 1 || !may_split_rejected(began_ms)) {
+                        const Outcome rest = resend_without_samples(message, tenant);
+                        return std::max(rest, drop("refused", items, answer->status, said));
+                    }
                     [[fallthrough]];
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);

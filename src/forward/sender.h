@@ -84,6 +84,8 @@ class Sender {
     [[nodiscard]] std::optional<Outcome> resend_as_v2(const std::string& message,
                                                       uint64_t items,
                                                       std::string_view tenant);
+    /// The exemplars and the metadata, which were rejected along with a sample.
+    [[nodiscard]] Outcome resend_without_samples(std::string_view message, std::string_view tenant);
     [[nodiscard]] bool may_split_rejected(int64_t began_ms);
     /// Counts a request of which the destination has stored all but `rejected` items.
     [[nodiscard]] Outcome count_taken(

@@ -90,4 +90,13 @@ std::optional<std::array<RequestPart, 2>> split_request(Protocol protocol, std::
     return out;
 }
 
+std::string without_samples(std::string_view message) {
+    const Levels levels = levels_of(Protocol::remote_write);
+    std::string out;
+    for (codec::ProtoReader in(message); in.next();)
+        if (!has_field(levels[0].nested, in.field()) || count_items(in.bytes(), levels.subspan(1)) == 0)
+            codec::ProtoWriter(out).bytes(in.field(), in.bytes());
+    return out;
+}
+
 }  // namespace belfry::forward

@@ -19,4 +19,7 @@ struct RequestPart {
 /// both need them. Nothing when the request holds a single item.
 [[nodiscard]] std::optional<std::array<RequestPart, 2>> split_request(Protocol protocol, std::string_view message);
 
+/// The metadata of a remote write 1.0 message, and its series that have only exemplars.
+[[nodiscard]] std::string without_samples(std::string_view message);
+
 }  // namespace belfry::forward

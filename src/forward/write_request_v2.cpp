@@ -11,15 +11,8 @@ namespace belfry::forward {
 namespace {
 
 // Samples and histograms have the same encoding in both versions.
-enum V1Field : uint8_t { V1_SERIES = 1, V1_LABEL = 1, V1_SAMPLE = 2, V1_EXEMPLAR = 3, V1_HISTOGRAM = 4 };
-enum V2Field : uint8_t {
-    V2_SYMBOL = 4,
-    V2_SERIES = 5,
-    V2_LABELS = 1,
-    V2_SAMPLE = 2,
-    V2_HISTOGRAM = 3,
-    V2_EXEMPLAR = 4
-};
+enum V1Field : uint8_t { V1_SERIES = 1, V1_LABEL = 1, V1_SAMPLE = 2, V1_HISTOGRAM = 4 };
+enum V2Field : uint8_t { V2_SYMBOL = 4, V2_SERIES = 5, V2_LABELS = 1, V2_SAMPLE = 2, V2_HISTOGRAM = 3 };
 
 class V2Request {
   public:
@@ -27,19 +20,12 @@ class V2Request {
 
     /// `series` outlives this.
     void add(std::string_view series) {
-        const std::string labels = labels_of(series);
         std::string samples;
-        std::string exemplars;
         for (codec::ProtoReader in(series); in.next();) {
             if (in.field() == V1_SAMPLE) codec::ProtoWriter(samples).bytes(V2_SAMPLE, in.bytes());
             if (in.field() == V1_HISTOGRAM) codec::ProtoWriter(samples).bytes(V2_HISTOGRAM, in.bytes());
-            if (in.field() == V1_EXEMPLAR) codec::ProtoWriter(exemplars).bytes(V2_EXEMPLAR, exemplar_of(in.bytes()));
         }
-        if (!samples.empty()) {
-            last_series_[labels] = series_.size();
-            series_.push_back(labels + samples);
-        }
-        if (const auto last = last_series_.find(labels); last != last_series_.end()) series_[last->second] += exemplars;
+        if (!samples.empty()) series_.push_back(labels_of(series) + samples);
     }
 
     std::string finish() {
@@ -55,10 +41,10 @@ class V2Request {
         return entry->second;
     }
 
-    /// The field with the label references of a series or an exemplar.
-    std::string labels_of(std::string_view owner) {
+    /// The field with the label references of a series.
+    std::string labels_of(std::string_view series) {
         std::string references;
-        for (codec::ProtoReader in(owner); in.next();) {
+        for (codec::ProtoReader in(series); in.next();) {
             if (in.field() != V1_LABEL) continue;
             std::array<std::string_view, 2> name_and_value;
             for (codec::ProtoReader label(in.bytes()); label.next();)
@@ -71,18 +57,9 @@ class V2Request {
         return out;
     }
 
-    std::string exemplar_of(std::string_view exemplar) {
-        std::string out = labels_of(exemplar);
-        codec::ProtoReader in(exemplar);
-        for (const char* begin = in.position(); in.next(); begin = in.position())
-            if (in.field() != V1_LABEL) out.append(begin, in.position());
-        return out;
-    }
-
     std::string message_;
     std::unordered_map<std::string_view, size_t> symbols_;
     std::vector<std::string> series_;
-    std::unordered_map<std::string, size_t> last_series_;  // by labels
 };
 
 }  // namespace

@@ -16,6 +16,8 @@ struct OrderedReceiver {
     ManualClock clock{0};
     std::string error = "out of order sample\n";
     bool supports_v2 = false;
+    std::string extras;  // sent after the samples
+    std::string last_accepted;
     DestinationConfig config{.name = "ordered"};
     Sender sender{config, clock, [this](const auto&, Clock&, int) -> Post {
                       return
@@ -44,6 +46,7 @@ struct OrderedReceiver {
         std::ranges::copy(times_in(message, 1), std::back_inserter(appended));
         if (!std::ranges::is_sorted(appended)) return {.status = 400, .body = error};
         times = appended;
+        last_accepted = message;
         return {.status = 204};
     }
 
@@ -54,7 +57,7 @@ struct OrderedReceiver {
         std::string message;
         codec::ProtoWriter(message).bytes(1, series);
         sender.set_resend(resend);
-        return sender.send(message, sent.size());
+        return sender.send(message + extras, sent.size());
     }
 };
 
@@ -106,7 +109,21 @@ TEST_CASE("a large resend loses no new sample if the receiver supports remote wr
     CHECK(receiver.requests == 2);
 }
 
-TEST_CASE("remote write 2.0 has labels as symbols, and exemplars beside the samples of their series") {
+TEST_CASE("a rejected sample does not cost the exemplars and the metadata of its request") {
+    std::string exemplar;
+    codec::ProtoWriter(exemplar).bytes(3, "exemplar");
+    for (const bool supports_v2 : {false, true}) {
+        for (const std::vector<int64_t>& times : std::vector<std::vector<int64_t>>{{1}, {1, 2}}) {
+            OrderedReceiver receiver{.supports_v2 = supports_v2};
+            codec::ProtoWriter(receiver.extras).bytes(1, exemplar);
+            codec::ProtoWriter(receiver.extras).bytes(3, "metadata");
+            CHECK(receiver.send(times) == Sender::Outcome::dropped);
+            CHECK(receiver.last_accepted == receiver.extras);
+        }
+    }
+}
+
+TEST_CASE("remote write 2.0 has labels as symbols, and only series with samples") {
     const auto field = [](uint32_t number, const std::string& bytes) {
         return std::string{static_cast<char>(number << 3 | 2), static_cast<char>(bytes.size())} + bytes;
     };
@@ -115,10 +132,9 @@ TEST_CASE("remote write 2.0 has labels as symbols, and exemplars beside the samp
     const std::string message = field(1, label("a", "b") + field(2, "sample")) +
                                 field(1, label("a", "c") + field(4, "histogram")) +
                                 field(1, label("a", "b") + field(3, label("c", "a") + time)) + field(3, "metadata");
-    CHECK(to_remote_write_v2(message) ==
-          field(4, "") + field(4, "a") + field(4, "b") + field(4, "c") +
-              field(5, field(1, "\1\2") + field(2, "sample") + field(4, field(1, "\3\1") + time)) +
-              field(5, field(1, "\1\3") + field(3, "histogram")));
+    CHECK(to_remote_write_v2(message) == field(4, "") + field(4, "a") + field(4, "b") + field(4, "c") +
+                                             field(5, field(1, "\1\2") + field(2, "sample")) +
+                                             field(5, field(1, "\1\3") + field(3, "histogram")));
 }
 
 }  // namespace
