@@ -27,6 +27,10 @@ bool names_read(const promql::Expr& expr, std::set<std::string>& names) {
     return true;
 }
 
+bool is_outage(const Error& error) {
+    return error.code == Code::try_again || error.code == Code::unavailable;
+}
+
 Pairs parse_pairs(const std::vector<std::string>& texts) {
     Pairs out;
     for (const std::string& text : texts) {
@@ -241,7 +245,7 @@ void GroupRun::tell(const RuleRun& run, int64_t at_ms, std::vector<std::pair<Ale
 }
 
 void GroupRun::note_failure(const RuleRun& run, const Error& error) const {
-    if (!run.book && parts_.gaps != nullptr && (error.code == Code::try_again || error.code == Code::unavailable))
+    if (!run.book && parts_.gaps != nullptr && is_outage(error))
         parts_.gaps->note_missed_sample(run.rule->name, 2 * std::max(interval_ms_, parts_.config.interval_ms));
 }
 
@@ -432,9 +436,10 @@ Result<std::vector<StoredForState>> GroupRun::stored_states(const Rule& rule, in
 }
 
 void GroupRun::restore(RuleRun& run, int64_t at_ms) {
+    Result<std::vector<StoredForState>> stored = stored_states(*run.rule, at_ms);
+    if (!stored.ok() && is_outage(stored.error())) return;  // retried after the next evaluation
     run.awaits_restore = false;
     settled_ = false;
-    Result<std::vector<StoredForState>> stored = stored_states(*run.rule, at_ms);
     // Rules can share a name, and then find each other's stored alerts.
     const auto belongs_to_another = [&](const StoredForState& state) {
         const auto has_alert = [&](const RuleRun& one) {
@@ -500,6 +505,7 @@ void GroupRun::publish() {
         rule.evaluated_ms = run.evaluated_ms;
         rule.duration_s = run.duration_s;
         rule.samples = run.samples;
+        rule.awaits_restore = run.awaits_restore;
         if (!run.book) continue;
         for (const auto& [key, alert] : run.book->alerts())
             if (alert.state != AlertState::inactive) {

@@ -28,8 +28,9 @@ struct RuleView {
     std::string last_error;
     int64_t evaluated_ms = 0;
     double duration_s = 0;
-    uint64_t samples = 0;       // of the last evaluation
-    std::vector<Alert> alerts;  // active ones
+    uint64_t samples = 0;         // of the last evaluation
+    std::vector<Alert> alerts;    // active ones
+    bool awaits_restore = false;  // those from before a restart may be missing
     [[nodiscard]] AlertState state() const;
 };
 

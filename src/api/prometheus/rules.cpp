@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "base/plural.h"
 #include "http/url.h"
 
 namespace belfry::api {
@@ -166,6 +167,16 @@ Groups groups_of(const alarm::RuleBook& book, const http::Request& request) {
     return out;
 }
 
+Notes restore_warning(const Groups& groups) {
+    ptrdiff_t count = 0;
+    for (const auto& group : groups)
+        count += std::ranges::count_if(group->rules, &RuleView::awaits_restore);
+    if (count == 0) return {};
+    return {.warnings = {fmt::format(
+                "alerts may be missing: the state of {} has not been restored since the last restart or failover",
+                plural(count, "rule"))}};
+}
+
 Result<http::Response> rules(const RuleParts& parts, const http::Request& request) {
     const Filter filter = TRY(parse_filter(request));
     const Groups groups = groups_of(parts.book, request);
@@ -206,18 +217,19 @@ Result<http::Response> rules(const RuleParts& parts, const http::Request& reques
     json.end_array();
     if (!next.empty()) json.field("groupNextToken", next);
     json.end_object();
-    return success(json.text());
+    return success(json.text(), restore_warning(groups));
 }
 
 Result<http::Response> alerts(const RuleParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object().key("alerts").begin_array();
-    for (const auto& group : groups_of(parts.book, request))
+    const Groups groups = groups_of(parts.book, request);
+    for (const auto& group : groups)
         for (const RuleView& rule : group->rules)
             for (const Alert& alert : rule.alerts)
                 write_alert(json, alert);
     json.end_array().end_object();
-    return success(json.text());
+    return success(json.text(), restore_warning(groups));
 }
 
 void write_texts(JsonWriter& json, std::string_view key, const std::vector<std::string>& texts) {

@@ -14,6 +14,16 @@ namespace {
 
 constexpr int64_t START_MS = 1'700'000'000'000 / 60'000 * 60'000;
 
+struct SourceWithOutage final : test::MemorySource {
+    [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
+                                                                   const model::Matchers& matchers,
+                                                                   model::TimeRange range) const override {
+        if (is_down) return make_error(Code::unavailable, "a shard is unavailable");
+        return MemorySource::select(context, matchers, range);
+    }
+    bool is_down = false;
+};
+
 /// A rule book over samples in memory, on a clock that is moved by hand.
 struct World {
     explicit World(std::string_view rules) {
@@ -73,7 +83,7 @@ struct World {
 
     tests::TempDir dir;
     ManualClock clock{START_MS};
-    test::MemorySource source;
+    SourceWithOutage source;
     test::MemoryLogs logs;
     query::Workers workers{0};
     promql::Engine engine{source, workers};
@@ -279,6 +289,23 @@ TEST_CASE("a rule that fails or cannot be loaded after a restart resolves nothin
         CHECK(w.settled.back() == "g 1");
         CHECK(w.settled_rules == 1);
     }
+}
+
+TEST_CASE("an alert keeps firing if its stored state is unavailable after a restart") {
+    World w("groups:\n- name: g\n  rules:\n  - {alert: Always, expr: vector(1), for: 2m}\n");
+    for (int i = 0; i < 6; ++i)
+        w.minute();
+    w.take_changes();
+    w.source.is_down = true;
+    w.open();
+    w.minute();
+    w.minute();
+    CHECK(w.rule().awaits_restore);
+    w.source.is_down = false;
+    w.minute();
+    CHECK_FALSE(w.rule().awaits_restore);
+    CHECK(w.rule().state() == AlertState::firing);
+    CHECK(w.take_changes().empty());
 }
 
 TEST_CASE("rules with the same name do not resolve each other's alerts after a restart") {
