@@ -168,13 +168,15 @@ Groups groups_of(const alarm::RuleBook& book, const http::Request& request) {
 }
 
 Notes restore_warning(const Groups& groups) {
-    ptrdiff_t count = 0;
+    std::vector<std::string_view> names;
     for (const auto& group : groups)
-        count += std::ranges::count_if(group->rules, &RuleView::awaits_restore);
-    if (count == 0) return {};
+        for (const RuleView& rule : group->rules)
+            if (rule.awaits_restore) names.push_back(rule.rule->name);
+    if (names.empty()) return {};
+    const std::string others = names.size() > 1 ? " and " + plural(names.size() - 1, "other rule") : "";
     return {.warnings = {fmt::format(
-                "alerts may be missing: the state of {} has not been restored since the last restart or failover",
-                plural(count, "rule"))}};
+                "alerts may be missing: the state of {}{} has not been restored since the last restart or failover",
+                names[0], others)}};
 }
 
 Result<http::Response> rules(const RuleParts& parts, const http::Request& request) {

@@ -39,9 +39,11 @@ std::string render_status(const JsonView& s) {
     }
     for (size_t i = 0; i < s.get("stores").size(); ++i) {
         const JsonView store = s.get("stores").at(i);
-        rows.push_back({store.string_or("title", ""),
-                        fmt::format("{}, {}, retention {}", format_size(store.double_or("bytes", 0)),
-                                    plural(store.int_or("files", 0), "file"), store.string_or("kept", "?"))});
+        const std::string place =
+            store.string_or("id", "") == "shards" ? "in the bucket" : plural(store.int_or("files", 0), "file");
+        rows.push_back(
+            {store.string_or("title", ""), fmt::format("{}, {}, retention {}", format_size(store.double_or("bytes", 0)),
+                                                       place, store.string_or("kept", "?"))});
     }
     const double total = disk.double_or("total_bytes", 0);
     const double free = disk.double_or("free_bytes", 0);

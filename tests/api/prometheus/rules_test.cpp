@@ -87,7 +87,7 @@ struct World {
 TEST_CASE("rules and alerts have a warning while a rule's state is not restored") {
     World w;
     for (const char* path : {"/api/v1/rules", "/api/v1/alerts"}) {
-        CHECK(w.send(path).body.find("the state of 1 rule has not been restored") != std::string::npos);
+        CHECK(w.send(path).body.find("the state of Broken has not been restored") != std::string::npos);
         CHECK_FALSE(JsonView::parse(w.send(path, {}, "other").body)->has("warnings"));
     }
 }
