@@ -51,11 +51,13 @@ test: test-deps
 	@$(MAKE) release
 	@$(MAKE) -j2 test-inputs
 	@$(MAKE) unit BUILD=release 2>&1 | tee build/test/1-unit.txt
-	@$(MAKE) -k -j2 -o release -o test-deps browser-test other-tests; failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
+	@$(MAKE) -o release -o test-deps e2e E2E_LOAD=only; failed=$$?; \
+	  $(MAKE) -k -j2 -o release -o test-deps browser-test other-tests || failed=$$?; \
+	  python3 tests/e2e/totals.py build/test && exit $$failed
 test-inputs: $(PROXIES) $(CLIENT_INPUTS)
-# The browser tests take as long as these together, and run beside them.
+# The browser tests take as long as these together, and run beside them. Beside the load tests, they would time out.
 other-tests:
-	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps e2e client-test package-test
+	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps e2e E2E_LOAD=skip client-test package-test
 
 # Targets of earlier releases
 .PHONY: unit-all running-tests slow-checks
@@ -73,7 +75,8 @@ web-test: web
 	@(cd web && npm run -s unit && node test/budget.mjs) $(call report,2-web)
 CRASH_ROUNDS ?= 10
 e2e: release test-deps $(PROXIES)
-	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(call report,3-e2e)
+	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(E2E_LOAD:%=--load %) \
+	  $(call report,3-e2e$(E2E_LOAD:%=-load-%))
 browser-test: release web test-deps $(NODE_CLIENTS)
 	@mkdir -p build/pictures; BELFRY=build/release/belfry node tests/browser/run.mjs $(call report,5-browser)
 
@@ -110,5 +113,5 @@ runbook-test: release test-deps $(BELFRY_OLD)
 .PHONY: any-node
 any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --any-node $(call report,any-node)
-	@mkdir -p build/pictures; BELFRY_PROGRAM=build/release/belfry BELFRY=tests/e2e/three_nodes.py BELFRY_START_S=60 \
+	@mkdir -p build/pictures; BELFRY_PROGRAM=build/release/belfry BELFRY=tests/e2e/three_nodes.py \
 	  node tests/browser/run.mjs $(call report,any-node-browser)

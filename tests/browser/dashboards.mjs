@@ -13,7 +13,7 @@ import {
 } from './tools.mjs';
 
 const journey = (name, run) => ({ name, run });
-const STORED_MS = 45_000;
+const STORED_MS = 60_000;
 const panels = (page) => page.locator('.board .cell:not(.row)');
 const shownPanels = (page, n) =>
   until(`${n} panels`, async () => (await panels(page).count()) === n);

@@ -45,7 +45,7 @@ const minis = (page) => page.locator('.mini canvas');
 const chartReady = (page) =>
   until('a chart of the answer', () => page.locator('.uplot canvas').count());
 // The own figures of the host are stored every 10 s, so a fresh server needs a moment before a query finds them.
-const STORED_MS = 45_000;
+const STORED_MS = 60_000;
 
 /** A query that any server can answer once it has stored something, and the text to look for. */
 async function storedMetric(page, base) {

@@ -213,7 +213,7 @@ async function servicesOnHome({ browser, server }) {
   await p.getByRole('region', { name: 'Latest error logs' }).getByText('cart is locked').waitFor();
   const front = p.getByRole('link', { name: /\bfront$/ }),
     row = p.getByRole('region', { name: 'Services' }).getByRole('row').filter({ has: front });
-  await row.locator('td.c-alarm').waitFor({ timeout: 45_000 });
+  await row.locator('td.c-alarm').waitFor();
   assert.match(await row.innerText(), /[1-9][\d.]*\s%\s+(39|40)[\d.]*\sms/);
   await picture(p, 'home-services');
   await row.getByRole('link').click();
@@ -248,7 +248,7 @@ async function sendAllAlarmsHere({ browser, server }) {
     await all.click();
     await until('a route', async () => (await routing()).includes('receiver: "phone"'));
     await picture(p, 'receivers-all');
-    await until('the notification', () => got.some((url) => url.includes('Paged')), 45_000);
+    await until('the notification', () => got.some((url) => url.includes('Paged')));
     await all.click();
     await until('no route', async () => (await routing()) === '');
     await call('DELETE', `${API}/notification-methods/${method.id}`);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
 
-const START_MS = Number(process.env.BELFRY_START_S ?? 20) * 1000; // three_nodes.py, and busy machines, take longer
+const START_MS = Number(process.env.BELFRY_START_S ?? 60) * 1000;
 
 /** {base, login, link, stop, real}: `login` is the printed link, which works once; `link()` gives another. */
 export async function startServer(args = []) {

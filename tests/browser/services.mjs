@@ -4,7 +4,7 @@ import { startMock } from '../../web/dev/mock.mjs';
 import { sendTraces, shopTraces } from '../../web/dev/shop_traces.mjs';
 import { noSideways, picture, text, unspoken, until, watched } from './tools.mjs';
 
-const STORED_MS = 45_000;
+const STORED_MS = 60_000;
 const CALLS = '[aria-labelledby="sc"] tbody tr';
 const nodes = (page) => page.locator('.graph .node');
 

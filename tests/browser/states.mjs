@@ -62,7 +62,6 @@ const settled = (page) =>
     async () =>
       (await page.locator('main .panel, main .side, main .alist, main .col').count()) > 0 &&
       (await page.locator('main .skel').count()) === 0,
-    20_000,
   );
 
 export const journeys = [
@@ -340,7 +339,7 @@ export const journeys = [
     await until('stopped', () => w.page.getByRole('button', { name: 'Run again' }).count());
     holds = false;
     await w.page.getByRole('button', { name: 'Run again' }).click();
-    await until('the answer', () => w.page.locator('.legend-t tbody tr').count(), 40_000);
+    await until('the answer', () => w.page.locator('.legend-t tbody tr').count());
   }),
 
   journey(

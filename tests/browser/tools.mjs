@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const PICTURES = process.env.PICTURES ?? 'build/pictures';
-const WAIT_MS = Number(process.env.WAIT_MS ?? 30_000);
+const WAIT_MS = Number(process.env.WAIT_MS ?? 60_000);
 const SLOW_MS = Number(process.env.SLOW_MS ?? 0);
 
 /** Runs in the page. Delays Preact's effects, size changes and responses, as a loaded machine does. */
@@ -34,6 +34,7 @@ export async function watched(browser, base, o = {}) {
     permissions: ['clipboard-read', 'clipboard-write'],
     ...o.context,
   });
+  context.setDefaultTimeout(WAIT_MS);
   const seen = { console: [], violations: [], faults: [], foreign: [], requests: 0, failed: [] };
   await context.addInitScript(() => {
     globalThis.violations = [];

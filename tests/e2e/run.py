@@ -11,12 +11,8 @@ import parallel
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CRASH_TESTS = ("crash_test", "alarms_crash_test")  # programs of their own, with rounds
-LONG = (
-    "torture_test",
-    "any_node_test",
-    "kafka_faults_test",
-    "mixed_load_test",
-)  # started first, so that they do not end last
+# These saturate the CPU. They start first, so that they do not end last.
+LOAD = ("torture_test", "any_node_test", "kafka_faults_test", "mixed_load_test")
 BUILDS = ("package_test",)  # needs what `make package-test` builds
 # Slow, so they run only by name: `make runbook-test` and `make test-kubernetes`.
 BY_NAME = (
@@ -88,8 +84,11 @@ def main():
     p.add_argument("names", nargs="*", help="files or test names; default: all")
     p.add_argument("--crash-rounds", type=int, default=10)
     p.add_argument("--any-node", action="store_true", help="against three nodes, each request at another one")
+    p.add_argument("--load", choices=("only", "skip"), help="the tests that saturate the CPU")
     a = p.parse_args()
-    left_out = CRASH_TESTS + BUILDS
+    if a.load == "only":
+        a.names = LOAD
+    left_out = CRASH_TESTS + BUILDS + (LOAD if a.load == "skip" else ())
     if a.any_node:  # before the first test is read
         program = os.environ.get("BELFRY", "build/release/belfry")
         os.environ.update(BELFRY_PROGRAM=program, BELFRY=os.path.join(HERE, "three_nodes.py"), BELFRY_START_S="60")
@@ -108,7 +107,7 @@ def main():
         if a.crash_rounds and (not a.names or name in a.names):
             command = [sys.executable, os.path.join(HERE, name + ".py"), "--rounds", str(a.crash_rounds)]
             jobs.append(parallel.Job(name, command, timeout_s=1800 + 60 * a.crash_rounds))
-    jobs.sort(key=lambda job: job.name.split(".")[0] not in LONG)
+    jobs.sort(key=lambda job: job.name.split(".")[0] not in LOAD)
     passed, failed = 0, []
     # most tests wait for timers and need little CPU; under --any-node each one runs three servers
     for done in parallel.run(jobs, parallel.job_count(per_core=1 if a.any_node else 2)):
