@@ -417,7 +417,7 @@ Status ShardNode::adopt(bool deletes_local_copies) {
 }
 
 // The group's offsets tell the next owner where its replay ends.
-void ShardNode::tick_log_counts() {
+void ShardNode::tick_progress() {
     for (const auto& consumer : consumers()) {
         const int64_t before = consumer->derived_offset();
         consumer->pass_on_derived(std::bind_front(&ShardWriter::send_derived, &writer_));

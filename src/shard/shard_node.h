@@ -51,7 +51,8 @@ class ShardNode {
     void tick_report();
     /// Flushes, compacts and applies retention in one shard after the other.
     void tick_maintenance();
-    void tick_log_counts();
+    /// Sends the derived samples, and commits their offset with the forwarding progress.
+    void tick_progress();
     void tick_span_metrics(bool is_leader) { span_metric_feed_.tick(is_leader); }
     /// Keeps the adopted shard on the node that has its partition.
     void tick_adoption();

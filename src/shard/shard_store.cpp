@@ -282,14 +282,14 @@ Status ShardStore::apply_sample_deletion(std::string_view payload) {
 void ShardStore::advance_watermark(int64_t time_ms) {
     time_ms = std::min(std::max(watermark_ms_.load(), time_ms), clock_.now_ms());
     // Derived samples lag behind a replay, and would otherwise get a time at which they do not count as forwarded.
-    if (is_replaying_ && has_applied_ && forwarded_.ends_between(watermark_ms_, time_ms))
+    if (is_replaying() && has_applied_ && forwarded_.ends_between(watermark_ms_, time_ms))
         path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
     watermark_ms_ = time_ms;
 }
 
 void ShardStore::advance_to_record(int64_t time_ms) {
     advance_watermark(time_ms);
-    if (!is_replaying_) skew_ms_ = std::max(skew_ms_.load(), watermark_ms_ - time_ms);
+    if (!is_replaying()) skew_ms_ = std::max(skew_ms_.load(), watermark_ms_ - time_ms);
 }
 
 std::string ShardStore::encode_forward_progress() const {
@@ -300,7 +300,6 @@ std::string ShardStore::encode_forward_progress() const {
 void ShardStore::end_replay() {
     if (has_applied_) path_->settle_derived_metrics(SNAPSHOT_CATCH_UP_MS);
     replay_end_ = path_->wal().end_offset(static_cast<uint32_t>(queue::Topic::metrics));
-    is_replaying_ = false;
 }
 
 Status ShardStore::snapshot(const std::string& target) {

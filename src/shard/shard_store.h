@@ -64,7 +64,7 @@ class ShardStore {
     [[nodiscard]] LastRecord& last_record() { return last_record_; }
     /// The records so far are those whose derived samples a previous owner has passed on. Not concurrently with `apply`.
     void end_replay();
-    [[nodiscard]] bool is_replaying() const { return is_replaying_; }
+    [[nodiscard]] bool is_replaying() const { return replay_end_ == UINT64_MAX; }
     [[nodiscard]] DerivedBacklog& derived_backlog() { return derived_backlog_; }
     /// Of everything that was applied. Not concurrently with `apply`.
     [[nodiscard]] Status snapshot(const std::string& target);
@@ -105,7 +105,6 @@ class ShardStore {
     std::atomic<int64_t> skew_ms_{0};           // the watermark's largest lead on a record since the last snapshot
     std::atomic<int64_t> previous_skew_ms_{0};  // before that snapshot, which may not be published yet
     std::unique_ptr<Clock> wal_clock_;
-    std::atomic<bool> is_replaying_{true};
     std::atomic<uint64_t> replay_end_{UINT64_MAX};  // in the WAL's topic of metrics
     ForwardProgress forwarded_;
     DerivedBacklog derived_backlog_;

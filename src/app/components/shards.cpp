@@ -72,7 +72,7 @@ void ShardComponent::start() {
     topic_check_.emplace("shard-topic", TICK_MS, [this] { node_->tick_topic(); });
     threads_.emplace_back("shard-report", TICK_MS, [this] { node_->tick_report(); });
     threads_.emplace_back("shard-maintain", TICK_MS, [this] { node_->tick_maintenance(); });
-    threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_log_counts(); });
+    threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_progress(); });
     threads_.emplace_back("shard-merge", 2 * TICK_MS,
                           [this] { node_->tick_span_metrics(shared_.leadership.leads_now()); });
     threads_.emplace_back("shard-tails", TICK_MS, [this] { node_->tick_tails(); });
