@@ -230,3 +230,11 @@ def test_the_cpu_time_of_short_lived_processes_is_counted():
         check(
             any(row["cpu"] > 0 for row in server.pxl(name="processes", args={"service": "burner"})["usage"]), "a rate"
         )
+
+
+@in_namespace
+def test_the_command_line_explains_an_empty_profile():
+    with CaptureServer("capture.profile_hz=0") as server:
+        command = [BINARY, "px", "run", "perf_flamegraph", "--data", server.data]
+        done = subprocess.run(command, capture_output=True, text=True)
+        check("CPU profiles are not being captured: capture.profile_hz is 0\n" in done.stderr, done)

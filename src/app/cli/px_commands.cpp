@@ -161,13 +161,23 @@ std::string inactive_capture_note(const Remote& remote) {
     if (!status->bool_or("enabled", false))
         return fmt::format("belfry: capture is off; enable it with: {}\n",
                            printable(status->string_or("enable_command", ""), false));
-    const JsonView sockets = status->get("probes").at(0);
-    if (sockets.bool_or("active", true)) {
-        const std::string reason = printable(sockets.string_or("reason", ""), false);
-        return reason.empty() ? "" : fmt::format("belfry: capture may miss processes: {}\n", reason);
+    const auto inactive = [](std::string_view what, const JsonView& probe) {
+        const std::string reason = probe.string_or("reason", "");
+        const std::string remedy = probe.string_or("remedy", "");
+        return fmt::format("belfry: {} are not being captured: {}\n", what,
+                           printable(remedy.empty() ? reason : reason + ". " + remedy, false));
+    };
+    const JsonView probes = status->get("probes");
+    const JsonView sockets = probes.at(0);
+    if (!sockets.bool_or("active", true)) return inactive("requests", sockets);
+    const std::string reason = printable(sockets.string_or("reason", ""), false);
+    std::string note = reason.empty() ? "" : fmt::format("belfry: capture may miss processes: {}\n", reason);
+    for (size_t index = 1; index < probes.size(); ++index) {
+        const JsonView probe = probes.at(index);
+        if (probe.string_or("name", "") == "profiler" && !probe.bool_or("active", true))
+            note += inactive("CPU profiles", probe);
     }
-    return fmt::format("belfry: requests are not being captured: {}\n",
-                       printable(sockets.string_or("reason", "") + ". " + sockets.string_or("remedy", ""), false));
+    return note;
 }
 
 }  // namespace
