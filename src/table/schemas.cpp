@@ -55,6 +55,8 @@ struct SharedColumns {
     Relation role = {code("trace_role", "1 if the process is the client, 2 if it is the server")};
     Relation latency = {
         gauge("latency", "Time from the first request byte to the last response byte", Semantic::duration_ns)};
+    Field queue_time = gauge(
+        "queue_time", "Part of the latency that is attributed to other pipelined statements", Semantic::duration_ns);
     Relation other_side = {
         {"remote_upid", Type::uint128, Semantic::upid, Pattern::general, "The peer, if it is captured on this node"},
         flag("remote_traced", "Whether the peer has rows for this connection too")};
@@ -90,11 +92,11 @@ std::vector<Schema> protocol_schemas(const SharedColumns& shared) {
         {TableId::mysql_events, "mysql_events", "MySQL and MariaDB commands",
          shared.exchange({code("req_cmd", "Command code"), payload("req_body", "Statement or arguments"),
                           code("resp_status", "0 unknown, 1 no response, 2 OK, 3 error"),
-                          payload("resp_body", "Summary of the response")})},
+                          payload("resp_body", "Summary of the response"), shared.queue_time})},
         {TableId::pgsql_events, "pgsql_events", "PostgreSQL commands",
          shared.exchange({text("req_cmd", "Message type"), payload("req", "Statement"),
-                          code("resp_status", "0 unknown, 2 OK, 3 error"),
-                          payload("resp", "Summary of the response")})},
+                          code("resp_status", "0 unknown, 2 OK, 3 error"), payload("resp", "Summary of the response"),
+                          shared.queue_time})},
         {TableId::redis_events, "redis_events", "Redis commands",
          shared.exchange({text("req_cmd", "Command"), payload("req_args", "Arguments"), payload("resp", "Reply")})},
         {TableId::dns_events, "dns_events", "DNS lookups",

@@ -154,6 +154,17 @@ def test_postgresql_with_concurrent_prepared_statements():
 
 
 @in_namespace
+def test_the_total_time_of_a_postgresql_pipeline_is_its_duration():
+    with postgresql() as directory, CaptureServer() as server:
+        script = "\\startpipeline\n" + "SELECT pg_sleep(0.002);\n" * 200 + "\\endpipeline"
+        client("pgbench", *"-h 127.0.0.1 -U ann -n -M extended -t 1 -f - postgres".split(), input=script, cwd=directory)
+        rows = server.exactly(200, "pgsql_events", "df.req_cmd == 'Execute' and df.trace_role == 1")
+        longest_ns = max(row["latency"] for row in rows)
+        (query,) = (row for row in server.pxl(name="sql_queries")["sql_queries"] if "pg_sleep" in row["query"])
+        check(query["calls"] == 200 and 0.99 <= query["total_time"] / longest_ns < 2, (query, longest_ns))
+
+
+@in_namespace
 def test_postgresql_statements_that_fail_at_parse_or_commit_count_once():
     with postgresql() as directory:
         login = ["-h", "127.0.0.1", "-U", "ann", "postgres"]

@@ -71,6 +71,7 @@ class ParserReplay final : capture::ExchangeSink {
 
     std::vector<std::string> rows;
     std::vector<std::pair<int64_t, int64_t>> times_ns;
+    std::vector<int64_t> queue_times_ns;
     size_t discarded = 0;
     bool checks_json = false;
 
@@ -82,6 +83,11 @@ class ParserReplay final : capture::ExchangeSink {
             FAIL("the row does not have the columns of its table");
         std::string row;
         for (const table::Cell& cell : exchange.cells) {
+            if (field->name == "queue_time") {
+                queue_times_ns.push_back(std::get<int64_t>(cell));
+                ++field;
+                continue;
+            }
             if (&cell != exchange.cells.data()) row += " | ";
             row += field->type == table::Type::string ? std::string(std::get<std::string_view>(cell))
                                                       : std::to_string(std::get<int64_t>(cell));

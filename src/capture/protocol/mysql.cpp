@@ -67,6 +67,7 @@ class MysqlParser final : public FramedParser {
     }
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
+        pending_.advance(frame.last_ns);
         const Packet packet{static_cast<uint8_t>(frame.bytes[3]), frame.bytes.substr(MYSQL_HEADER_BYTES),
                             frame.size - MYSQL_HEADER_BYTES};
         bool& continues = sender == Sender::client ? request_continues_ : response_continues_;
@@ -231,6 +232,7 @@ class MysqlParser final : public FramedParser {
     [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
+        pending_.advance(end_ns);
         while (!pending_.empty()) {
             response_.truncate();
             report(pending_.pop(), SqlOutcome::unknown, response_.text(), end_ns, sink);
@@ -241,6 +243,7 @@ class MysqlParser final : public FramedParser {
     }
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        pending_.advance(end_ns);
         // A client may close when it is asked for a password.
         constexpr std::string_view exempt[] = {"CONNECT"};
         while (const auto request = pending_.pop_unanswered(std::span(exempt).first(response_.started() ? 1 : 0), sink))
@@ -256,9 +259,15 @@ class MysqlParser final : public FramedParser {
 
     static void report(
         const PendingRequest& request, SqlOutcome outcome, std::string_view text, int64_t end_ns, ExchangeSink& sink) {
-        emit_row(sink, table::TableId::mysql_events, request,
-                 {end_ns, outcome == SqlOutcome::error, outcome == SqlOutcome::unknown},
-                 {int64_t{request.code}, request.text, static_cast<int64_t>(outcome), text});
+        emit_row(
+            sink, table::TableId::mysql_events, request,
+            {end_ns, outcome == SqlOutcome::error, outcome == SqlOutcome::unknown},
+            {int64_t{request.code}, request.text, static_cast<int64_t>(outcome), text, queue_time_ns(request, end_ns)});
+    }
+    static bool is_statement(int32_t code) {
+        using enum MysqlCommand;
+        const auto command = static_cast<MysqlCommand>(code);
+        return command == query || command == execute || command == bulk_execute || command == fetch;
     }
     static std::string key_of(uint32_t id) {
         std::string key;
@@ -267,7 +276,7 @@ class MysqlParser final : public FramedParser {
     }
 
     ParserOptions options_;
-    PendingRequests pending_;
+    PendingRequests pending_{is_statement};
     PreparedStatements statements_;
     MysqlResponse response_;
     PositionSet long_data_;

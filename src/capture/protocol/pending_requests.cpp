@@ -13,11 +13,27 @@ size_t request_bytes(const PendingRequest& request) {
 
 }  // namespace
 
+void PendingRequests::advance(int64_t now_ns) {
+    const int64_t elapsed_ns = now_ns - std::exchange(now_ns_, now_ns);
+    if (statement_count_ > 1 && elapsed_ns > 0) queue_ns_ += elapsed_ns - elapsed_ns / statement_count_;
+}
+
+void PendingRequests::on_removed(PendingRequest& request) {
+    bytes_ -= request_bytes(request);
+    if (is_statement_ == nullptr || !is_statement_(request.code)) return;
+    --statement_count_;
+    request.queue_ns += queue_ns_;
+}
+
 bool PendingRequests::push(PendingRequest request) {
     if (bytes_ + request_bytes(request) > PENDING_BYTES_MAX) return false;
     // A single request is usually answered at once; only a backlog is worth the copy.
     if (!empty()) request.text.shrink_to_fit();
     bytes_ += request_bytes(request);
+    if (is_statement_ != nullptr && is_statement_(request.code)) {
+        ++statement_count_;
+        request.queue_ns -= queue_ns_;
+    }
     requests_.push_back(std::move(request));
     return true;
 }
@@ -25,7 +41,7 @@ bool PendingRequests::push(PendingRequest request) {
 PendingRequest PendingRequests::pop() {
     PendingRequest request = std::move(requests_.front());
     requests_.pop_front();
-    bytes_ -= request_bytes(request);
+    on_removed(request);
     return request;
 }
 
@@ -49,7 +65,7 @@ std::optional<PendingRequest> PendingRequests::take(uint64_t id) {
     if (found == requests_.end()) return std::nullopt;
     PendingRequest request = std::move(*found);
     requests_.erase(found);
-    bytes_ -= request_bytes(request);
+    on_removed(request);
     return request;
 }
 

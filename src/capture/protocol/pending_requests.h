@@ -26,12 +26,22 @@ struct PendingRequest {
     int32_t detail = 0;          // whatever else the parser needs to read the response
     std::string_view operation;  // static text
     std::string text;
+    int64_t queue_ns = 0;  // see `PendingRequests::advance`; valid once the request is removed
 };
 
 /// Requests that wait for their response, oldest first. A protocol that answers in order uses `push` and `pop`; one
 /// that multiplexes uses `insert` and `take`.
 class PendingRequests {
   public:
+    using IsStatement = bool (*)(int32_t code);
+
+    PendingRequests() = default;
+    explicit PendingRequests(IsStatement is_statement) : is_statement_(is_statement) {}
+
+    /// Divides the time since the last call equally among the pending statements. The others' shares are a statement's
+    /// `queue_ns`. A server buffers the responses to a pipeline, so their times do not show which statement was running.
+    void advance(int64_t now_ns);
+
     /// Returns false, and stores nothing, when the queue is full.
     [[nodiscard]] bool push(PendingRequest request);
     /// The queue must not be empty.
@@ -58,8 +68,14 @@ class PendingRequests {
   private:
     static constexpr size_t EMPTY_DEQUE_BYTES = 608;  // its map and first block
 
+    void on_removed(PendingRequest& request);
+
     std::deque<PendingRequest> requests_;
     size_t bytes_ = 0;
+    IsStatement is_statement_ = nullptr;
+    int64_t statement_count_ = 0;
+    int64_t now_ns_ = 0;
+    int64_t queue_ns_ = 0;  // of a statement that had always been pending
 };
 
 }  // namespace belfry::capture

@@ -55,6 +55,7 @@ class PgsqlParser final : public FramedParser {
     }
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
+        pending_.advance(frame.last_ns);
         const char type = frame.bytes[0];
         awaits_server_ = sender == Sender::client && type != 'X';
         if (sender == Sender::client && type == 0) {
@@ -174,7 +175,7 @@ class PgsqlParser final : public FramedParser {
         const bool overflowed = discarded_batches_ > 0 || discarding_batch_;
         shorten_for_backlog(request.text, pending_);
         if (!overflowed && pending_.push(std::move(request))) return;
-        if (type == 'Q' || type == 'E') sink.count_lost();
+        if (is_statement(type)) sink.count_lost();
         discarding_batch_ = !ends_batch(type);
         if (ends_batch(type)) ++discarded_batches_;
     }
@@ -189,7 +190,7 @@ class PgsqlParser final : public FramedParser {
         const bool has_secrets = pending_.front().detail != 0;
         switch (type) {
             case 'T':
-                if (!has_secrets && (waiting == 'Q' || waiting == 'E')) response_.add_columns(in);
+                if (!has_secrets && is_statement(waiting)) response_.add_columns(in);
                 return;
             case 'D': return response_.add_row(in);
             case 't':
@@ -228,7 +229,7 @@ class PgsqlParser final : public FramedParser {
 
     void on_complete(std::string_view status, int64_t time_ns, ExchangeSink& sink) {
         const int32_t waiting = pending_.front().code;
-        if (waiting == 'Q' || waiting == 'E') response_.add_status(status);
+        if (is_statement(waiting)) response_.add_status(status);
         if (waiting != 'E') return;
         // Sync commits an implicit transaction, which a deferred constraint or a serialization conflict can still fail.
         const PendingRequest* next = pending_.second();
@@ -276,9 +277,10 @@ class PgsqlParser final : public FramedParser {
     [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
+        pending_.advance(end_ns);
         finish_completed(sink);
         while (!pending_.empty()) {
-            if (pending_.front().code != 'Q' && pending_.front().code != 'E') {
+            if (!is_statement(pending_.front().code)) {
                 pending_.pop();
                 continue;
             }
@@ -291,6 +293,7 @@ class PgsqlParser final : public FramedParser {
     }
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+        pending_.advance(end_ns);
         finish_completed(sink);
         if (response_.failed() || aborted_) return;
         // A login or Parse fails only if no statement does. A client may close when it is asked for a password.
@@ -301,7 +304,7 @@ class PgsqlParser final : public FramedParser {
         for (; !pending_.empty() && !sink.dropped_events_since(pending_.front().start_ns); response_.clear()) {
             const PendingRequest request = pending_.pop();
             if (!setup && (request.code == 'P' || (request.code == 0 && awaits_server_))) setup = request;
-            if (request.code != 'Q' && request.code != 'E') continue;
+            if (!is_statement(request.code)) continue;
             has_statement = true;
             response_.add_status(UNANSWERED_TEXT);
             report(request, SqlOutcome::error, response_.text(), end_ns, sink);
@@ -314,8 +317,7 @@ class PgsqlParser final : public FramedParser {
         finish_completed(sink);
         if (response_.failed() && !pending_.empty()) finish(error_ns_, sink);
         while (!pending_.empty()) {
-            const int32_t type = pending_.pop().code;
-            if (type == 'Q' || type == 'E') sink.count_discarded();
+            if (is_statement(pending_.pop().code)) sink.count_discarded();
         }
     }
 
@@ -339,7 +341,7 @@ class PgsqlParser final : public FramedParser {
         const PendingRequest& request, SqlOutcome outcome, std::string_view text, int64_t end_ns, ExchangeSink& sink) {
         emit_row(sink, table::TableId::pgsql_events, request,
                  {end_ns, outcome == SqlOutcome::error, outcome == SqlOutcome::unknown},
-                 {name_of(request), request.text, static_cast<int64_t>(outcome), text});
+                 {name_of(request), request.text, static_cast<int64_t>(outcome), text, queue_time_ns(request, end_ns)});
     }
     static PendingRequest request_of(char type, SqlStatement sql, int64_t start_ns) {
         return {start_ns, 0, type, sql.has_secrets, sql.operation, std::move(sql.text)};
@@ -357,6 +359,7 @@ class PgsqlParser final : public FramedParser {
     static uint64_t id_of(std::string_view name) {
         return name.empty() ? 0 : hash64(name.substr(0, PGSQL_NAME_BYTES_MAX), 0);
     }
+    static bool is_statement(int32_t type) { return type == 'Q' || type == 'E'; }
     static bool ends_batch(int32_t type) { return type != 'P' && type != 'D' && type != 'E'; }
     static std::string_view name_of(const PendingRequest& request) {
         if (request.code == 'E' && request.id != 0) return "Fetch";
@@ -368,7 +371,7 @@ class PgsqlParser final : public FramedParser {
     }
 
     ParserOptions options_;
-    PendingRequests pending_;
+    PendingRequests pending_{is_statement};
     PreparedStatements statements_;
     PgsqlResponse response_;
     std::optional<int64_t> bind_ns_;       // of a Bind that has no Execute yet

@@ -149,6 +149,10 @@ Match match_prefix(std::string_view bytes, std::string_view prefix, Match sender
     return prefix.starts_with(bytes) ? Match::need_more : Match::no;
 }
 
+int64_t queue_time_ns(const PendingRequest& request, int64_t end_ns) {
+    return std::min(request.queue_ns, std::max<int64_t>(0, end_ns - request.start_ns));
+}
+
 void emit_row(ExchangeSink& sink,
               table::TableId table,
               const PendingRequest& request,

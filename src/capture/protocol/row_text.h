@@ -56,6 +56,9 @@ struct RowOutcome {
 /// The values of `resp_status` in the SQL tables.
 enum class SqlOutcome : uint8_t { unknown, no_response, ok, error };
 
+/// The value of `queue_time` in the SQL tables, which is at most the latency.
+[[nodiscard]] int64_t queue_time_ns(const PendingRequest& request, int64_t end_ns);
+
 void emit_row(ExchangeSink& sink,
               table::TableId table,
               const PendingRequest& request,

@@ -147,5 +147,17 @@ TEST_CASE("mysql: an error in place of the greeting is a failed login") {
     CHECK(replay.rows == ReplayRows{"11 |  | 3 | ERROR 1040: Too many connections (CONNECT failed)"});
 }
 
+TEST_CASE("mysql: pipelined statements share the time in which they are pending together") {
+    ParserReplay replay(make_mysql_parser);
+    const std::string statement = my(0, {"\3INSERT INTO t VALUES (1)"});
+    const std::string ping = my(0, {"\16"});
+    replay.client(statement + statement + ping);
+    for (int response = 0; response < 3; ++response) {
+        replay.advance(99);
+        replay.server(my(1, {my_ok()}));
+    }
+    CHECK(replay.queue_times_ns == std::vector<int64_t>{50, 50, 0});
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -249,5 +249,26 @@ TEST_CASE("pgsql: a renamed secret stays hidden behind a cursor or a statement p
     }
 }
 
+TEST_CASE("pgsql: pipelined statements share the time in which they are pending together") {
+    ParserReplay replay(make_pgsql_parser);
+    const std::string statement = pg_parse("", "SELECT $1") + pg_execute("", "1");
+    const std::string result = pg('1') + pg('2') + pg_text('C', "SELECT 0");
+    replay.client(statement + statement + statement + pg('S'));
+    replay.advance(299);
+    replay.server(result);
+    replay.advance(999);
+    replay.server(result + result + pg('Z', "I"));
+    CHECK(replay.last_latency_ns() == 1300);
+
+    replay.client(statement + pg('S'));
+    replay.advance(5000);
+    replay.server(result + pg('Z', "I"));
+
+    replay.client(statement + statement + pg('S'));
+    replay.advance(80);
+    replay.close_socket();
+    CHECK(replay.queue_times_ns == std::vector<int64_t>{200, 700, 700, 0, 40, 40});
+}
+
 }  // namespace
 }  // namespace belfry::capture
