@@ -8,7 +8,7 @@ import time
 
 from capture_profile_test import compiled
 from capture_rig import CaptureServer, Unavailable, check_same, eventually, in_namespace, interactive
-from harness import check
+from harness import BINARY, check
 from pxl_api_test import new_key
 
 CLONE_NEWNS = 0x20000
@@ -269,3 +269,23 @@ def test_a_uretprobe_is_refused_for_a_go_program():
         error = error_of(server, upsert(f'uretprobe:{path}:main.work {{ printf("pid:%d", pid); }}', name="r"))
         check("it is a Go program" in error and send("alive") == "alive", error)
         rows_of(server, 1)
+
+
+@in_namespace
+def test_a_stream_ends_with_its_tracepoint():
+    with worker() as path, CaptureServer() as server, started(path) as send:
+        program = f'uprobe:{path}:work {{ printf("a:%d", arg0); }}'
+        delete = "import pxtrace\npxtrace.DeleteTracepoint('t')"
+        for ending in (upsert(program, ttl="1s"), delete, upsert(program.replace("arg0", "arg1"))):
+            deploy(server, program)
+            send("7 1 x")
+            command = ["timeout", "30", BINARY, "px", "run", "-", "-o", "csv", "--data", server.data]
+            with subprocess.Popen(
+                command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+            ) as run:
+                run.stdin.write("import px\npx.display(px.DataFrame('t')[['a']].stream())")
+                run.stdin.close()
+                check(run.stdout.readline() + run.stdout.readline() == "a\n7\n", "the first row")
+                server.pxl(script=ending)
+                rest = run.stdout.read()
+                check("expired, or was deleted or replaced" in rest and run.wait() == 1, (rest, run.wait()))

@@ -45,6 +45,12 @@ std::optional<int64_t> EventTable::complete_since_ns() const {
     return complete_since_ns_;
 }
 
+Status EventTable::check_open() const {
+    if (!is_closed_) return {};
+    return make_error(Code::not_found, "the tracepoint of the table '{}' has expired, or was deleted or replaced",
+                      name_);
+}
+
 table::Batch EventTable::select(const table::Batch& batch, size_t from_row, const pxl::ScanRequest& request) const {
     std::vector<size_t> rows;
     const std::vector<int64_t>& times = batch.columns[time_column_]->integers;

@@ -17,6 +17,7 @@ class EventTable final : public pxl::TableSource {
     void append(std::span<const table::Cell> row);
     /// Scans of earlier times then get a warning.
     void set_last_drop(int64_t time_ns) { last_drop_ns_ = time_ns; }
+    void close() { is_closed_ = true; }
     [[nodiscard]] uint64_t evicted_rows() const;
 
     [[nodiscard]] std::string_view name() const override { return name_; }
@@ -26,6 +27,7 @@ class EventTable final : public pxl::TableSource {
                                         query::Context& context,
                                         const pxl::BatchConsumer& consume) const override;
     [[nodiscard]] std::optional<int64_t> complete_since_ns() const override;
+    [[nodiscard]] Status check_open() const override;
 
   private:
     [[nodiscard]] table::Batch select(const table::Batch& batch,
@@ -37,6 +39,7 @@ class EventTable final : public pxl::TableSource {
     const size_t time_column_;
     const size_t bytes_max_;
     std::atomic<int64_t> last_drop_ns_{INT64_MIN};
+    std::atomic<bool> is_closed_{false};
 
     mutable std::mutex mutex_;  // guards everything below
     table::BatchBuilder hot_;

@@ -119,6 +119,7 @@ void Registry::replace(const TracepointPtr& previous, const TracepointPtr& next)
     }
     if (previous && previous->deployment) {
         previous->deployment->detach();
+        previous->rows->close();
         log_info("capture", "tracepoint removed", {{"name", previous->spec.name}});
     }
     const size_t running = tables().size();

@@ -100,13 +100,16 @@ class PlanRunner {
         ScanRequest request = scan.request;
         request.cursor = progress.cursor;
         if (schedule_.nodes[index].repeated) request.snapshot = &snapshots_[&scan];
-        const bool can_pause = plan_.outputs[schedule_.outputs.front().output].streaming && scan.source->can_pause();
+        const bool is_stream = plan_.outputs[schedule_.outputs.front().output].streaming;
+        const bool can_pause = is_stream && scan.source->can_pause();
+        Status open = is_stream ? scan.source->check_open() : Status();
         const auto consume = [&](table::Batch batch, const ColumnLoader& load) -> Result<bool> {
             TRY(scan.source->holds_results() ? source.push(0, batch)
                                              : push_scanned(std::move(batch), load, source, context.deferred));
             return !source.closed() && !(can_pause && sink.is_full());
         };
         progress.cursor = TRY(scan.source->scan_lazily(request, context.query, consume));
+        if (!open.ok() && progress.cursor == request.cursor) return open;
         constexpr int64_t LATE_ROWS_NS = 5'000'000'000;
         progress.exhausted = !sink.is_full() && request.to_ns < context.environment.now_ns - LATE_ROWS_NS;
         stats_.complete_since_ns = std::max(stats_.complete_since_ns, scan.source->complete_since_ns());

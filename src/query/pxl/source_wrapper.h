@@ -15,6 +15,7 @@ class SourceWrapper : public TableSource {
     [[nodiscard]] std::string_view description() const override { return source_->description(); }
     [[nodiscard]] const table::Relation& relation() const override { return source_->relation(); }
     [[nodiscard]] std::optional<int64_t> complete_since_ns() const override { return source_->complete_since_ns(); }
+    [[nodiscard]] Status check_open() const override { return source_->check_open(); }
     [[nodiscard]] bool can_pause() const override { return source_->can_pause(); }
     [[nodiscard]] bool can_repeat() const override { return source_->can_repeat(); }
 

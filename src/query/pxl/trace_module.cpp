@@ -116,7 +116,8 @@ Result<ScriptScope*> make_trace_module(Compilation& compilation) {
         {"kprobe", {}, 0, kprobe_target},
     };
     const Environment& environment = compilation.environment;
-    if (!environment.may_trace) return make_error(Code::invalid, "pxtrace needs the permission pxl-trace");
+    if (!environment.may_trace)
+        return make_error(Code::invalid, "pxtrace needs the permission pxl-trace and the default tenant");
     if (environment.exports_disabled)
         return make_error(Code::invalid, "pxtrace is disabled for this request, because it has side effects");
     if (environment.tracer == nullptr)
