@@ -115,7 +115,15 @@ def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
 
         profile = download(server, f"?start=-5m&service={service}&pid={process.pid}")
         check(b"hot_loop" in gzip.decompress(profile), "the profile lacks the function")
-        for query in ("?service=no-such-service", "?pid=1", "?start=-10m&end=-5m"):
+        for query in (f"?service=other,{service[:-1]}", f"?exact_service={service}", f"?pod={service}"):
+            check(b"hot_loop" in gzip.decompress(download(server, query)), query)
+        for query in (
+            f"?exact_service={service[:-1]}",
+            "?pod=other",
+            "?service=no-such-service",
+            "?pid=1",
+            "?start=-10m&end=-5m",
+        ):
             check(b"hot_loop" not in gzip.decompress(download(server, query)), query)
         of_tenant = download(server, headers={"X-Scope-OrgID": "shop"})
         check(b"hot_loop" not in gzip.decompress(of_tenant), "another tenant sees the samples")

@@ -19,7 +19,10 @@ namespace {
 struct ProfileSelection {
     int64_t from_ns = 0;
     int64_t to_ns = 0;
-    std::string service;  // a substring, as in the flame graph scripts
+    // The filters of the scripts `perf_flamegraph`, `service` and `pod`
+    std::string service;
+    std::string exact_service;
+    std::string pod;
     std::optional<uint64_t> pid;
 };
 
@@ -32,7 +35,9 @@ Result<int64_t> profile_time_ns(const std::string& text, const TimeContext& cont
 }
 
 Result<ProfileSelection> read_profile_selection(const http::Request& request, int64_t now_ms) {
-    ProfileSelection selection{.service = request.query.get("service").value_or("")};
+    ProfileSelection selection{.service = request.query.get("service").value_or(""),
+                               .exact_service = request.query.get("exact_service").value_or(""),
+                               .pod = request.query.get("pod").value_or("")};
     const std::string start = request.query.get("start").value_or("-5m");
     const std::string end = request.query.get("end").value_or("now");
     selection.from_ns = TRY(profile_time_ns(start, {.now_ms = now_ms}).context("start"));
@@ -46,10 +51,13 @@ Result<ProfileSelection> read_profile_selection(const http::Request& request, in
 }
 
 constexpr std::string_view PROFILE_SCRIPT = R"(import px
-def samples(first_ns: int, last_ns: int, service: str):
+def samples(first_ns: int, last_ns: int, service: str, exact_service: str, pod: str):
     df = px.DataFrame('stack_traces.beta', start_time=first_ns, end_time=last_ns)
     df.service = df.ctx['service']
-    df = df[px.contains(df.service, service)]
+    df = df[px.contains_any(df.service, service)]
+    short_name = px.substring(df.service, px.find(df.service, '/') + 1, px.length(df.service))
+    df = df[df.service == exact_service or short_name == exact_service or exact_service == '']
+    df = df[df.ctx['pod'] == pod or pod == '']
     return df.groupby(['upid', 'service', 'stack_trace', 'period']).agg(count=('count', px.sum))
 )";
 
@@ -86,7 +94,9 @@ Status add_profile_samples(const PxlParts& parts,
     const pxl::Script script{.text = std::string(PROFILE_SCRIPT),
                              .arguments = {{"first_ns", std::to_string(selection.from_ns)},
                                            {"last_ns", std::to_string(selection.to_ns - 1)},
-                                           {"service", selection.service}},
+                                           {"service", selection.service},
+                                           {"exact_service", selection.exact_service},
+                                           {"pod", selection.pod}},
                              .entry_points = {{.output = "samples", .function = "samples"}}};
     pxl::SourcePosition position;
     pxl::Plan plan = TRY(pxl::compile(script, visible, context, position));

@@ -29,13 +29,36 @@ size_t count_back_references(std::string_view symbol) {
     return count;
 }
 
+/// Rust's legacy scheme is a C++ name with escapes, whose last component is a hash. Other names are returned unchanged.
+std::string without_rust_escapes(std::string_view name) {
+    constexpr size_t HASH_DIGITS = 16;
+    constexpr std::pair<std::string_view, std::string_view> ESCAPES[] = {
+        {"::_$LT$", "::<"}, {"::_$u7b$", "::{"}, {"..", "::"},   {"$LT$", "<"},  {"$GT$", ">"},  {"$LP$", "("},
+        {"$RP$", ")"},      {"$RF$", "&"},       {"$BP$", "*"},  {"$C$", ","},   {"$u20$", " "}, {"$u21$", "!"},
+        {"$u22$", "\""},    {"$u27$", "'"},      {"$u2b$", "+"}, {"$u3b$", ";"}, {"$u3d$", "="}, {"$u5b$", "["},
+        {"$u5d$", "]"},     {"$u7b$", "{"},      {"$u7d$", "}"}};
+    std::string_view rest = name.substr(0, name.find_last_not_of("0123456789abcdef") + 1);
+    if (name.size() - rest.size() != HASH_DIGITS || !rest.ends_with("::h")) return std::string(name);
+    rest.remove_suffix(3);
+    if (rest.starts_with("_$")) rest.remove_prefix(1);
+    std::string out;
+    while (!rest.empty()) {
+        const auto* escape =
+            std::ranges::find_if(ESCAPES, [&](const auto& one) { return rest.starts_with(one.first); });
+        const bool is_escape = escape != std::end(ESCAPES);
+        out += is_escape ? escape->second : rest.substr(0, 1);
+        rest.remove_prefix(is_escape ? escape->first.size() : 1);
+    }
+    return out;
+}
+
 std::string demangle_symbol(std::string_view symbol) {
-    std::string name(symbol);
+    std::string name(symbol.substr(0, symbol.find(".llvm.")));  // a suffix of link-time optimization
     if (!symbol.starts_with("_Z") || symbol.size() > SYMBOL_BYTES_MAX ||
         count_back_references(symbol) > BACK_REFERENCES_MAX)
         return name;
     if (char* demangled = abi::__cxa_demangle(name.c_str(), nullptr, nullptr, nullptr)) {
-        name = demangled;
+        name = without_rust_escapes(demangled);
         std::free(demangled);
     }
     return name;

@@ -175,5 +175,12 @@ TEST_CASE("a symbol whose demangled text would grow exponentially stays mangled"
     CHECK(frame_name(symbol) == symbol);
 }
 
+TEST_CASE("Rust's legacy names lose their escapes and their hash") {
+    CHECK(frame_name("_ZN49_$LT$$u5b$u8$u3b$$u20$32$u5d$$u20$as$u20$r..T$GT$2go17h26db0123456789abE") ==
+          "<[u8: 32] as r::T>::go");
+    CHECK(frame_name("_ZN1r4main28_$u7b$$u7b$closure$u7d$$u7d$17h26db0123456789abE.llvm.42") == "r::main::{{closure}}");
+    CHECK(frame_name("_ZN1r4headE") == "r::head");
+}
+
 }  // namespace
 }  // namespace belfry::capture
