@@ -41,6 +41,13 @@ std::string full_disk_hint(const std::string& data_dir) {
                        STARTUP_BYTES >> 20);
 }
 
+std::string ownership_hint(const Error& error, const std::string& data_dir) {
+    const auto mentions = [&](std::string_view text) { return error.message.find(text) != std::string::npos; };
+    if (::access(data_dir.c_str(), W_OK) != 0 || !mentions("Permission denied") || !mentions(data_dir)) return "";
+    return fmt::format("\nIf Belfry has run as another user, such as root, restore the owner of {} with chown -R.",
+                       data_dir);
+}
+
 Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
     auto app = App::start(loaded, system_clock());
     // A cluster node resyncs at its next start. Damage in the topics can show only after the WAL has been replaced.
@@ -58,7 +65,8 @@ int report_failed_start(const Error& error, const std::string& data_dir) {
         log_info("app", "stopping during startup", {{"reason", hide_url_passwords(error.message)}});
         return 0;
     }
-    fmt::print(stderr, "belfry: {}{}\n", hide_url_passwords(error.message), full_disk_hint(data_dir));
+    fmt::print(stderr, "belfry: {}{}{}\n", hide_url_passwords(error.message), full_disk_hint(data_dir),
+               ownership_hint(error, data_dir));
     return 2;
 }
 

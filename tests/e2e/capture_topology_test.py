@@ -1,6 +1,10 @@
 """Who calls whom, behind NAT and when a process stops."""
+import os
+import pathlib
+import shutil
 import subprocess
 import sys
+import tempfile
 
 from capture_rig import CaptureServer, both_sides, check_same, edges, eventually, in_namespace, output_of, program
 from capture_test import URL, curl, shop
@@ -88,3 +92,30 @@ def test_a_timeout_is_one_failed_request_although_the_server_responds_later():
         for service in "", both:
             rows = server.pxl(name="http_data", args={"path": "/late", "service": service})["http_data"]
             check_same([(row["service"], row["resp_status"]) for row in rows], [(servers[0]["service"], 0)])
+
+
+@in_namespace
+def test_the_suggested_command_enables_capture_and_keeps_the_owner_of_the_data():
+    nobody = 65534
+    with tempfile.TemporaryDirectory() as directory:
+        os.chown(directory, nobody, nobody)
+        binary, data = shutil.copy(BINARY, directory), os.path.join(directory, "data")
+        plain = Server("--set", "capture.scope=netns", data=data)
+        plain.launcher = ["setpriv", f"--reuid={nobody}", f"--regid={nobody}", "--clear-groups", binary]
+        with plain:
+            words = CaptureServer.capture_status(plain)["enable_command"].split()
+        with CaptureServer():  # skips the test where capture is denied
+            pass
+        privileged = Server("--capture", "--set", "capture.scope=netns", data=data)
+        privileged.launcher = [*words[1 : words.index("belfry")], binary]
+        with privileged:
+            probes = eventually(lambda: CaptureServer.capture_status(privileged)["probes"], "the probes are reported")
+            check(probes[0]["active"], probes)
+        owners = {path.stat().st_uid for path in pathlib.Path(data).rglob("*")}
+        check(owners == {nobody}, owners)
+
+        for segment in pathlib.Path(data).rglob("*.seg"):
+            os.chown(segment, 0, 0)
+        command = [*plain.launcher, "serve", "--data", data, "--listen", "127.0.0.1:0"]
+        done = subprocess.run(command, env=plain.env, capture_output=True, text=True, timeout=60)
+        check(done.returncode == 2 and "chown -R" in done.stderr, done)

@@ -4,6 +4,8 @@
 #include "http/permission.h"
 #include "http/route_table.h"
 
+#include <unistd.h>
+
 namespace belfry::pixie {
 namespace {
 
@@ -20,9 +22,17 @@ std::string shell_argument(std::string_view text) {
     return out + "'";
 }
 
-/// It keeps the data directory and the address, and never widens the scope.
+/// A server that ran as root would leave files that the owner of the data directory cannot open.
+std::string privileged_launcher() {
+    if (::geteuid() == 0) return "sudo";
+    constexpr std::string_view CAPABILITIES = "+bpf,+perfmon,+sys_ptrace,+dac_read_search,+syslog";
+    return fmt::format("sudo setpriv --reuid={0} --regid={1} --init-groups --inh-caps={2} --ambient-caps={2}",
+                       ::geteuid(), ::getegid(), CAPABILITIES);
+}
+
+/// It keeps the user, the data directory and the address, and never widens the scope.
 std::string enable_command(const CaptureFacts& facts) {
-    std::string out = "sudo belfry serve --capture";
+    std::string out = privileged_launcher() + " belfry serve --capture";
     out += " --data " + shell_argument(facts.data_directory) + " --listen " + shell_argument(facts.listen);
     if (facts.scope == std::vector<std::string>{"host"}) return out;
     JsonWriter scope;
