@@ -143,7 +143,9 @@ Result<DashboardChange> Changes::remove_dashboard(const std::string& id,
     return DashboardChange{false, found->second};
 }
 
-Result<Document> Changes::save_document(Document document, std::string_view by) {
+Result<Document> Changes::save_document(Document document,
+                                        std::string_view by,
+                                        std::optional<int64_t> expected_updated_ms) {
     std::vector<std::string> keys = {id_key(document.kind, document.id)};
     if (!document.name.empty()) keys.push_back(name_key(document.kind, document.tenant, document.name));
     const Turn turn(*this, std::move(keys));
@@ -152,6 +154,10 @@ Result<Document> Changes::save_document(Document document, std::string_view by) 
     const auto found = of_kind->find(document.id);
     if (found != of_kind->end() && found->second->tenant != document.tenant)
         return make_error(Code::not_found, "there is no {} {}", document.kind, document.id);
+    if (found != of_kind->end() && expected_updated_ms && *expected_updated_ms != found->second->updated_ms)
+        return make_error(Code::conflict,
+                          "'{}' has changed since you loaded it; load it again, or save under another name",
+                          document.name);
     if (found == of_kind->end() && of_kind->size() >= catalog_.config().documents_max) {
         return make_error(Code::exhausted, "there are already {} definitions of kind {} (catalog.documents_max)",
                           of_kind->size(), document.kind);
@@ -162,6 +168,7 @@ Result<Document> Changes::save_document(Document document, std::string_view by) 
             return make_error(Code::conflict, "there is already a {} with the name {}", document.kind, document.name);
     }
     document.updated_ms = clock_.now_ms();
+    if (document.updated_ms == expected_updated_ms) ++document.updated_ms;
     document.created_ms = found == of_kind->end() ? document.updated_ms : found->second->created_ms;
     document.updated_by = by;
     if (auto done = make(document, by); !done.ok()) return done.error();

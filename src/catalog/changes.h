@@ -71,7 +71,10 @@ class Changes {
                                                            std::string_view by);
     /// Makes or replaces a document: `created_ms`, `updated_ms`, `updated_by` are set here (the first kept from before).
     /// `conflict`: its name is another's. Two changes of one document, or of one name, go one after the other.
-    [[nodiscard]] Result<Document> save_document(Document document, std::string_view by);
+    /// Also `conflict` if it exists and has another `updated_ms` than the expected one.
+    [[nodiscard]] Result<Document> save_document(Document document,
+                                                 std::string_view by,
+                                                 std::optional<int64_t> expected_updated_ms = {});
     /// `not_found`: no such document in this tenant.
     [[nodiscard]] Status remove_document(std::string_view kind,
                                          std::string_view id,

@@ -297,7 +297,7 @@ def test_px_live_refreshes_and_restores_the_terminal():
     with Server() as s:
         s.request("PUT", "/api/v1/pxl/script?name=mine", json.dumps({"script": LOGS, "vis": LOGS_VIS}), s.admin())
         check("terminal" in belfry(s, "px", "live", code=2).stderr, "without a terminal")
-        for ending in ("key", "signal"):
+        for ending in ("key", "signal", "outage"):
             terminal, device = pty.openpty()
             command = [BINARY, "px", "live", "mine", "--data", s.data, "--", "--count", "9"]
             live = subprocess.Popen(command, stdin=device, stdout=device, stderr=device)
@@ -305,11 +305,35 @@ def test_px_live_refreshes_and_restores_the_terminal():
                 read_until(b"Lines (1/1)")
                 push_logs(s, [ending + "\x1b[2J"])
                 read_until(ending.encode() + b"\\u001b[2J")
-                os.write(terminal, b"q") if ending == "key" else live.send_signal(signal.SIGTERM)
+                if ending == "outage":
+                    s.stop()
+                    s.start()
+                    push_logs(s, ["restarted"])
+                    read_until(b"restarted")
+                    s.process.send_signal(signal.SIGSTOP)
+                    read_until(b"stale: no response")
+                live.send_signal(signal.SIGTERM) if ending == "signal" else os.write(terminal, b"q")
                 read_until(b"\x1b[?1049l")
-                check(live.wait(10) == (0 if ending == "key" else -signal.SIGTERM), live.returncode)
+                check(live.wait(10) == (-signal.SIGTERM if ending == "signal" else 0), live.returncode)
                 check(termios.tcgetattr(device)[3] & termios.ECHO, "echo is restored")
             finally:
+                s.process.send_signal(signal.SIGCONT)
                 live.kill()
                 os.close(terminal)
                 os.close(device)
+
+
+def test_saving_an_outdated_version_of_a_script_is_a_conflict():
+    with Server() as s:
+
+        def call(method, **fields):
+            status, body, _ = s.request(
+                method, "/api/v1/pxl/script?name=mine", json.dumps(fields) if fields else None, s.admin()
+            )
+            return {**json.loads(body), "status": status}
+
+        version = call("PUT", script="# first")["version"]
+        check(call("PUT", script="# second", version=version)["version"] != version, "the version changes")
+        check(call("PUT", script="# third", version=version)["status"] == 409, "an outdated version")
+        check(call("GET")["script"] == "# second", "the conflict has changed the script")
+        check(call("PUT", script="# fourth")["script"] == "# fourth", "without a version")

@@ -49,6 +49,7 @@ Result<http::Response> script_response(const PxlParts& parts, std::string_view t
     const NamedScript script = TRY(find_script(*parts.catalog.snapshot(), tenant, name));
     JsonWriter json;
     write_script_head(json.begin_object(), script);
+    if (script.version) json.field("version", *script.version);
     json.field("script", script.text).key("vis").raw(script.vis);
     return http::json_response(json.end_object().take());
 }
@@ -70,13 +71,15 @@ Result<http::Response> put_script(const PxlParts& parts, const http::Request& re
     const JsonView vis = body->get("vis");
     if (!vis.is_null() && !vis.is_object()) return make_error(Code::invalid, "\"vis\" must be an object");
     const http::Identity& author = request.identity;
-    const NamedScript script{.name = request.query.get("name").value_or(body->string_or("name", "")),
-                             .title = body->string_or("title", ""),
-                             .description = body->string_or("description", ""),
-                             .text = body->string_or("script", ""),
-                             .vis = vis.is_null() ? "{}" : vis.dump(),
-                             .may_export = http::has_permission(author, http::Permission::exporting),
-                             .may_trace = http::has_permission(author, http::Permission::tracing)};
+    const NamedScript script{
+        .name = request.query.get("name").value_or(body->string_or("name", "")),
+        .title = body->string_or("title", ""),
+        .description = body->string_or("description", ""),
+        .text = body->string_or("script", ""),
+        .vis = vis.is_null() ? "{}" : vis.dump(),
+        .may_export = http::has_permission(author, http::Permission::exporting),
+        .may_trace = http::has_permission(author, http::Permission::tracing),
+        .version = body->get("version").is_null() ? std::nullopt : std::optional(body->int_or("version", 0))};
     TRY(save_script(parts.changes, author.tenant, script, author.user));
     return script_response(parts, author.tenant, script.name);
 }

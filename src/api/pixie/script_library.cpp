@@ -49,7 +49,8 @@ Result<NamedScript> saved_script(const catalog::Document& document) {
                        .text = json.string_or("script", ""),
                        .vis = json.string_or("vis", "{}"),
                        .may_export = json.bool_or("may_export", false),
-                       .may_trace = json.bool_or("may_trace", false)};
+                       .may_trace = json.bool_or("may_trace", false),
+                       .version = document.updated_ms};
 }
 
 }  // namespace
@@ -105,7 +106,7 @@ Status save_script(catalog::Changes& changes, std::string_view tenant, const Nam
                                .tenant = std::string(tenant),
                                .name = std::string(name),
                                .json = json.take()};
-    TRY(changes.save_document(std::move(document), by));
+    TRY(changes.save_document(std::move(document), by, script.version));
     return {};
 }
 

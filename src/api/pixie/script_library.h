@@ -2,6 +2,7 @@
 
 #include "catalog/changes.h"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,7 @@ struct NamedScript {
     // the permissions of its author
     bool may_export = true;
     bool may_trace = true;
+    std::optional<int64_t> version;  // of a saved script; changes when it is saved
 };
 
 /// Of the script and its `vis` together. Saved scripts are held in memory on every node.
@@ -31,7 +33,7 @@ inline constexpr size_t SAVED_SCRIPT_BYTES_MAX = size_t{256} << 10;
 [[nodiscard]] Result<NamedScript> find_script(const catalog::Snapshot& catalog,
                                               std::string_view tenant,
                                               std::string_view name);
-/// Creates or replaces a saved script. `conflict`: the name is that of a built-in script.
+/// Creates or replaces a saved script. `conflict`: the name is that of a built-in script, or `version` is outdated.
 [[nodiscard]] Status save_script(catalog::Changes& changes,
                                  std::string_view tenant,
                                  const NamedScript& script,

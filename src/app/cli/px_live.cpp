@@ -1,9 +1,11 @@
 // belfry px live: the terminal and the refresh loop.
+#include "api/auth/local_access.h"
 #include "app/cli/commands.h"
 #include "app/cli/px_screen.h"
 #include "app/cli/px_script.h"
 
 #include <csignal>
+#include <future>
 
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -14,6 +16,7 @@ namespace belfry::app {
 namespace {
 
 constexpr int64_t LIVE_REFRESH_MS = 2'000;
+constexpr int64_t STALE_AFTER_MS = 5'000;
 constexpr int RESIZE_CHECK_MS = 250;
 // the alternate screen, without a cursor and without line wrapping
 constexpr std::string_view ENTER_SCREEN = "\x1b[?1049h\x1b[?25l\x1b[?7l";
@@ -36,7 +39,7 @@ void restore_terminal() {
     ::tcsetattr(STDIN_FILENO, TCSANOW, &saved_terminal);
 }
 
-/// Takes over the terminal while it exists. Ctrl+C stays a signal, so it also interrupts a slow query.
+/// Takes over the terminal while it exists. Ctrl+C stays a signal.
 class FullScreen {
   public:
     FullScreen() {
@@ -82,9 +85,18 @@ std::optional<std::string> read_keys() {
     return std::string(keys, static_cast<size_t>(count));
 }
 
-Outcome refresh_screen(const PxScript& script, const Remote& remote, PxScreen& screen) {
-    const auto response = remote.send(
+Result<http::ClientResponse> request_result(const PxScript& script, const Remote& remote) {
+    return remote.send(
         {.method = "POST", .path = "/api/v1/pxl", .content_type = "application/json", .body = script.request});
+}
+
+/// A restarted server has a new key, and may have another port. A stopped one must not lead to the default address.
+void follow_restart(const config::CommandLine& line, Remote& remote) {
+    if (!api::LocalAccess::read(line.data_dir).ok()) return;
+    if (Result<Remote> found = Remote::find(line); found.ok()) remote = found.take_value();
+}
+
+Outcome show_result(const PxScript& script, const Result<http::ClientResponse>& response, PxScreen& screen) {
     if (!response.ok()) return failed(response.error());
     if (response->status != 200) return px_failure(script, *response);
     const Result<JsonView> result = JsonView::parse(response->body);
@@ -93,10 +105,11 @@ Outcome refresh_screen(const PxScript& script, const Remote& remote, PxScreen& s
     return {};
 }
 
-void run_screen(const PxScript& script, const Remote& remote, PxScreen& screen) {
+void run_screen(const config::CommandLine& line, const PxScript& script, Remote remote, PxScreen& screen) {
     const FullScreen terminal;
     const Clock& clock = system_clock();
     int64_t refreshed_ms = clock.monotonic_ms();
+    std::future<Result<http::ClientResponse>> pending;
     std::string drawn;
     while (true) {
         if (std::string frame = screen.render(terminal_size()); frame != drawn) {
@@ -105,13 +118,25 @@ void run_screen(const PxScript& script, const Remote& remote, PxScreen& screen) 
         }
         const std::optional<std::string> keys = read_keys();
         const PxScreen::Action action = keys ? screen.press(*keys, terminal_size()) : PxScreen::Action::quit;
-        if (action == PxScreen::Action::quit) return;
-        const bool is_due = !screen.is_paused() && clock.monotonic_ms() - refreshed_ms >= LIVE_REFRESH_MS;
-        if (!is_due && action != PxScreen::Action::refresh) continue;
-        if (const Outcome outcome = refresh_screen(script, remote, screen); outcome.status != 0)
-            screen.show_error(outcome.err);
-        refreshed_ms = clock.monotonic_ms();
+        if (action == PxScreen::Action::quit) break;
+        const int64_t elapsed_ms = clock.monotonic_ms() - refreshed_ms;
+        if (!pending.valid()) {
+            if (action != PxScreen::Action::refresh && (screen.is_paused() || elapsed_ms < LIVE_REFRESH_MS)) continue;
+            pending = std::async(std::launch::async, request_result, script, remote);
+            refreshed_ms = clock.monotonic_ms();
+        } else if (pending.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
+            if (const Outcome outcome = show_result(script, pending.get(), screen); outcome.status != 0) {
+                screen.show_error(outcome.err);
+                follow_restart(line, remote);
+            }
+            refreshed_ms = clock.monotonic_ms();
+        } else if (elapsed_ms >= STALE_AFTER_MS) {
+            screen.show_error(fmt::format("stale: no response for {} s", elapsed_ms / 1000));
+        }
     }
+    if (!pending.valid()) return;
+    restore_terminal();
+    std::_Exit(0);  // the request cannot be canceled
 }
 
 }  // namespace
@@ -128,8 +153,8 @@ Outcome px_live_command(const config::CommandLine& line, const Remote& remote) {
     if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0)
         return failed(make_error(Code::invalid, "px live requires a terminal; use px run instead"));
     PxScreen screen(script->label);
-    if (Outcome first = refresh_screen(*script, remote, screen); first.status != 0) return first;
-    run_screen(*script, remote, screen);
+    if (Outcome first = show_result(*script, request_result(*script, remote), screen); first.status != 0) return first;
+    run_screen(line, *script, remote, screen);
     return {};
 }
 
