@@ -94,7 +94,7 @@ export const journeys = [
     'Live: a script is edited, saved, shown on a dashboard and deleted',
     async (browser, server) => {
       await sendSpan(server.base);
-      const { page, done } = await signedIn(browser, server, { expect: [/400/] });
+      const { page, done } = await signedIn(browser, server, { expect: [/400|409/] });
       await page.goto(server.base + '/live/new?edit=1&refresh=1s');
       await replaceScript(
         page,
@@ -130,6 +130,20 @@ export const journeys = [
       await until('the saved dashboard', () => !path(page).startsWith('/dash/new'));
 
       await page.goto(server.base + '/live/team%2Foperations?edit=1');
+      await replaceScript(page, `${SPANS_SCRIPT} # mine`);
+      const { csrf } = await (
+          await page.request.get(server.base + '/api/v1/belfry/session')
+        ).json(),
+        theirs = await page.request.put(server.base + '/api/v1/pxl/script?name=team/operations', {
+          headers: { 'X-Belfry-Csrf': csrf },
+          data: { script: `${SPANS_SCRIPT} # theirs` },
+        });
+      assert.equal(theirs.status(), 200);
+      await button(page, 'Save').click();
+      await page.getByRole('dialog').getByRole('button', { name: 'Save', exact: true }).click();
+      await page.getByText('has changed since you loaded it').waitFor();
+      await picture(page, 'live-conflict-dark');
+      await button(page, 'Cancel').click();
       await button(page, 'Delete script').click();
       await button(page, 'Delete').click();
       await until('the overview', () => path(page) === '/live');
@@ -168,12 +182,24 @@ export const journeys = [
       await requests.getByRole('link', { name: 'system/cart' }).first().click();
       await shows(page, widget('Status codes'), /200[\s\S]*503/);
       assert.equal(path(page), '/live/service?arg.service=system/cart');
+      assert.match(
+        await page.getByRole('link', { name: 'pprof' }).getAttribute('href'),
+        /&exact_service=system%2Fcart$/,
+      );
       await page.goto(base + '/live/slow_requests');
       await until('the histogram', () => page.locator('.px-histogram i').count());
       await page.goto(base + '/live/service_map');
       await until('the graph', async () => (await page.locator('.graph .node').count()) === 4);
     },
   ),
+
+  onMock('Live: a server that stops responding is reported', {}, async (page, base) => {
+    await page.goto(base + '/live');
+    await page.locator('.px-summary').waitFor();
+    await page.route('**/belfry/frame', () => {});
+    await shows(page, '.stale-note', /not responding/);
+    await shows(page, '.foot', /Not connected/);
+  }),
 
   onMock('Live: captured text is inert', { hostile: true }, async (page, base) => {
     for (const script of ['service_map', 'services', 'overview']) {

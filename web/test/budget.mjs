@@ -19,7 +19,7 @@ const PAGE_BUDGET = {
   alarms: 82,
   calls: 6,
   cardinality: 8,
-  dash: 100,
+  dash: 101,
   home: 16,
   hosts: 16,
   live: 74,

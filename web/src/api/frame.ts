@@ -1,4 +1,4 @@
-import { get } from './http.ts';
+import { ask } from './http.ts';
 
 export interface Frame {
   version: string;
@@ -15,5 +15,7 @@ export interface Frame {
   newest_alarm_ms?: number;
   demo: boolean;
 }
-export const getFrame = (signal?: AbortSignal): Promise<Frame> =>
-  get<Frame>('/api/v1/belfry/frame', signal);
+/** Short, so that the status line reports a frozen server. */
+const TIMEOUT_MS = 10_000;
+export const getFrame = async (signal?: AbortSignal): Promise<Frame> =>
+  (await ask<Frame>('/api/v1/belfry/frame', { signal, timeoutMs: TIMEOUT_MS })).body;

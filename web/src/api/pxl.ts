@@ -12,7 +12,7 @@ export interface ScriptEntry {
   /** False for a script of the library. */
   saved: boolean;
 }
-export type Script = ScriptEntry & Source;
+export type Script = ScriptEntry & Source & { version?: number };
 
 export interface ScriptResult {
   tables: Table[];
@@ -60,8 +60,12 @@ export async function runScript(
   ).body;
 }
 
+/** Without the socket probe there are no requests. The others are optional. */
+export const capturesRequests = (s: CaptureStatus): boolean =>
+  s.enabled && s.probes.some((p) => p.name === 'sockets' && p.active);
+
 export const getCaptureStatus = (signal?: AbortSignal): Promise<CaptureStatus> =>
   get('/api/v1/capture/status', signal);
 /** The path of a CPU profile in pprof format. */
-export const profilePath = (start: string, end: string | undefined, service: string): string =>
-  `/api/v1/capture/profile${qs({ start, end, service })}`;
+export const profilePath = (start: string, end: string | undefined, filter: Arguments): string =>
+  `/api/v1/capture/profile${qs({ start, end, ...filter })}`;

@@ -33,7 +33,7 @@ export interface SeriesLook {
   right?: boolean;
   /** Not stacked with the others: a total beside its parts. */
   apart?: boolean;
-  draw?: 'lines' | 'area' | 'bars';
+  draw?: 'lines' | 'area' | 'bars' | 'points';
   dashed?: boolean;
 }
 export interface ChartProps {
@@ -50,7 +50,7 @@ export interface ChartProps {
   /** The unit of the axis on the right; the same as on the left when it is not given. */
   rightUnit?: Unit;
   /** How values are drawn; fixed ends of the axis; limits to draw across. */
-  draw?: 'lines' | 'area' | 'bars';
+  draw?: 'lines' | 'area' | 'bars' | 'points';
   low?: number | null;
   high?: number | null;
   limits?: readonly Limit[];
@@ -231,6 +231,7 @@ export function Chart(p: ChartProps) {
                 scale: look(i).right ? 'right' : 'y',
                 width: drawOf(i) === 'bars' ? 0 : piled.includes(i) ? 1 : 1.5,
                 spanGaps: false,
+                ...(drawOf(i) === 'points' ? { paths: () => null } : {}),
                 ...(look(i).dashed ? { dash: [6, 4] } : {}),
                 ...(drawOf(i) === 'bars'
                   ? {
@@ -247,7 +248,8 @@ export function Chart(p: ChartProps) {
                 points: {
                   show: drawOf(i) !== 'bars',
                   size: 5,
-                  filter: (_u: uPlot, si: number) => lonely(live.current.rows[si - 1] ?? []),
+                  filter: (_u: uPlot, si: number) =>
+                    drawOf(i) === 'points' ? null : lonely(live.current.rows[si - 1] ?? []),
                 },
               }) as uPlot.Series,
           ),

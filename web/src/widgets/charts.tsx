@@ -29,7 +29,11 @@ export function TimeSeriesWidget({
   const [chosen, setChosen] = useState(ALL_SHOWN),
     [palette] = useState(() => new Colours()),
     { names } = data,
-    colours = useMemo(() => palette.assign(names), [data]),
+    colours = useMemo(() => {
+      // By name, so that charts with the same series agree on their colors.
+      palette.assign(names.slice(0, SERIES_COUNT).sort());
+      return palette.assign(names);
+    }, [data]),
     choice = effective(chosen, names),
     drawn = <T,>(list: readonly T[]): T[] => list.filter((_, i) => isShown(choice, names[i]!)),
     matrix = useMemo(() => ({ ...data.matrix, series: drawn(data.matrix.series) }), [data, chosen]),
@@ -47,7 +51,7 @@ export function TimeSeriesWidget({
         toMs={range.toMs}
         height={Math.max(60, height - legendPx - (hasMore ? NOTE_PX : 0))}
         stacked={data.stacked}
-        draw={data.area ? 'area' : 'lines'}
+        draw={data.draw}
         chosen={-1}
         onChoose={(i) => i >= 0 && setChosen(single(choice, drawn(names)[i]!))}
         brush={null}

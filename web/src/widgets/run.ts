@@ -2,8 +2,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError } from '../api/http.ts';
 import { runScript, type ScriptResult } from '../api/pxl.ts';
+import type { ChartRange } from '../lib/pxl/charts.ts';
+import { millisecondsOf } from '../lib/pxl/table.ts';
 import { timeArguments, type Arguments, type Source } from '../lib/pxl/vis.ts';
-import { rangeText, type Range } from '../lib/timespec.ts';
+import { rangeText } from '../lib/timespec.ts';
 import { useAsk, type Loaded } from '../state/live.ts';
 import { live, now, range, serverNow, spec } from '../state/time.ts';
 import { param } from '../state/url.ts';
@@ -11,7 +13,7 @@ import { param } from '../state/url.ts';
 export interface Run extends ScriptResult {
   source: Source;
   /** The time that the script covered. */
-  range: Range;
+  range: ChartRange;
   elapsedMs: number;
 }
 export interface ScriptError {
@@ -38,7 +40,12 @@ async function run(
   const time = timeArguments(source.vis, range.peek(), live.peek(), serverNow()),
     began = performance.now(),
     result = await runScript(source, { ...args, ...time.args }, mayExport, signal);
-  return { ...result, source, range: time.range, elapsedMs: performance.now() - began };
+  return {
+    ...result,
+    source,
+    range: { ...time.range, sinceMs: millisecondsOf(result.since) },
+    elapsedMs: performance.now() - began,
+  };
 }
 
 /** Nothing runs while `source` is null. A run that refreshes by itself cannot export. */

@@ -31,6 +31,12 @@ const graph: Prepare = (t, w) => {
 const KINDS: Record<string, Prepare> = {
   TimeseriesChart: (t, w, range) => {
     const data = timeSeriesOf(t, w.spec, range, SERIES_MAX);
+    if (!data.matrix.timesMs.length)
+      return () => (
+        <Empty icon="clock" title="No complete interval yet">
+          A shorter time range has shorter intervals.
+        </Empty>
+      );
     return (size) => <TimeSeriesWidget data={data} title={w.name} range={range} {...size} />;
   },
   HistogramChart: (t, w) => {

@@ -193,6 +193,22 @@ test('two distant intervals of a script with a step have a gap between them', ()
   assert.deepEqual(matrix.series[0]!.values, [1, null, 1]);
 });
 
+test('a script with a step has no point for an unfinished interval, or for the one in which capture began', () => {
+  const timesOf = (seconds: number[], sinceMs: number) =>
+    timeSeriesOf(
+      table(
+        'time_:TIME64NS n:FLOAT64',
+        seconds.map((s) => [at(s), 1]),
+      ),
+      { timeseries: [{ value: 'n' }] },
+      { fromMs: 0, toMs: 65_000, stepMs: 10_000, sinceMs },
+      20,
+    ).matrix.timesMs;
+  assert.deepEqual(timesOf([60], 0), []);
+  assert.deepEqual(timesOf([50, 60], 0), [50_000]);
+  assert.deepEqual(timesOf([30, 40, 50, 60], 38_000), [40_000, 50_000]);
+});
+
 test('a time series has gaps for missing intervals, and omits partial ones', () => {
   const t = table(
       'time_:TIME64NS s rate:FLOAT64:THROUGHPUT_PER_NS',

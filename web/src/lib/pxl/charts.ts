@@ -22,8 +22,12 @@ export const optionalColumn = (t: Table, name: unknown): number =>
 export const labelAt = (t: Table, row: Row, column: number): string =>
   column < 0 ? '' : cellOf(t.columns[column]!, row[column], 0).text;
 
-/** With `binned`, the script takes a `step`, so its times are multiples of one interval. */
-export type ChartRange = Range & { binned?: boolean };
+export interface ChartRange extends Range {
+  /** The script's `step`, if it takes one. */
+  stepMs?: number;
+  /** When the data begins. */
+  sinceMs?: number;
+}
 
 const commonDivisor = (a: number, b: number): number => (b ? commonDivisor(b, a % b) : a);
 
@@ -32,17 +36,27 @@ function timeAxis(
   present: readonly number[],
   range: ChartRange,
 ): { timesMs: number[]; stepMs: number } {
+  const { stepMs: binMs = 0, sinceMs = 0 } = range;
   let times = [...new Set(present)].sort((a, b) => a - b);
+  // An interval that the range or the data covers only in part would show as a drop in every rate.
+  const complete = (step: number): number[] =>
+      times.filter(
+        (t, i) =>
+          t >= range.fromMs &&
+          t + step <= range.toMs &&
+          !(i === 0 && t < sinceMs && sinceMs < t + step),
+      ),
+    binned = binMs > 0 && times.every((t) => t % binMs === 0);
+  if (binned) times = complete(binMs);
   if (times.length < 2) return { timesMs: times, stepMs: 1000 };
-  const stepMs = range.binned
+  const stepMs = binned
       ? times.reduce(commonDivisor)
       : times.slice(1).reduce((min, t, i) => Math.min(min, t - times[i]!), Infinity),
     spanMs = times.at(-1)! - times[0]!;
   if (spanMs / stepMs > GRID_POINTS_MAX || times.some((t) => t % stepMs !== 0))
     return { timesMs: times, stepMs: spanMs / (times.length - 1) };
-  // An interval that the range covers only in part would show as a drop in every rate.
-  const complete = times.filter((t) => t >= range.fromMs && t + stepMs <= range.toMs);
-  if (complete.length && times.length > 2 && times.length - complete.length <= 2) times = complete;
+  const kept = binned ? times : complete(stepMs);
+  if (kept.length && times.length > 2 && times.length - kept.length <= 2) times = kept;
   const length = (times.at(-1)! - times[0]!) / stepMs + 1;
   return { timesMs: Array.from({ length }, (_, i) => times[0]! + i * stepMs), stepMs };
 }
@@ -55,7 +69,7 @@ export interface TimeSeries {
   seriesCount: number;
   unit: Unit;
   stacked: boolean;
-  area: boolean;
+  draw: 'lines' | 'area' | 'points';
 }
 
 export function timeSeriesOf(
@@ -102,7 +116,11 @@ export function timeSeriesOf(
     seriesCount: all.length,
     unit: measureOf(t.columns[requiredColumn(t, lines[0]?.['value'])]!).unit,
     stacked: lines.some((line) => line['stackBySeries'] === true),
-    area: lines.some((line) => line['mode'] === 'MODE_AREA'),
+    draw: lines.every((line) => line['mode'] === 'MODE_POINT')
+      ? 'points'
+      : lines.some((line) => line['mode'] === 'MODE_AREA')
+        ? 'area'
+        : 'lines',
   };
 }
 

@@ -129,9 +129,10 @@ export function timeArguments(
   nowMs: number,
 ): { args: Arguments; range: ChartRange } {
   const absolute = !live && hasVariable(vis, 'end_time'),
-    bins = hasVariable(vis, 'step') && { binned: true },
     lengthMs = (live || absolute ? range.toMs : nowMs) - range.fromMs,
-    step = `${queryStep(lengthMs, POINTS_PER_CHART) / 1000}s`;
+    stepMs = queryStep(lengthMs, POINTS_PER_CHART),
+    bins = hasVariable(vis, 'step') && { stepMs },
+    step = `${stepMs / 1000}s`;
   if (absolute)
     return {
       args: { start_time: absoluteTime(range.fromMs), end_time: absoluteTime(range.toMs), step },

@@ -1,6 +1,6 @@
 // A PxL panel: one widget of a library script or a saved script. Loaded on first use.
 import { useMemo, useState } from 'preact/hooks';
-import { getScript } from '../../api/pxl.ts';
+import { capturesRequests, getCaptureStatus, getScript } from '../../api/pxl.ts';
 import type { PxlQuery } from '../../lib/dash/model.ts';
 import { hasSideEffects, onlyWidget, widgetsFor, widgetsOf } from '../../lib/pxl/vis.ts';
 import { Empty, Fault, Panel } from '../../parts/empty.tsx';
@@ -38,7 +38,9 @@ function ScriptWidget({ query, width, height }: Props) {
     const widget = widgetsOf(script.vis).find(isChosen);
     return { script: script.script, vis: widget ? onlyWidget(script.vis, widget) : script.vis };
   }, [script, query.widget]);
-  const { l, again } = useRun(source, query.args);
+  const { l, again } = useRun(source, query.args),
+    isEmpty = l.data?.stats.rows_scanned === 0 && l.data.tables.every((t) => !t.rows.length),
+    capture = useAsk(isEmpty ? getCaptureStatus : null, [isEmpty]).value.data;
   if (stored.error) return <Fault l={stored} what={`the script ${query.script}`} />;
   if (refused)
     return (
@@ -55,6 +57,12 @@ function ScriptWidget({ query, width, height }: Props) {
           const widget = widgetsFor(run.source.vis, run.tables).find(isChosen);
           if (!widget)
             return <Empty icon="alert" title={`${query.script} has no widget "${query.widget}"`} />;
+          if (isEmpty && capture && !capturesRequests(capture))
+            return (
+              <Empty icon="clock" title="No data in this time range">
+                Capture is not active on this server.
+              </Empty>
+            );
           return (
             <WidgetBody
               key={widget.name}

@@ -1,16 +1,12 @@
 // Says which parts of capture are unavailable, and how to enable them.
 import { useState } from 'preact/hooks';
-import type { CaptureStatus } from '../../api/pxl.ts';
+import { capturesRequests, type CaptureStatus } from '../../api/pxl.ts';
 import { plural } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Pop } from '../../parts/pop.tsx';
 import { useAsk } from '../../state/live.ts';
 import { href, param } from '../../state/url.ts';
-
-/** Without the socket probe there are no requests. The others are optional. */
-const capturesRequests = (s: CaptureStatus): boolean =>
-  s.enabled && s.probes.some((p) => p.name === 'sockets' && p.active);
 
 const inactiveProbes = (s: CaptureStatus): CaptureStatus['probes'] =>
   s.probes.filter((p) => !p.active);

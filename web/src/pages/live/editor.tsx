@@ -157,8 +157,16 @@ function SaveDialog({
       ready={name !== '' && !reserved}
       onClose={onClose}
       run={async () => {
-        const title = name === script.name ? script.title : name;
-        await saveScript({ name, title, description, script: script.script, vis: script.vis });
+        const { title, version } =
+          name === script.name ? script : { title: name, version: replaces ? undefined : 0 };
+        await saveScript({
+          name,
+          title,
+          version,
+          description,
+          script: script.script,
+          vis: script.vis,
+        });
         onSaved(name);
       }}
     >

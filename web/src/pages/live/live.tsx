@@ -1,5 +1,6 @@
 // Live: runs a PxL script over captured traffic and shows its widgets. The path is `/live/<script>`.
 import { useEffect, useState } from 'preact/hooks';
+import { link } from '../../api/http.ts';
 import { getCaptureStatus, getSchema, profilePath } from '../../api/pxl.ts';
 import { mayEdit, session } from '../../api/session.ts';
 import {
@@ -131,7 +132,9 @@ function ScriptView({ name }: { name: string }) {
           </span>
           {capture?.enabled &&
             widgetsOf(source?.vis ?? null).some((w) => w.kind === 'StackTraceFlameGraph') && (
-              <ProfileDownload service={args['service'] ?? ''} />
+              <ProfileDownload
+                filter={state.edited || stored?.saved ? null : profileFilter(name, args)}
+              />
             )}
           <a class="ctl ghost" href={href('/schedules')}>
             <Ico n="clock" s />
@@ -170,9 +173,9 @@ function ScriptView({ name }: { name: string }) {
         </div>
         {capture && <CaptureNotice status={capture} />}
         {result && isPartial(result) && <PartialNotice result={result} />}
-        {result && run.l.error && (
+        {result && (run.l.error || link.value === 'lost') && (
           <p class="stale-note" role="status">
-            <Glyph s="undet" /> Refresh failed: {run.l.error}
+            <Glyph s="undet" /> Refresh failed: {run.l.error || 'The server is not responding.'}
           </p>
         )}
         {result ? (
@@ -222,10 +225,15 @@ function scheduleHref(state: SourceState, { script, vis }: Source, args: Argumen
   });
 }
 
-function ProfileDownload({ service }: { service: string }) {
+/** The parameters that select the same processes as a library script. */
+const profileFilter = (name: string, { pod = '', service = '' }: Arguments): Arguments =>
+  name === 'pod' ? { pod } : name === 'service' ? { exact_service: service } : { service };
+
+/** The filter of a user's script is unknown. */
+function ProfileDownload({ filter }: { filter: Arguments | null }) {
   const { fromMs, toMs } = range.value,
     ago = (ms: number): string => `-${Math.round((now.value - ms) / 1000)}s`,
-    path = profilePath(ago(fromMs), toMs < now.value ? ago(toMs) : undefined, service);
+    path = profilePath(ago(fromMs), toMs < now.value ? ago(toMs) : undefined, filter ?? {});
   return (
     <a
       class="ctl"
@@ -234,7 +242,7 @@ function ProfileDownload({ service }: { service: string }) {
       title="Download the CPU profile in pprof format"
     >
       <Ico n="download" s />
-      pprof
+      {filter ? 'pprof' : 'pprof of all processes'}
     </a>
   );
 }
