@@ -21,6 +21,8 @@ constexpr uint32_t UNMATCHED_DATAGRAMS_MAX = 64;
 constexpr size_t CONN_STATS_BUDGET_DIVISOR = 4;
 /// Dormant connections leave this part of the budget to the others, so that requests can still be parsed.
 constexpr size_t PARSING_BUDGET_DIVISOR = 4;
+/// Beyond this part of the budget, datagram peers are evicted first. A DNS server has a new one for each query.
+constexpr size_t PEER_BUDGET_DIVISOR = 8;
 /// The nodes of the list and the index, the text of IPv6 addresses, and the socket's end.
 constexpr size_t ENTRY_OVERHEAD_BYTES = 224 + sizeof(SocketEnd);
 
@@ -36,6 +38,7 @@ struct ConnectionKey {
     uint64_t socket_id = 0;
     Endpoint peer;  // set only for the peers of a datagram socket
 
+    [[nodiscard]] bool has_peer() const { return peer.family != 0; }
     bool operator<(const ConnectionKey& other) const {
         if (socket_id != other.socket_id) return socket_id < other.socket_id;
         return std::tie(peer.family, peer.port, peer.address) <
@@ -53,9 +56,7 @@ struct TrackerEntry {
     bool dormant = false;                             // its parser state was released, and it has had no event since
     std::optional<uint32_t> unmatched_datagrams = 0;  // unset once a protocol has matched
 
-    [[nodiscard]] bool is_connection() const {
-        return connection.transport == Transport::stream || key.peer.family != 0;
-    }
+    [[nodiscard]] bool is_connection() const { return connection.transport == Transport::stream || key.has_peer(); }
 };
 
 class Tracker::State {
@@ -110,17 +111,8 @@ class Tracker::State {
                 traffic_.report(entry->connection, now_ns);
             }
         }
-        for (auto at = entries_.begin(); at != entries_.end();) {
-            const auto entry = at++;
-            for_each_layer(entry->connection, &Conversation::expire, now_ns);
-            account(*entry);
-            const bool is_peer = entry->key.peer.family != 0;
-            if (now_ns - entry->used_ns >= (is_peer ? DATAGRAM_IDLE_NS_MAX : STREAM_IDLE_NS_MAX)) {
-                retire(entry, now_ns);
-            } else if (entry->is_connection()) {
-                traffic_.report(entry->connection, now_ns);
-            }
-        }
+        expire(entries_, STREAM_IDLE_NS_MAX, now_ns);
+        expire(peers_, DATAGRAM_IDLE_NS_MAX, now_ns);
         traffic_.flush(now_ns);
         evict(now_ns);
     }
@@ -138,6 +130,21 @@ class Tracker::State {
 
   private:
     using Entries = std::list<TrackerEntry>;
+
+    void expire(Entries& entries, int64_t idle_ns_max, int64_t now_ns) {
+        for (auto at = entries.begin(); at != entries.end();) {
+            const auto entry = at++;
+            for_each_layer(entry->connection, &Conversation::expire, now_ns);
+            account(*entry);
+            if (now_ns - entry->used_ns >= idle_ns_max) {
+                retire(entry, now_ns);
+            } else if (entry->is_connection()) {
+                traffic_.report(entry->connection, now_ns);
+            }
+        }
+    }
+
+    Entries& active_list(const ConnectionKey& key) { return key.has_peer() ? peers_ : entries_; }
 
     void on_open(const SocketEvent& event) {
         TrackerEntry& entry = touch({.socket_id = event.socket_id}, event);
@@ -248,11 +255,11 @@ class Tracker::State {
 
     Entries::iterator find_or_add(const ConnectionKey& key, Transport transport) {
         std::optional<Entries::iterator>& cached = cache_[key.socket_id % cache_.size()];
-        const bool has_peer = key.peer.family != 0;
+        const bool has_peer = key.has_peer();
         if (!has_peer && cached && (*cached)->key.socket_id == key.socket_id) return *cached;
         const auto [at, is_new] = index_.try_emplace(key);
         if (is_new) {
-            at->second = entries_.emplace(entries_.end());
+            at->second = active_list(key).emplace(active_list(key).end());
             at->second->key = key;
             at->second->connection.transport = transport;
             if (at->second->is_connection()) ++stats_.connections;
@@ -262,7 +269,8 @@ class Tracker::State {
     }
 
     void make_most_recent(Entries::iterator entry) {
-        if (!entry->dormant) return entries_.splice(entries_.end(), entries_, entry);
+        Entries& list = active_list(entry->key);
+        if (!entry->dormant) return list.splice(list.end(), list, entry);
         entry->dormant = false;
         dormant_bytes_ -= entry->memory_bytes;
         entries_.splice(entries_.end(), dormant_, entry);
@@ -326,20 +334,29 @@ class Tracker::State {
         size_t bytes = sizeof(TrackerEntry) + ENTRY_OVERHEAD_BYTES + connection.wire.conversation.memory_bytes();
         if (connection.plaintext)
             bytes += sizeof(Connection::Layer) + connection.plaintext->conversation.memory_bytes();
+        if (entry.key.has_peer()) peer_bytes_ += bytes - entry.memory_bytes;
         entries_bytes_ += bytes - std::exchange(entry.memory_bytes, bytes);
     }
 
     [[nodiscard]] size_t memory_bytes() const { return entries_bytes_ + traffic_.memory_bytes(); }
 
+    Entries::iterator next_to_evict() {
+        if (peers_.empty()) return entries_.begin();
+        const bool takes_peer = entries_.empty() || peer_bytes_ > memory_bytes_max_ / PEER_BUDGET_DIVISOR ||
+                                peers_.front().used_ns < entries_.front().used_ns;
+        return (takes_peer ? peers_ : entries_).begin();
+    }
+
     void evict(int64_t now_ns) {
         while (memory_bytes() > memory_bytes_max_ && !index_.empty()) {
             if (dormant_.empty() || entries_bytes_ - dormant_bytes_ > memory_bytes_max_ / PARSING_BUDGET_DIVISOR) {
-                const Connection& oldest = entries_.front().connection;
+                const auto entry = next_to_evict();
+                const Connection& oldest = entry->connection;
                 if (oldest.has_parser()) ++stats_.evictions;
-                if (entries_.front().key.peer.family != 0) ++stats_.untracked_connections;
+                if (entry->key.has_peer()) ++stats_.untracked_connections;
                 const Protocol protocol = oldest.protocol();
                 const uint64_t discarded = stats_.discarded_exchanges;
-                retire(entries_.begin(), now_ns);
+                retire(entry, now_ns);
                 if (stats_.discarded_exchanges != discarded) exchanges_.note_loss(protocol, now_ns);
             } else {
                 ++stats_.untracked_connections;
@@ -375,7 +392,8 @@ class Tracker::State {
         cache_[entry->key.socket_id % cache_.size()].reset();
         index_.erase(entry->key);
         if (entry->dormant) dormant_bytes_ -= entry->memory_bytes;
-        (entry->dormant ? dormant_ : entries_).erase(entry);
+        if (entry->key.has_peer()) peer_bytes_ -= entry->memory_bytes;
+        (entry->dormant ? dormant_ : active_list(entry->key)).erase(entry);
     }
 
     table::RowSink& sink_;  // outlives this
@@ -388,10 +406,12 @@ class Tracker::State {
     TrafficWriter traffic_;
     SocketPairs pairs_;
     Entries entries_;                                           // the least recently used first
+    Entries peers_;                                             // of datagram sockets, in the same order
     Entries dormant_;                                           // in the same order
     std::map<ConnectionKey, Entries::iterator> index_;          // ordered, so that the peers of a socket are adjacent
     std::array<std::optional<Entries::iterator>, 4096> cache_;  // of `index_`, for keys without a peer
-    size_t entries_bytes_ = 0;                                  // of both lists
+    size_t entries_bytes_ = 0;                                  // of all lists
+    size_t peer_bytes_ = 0;
     size_t dormant_bytes_ = 0;
 };
 

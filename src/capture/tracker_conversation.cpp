@@ -118,6 +118,9 @@ Conversation::Outcome Conversation::try_protocols(bool sent, const Chunk& chunk,
     const Prefix& opposite = prefixes_[!sent];
     const std::string joined = prefix.bytes.empty() ? "" : prefix.bytes + std::string(chunk.bytes);
     const std::string_view bytes = joined.empty() ? chunk.bytes : joined;
+    // Otherwise it may be the end of a message, which would misalign the parser at every attempt.
+    const bool opposite_begins_stream =
+        !opposite.bytes.empty() && unmatched_chunks_[!sent] == 0 && (saw_start_ || protocol_ == Protocol::unknown);
     const auto replay = [&](bool direction, const Prefix& held) {
         return held.bytes.empty() || parse(direction, {.bytes = held.bytes, .time_ns = held.time_ns}, context);
     };
@@ -130,7 +133,7 @@ Conversation::Outcome Conversation::try_protocols(bool sent, const Chunk& chunk,
         confirmed_ = false;
         const Protocol previous = std::exchange(protocol_, found.spec->protocol);
         role_ = found.role;
-        const bool opposite_fits = !opposite.bytes.empty() && found.spec->match(opposite.bytes, transport) != Match::no;
+        const bool opposite_fits = opposite_begins_stream && found.spec->match(opposite.bytes, transport) != Match::no;
         if ((!opposite_fits || replay(!sent, opposite)) && replay(sent, prefix) && parse(sent, chunk, context)) {
             for (Prefix& held : prefixes_)
                 std::string().swap(held.bytes);

@@ -115,3 +115,22 @@ TEST_CASE("tracker: the distinct values of a MongoDB field with a secret name ar
                       tests::from_server(message(1, std::string("\4values\0", 8) + document(text("0", "a"))))});
     CHECK(rig.take_text({"resp_body"}, TableId::mongodb_events) == R"({"values":["a"]}; {"values":"[token]"})");
 }
+
+TEST_CASE("tracker: the separately written end of an earlier response does not misalign the next one") {
+    using tests::big_endian;
+    tests::TrackerRig rig;
+    rig.side = capture::Sender::server;
+    const auto respond = [&](uint64_t id) {
+        rig.play(tests::from_server(big_endian(43, 4) + big_endian(id, 4) + std::string(36, '\0')));
+        rig.play(tests::from_server(std::string(3, '\0')));
+    };
+    respond(1000);
+    for (uint64_t id = 1001; id <= 1005; ++id) {
+        rig.play(tests::from_client(big_endian(20, 4)));
+        rig.play(tests::from_client(big_endian(68, 2) + big_endian(0, 2) + big_endian(id, 4) + big_endian(2, 2) + "c0" +
+                                    big_endian(0, 8)));
+        respond(id);
+    }
+    CHECK(rig.take(TableId::kafka_events).size() == 5);
+    CHECK(rig.requests == std::vector<std::string>(5, "ConsumerGroupHeartbeat   false"));
+}

@@ -16,6 +16,7 @@ enum class AmqpFrameType : uint8_t { method = 1, content_header = 2, content_bod
 constexpr std::string_view AMQP_PROTOCOL_HEADER{"AMQP\0\0\x09\x01", 8};
 constexpr uint64_t AMQP_FRAME_OVERHEAD_BYTES = 8;
 constexpr uint64_t AMQP_PAYLOAD_BYTES_MAX = 128 << 20;
+constexpr uint64_t AMQP_EXAMINED_BYTES_MAX = 600;  // more than a publication or delivery can have
 constexpr char AMQP_FRAME_END = '\xce';
 constexpr uint64_t AMQP_REPLY_SUCCESS = 200;
 
@@ -25,6 +26,26 @@ struct AmqpSide {
     int64_t method_id = 0;
     std::string_view json;
 };
+
+struct ExaminedAmqpMethod {
+    const AmqpMethod* method = nullptr;  // of a whole, valid frame
+    bool is_partial = false;             // the bytes can be the beginning of one
+};
+
+/// The first byte is the type of a method frame.
+ExaminedAmqpMethod examine_amqp_method(std::string_view bytes) {
+    FieldReader in(bytes.substr(1));
+    in.bytes(2);
+    const uint64_t size = in.be(4);
+    if (in.ok() && (size < 4 || size > AMQP_EXAMINED_BYTES_MAX)) return {};
+    const uint64_t class_id = in.be(2);
+    const AmqpMethod* method = find_amqp_method(class_id, in.be(2));
+    if (!in.ok()) return {.is_partial = true};
+    if (method == nullptr) return {};
+    in.bytes(size - 4);
+    const auto end = static_cast<char>(in.u8());
+    return {in.ok() && end == AMQP_FRAME_END ? method : nullptr, !in.ok()};
+}
 
 /// Either peer can send a method that needs a reply, one at a time per channel. Pending methods have their class as
 /// `code` and their ID as `detail`.
@@ -78,6 +99,22 @@ class AmqpParser final : public FramedParser {
             report_alone(event, {0, 0, json.text()}, "", false, sink);
         }
         return State::parsing;
+    }
+
+    // Without a method that waits for its reply, the two directions are independent.
+    [[nodiscard]] bool can_search_frames() const override { return pending_.empty(); }
+
+    void on_frames_missed(Sender sender) override {
+        if (sender == Sender::server) confirms_ = {};
+    }
+
+    [[nodiscard]] size_t find_frame(Sender /*sender*/, std::string_view bytes) const override {
+        for (size_t at = bytes.find('\1'); at != std::string_view::npos; at = bytes.find('\1', at + 1)) {
+            if (at > 0 && bytes[at - 1] != AMQP_FRAME_END) continue;
+            const auto [method, is_partial] = examine_amqp_method(bytes.substr(at));
+            if (method != nullptr || is_partial) return at;
+        }
+        return std::string_view::npos;
     }
 
     /// Returns the number of requests that the method stands for.
@@ -168,25 +205,14 @@ class AmqpParser final : public FramedParser {
 }  // namespace
 
 Match match_amqp(std::string_view bytes, Transport transport) {
-    constexpr uint64_t examined_bytes_max = 600;  // more than a publication or delivery can have
     if (transport != Transport::stream) return Match::no;
     if (!bytes.starts_with('\1')) return match_prefix(bytes, AMQP_PROTOCOL_HEADER, Match::from_client);
-    FieldReader in(bytes.substr(1));
-    in.bytes(2);
-    const uint64_t size = in.be(4);
-    if (in.ok() && (size < 4 || size > examined_bytes_max)) return Match::no;
-    const uint64_t class_id = in.be(2);
-    const AmqpMethod* method = find_amqp_method(class_id, in.be(2));
-    if (!in.ok()) return Match::need_more;
-    if (method == nullptr) return Match::no;
-    in.bytes(size - 4);
-    const auto end = static_cast<char>(in.u8());
-    if (!in.ok()) return Match::need_more;
-    if (end != AMQP_FRAME_END) return Match::no;
+    const auto [method, is_partial] = examine_amqp_method(bytes);
+    if (method == nullptr) return is_partial ? Match::need_more : Match::no;
     // Only a method that one side alone sends tells the direction.
     if (method->name == "basic.deliver" || method->name == "connection.start") return Match::from_server;
     const bool from_client = method->name == "basic.publish" || method->name == "channel.open" ||
-                             (method->reply_id != 0 && class_id >= 40 && method->name != "basic.cancel");
+                             (method->reply_id != 0 && method->class_id >= 40 && method->name != "basic.cancel");
     return from_client ? Match::from_client : Match::no;
 }
 

@@ -16,6 +16,9 @@ constexpr size_t QUESTION_BYTES_MIN = 5;
 constexpr size_t QUESTION_BYTES_MAX = 260;
 constexpr int RECORDS_MAX = 1024;  // of a plausible response
 constexpr int RCODE_NAME_ERROR = 3;
+constexpr int RCODE_BAD_COOKIE = 23;  // the client retries with the server's cookie
+constexpr int OPCODE_NOTIFY = 4;
+constexpr int OPCODE_UPDATE = 5;
 constexpr int64_t TIMEOUT_NS = 10'000'000'000;
 /// A resolver that closes its socket sooner has not timed out: it was canceled, or another server has answered.
 constexpr int64_t TIMEOUT_AT_CLOSE_NS = 500'000'000;
@@ -30,11 +33,18 @@ bool is_link_local(const DnsHeader& header, const DnsQuestion& question) {
            (header.id == 0 || question.name.ends_with(".local") || question.name.find('.') == std::string::npos);
 }
 
+std::string_view dns_operation(const DnsHeader& header, const DnsQuestion& question) {
+    return header.opcode() == OPCODE_NOTIFY   ? "NOTIFY"
+           : header.opcode() == OPCODE_UPDATE ? "UPDATE"
+                                              : dns_type_name(question.type);
+}
+
 bool is_plausible(const DnsHeader& header) {
     constexpr uint16_t RESERVED_FLAG = 0x0040;
     constexpr int RCODE_MAX = 10;
-    if (header.opcode() != 0 || (header.flags & RESERVED_FLAG) != 0 || header.questions != 1) return false;
-    if (!header.is_response())
+    if (header.opcode() != 0 && header.opcode() != OPCODE_NOTIFY && header.opcode() != OPCODE_UPDATE) return false;
+    if ((header.flags & RESERVED_FLAG) != 0 || header.questions != 1) return false;
+    if (!header.is_response() && header.opcode() == 0)
         return header.rcode() == 0 && header.answers == 0 && header.authorities <= 1 && header.additionals <= 2;
     return header.rcode() <= RCODE_MAX && header.answers + header.authorities + header.additionals <= RECORDS_MAX;
 }
@@ -56,6 +66,7 @@ Match match_message(std::string_view message, size_t size) {
     if (!question)
         return message.size() < std::min(size, DnsHeader::BYTES + QUESTION_BYTES_MAX) ? Match::need_more : Match::no;
     if (!is_plausible(*question)) return Match::no;
+    if (header.opcode() != 0 && dns_type_name(question->type) != "SOA") return Match::no;
     return header.is_response() ? Match::from_server : Match::from_client;
 }
 
@@ -126,7 +137,7 @@ class DnsParser final : public Parser, private FrameFormat {
         return true;
     }
 
-    void on_response(const DnsHeader& header,
+    void on_response(DnsHeader header,
                      const std::optional<DnsQuestion>& echoed,
                      const Frame& frame,
                      ExchangeSink& sink) {
@@ -138,6 +149,7 @@ class DnsParser final : public Parser, private FrameFormat {
                              : header.questions == 0 && header.is_response());
         if (!fits && !echoed) std::ignore = pending_.take(header.id);  // unreadable, but not a timeout
         if (!fits) return sink.count_discarded();
+        header.extended_rcode = dns_extended_rcode(frame.bytes, echoed ? echoed->end : DnsHeader::BYTES);
 
         const std::string texts[] = {
             DnsHeader::parse(query->text).json(), asked->json(), header.json(),
@@ -149,8 +161,9 @@ class DnsParser final : public Parser, private FrameFormat {
                    .start_ns = query->start_ns,
                    .end_ns = frame.last_ns,
                    .cells = cells,
-                   .operation = dns_type_name(asked->type),
-                   .failed = header.rcode() != 0 && header.rcode() != RCODE_NAME_ERROR});
+                   .operation = dns_operation(header, *asked),
+                   .failed = header.rcode() != 0 && header.rcode() != RCODE_NAME_ERROR &&
+                             header.rcode() != RCODE_BAD_COOKIE});
         std::ignore = pending_.take(header.id);
     }
 
@@ -170,7 +183,7 @@ class DnsParser final : public Parser, private FrameFormat {
                        .start_ns = query.start_ns,
                        .end_ns = now_ns,
                        .cells = cells,
-                       .operation = dns_type_name(asked->type),
+                       .operation = dns_operation(header, *asked),
                        .failed = true});
         }
     }

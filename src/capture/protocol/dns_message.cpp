@@ -111,6 +111,23 @@ std::string DnsQuestion::json() const {
     return out.end_array().end_object().take();
 }
 
+uint8_t dns_extended_rcode(std::string_view message, size_t records_at) {
+    constexpr uint16_t TYPE_OPT = 41;
+    const DnsHeader header = DnsHeader::parse(message);
+    if (header.answers > 0 || header.additionals == 0) return 0;  // an error has no answers
+    FieldReader reader(message);
+    reader.bytes(records_at);
+    for (int left = header.authorities + header.additionals; left > 0 && reader.ok(); --left) {
+        read_name(reader, message);
+        const bool is_opt = reader.be(2) == TYPE_OPT;
+        reader.bytes(2);  // class
+        const uint64_t ttl = reader.be(4);
+        if (is_opt && reader.ok()) return static_cast<uint8_t>(ttl >> 24);
+        reader.bytes(reader.be(2));
+    }
+    return 0;
+}
+
 std::string_view dns_type_name(uint16_t type) {
     return record_type(type).name;
 }

@@ -19,12 +19,13 @@ struct DnsHeader {
     uint16_t answers = 0;
     uint16_t authorities = 0;
     uint16_t additionals = 0;
+    uint8_t extended_rcode = 0;  // the upper bits, from `dns_extended_rcode`
 
     /// Missing bytes are taken as zeros.
     [[nodiscard]] static DnsHeader parse(std::string_view message);
     [[nodiscard]] bool is_response() const { return (flags & 0x8000) != 0; }
     [[nodiscard]] int opcode() const { return flags >> 11 & 15; }
-    [[nodiscard]] int rcode() const { return flags & 15; }
+    [[nodiscard]] int rcode() const { return extended_rcode << 4 | (flags & 15); }
     [[nodiscard]] std::string json() const;
 };
 
@@ -38,6 +39,9 @@ struct DnsQuestion {
     [[nodiscard]] static std::optional<DnsQuestion> parse(std::string_view message);
     [[nodiscard]] std::string json() const;
 };
+
+/// From the OPT record (RFC 6891, 6.1.3), or 0. `records_at` is the end of the question section.
+[[nodiscard]] uint8_t dns_extended_rcode(std::string_view message, size_t records_at);
 
 /// The mnemonic of a record type, or "OTHER".
 [[nodiscard]] std::string_view dns_type_name(uint16_t type);

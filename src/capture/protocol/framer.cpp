@@ -106,6 +106,7 @@ Parser::State FramedParser::feed(Sender sender, const Chunk& chunk, ExchangeSink
     if (step == Framer::Step::need_more) return state_;
     if (step == Framer::Step::gap && has_frames_ && can_search_frames()) {
         sink.count_lost();
+        on_frames_missed(sender);
         is_searching = true;
         return state_;
     }

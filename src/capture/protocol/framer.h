@@ -98,6 +98,8 @@ class FramedParser : public Parser, protected FrameFormat {
     [[nodiscard]] virtual bool can_skip_responses() const { return false; }
     /// Asked after a gap over a message boundary in either direction. If true, that direction resumes at `find_frame`.
     [[nodiscard]] virtual bool can_search_frames() const { return false; }
+    /// A gap has hidden messages of that sender, and the search begins.
+    virtual void on_frames_missed(Sender /*sender*/) {}
     /// Where a message begins; `npos` if none does.
     [[nodiscard]] virtual size_t find_frame(Sender /*sender*/, std::string_view /*bytes*/) const { return 0; }
     /// The responses to the pending requests were skipped, and ended at `end_ns`.

@@ -74,8 +74,17 @@ class KafkaParser final : public FramedParser {
 
     void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
         // Long polls and background requests are usually in flight when a client shuts down.
-        constexpr std::string_view exempt[] = {"Fetch",      "JoinGroup",   "SyncGroup",       "Heartbeat",
-                                               "LeaveGroup", "ApiVersions", "FindCoordinator", "Metadata"};
+        constexpr std::string_view exempt[] = {"Fetch",
+                                               "JoinGroup",
+                                               "SyncGroup",
+                                               "Heartbeat",
+                                               "ConsumerGroupHeartbeat",
+                                               "ShareGroupHeartbeat",
+                                               "ShareFetch",
+                                               "LeaveGroup",
+                                               "ApiVersions",
+                                               "FindCoordinator",
+                                               "Metadata"};
         // A broker that requires SASL closes the connection at the first other request.
         const bool is_rejected = is_in_handshake_ && closing_side() == Sender::server;
         const auto applicable = std::span(exempt).first(std::size(exempt) - (is_rejected ? 1 : 0));

@@ -4,57 +4,18 @@
 #include "base/json.h"
 #include "capture/protocol/kafka_schemas.h"
 #include "capture/protocol/row_text.h"
+#include "table/kafka_api_names.h"
 
 #include <algorithm>
 
 namespace belfry::capture {
 namespace {
 
-struct KafkaApiFacts {
-    std::string_view name;
-    int32_t first_flexible_version = 0;
-};
-
 constexpr int32_t KAFKA_NEVER = INT32_MAX;
-/// By API key. The fields of later APIs are not decoded.
-constexpr KafkaApiFacts KAFKA_APIS[] = {{"Produce", 9},
-                                        {"Fetch", 12},
-                                        {"ListOffsets", 6},
-                                        {"Metadata", 9},
-                                        {"LeaderAndIsr", 4},
-                                        {"StopReplica", 2},
-                                        {"UpdateMetadata", 6},
-                                        {"ControlledShutdown", 3},
-                                        {"OffsetCommit", 8},
-                                        {"OffsetFetch", 6},
-                                        {"FindCoordinator", 3},
-                                        {"JoinGroup", 6},
-                                        {"Heartbeat", 4},
-                                        {"LeaveGroup", 4},
-                                        {"SyncGroup", 4},
-                                        {"DescribeGroups", 5},
-                                        {"ListGroups", 3},
-                                        {"SaslHandshake", KAFKA_NEVER},
-                                        {"ApiVersions", 3},
-                                        {"CreateTopics", 5},
-                                        {"DeleteTopics", 4},
-                                        {"DeleteRecords", 2},
-                                        {"InitProducerId", 2},
-                                        {"OffsetForLeaderEpoch", 4},
-                                        {"AddPartitionsToTxn", 3},
-                                        {"AddOffsetsToTxn", 3},
-                                        {"EndTxn", 3},
-                                        {"WriteTxnMarkers", 1},
-                                        {"TxnOffsetCommit", 3},
-                                        {"DescribeAcls", 2},
-                                        {"CreateAcls", 2},
-                                        {"DeleteAcls", 2},
-                                        {"DescribeConfigs", 4},
-                                        {"AlterConfigs", 2},
-                                        {"AlterReplicaLogDirs", 2},
-                                        {"DescribeLogDirs", 2},
-                                        {"SaslAuthenticate", 2},
-                                        {"CreatePartitions", 2}};
+/// By API key. Of the later APIs, only those are decoded that have always been flexible.
+constexpr int32_t KAFKA_FIRST_FLEXIBLE_VERSIONS[] = {9, 12, 6, 9, 4,           2, 6, 3, 8, 6, 3, 6, 4,
+                                                     4, 4,  5, 3, KAFKA_NEVER, 3, 5, 4, 2, 2, 4, 3, 3,
+                                                     3, 1,  3, 2, 2,           2, 4, 2, 2, 2, 2, 2};
 constexpr int32_t KAFKA_API_KEY_MAX = 100;  // Kafka 4.1 has keys up to 92 and versions up to 18
 constexpr int32_t KAFKA_VERSION_MAX = 24;
 constexpr int32_t KAFKA_API_VERSIONS = 18;
@@ -185,11 +146,11 @@ bool KafkaApi::is_plausible() const {
 }
 
 std::string_view KafkaApi::name() const {
-    return key < std::ssize(KAFKA_APIS) ? KAFKA_APIS[key].name : OTHER_OPERATION;
+    return key < std::ssize(table::KAFKA_API_NAMES) ? table::KAFKA_API_NAMES[key] : OTHER_OPERATION;
 }
 
 bool KafkaApi::is_flexible() const {
-    return key >= std::ssize(KAFKA_APIS) || version >= KAFKA_APIS[key].first_flexible_version;
+    return key >= std::ssize(KAFKA_FIRST_FLEXIBLE_VERSIONS) || version >= KAFKA_FIRST_FLEXIBLE_VERSIONS[key];
 }
 
 KafkaBody read_kafka_request(KafkaApi api, FieldReader in) {

@@ -83,14 +83,17 @@ std::optional<NatsLine> parse_nats_line(std::string_view text) {
     return line;
 }
 
-/// Whether the subject, or the one in the headers of a response, ends with a secret name, as the key `$KV.app.db_password` does.
-bool has_secret_subject(std::string_view subject, std::string_view headers) {
-    constexpr std::string_view HEADER = "\nNats-Subject:";
+/// Whether the subject ends with a secret name, as the key `$KV.app.db_password` does. A response with a stored message
+/// has that message's subject in its headers or its JSON.
+bool has_secret_subject(std::string_view subject, std::string_view content) {
+    constexpr std::string_view MARKERS[] = {"\nNats-Subject:", R"("message":{"subject":")"};
     const auto is_secret = [](std::string_view text) { return is_secret_name(text.substr(text.rfind('.') + 1)); };
-    const size_t at = headers.find(HEADER);
-    if (at == std::string_view::npos) return is_secret(subject);
-    headers.remove_prefix(at + HEADER.size());
-    return is_secret(subject) || is_secret(trim_blanks(headers.substr(0, headers.find('\r'))));
+    return is_secret(subject) || std::ranges::any_of(MARKERS, [&](std::string_view marker) {
+               const size_t at = content.find(marker);
+               if (at == std::string_view::npos) return false;
+               const std::string_view rest = content.substr(at + marker.size());
+               return is_secret(trim_blanks(rest.substr(0, rest.find_first_of("\r\""))));
+           });
 }
 
 /// The operation under which a reply counts as a failure, or empty. Pull consumers get 404 and 408 in normal operation.
@@ -181,7 +184,8 @@ class NatsParser final : public FramedParser {
         };
         if (operation.sizes > 1) add_part("headers", line.header_bytes);
         const uint64_t payload_bytes = line.total_bytes - line.header_bytes;
-        if (redact_ && payload_bytes > 0 && has_secret_subject(line.words[0], payload.substr(0, line.header_bytes)))
+        if (redact_ && payload_bytes > 0 &&
+            has_secret_subject(line.words[0], payload.substr(0, line.header_bytes + limit_)))
             json.field("payload", REDACTED_VALUE);
         else if (operation.sizes > 0)
             add_part("payload", payload_bytes);

@@ -26,7 +26,7 @@ void PendingRequests::on_removed(PendingRequest& request) {
 }
 
 bool PendingRequests::push(PendingRequest request) {
-    if (bytes_ + request_bytes(request) > PENDING_BYTES_MAX) return false;
+    if (memory_bytes() + request_bytes(request) > PENDING_BYTES_MAX) return false;
     // A single request is usually answered at once; only a backlog is worth the copy.
     if (!empty()) request.text.shrink_to_fit();
     bytes_ += request_bytes(request);
@@ -48,7 +48,7 @@ PendingRequest PendingRequests::pop() {
 void PendingRequests::insert(PendingRequest request, ExchangeSink& sink) {
     if (take(request.id)) sink.count_discarded();
     while (requests_.size() >= MULTIPLEXED_REQUESTS_MAX ||
-           (!empty() && bytes_ + request_bytes(request) > PENDING_BYTES_MAX)) {
+           (!empty() && memory_bytes() + request_bytes(request) > PENDING_BYTES_MAX)) {
         pop();
         sink.count_lost();
     }

@@ -87,8 +87,8 @@ class CapturedSource : public TableSource {
         else
             warn_before(
                 table.last_loss_ns,
-                "rows of {} may be missing: a connection had a gap or has exceeded a limit on pending requests or "
-                "message size "
+                "rows of {} may be missing: a connection had a gap, was evicted (capture.buffer_bytes_max), or has "
+                "exceeded a limit on pending requests or message size "
                 "(belfry_capture_discarded_exchanges_total)");
         warn_before(tables_.lost_before_ns(),
                     "rows from before the last restart may be missing: a file of captured rows was corrupt");

@@ -210,7 +210,9 @@ TEST_CASE("nats: the value of a key with a secret name is redacted") {
     replay.client("PUB $KV.app.db_password 3\r\nzzz\r\nPUB password.changed 3\r\nann\r\n");
     const std::string headers = "NATS/1.0\r\nNats-Subject: $KV.app.db_password\r\n\r\n";
     replay.server(fmt::format("HMSG inbox 1 {} {}\r\n{}zzz\r\n", headers.size(), headers.size() + 3, headers));
-    REQUIRE(replay.rows.size() == 3);
+    const std::string stored = R"({"type":"x","message":{"subject":"$KV.app.db.password","seq":1,"data":"zzzz"}})";
+    replay.server(fmt::format("MSG inbox 1 {}\r\n{}\r\n", stored.size(), stored));
+    REQUIRE(replay.rows.size() == 4);
     CHECK(replay.rows[1].find("ann") != std::string::npos);
     for (const std::string& row : replay.rows)
         CHECK(row.find("zzz") == std::string::npos);
@@ -309,6 +311,20 @@ TEST_CASE("mongodb: large compressed requests without a reply have not failed") 
     replay.close_socket();
     REQUIRE(replay.rows.size() == 2);
     CHECK((replay.rows[0].ends_with("(OTHER)") && replay.rows[1].ends_with("(OTHER)")));
+}
+
+TEST_CASE("amqp: a gap leaves the other direction intact, and parsing resumes at the next method") {
+    const std::string ack =
+        '\1' + big_endian(1, 2) + size_prefixed(big_endian(60, 2) + big_endian(80, 2) + big_endian(0, 9)) + '\xce';
+    ParserReplay replay(make_amqp_parser);
+    replay.server(ack, 1 << 20);
+    replay.client(ack);
+    CHECK(replay.rows.size() == 2);
+    replay.server("\1 the rest of a body\xce" + ack, 100);
+    replay.server(ack.substr(0, 7));
+    replay.server(ack.substr(7));
+    CHECK(replay.rows.size() == 4);
+    CHECK(replay.discarded == 2);
 }
 
 }  // namespace

@@ -158,6 +158,42 @@ TEST_CASE("recorded traffic: DNS responses may be reordered, queries repeated an
     CHECK(rig.take_text({"resp_body"}, TableId::dns_events) == R"({"answers":[]})");
 }
 
+TEST_CASE("DNS notifications, updates and extended response codes have their rows") {
+    using namespace std::string_literals;
+    tests::TrackerRig rig;
+    rig.socket.transport = capture::Transport::datagram;
+    const auto exchange = [&](char opcode_bits, char rcode, char extended_rcode) {
+        const std::string rest = "\0\1\0\0\0\0\0\1\1z\4test\0\0\6\0\1\0\0\x29\x10\0"s;
+        rig.next_socket();
+        rig.play(tests::from_client("id"s + opcode_bits + '\0' + rest + std::string(6, '\0')));
+        rig.play(tests::from_server("id"s + static_cast<char>(opcode_bits | 0x80) + rcode + rest + extended_rcode +
+                                    std::string(5, '\0')));
+    };
+    exchange(0, 0, 1);
+    CHECK(rig.take_text({"resp_header"}, TableId::dns_events).find(R"("rcode":16,)") != std::string::npos);
+    exchange(0, 7, 1);
+    exchange(4 << 3, 0, 0);
+    exchange(5 << 3, 5, 0);
+    CHECK(rig.requests == std::vector<std::string>{"SOA   true", "SOA   false", "NOTIFY   false", "UPDATE   true"});
+}
+
+TEST_CASE("recorded traffic: the peers of a busy DNS server do not evict a slow request") {
+    const std::vector<Transfer> dig = web_recording("dig_udp");
+    TrackerRig rig({.buffer_bytes_max = 1 << 20});
+    rig.side = capture::Sender::server;
+    const capture::SocketEvent slow = rig.socket;
+    rig.play(tests::from_client("GET /slow HTTP/1.1\r\n\r\n"));
+    rig.next_socket();
+    rig.socket.transport = capture::Transport::datagram;
+    for (rig.socket.remote.port = 1; rig.socket.remote.port <= 1000; ++rig.socket.remote.port)
+        rig.play_all({dig[0], dig[1]});
+    CHECK(rig.tracker.stats().untracked_connections > 0);
+    rig.socket = slow;
+    rig.play(tests::from_server("HTTP/1.1 204 No Content\r\n\r\n"));
+    CHECK(rig.take_text({"req_path"}) == "/slow");
+    CHECK(rig.take(TableId::dns_events).size() == 1000);
+}
+
 TEST_CASE("recorded traffic: a DNS query whose TCP connection closes is a failure") {
     TrackerRig rig;
     rig.play(web_recording("dig_tcp")[0]);
