@@ -121,6 +121,8 @@ Conversation::Outcome Conversation::try_protocols(bool sent, const Chunk& chunk,
     // Otherwise it may be the end of a message, which would misalign the parser at every attempt.
     const bool opposite_begins_stream =
         !opposite.bytes.empty() && unmatched_chunks_[!sent] == 0 && (saw_start_ || protocol_ == Protocol::unknown);
+    ParserOptions options = context.options;
+    options.is_midstream = !saw_start_;
     const auto replay = [&](bool direction, const Prefix& held) {
         return held.bytes.empty() || parse(direction, {.bytes = held.bytes, .time_ns = held.time_ns}, context);
     };
@@ -129,7 +131,7 @@ Conversation::Outcome Conversation::try_protocols(bool sent, const Chunk& chunk,
         if (found.spec == nullptr) return found.need_more ? Outcome::need_more : Outcome::unmatched;
         rest = rest.subspan(static_cast<size_t>(found.spec - rest.data()) + 1);
 
-        parser_ = found.spec->make(context.options);
+        parser_ = found.spec->make(options);
         confirmed_ = false;
         const Protocol previous = std::exchange(protocol_, found.spec->protocol);
         role_ = found.role;

@@ -134,3 +134,20 @@ TEST_CASE("tracker: the separately written end of an earlier response does not m
     CHECK(rig.take(TableId::kafka_events).size() == 5);
     CHECK(rig.requests == std::vector<std::string>(5, "ConsumerGroupHeartbeat   false"));
 }
+
+TEST_CASE(
+    "tracker: on a connection that predates capture, Redis replies after a secret one are hidden until it idles") {
+    for (const bool is_new : {false, true}) {
+        tests::TrackerRig rig;
+        if (is_new) rig.signal(capture::SocketEvent::Kind::open);
+        const auto get = [&](const std::string& key) {
+            rig.play_all({tests::from_client("GET " + key + "\r\n"), tests::from_server("$1\r\nx\r\n")});
+            return rig.take_text({"resp"}, TableId::redis_events);
+        };
+        CHECK(get("color") == "x");
+        CHECK(get("db:password") == "[token]");
+        CHECK(get("color") == (is_new ? "x" : "[token]"));
+        rig.now_ns += 1'000'000'000;
+        CHECK(get("color") == "x");
+    }
+}

@@ -88,6 +88,7 @@ struct ParserOptions {
     size_t body_bytes_max = 1024;  // longer bodies and statements are truncated
     /// Replace the credentials that only the protocol can identify, such as the arguments of Redis' AUTH.
     bool redact = true;
+    bool is_midstream = false;  // the connection has had messages that this parser has not seen
 };
 
 /// The observed process has closed its socket, or has exited.

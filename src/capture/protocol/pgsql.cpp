@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "capture/protocol/framer.h"
+#include "capture/protocol/pairing_guard.h"
 #include "capture/protocol/pgsql_values.h"
 #include "capture/protocol/row_text.h"
 
@@ -56,6 +57,7 @@ class PgsqlParser final : public FramedParser {
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         pending_.advance(frame.last_ns);
+        pairing_.on_message(frame.first_ns, !pending_.empty());
         const char type = frame.bytes[0];
         awaits_server_ = sender == Sender::client && type != 'X';
         if (sender == Sender::client && type == 0) {
@@ -78,6 +80,8 @@ class PgsqlParser final : public FramedParser {
         encryption_requested_ = code == PGSQL_SSL_REQUEST || code == PGSQL_GSS_REQUEST;
         startup_ns_ = frame.first_ns;
         if (!is_pgsql_version(code)) return;
+        pairing_ = PairingGuard(false);
+        has_secret_definition_ = false;
         std::string text;
         for (std::string_view name = in.c_string(); !name.empty(); name = in.c_string()) {
             const std::string_view value = in.c_string();
@@ -172,6 +176,7 @@ class PgsqlParser final : public FramedParser {
     /// After an overflow, requests are discarded up to a point at which the server has answered all of them.
     void enqueue(PendingRequest request, ExchangeSink& sink) {
         const int32_t type = request.code;
+        if (is_statement(type) && pairing_.on_request(request.detail != 0)) request.detail = 1;
         const bool overflowed = discarded_batches_ > 0 || discarding_batch_;
         shorten_for_backlog(request.text, pending_);
         if (!overflowed && pending_.push(std::move(request))) return;
@@ -371,6 +376,7 @@ class PgsqlParser final : public FramedParser {
     }
 
     ParserOptions options_;
+    PairingGuard pairing_{options_.is_midstream};
     PendingRequests pending_{is_statement};
     PreparedStatements statements_;
     PgsqlResponse response_;
@@ -379,7 +385,8 @@ class PgsqlParser final : public FramedParser {
     int64_t startup_ns_ = 0;
     int64_t error_ns_ = 0;
     uint64_t discarded_batches_ = 0;
-    bool has_secret_definition_ = false;  // of a cursor, or of a statement that was prepared in SQL
+    /// Of a cursor, or of a statement that was prepared in SQL. One that predates capture may be secret too.
+    bool has_secret_definition_ = options_.is_midstream && options_.redact;
     bool discarding_batch_ = false;
     bool aborted_ = false;
     bool awaits_server_ = false;  // the client sent the last message

@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
+#include "capture/protocol/pairing_guard.h"
 #include "capture/protocol/redis_command.h"
 #include "capture/protocol/redis_reply.h"
 #include "capture/protocol/row_text.h"
@@ -82,6 +83,7 @@ class RedisParser final : public FramedParser {
     }
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
+        pairing_.on_message(frame.first_ns, !pending_.empty());
         if (sender == Sender::server) return on_reply_element(frame, sink);
         if (words_left_ > 0) {
             const RespElement word = read_resp_element(frame);
@@ -104,8 +106,9 @@ class RedisParser final : public FramedParser {
     State on_command(int64_t end_ns, ExchangeSink& sink) {
         RedisCommand command = std::exchange(command_, RedisCommand(options_));
         const std::string json = command.finish();
-        const Secrecy secrecy =
+        Secrecy secrecy =
             std::max(secrecy_of(command), options_.redact && command.name() == "UNKNOWN" ? arguments : none);
+        if (pairing_.on_request(secrecy >= reply_strings)) secrecy = std::max(secrecy, reply_strings);
         PendingRequest request{command_ns_, command.argument_count(), static_cast<int32_t>(command.name().size()),
                                secrecy,     command.operation(),      command.name() + json};
         // The replication stream that follows has no requests.
@@ -231,6 +234,7 @@ class RedisParser final : public FramedParser {
     static constexpr table::TableId TABLE = table::TableId::redis_events;
 
     ParserOptions options_;
+    PairingGuard pairing_{options_.is_midstream};
     PendingRequests pending_;
     RedisCommand command_;
     RedisReply reply_;

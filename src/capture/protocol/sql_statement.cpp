@@ -220,9 +220,10 @@ Match match_sql_text(std::string_view text) {
     if (word_size == text.size()) return word_size < examined_bytes ? Match::need_more : Match::no;
     if (!find_sql_keyword(SQL_OPERATIONS, text.substr(0, word_size)).empty()) return Match::from_client;
     // A leading comment, as ORMs and proxies add.
-    const Match comment = match_prefix(text, text[0] == '-' ? "-- " : "/*", Match::from_client);
+    const Match comment = match_prefix(text, text[0] == '-' ? "--" : text[0] == '#' ? "#" : "/*", Match::from_client);
     if (comment != Match::from_client) return comment;
-    if (!is_printable(text.substr(0, 6))) return Match::no;
+    const auto is_control = [](unsigned char c) { return c < ' ' && std::isspace(c) == 0; };
+    if (std::ranges::any_of(text.substr(0, 6), is_control)) return Match::no;
     return text.size() < 6 ? Match::need_more : Match::from_client;
 }
 

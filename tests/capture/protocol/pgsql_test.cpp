@@ -270,5 +270,27 @@ TEST_CASE("pgsql: pipelined statements share the time in which they are pending 
     CHECK(replay.queue_times_ns == std::vector<int64_t>{200, 700, 700, 0, 40, 40});
 }
 
+TEST_CASE("pgsql: a statement is detected behind any comment") {
+    for (const std::string comment : {"/* é */", "-- 查询\n", "--a\n", "/*\n a */", "# a\n"})
+        CHECK(match_pgsql(pg_text('Q', comment + "select 1"), Transport::stream) == Match::from_client);
+    CHECK(match_pgsql(pg_text('Q', "/*\1\2\3\4"), Transport::stream) == Match::no);
+}
+
+TEST_CASE("pgsql: a connection that predates capture hides the rows of unknown definitions, and of what follows them") {
+    ParserReplay replay(make_pgsql_parser, {.is_midstream = true});
+    const auto shows_rows = [&](const std::string& sql) {
+        replay.client(pg_text('Q', sql));
+        replay.server(pg('T', big_endian(1, 2) + "p" + std::string(19, '\0')) +
+                      pg('D', big_endian(1, 2) + big_endian(3, 4) + "zzz") + pg_done("SELECT 1"));
+        return replay.rows.back().find("zzz") != std::string::npos;
+    };
+    CHECK(shows_rows("SELECT p FROM t"));
+    CHECK_FALSE(shows_rows("EXECUTE s"));
+    CHECK_FALSE(shows_rows("SELECT p FROM t"));
+    replay.advance(1'000'000'000);
+    CHECK_FALSE(shows_rows("FETCH c"));
+    CHECK(shows_rows("SELECT p FROM t"));
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -159,15 +159,14 @@ TEST_CASE("recorded traffic: DNS responses may be reordered, queries repeated an
 }
 
 TEST_CASE("DNS notifications, updates and extended response codes have their rows") {
-    using namespace std::string_literals;
     tests::TrackerRig rig;
     rig.socket.transport = capture::Transport::datagram;
     const auto exchange = [&](char opcode_bits, char rcode, char extended_rcode) {
-        const std::string rest = "\0\1\0\0\0\0\0\1\1z\4test\0\0\6\0\1\0\0\x29\x10\0"s;
+        const std::string rest("\0\1\0\0\0\0\0\1\1z\4test\0\0\6\0\1\0\0\x29\x10\0", 25);
         rig.next_socket();
-        rig.play(tests::from_client("id"s + opcode_bits + '\0' + rest + std::string(6, '\0')));
-        rig.play(tests::from_server("id"s + static_cast<char>(opcode_bits | 0x80) + rcode + rest + extended_rcode +
-                                    std::string(5, '\0')));
+        rig.play(tests::from_client(std::string("id") + opcode_bits + '\0' + rest + std::string(6, '\0')));
+        rig.play(tests::from_server(std::string("id") + static_cast<char>(opcode_bits | 0x80) + rcode + rest +
+                                    extended_rcode + std::string(5, '\0')));
     };
     exchange(0, 0, 1);
     CHECK(rig.take_text({"resp_header"}, TableId::dns_events).find(R"("rcode":16,)") != std::string::npos);
