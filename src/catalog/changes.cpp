@@ -156,7 +156,7 @@ Result<Document> Changes::save_document(Document document,
         return make_error(Code::not_found, "there is no {} {}", document.kind, document.id);
     if (found != of_kind->end() && expected_updated_ms && *expected_updated_ms != found->second->updated_ms)
         return make_error(Code::conflict,
-                          "'{}' has changed since you loaded it; load it again, or save under another name",
+                          "'{}' has changed since you loaded it; discard your changes, or save under another name",
                           document.name);
     if (found == of_kind->end() && of_kind->size() >= catalog_.config().documents_max) {
         return make_error(Code::exhausted, "there are already {} definitions of kind {} (catalog.documents_max)",

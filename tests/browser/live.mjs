@@ -139,6 +139,9 @@ export const journeys = [
           data: { script: `${SPANS_SCRIPT} # theirs` },
         });
       assert.equal(theirs.status(), 200);
+      await button(page, 'Apply').click();
+      await until('the edit is in the URL', () => page.url().includes('mine'));
+      await page.reload();
       await button(page, 'Save').click();
       await page.getByRole('dialog').getByRole('button', { name: 'Save', exact: true }).click();
       await page.getByText('has changed since you loaded it').waitFor();
@@ -164,7 +167,7 @@ export const journeys = [
       assert.equal(await page.locator('.px-grid canvas').count(), 4);
       assert.match(
         await page.getByRole('link', { name: 'pprof' }).getAttribute('href'),
-        /profile\?start=-300s$/,
+        /profile\?start=20\S+Z&end=20\S+Z$/,
       );
 
       const requests = page.locator(widget('Recent HTTP requests'));

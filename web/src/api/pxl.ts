@@ -67,5 +67,5 @@ export const capturesRequests = (s: CaptureStatus): boolean =>
 export const getCaptureStatus = (signal?: AbortSignal): Promise<CaptureStatus> =>
   get('/api/v1/capture/status', signal);
 /** The path of a CPU profile in pprof format. */
-export const profilePath = (start: string, end: string | undefined, filter: Arguments): string =>
+export const profilePath = (start: string, end: string, filter: Arguments): string =>
   `/api/v1/capture/profile${qs({ start, end, ...filter })}`;

@@ -112,7 +112,12 @@ export function EditorDrawer({
       )}
       {dialog === 'save' && !(layout instanceof Error) && (
         <SaveDialog
-          script={{ ...stored, script: state.draft.script, vis: layout }}
+          script={{
+            ...stored,
+            script: state.draft.script,
+            vis: layout,
+            version: state.baseVersion,
+          }}
           onSaved={onStored}
           onClose={() => setDialog(null)}
         />

@@ -11,6 +11,7 @@ import {
   type Arguments,
   type Source,
 } from '../../lib/pxl/vis.ts';
+import type { Range } from '../../lib/timespec.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { later } from '../../parts/later.tsx';
@@ -19,7 +20,6 @@ import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { useAsk, usePoll, type Loaded } from '../../state/live.ts';
-import { now, range } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { BASE, go, href, param, place, setParams } from '../../state/url.ts';
 import { ArgumentForm } from '../../widgets/arguments.tsx';
@@ -107,7 +107,6 @@ function ScriptView({ name }: { name: string }) {
   const onStored = (saved: string | null): void => {
     if (saved === name) {
       state.discard();
-      state.reload();
     } else {
       leave.free();
       if (saved) go(scriptPath(saved), { ...argumentParams(args), edit: '1' });
@@ -131,8 +130,10 @@ function ScriptView({ name }: { name: string }) {
             {stored?.description}
           </span>
           {capture?.enabled &&
+            result &&
             widgetsOf(source?.vis ?? null).some((w) => w.kind === 'StackTraceFlameGraph') && (
               <ProfileDownload
+                range={result.range}
                 filter={state.edited || stored?.saved ? null : profileFilter(name, args)}
               />
             )}
@@ -230,10 +231,12 @@ const profileFilter = (name: string, { pod = '', service = '' }: Arguments): Arg
   name === 'pod' ? { pod } : name === 'service' ? { exact_service: service } : { service };
 
 /** The filter of a user's script is unknown. */
-function ProfileDownload({ filter }: { filter: Arguments | null }) {
-  const { fromMs, toMs } = range.value,
-    ago = (ms: number): string => `-${Math.round((now.value - ms) / 1000)}s`,
-    path = profilePath(ago(fromMs), toMs < now.value ? ago(toMs) : undefined, filter ?? {});
+function ProfileDownload({ filter, range }: { filter: Arguments | null; range: Range }) {
+  const path = profilePath(
+    new Date(range.fromMs).toISOString(),
+    new Date(range.toMs).toISOString(),
+    filter ?? {},
+  );
   return (
     <a
       class="ctl"

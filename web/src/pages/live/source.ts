@@ -43,6 +43,8 @@ export interface SourceState {
   /** Null until the stored script has loaded. */
   source: Source | null;
   edited: boolean;
+  /** The version of the saved script on which the edit is based. */
+  baseVersion: number | undefined;
   /** What the editor shows. It takes effect with `apply`. */
   draft: Texts;
   setDraft: (change: Partial<Texts>) => void;
@@ -50,8 +52,8 @@ export interface SourceState {
   unsaved: boolean;
   /** Returns the draft as a script, or the reason why its layout is invalid. */
   apply: () => Source | Error;
+  /** Also loads the stored script again. */
   discard: () => void;
-  reload: () => void;
 }
 
 export function useSource(name: string): SourceState {
@@ -64,7 +66,8 @@ export function useSource(name: string): SourceState {
     ).value,
     base = stored.data,
     script = param('script'),
-    vis = param('vis');
+    vis = param('vis'),
+    baseVersion = Number(param('base')) || base?.version;
   const source = useMemo((): Source | null => {
     if (oversized || !base) return oversized;
     const layout = vis ? parseVis(vis) : base.vis;
@@ -89,24 +92,29 @@ export function useSource(name: string): SourceState {
       },
       fits = formatQuery(params).length <= QUERY_CHARACTERS_MAX;
     setOversized(fits ? null : next);
-    setParams(fits ? params : { script: undefined, vis: undefined });
+    setParams(
+      fits
+        ? { ...params, base: params.script || params.vis ? baseVersion?.toString() : undefined }
+        : { script: undefined, vis: undefined },
+    );
     setTyped({});
     return next;
   };
   const discard = (): void => {
     setOversized(null);
     setTyped({});
-    setParams({ script: undefined, vis: undefined });
+    setParams({ script: undefined, vis: undefined, base: undefined });
+    setVersion((n) => n + 1);
   };
   return {
     stored,
     source,
     edited: !!(script || vis || oversized),
+    baseVersion,
     draft,
     setDraft: (change) => setTyped((before) => ({ ...before, ...change })),
     unsaved: !!oversized || draft.script !== applied.script || draft.vis !== applied.vis,
     apply,
     discard,
-    reload: () => setVersion((n) => n + 1),
   };
 }
