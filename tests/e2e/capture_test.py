@@ -48,6 +48,8 @@ def test_capture_is_off_by_default_even_for_root():
         status = json.loads(server.request("GET", "/api/v1/capture/status", headers=server.admin())[1])
         check(not status["enabled"] and not status["probes"] and "--capture" in status["enable_command"], status)
         check(f"{server.data} --listen " in status["enable_command"], status)
+        syntax = subprocess.run(["sh", "-n", "-c", status["enable_command"]], capture_output=True)
+        check(syntax.returncode != 0, "the command can run without the server's environment variables")
         other = server.request("GET", "/api/v1/capture/status", headers={**server.admin(), "X-Scope-OrgID": "other"})[1]
         check(json.loads(other)["enable_command"] == "", other)
         descriptors = f"/proc/{server.process.pid}/fd"

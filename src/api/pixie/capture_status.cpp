@@ -34,12 +34,16 @@ std::string privileged_launcher() {
 std::string enable_command(const CaptureFacts& facts) {
     std::string out = privileged_launcher() + " belfry serve --capture";
     out += " --data " + shell_argument(facts.data_directory) + " --listen " + shell_argument(facts.listen);
-    if (facts.scope == std::vector<std::string>{"host"}) return out;
-    JsonWriter scope;
-    scope.begin_array();
-    for (const std::string& entry : facts.scope)
-        scope.string(entry);
-    return out + " --set capture.scope=" + shell_argument(scope.end_array().take());
+    if (facts.scope != std::vector<std::string>{"host"}) {
+        JsonWriter scope;
+        scope.begin_array();
+        for (const std::string& entry : facts.scope)
+            scope.string(entry);
+        out += " --set capture.scope=" + shell_argument(scope.end_array().take());
+    }
+    // They can hold secrets, and omitting one such as the retention can delete data. A shell rejects the placeholder.
+    if (facts.has_other_settings) out += " <your other flags, --config, and BELFRY_ variables as --set>";
+    return out;
 }
 
 http::Response capture_status(const FactSource& source, const http::Request& request) {

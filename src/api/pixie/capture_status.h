@@ -27,6 +27,7 @@ struct CaptureFacts {
     uint64_t table_bytes_max = 0;
     std::string data_directory;
     std::string listen;
+    bool has_other_settings = false;  // that are not defaults
 };
 
 /// GET /api/v1/capture/status

@@ -164,6 +164,11 @@ void CaptureComponent::add_routes(http::Router& router) {
                                   .table_bytes_max = config_.table_bytes_max,
                                   .data_directory = shared_.data.path(),
                                   .listen = shared_.config.server.listen};
+        facts.has_other_settings = std::ranges::any_of(shared_.server.config, [](const api::ConfigRow& row) {
+            constexpr std::string_view IN_FACTS[] = {"server.data_dir", "server.listen", "capture.enabled",
+                                                     "capture.scope"};
+            return std::ranges::count(IN_FACTS, row.key) == 0 && !row.source.starts_with("memory");
+        });
         if (collector_)
             for (capture::FacilityStatus& facility : collector_->status())
                 facts.probes.push_back({facility.name, facility.active, facility.reason, facility.remedy});

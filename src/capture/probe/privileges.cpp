@@ -68,11 +68,11 @@ Status check_privilege(Privilege privilege) {
 
 std::string_view privilege_remedy(Privilege privilege) {
     if (privilege == Privilege::uprobes) {
-        return "Run Belfry as root, or for the systemd service: sudo install -D -m 644 -t "
+        return "Start Belfry with the capabilities, or for the systemd service: sudo install -D -m 644 -t "
                "/etc/systemd/system/belfry.service.d /usr/share/belfry/systemd/capture*.conf && sudo systemctl "
                "daemon-reload && sudo systemctl restart belfry";
     }
-    return "Run Belfry as root, or for the systemd service: sudo install -D -m 644 -t "
+    return "Start Belfry with the capabilities, or for the systemd service: sudo install -D -m 644 -t "
            "/etc/systemd/system/belfry.service.d /usr/share/belfry/systemd/capture.conf && sudo systemctl "
            "daemon-reload && sudo systemctl restart belfry";
 }
