@@ -102,8 +102,10 @@ def test_the_suggested_command_enables_capture_and_keeps_the_owner_of_the_data()
         binary, data = shutil.copy(BINARY, directory), os.path.join(directory, "data")
         plain = Server("--set", "capture.scope=netns", data=data)
         plain.launcher = ["setpriv", f"--reuid={nobody}", f"--regid={nobody}", "--clear-groups", binary]
+        plain.env = {"PATH": os.environ["PATH"]}
         with plain:
             words = CaptureServer.capture_status(plain)["enable_command"].split()
+        check(words[-1].startswith("capture.scope="), f"the command is incomplete: {words}")
         with CaptureServer():  # skips the test where capture is denied
             pass
         privileged = Server("--capture", "--set", "capture.scope=netns", data=data)

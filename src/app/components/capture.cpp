@@ -165,7 +165,7 @@ void CaptureComponent::add_routes(http::Router& router) {
                                   .data_directory = shared_.data.path(),
                                   .listen = shared_.config.server.listen};
         facts.has_other_settings = std::ranges::any_of(shared_.server.config, [](const api::ConfigRow& row) {
-            constexpr std::string_view IN_FACTS[] = {"server.data_dir", "server.listen", "capture.enabled",
+            constexpr std::string_view IN_FACTS[] = {"server.data", "server.listen", "capture.enabled",
                                                      "capture.scope"};
             return std::ranges::count(IN_FACTS, row.key) == 0 && !row.source.starts_with("memory");
         });
