@@ -169,6 +169,17 @@ std::string script_body(std::string_view code) {
     return JsonWriter().begin_object().field("script", text).end_object().take();
 }
 
+/// The last digits of a floating-point sum depend on the order of its terms.
+std::string with_rounded_floats(const JsonView& row) {
+    std::string out;
+    for (size_t column = 0; column < row.size(); ++column) {
+        const std::string cell = row.at(column).dump();
+        const bool is_float = cell[0] != '"' && cell.find('.') != std::string::npos;
+        out += (column == 0 ? "" : ",") + (is_float ? fmt::format("{:.12g}", std::stod(cell)) : cell);
+    }
+    return "[" + out + "]";
+}
+
 std::vector<std::string> rows_of(const JsonView& result, bool is_ordered) {
     std::vector<std::string> out;
     const JsonView tables = result.get("tables");
@@ -176,7 +187,7 @@ std::vector<std::string> rows_of(const JsonView& result, bool is_ordered) {
         const JsonView one = tables.at(index);
         out.push_back(fmt::format("{} {} {}", index, one.get("columns").dump(), one.get("truncated").dump()));
         for (size_t row = 0; row < one.get("rows").size(); ++row)
-            out.push_back(fmt::format("{} {}", index, one.get("rows").at(row).dump()));
+            out.push_back(fmt::format("{} {}", index, with_rounded_floats(one.get("rows").at(row))));
     }
     return is_ordered ? out : executor_test::sorted(std::move(out));
 }

@@ -315,7 +315,7 @@ TEST_CASE("mongodb: large compressed requests without a reply have not failed") 
 
 TEST_CASE("amqp: a gap leaves the other direction intact, and parsing resumes at the next method") {
     const std::string ack =
-        '\1' + big_endian(1, 2) + size_prefixed(big_endian(60, 2) + big_endian(80, 2) + big_endian(0, 9)) + '\xce';
+        '\1' + big_endian(1, 2) + size_prefixed(big_endian(60, 2) + big_endian(80, 2) + std::string(9, '\0')) + '\xce';
     ParserReplay replay(make_amqp_parser);
     replay.server(ack, 1 << 20);
     replay.client(ack);
