@@ -35,6 +35,7 @@ export async function watched(browser, base, o = {}) {
     ...o.context,
   });
   context.setDefaultTimeout(WAIT_MS);
+  context.setDefaultNavigationTimeout(3 * WAIT_MS); // the first one includes the cold start of Chromium
   const seen = { console: [], violations: [], faults: [], foreign: [], requests: 0, failed: [] };
   await context.addInitScript(() => {
     globalThis.violations = [];
