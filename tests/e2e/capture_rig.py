@@ -167,8 +167,10 @@ def check_http(server, where, expected):
 
 
 def check_latency(server, row, delay_ms=0):
-    # A server's timer can fire a millisecond early.
-    check(max(0, delay_ms - 2) * 1e6 <= row["latency"] < time.monotonic_ns() - server.started_ns, row)
+    # A server's timer can fire a millisecond early. A client's request is timed when `send` returns, which on a busy
+    # machine is after the server has started its delay.
+    min_ms = max(0, delay_ms - 2) if row["trace_role"] == SERVER else delay_ms / 4
+    check(min_ms * 1e6 <= row["latency"] < time.monotonic_ns() - server.started_ns, row)
 
 
 def edges(server):

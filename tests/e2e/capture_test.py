@@ -9,7 +9,8 @@ import sys
 import tempfile
 import time
 
-from capture_rig import CLIENT, SERVER, CaptureServer, check_same, eventually, in_namespace, output_of, program
+from capture_rig import CLIENT, SERVER, CaptureServer, check_latency, check_same, eventually, in_namespace
+from capture_rig import output_of, program
 from harness import BINARY, Server, check
 from shards_rig import make_span, send_spans
 from trace_queries_test import resource
@@ -72,7 +73,7 @@ def test_each_request_appears_once_per_side_with_its_status_body_and_latency():
                 side,
             )
             check(all(json.loads(row["resp_body"]) == {"path": path} for path, row in side.items()), side)
-            check(side["/slow"]["latency"] >= 300e6, side["/slow"])
+            check_latency(server, side["/slow"], 300)
         check({row["program"] for row in rows if row["trace_role"] == CLIENT} == {"curl"}, rows)
         check(all(row["service"] for row in rows), rows)
         printed = output_of(BINARY, "px", "run", "http_data", "-o", "json", "--data", server.data)
