@@ -4,6 +4,7 @@
 #include "capture/protocol/framer.h"
 #include "capture/protocol/mysql_response.h"
 #include "capture/protocol/mysql_values.h"
+#include "capture/protocol/pairing_guard.h"
 #include "capture/protocol/row_text.h"
 
 #include <utility>
@@ -43,12 +44,14 @@ bool is_mysql_refusal(std::string_view payload) {
     return is_error && code >= 1000 && code < 10'000 && in.rest().size() >= 8 && is_printable(in.rest().substr(0, 8));
 }
 
-/// Pending requests have their command as `code`, `has_secrets` as `detail`, and their secret parameters as `id`.
+/// Pending requests have their command as `code`, `Secrecy` as `detail`, and their secret parameters as `id`.
 class MysqlParser final : public FramedParser {
   public:
     explicit MysqlParser(const ParserOptions& options) : options_(options) {}
 
   private:
+    enum Secrecy : uint8_t { none, has_secrets, follows_secret };
+
     struct Packet {
         uint8_t sequence = 0;
         std::string_view payload;
@@ -68,6 +71,7 @@ class MysqlParser final : public FramedParser {
 
     State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         pending_.advance(frame.last_ns);
+        pairing_.on_message(frame.first_ns, !pending_.empty());
         const Packet packet{static_cast<uint8_t>(frame.bytes[3]), frame.bytes.substr(MYSQL_HEADER_BYTES),
                             frame.size - MYSQL_HEADER_BYTES};
         bool& continues = sender == Sender::client ? request_continues_ : response_continues_;
@@ -96,6 +100,7 @@ class MysqlParser final : public FramedParser {
         const uint64_t capabilities = in.le(4);
         if (packet.size == MYSQL_LOGIN_BYTES_MIN && (capabilities & MYSQL_CLIENT_SSL) != 0) return State::switched;
         logged_in_ = true;
+        pairing_ = PairingGuard(false);
         after_client_packet_ = true;
         compressed_ = (capabilities & MYSQL_CLIENT_COMPRESS) != 0;
         in.bytes(MYSQL_LOGIN_BYTES_MIN - 4);
@@ -120,9 +125,12 @@ class MysqlParser final : public FramedParser {
         const bool truncated = frame.truncated() || request_continues_;
         after_client_packet_ = request_continues_;
         SqlStatement sql = read_arguments(command, in, truncated);
-        PendingRequest request{
-            frame.first_ns, sql.secret_parameters.bits, static_cast<int32_t>(command), sql.has_secrets,
-            sql.operation,  std::move(sql.text)};
+        PendingRequest request{frame.first_ns,
+                               sql.secret_parameters.bits,
+                               static_cast<int32_t>(command),
+                               sql.has_secrets ? has_secrets : none,
+                               sql.operation,
+                               std::move(sql.text)};
         if (command == MysqlCommand::execute || command == MysqlCommand::bulk_execute)
             request.start_ns -= statements_.take_preparation_ns(in.bytes(4)).value_or(0);
         const bool replication = command == MysqlCommand::binlog_dump || command == MysqlCommand::binlog_dump_gtid;
@@ -190,6 +198,8 @@ class MysqlParser final : public FramedParser {
 
     /// After an overflow, commands are discarded until the server has answered all of them.
     void enqueue(PendingRequest request, ExchangeSink& sink) {
+        if (pairing_.on_request(request.detail == has_secrets) && request.detail == none)
+            request.detail = follows_secret;
         shorten_for_backlog(request.text, pending_);
         if (discarded_ == 0 && pending_.push(std::move(request))) return;
         ++discarded_;
@@ -202,7 +212,7 @@ class MysqlParser final : public FramedParser {
             return State::parsing;
         }
         const auto command = static_cast<MysqlCommand>(pending_.front().code);
-        if (!response_.add(packet.payload, packet.size, {command, pending_.front().detail != 0, limit()}))
+        if (!response_.add(packet.payload, packet.size, {command, pending_.front().detail != none, limit()}))
             return State::parsing;
         const MysqlResponse response = std::exchange(response_, {});
         PendingRequest request = pending_.pop();
@@ -222,7 +232,7 @@ class MysqlParser final : public FramedParser {
 
     void remember(const PendingRequest& request, const MysqlResponse& response, int64_t end_ns) {
         PreparedStatement statement{
-            {request.text, request.operation, response.parameter_count(), {request.id}, request.detail != 0}};
+            {request.text, request.operation, response.parameter_count(), {request.id}, request.detail == has_secrets}};
         const PreparedStatement* last = statements_.find(key_of(MYSQL_LAST_PREPARED));
         if (last != nullptr && last->sql.text == request.text) statement.parameter_types = last->parameter_types;
         if (last == nullptr || last->preparation_ns) statement.preparation_ns = end_ns - request.start_ns;
@@ -232,6 +242,7 @@ class MysqlParser final : public FramedParser {
     [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
+        pairing_.on_responses_skipped(end_ns);
         pending_.advance(end_ns);
         while (!pending_.empty()) {
             response_.truncate();
@@ -276,6 +287,7 @@ class MysqlParser final : public FramedParser {
     }
 
     ParserOptions options_;
+    PairingGuard pairing_{options_.is_midstream};
     PendingRequests pending_{is_statement};
     PreparedStatements statements_;
     MysqlResponse response_;

@@ -282,6 +282,7 @@ class PgsqlParser final : public FramedParser {
     [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
+        pairing_.on_responses_skipped(end_ns);
         pending_.advance(end_ns);
         finish_completed(sink);
         while (!pending_.empty()) {

@@ -202,6 +202,7 @@ class RedisParser final : public FramedParser {
     }
 
     void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
+        pairing_.on_responses_skipped(end_ns);
         RedisReply partial = std::exchange(reply_, RedisReply(options_));
         if (partial.type() != 0 && !pending_.empty() && !subscribed_)
             answer(partial.finish(), partial.type(), {end_ns}, sink);

@@ -20,16 +20,24 @@ constexpr std::string_view SQL_OPERATIONS[] = {
     "MERGE",   "COPY",      "LOAD",    "USE",    "GRANT",    "REVOKE",  "EXPLAIN",  "ANALYZE",  "VACUUM",
     "PREPARE", "EXECUTE",   "DECLARE", "FETCH",  "CLOSE",    "LOCK",    "UNLOCK",   "LISTEN",   "NOTIFY",
     "DO",      "SAVEPOINT", "RELEASE", "RESET",  "DESCRIBE", "DISCARD", "VALUES",   "REFRESH",  "DEALLOCATE"};
+
+/// Skips the closing brackets, casts and concatenated operands that follow a value.
+std::string_view skip_rest_of_expression(std::string_view rest, SqlDialect dialect) {
+    for (bool expects_operand = false;;) {
+        const std::string_view before = rest;
+        const SqlToken token = next_sql_token(rest, dialect);
+        const bool is_operand = expects_operand && (is_sql_identifier(token) || SqlSecretFinder::is_value(token));
+        if (!is_operand && !is_one_of(token, ")]:|.(")) return before;
+        expects_operand = is_one_of(token, ":|.(");
+    }
+}
+
 /// Whether the value before `rest` is compared with a secret or named as one: `md5($1) = u.password`, `'x' AS token`.
 bool precedes_secret_name(std::string_view rest, SqlDialect dialect, bool is_key_secret) {
     const auto is_secret = [&](const SqlToken& name) {
         return is_secret_name(name.text) || (is_key_secret && is_key_column(name));
     };
     SqlToken token = next_sql_token(rest, dialect);
-    for (bool in_cast = false; is_one_of(token, ")]:") || (in_cast && is_sql_identifier(token));) {
-        in_cast = token.is(':');
-        token = next_sql_token(rest, dialect);
-    }
     if (is_sql_keyword(token, "IN")) {
         for (token = next_sql_token(rest, dialect); is_one_of(token, "(,.") || is_sql_identifier(token);
              token = next_sql_token(rest, dialect))
@@ -136,6 +144,7 @@ SqlStatement redact_statement(std::string_view sql,
     PositionSet seen_parameters;
     std::string redacted;
     size_t copied = 0;
+    std::string_view after_expression = sql;  // shared by the operands of a concatenation
     std::string_view rest = sql;
     for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end;) {
         bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
@@ -143,8 +152,10 @@ SqlStatement redact_statement(std::string_view sql,
         names_secret |= finder.follows_secret_name() && is_sql_identifier(token);
         names_key |= is_key_column(token);
         secret |= all_values && SqlSecretFinder::is_value(token);
-        if (options.redact && !secret && (token.kind == Kind::string || token.kind == Kind::placeholder))
-            secret = precedes_secret_name(rest, dialect, is_key_secret);
+        if (options.redact && !secret && (token.kind == Kind::string || token.kind == Kind::placeholder)) {
+            if (rest.size() < after_expression.size()) after_expression = skip_rest_of_expression(rest, dialect);
+            secret = precedes_secret_name(after_expression, dialect, is_key_secret);
+        }
         if (token.kind == Kind::placeholder) {
             const uint64_t position =
                 token.text[0] == '$' ? parse_uint(token.text.substr(1)).value_or(0) - 1 : statement.parameter_count;

@@ -159,5 +159,21 @@ TEST_CASE("mysql: pipelined statements share the time in which they are pending 
     CHECK(replay.queue_times_ns == std::vector<int64_t>{50, 50, 0});
 }
 
+TEST_CASE("mysql: an error that quotes a secret is hidden while the pairing is uncertain") {
+    for (const bool is_midstream : {true, false}) {
+        ParserReplay replay(make_mysql_parser, {.is_midstream = is_midstream});
+        if (!is_midstream) replay.client(my(0, {"\3SELECT 1"}));
+        replay.client(my(0, {"\3UPDATE t SET password = 'zzz'"}));
+        if (is_midstream)
+            replay.server(my(1, {my_ok()}));
+        else
+            replay.server(my(1, {"\1", "\3def", "\1x"}), 100'000);
+        replay.client(my(0, {"\3BEGIN"}));
+        replay.server(my(1, {'\xff' + little_endian(1062, 2) + "#23000Duplicate entry 'zzz'"}));
+        CHECK(replay.rows.back().ends_with("(BEGIN failed)"));
+        CHECK(replay.rows.back().find("zzz") == std::string::npos);
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -292,5 +292,15 @@ TEST_CASE("pgsql: a connection that predates capture hides the rows of unknown d
     CHECK(shows_rows("SELECT p FROM t"));
 }
 
+TEST_CASE("pgsql: secret rows that follow a gap in a pipeline are hidden") {
+    ParserReplay replay(make_pgsql_parser);
+    replay.client(pg_text('Q', "SELECT 1") + pg_text('Q', "SELECT password AS p FROM t"));
+    replay.server(pg('D', "rows"), 100'000);
+    replay.client(pg_text('Q', "SELECT 2"));
+    replay.server(pg('T', big_endian(1, 2) + "p" + std::string(19, '\0')) +
+                  pg('D', big_endian(1, 2) + big_endian(3, 4) + "zzz") + pg_done("SELECT 1"));
+    CHECK(replay.rows.at(2).find("zzz") == std::string::npos);
+}
+
 }  // namespace
 }  // namespace belfry::capture

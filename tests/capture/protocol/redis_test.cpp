@@ -194,5 +194,29 @@ TEST_CASE("redis: the reply is redacted if a later argument is a secret key") {
     }
 }
 
+TEST_CASE("redis: a secret reply that follows a gap in a pipeline is hidden on the request that it is paired with") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("KEYS *\r\nGET password\r\n");
+    replay.server("*4000\r\n+a\r\n", 100'000);
+    replay.client("GET a\r\n");
+    replay.server("$3\r\nzzz\r\n$1\r\nx\r\n");
+    CHECK(replay.rows.back().ends_with("| [token] (GET)"));
+    replay.advance(1'000'000'000);
+    replay.client("GET a\r\n");
+    replay.server("$1\r\nx\r\n");
+    CHECK(replay.rows.back().ends_with("| x (GET)"));
+}
+
+TEST_CASE("redis: a gap outside a pipeline hides no later reply") {
+    ParserReplay replay(make_redis_parser);
+    replay.client("KEYS *\r\n");
+    replay.server("*4000\r\n+a\r\n", 100'000);
+    for (const std::string key : {"password", "a"}) {
+        replay.client("GET " + key + "\r\n");
+        replay.server("$1\r\nx\r\n");
+    }
+    CHECK(replay.rows.back().ends_with("| x (GET)"));
+}
+
 }  // namespace
 }  // namespace belfry::capture

@@ -286,5 +286,12 @@ TEST_CASE("sql: a long list of columns leaves room for the rest of the query") {
               .text.ends_with("f(b, c), ... FROM t WHERE pwd = '[token]'"));
 }
 
+TEST_CASE("SQL: every part of a concatenation before the name of a secret is redacted") {
+    const auto read = [](std::string_view sql) { return read_sql_statement(sql, false, SqlDialect::pgsql, {}); };
+    CHECK(read("SELECT 'a' || u.b || 'c'::text || 'd' AS password, 'e' || 'f' AS g").text ==
+          "SELECT '[token]' || u.b || '[token]'::text || '[token]' AS password, 'e' || 'f' AS g");
+    CHECK(read("SELECT 1 FROM u WHERE $1 = a AND md5($2 || salt) = password").secret_parameters.bits == 2);
+}
+
 }  // namespace
 }  // namespace belfry::capture
