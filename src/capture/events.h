@@ -35,7 +35,7 @@ struct SocketEvent {
     Endpoint remote;                              // for a datagram, its sender or destination
     uint64_t netns_inode = 0;                     // of the socket
     std::array<uint32_t, 2> initial_sequences{};  // TCP only, by `sent`; that of sent bytes may be one less
-    int error = 0;                                // `connect_failed` only
+    int error = 0;                                // of `connect_failed`; set for `close` if a TCP peer closed first
 
     // `data` only
     bool sent = false;

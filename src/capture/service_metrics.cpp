@@ -63,6 +63,8 @@ ServiceMetrics::ServiceMetrics(
       writer_(std::move(sink), INTERVAL_MS, start_ms) {}
 
 bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
+    if (exchange.failed && side.protocol == Protocol::tls && side.role == Role::client)
+        observe_failed_connect(side, EPROTO);
     if (exchange.operation.empty()) return false;
     if (exchange.status_unknown) capture_unknown_status_requests.add();
     const std::lock_guard lock(mutex_);

@@ -92,7 +92,7 @@ class Tracker::State {
     void on_killed(const ProcessEvent& event) {
         for (TrackerEntry& entry : entries_) {
             if (entry.connection.upid != event.upid || entry.connection.transport != Transport::stream) continue;
-            for_each_layer(entry.connection, &Conversation::fail_unanswered, event.time_ns);
+            fail_unanswered(entry.connection, true, event.time_ns);
             for_each_layer(entry.connection, &Conversation::close, event.time_ns);
             account(entry);
         }
@@ -212,9 +212,17 @@ class Tracker::State {
         auto at = index_.lower_bound({.socket_id = event.socket_id});
         while (at != index_.end() && at->first.socket_id == event.socket_id) {
             const Entries::iterator entry = (at++)->second;
-            for_each_layer(entry->connection, &Conversation::fail_unanswered, event.time_ns);
+            fail_unanswered(entry->connection, event.error == 0, event.time_ns);
             close(entry, event.time_ns);
         }
+    }
+
+    void fail_unanswered(Connection& connection, bool closed_first, int64_t time_ns) {
+        const bool knows_order = connection.local.endpoint.family != AF_UNIX;
+        for (Connection::Layer* layer : {&connection.wire, connection.plaintext.get()})
+            if (layer != nullptr)
+                layer->conversation.fail_unanswered(time_ns, knows_order ? std::optional(closed_first) : std::nullopt,
+                                                    context_for(connection, *layer));
     }
 
     void on_connect_failed(const SocketEvent& event) {

@@ -34,9 +34,12 @@ void Conversation::feed(bool sent, const Chunk& chunk, const ConversationContext
     if (!parser_ || !parse(sent, chunk, context)) infer(sent, without_proxy_header(chunk), context);
 }
 
-void Conversation::fail_unanswered(int64_t time_ns, const ConversationContext& context) {
+void Conversation::fail_unanswered(int64_t time_ns,
+                                   std::optional<bool> closed_first,
+                                   const ConversationContext& context) {
     const Sender side = role_ == Role::client ? Sender::client : Sender::server;
-    if (parser_) parser_->fail_unanswered({.side = side, .time_ns = time_ns}, context.sink);
+    const bool by_server = closed_first == (side == Sender::server);
+    if (parser_) parser_->fail_unanswered({.side = side, .time_ns = time_ns, .by_server = by_server}, context.sink);
 }
 
 void Conversation::fail_unreachable(int64_t time_ns, const ConversationContext& context) {

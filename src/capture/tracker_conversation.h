@@ -28,8 +28,8 @@ class Conversation {
     /// The connection was opened during capture, so its first bytes begin a message.
     void mark_opened() { saw_start_ = true; }
     void feed(bool sent, const Chunk& chunk, const ConversationContext& context);
-    /// The observed process has closed the socket. `close` follows.
-    void fail_unanswered(int64_t time_ns, const ConversationContext& context);
+    /// The observed process has closed the socket, before its peer if `closed_first`. `close` follows.
+    void fail_unanswered(int64_t time_ns, std::optional<bool> closed_first, const ConversationContext& context);
     /// The peer of a datagram socket has caused an ICMP error.
     void fail_unreachable(int64_t time_ns, const ConversationContext& context);
     void expire(int64_t now_ns, const ConversationContext& context);

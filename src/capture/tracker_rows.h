@@ -32,10 +32,7 @@ class ExchangeWriter final : public ExchangeSink {
             write_oldest_deferred();
     }
     void count_discarded() override { ++stats_.discarded_exchanges; }
-    void count_lost() override {
-        count_discarded();
-        note_loss(layer_->conversation.protocol(), now_ns_);
-    }
+    void warn_of_loss() override { note_loss(layer_->conversation.protocol(), now_ns_); }
     void note_loss(Protocol protocol, int64_t time_ns);
     /// The time of the event that is parsed next.
     void set_time(int64_t now_ns) { now_ns_ = now_ns; }

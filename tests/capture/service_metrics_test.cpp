@@ -242,3 +242,15 @@ TEST_CASE("one frame that rejects many requests counts all of them, also behind 
     CHECK(rig.total(CALLS, {"nack"}) == 50'000);
     CHECK(rig.total(CALLS, {"STATUS_CODE_ERROR"}) == 1'000'002);
 }
+
+TEST_CASE("a failed TLS handshake is one failed call") {
+    Rig rig;
+    rig.call(PROXY, SHOP_PORT, Protocol::http);
+    for (const bool failed : {false, true}) {
+        rig.metrics.observe({PROXY, Role::client, Protocol::tls, SHOP_PORT}, {.failed = failed});
+        rig.metrics.observe({SHOP, Role::server, Protocol::tls, EPHEMERAL}, {.failed = failed});
+    }
+    rig.write();
+    CHECK(rig.total("traces_service_graph_request_failed_total", {"shop"}) == 1);
+    CHECK(rig.total(EDGES) == 2);
+}

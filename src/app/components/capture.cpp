@@ -103,6 +103,7 @@ bool CaptureComponent::expire_files() {
 void CaptureComponent::maintain() {
     collector_->maintain();
     uncounted_requests_.update(capture::capture_uncounted_requests.value(), shared_.clock.now_ns());
+    unknown_statuses_.update(capture::capture_unknown_status_requests.value(), shared_.clock.now_ns());
     tracepoints_->maintain();
     store_.maintain(shared_.clock.now_ns());
     if (persistence_) warn_if_failed(persistence_->maintain(shared_.clock.now_ns()));
@@ -208,6 +209,8 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
            "belfry_capture_lost_profile_samples_total");
     report(uncounted_requests_.time_ns, "omitted requests from the service metrics",
            "belfry_capture_uncounted_requests_total");
+    report(unknown_statuses_.time_ns, "counted requests with an unreadable status as successful",
+           "belfry_capture_unknown_status_requests_total");
 }
 
 }  // namespace belfry::app

@@ -67,6 +67,7 @@ class CaptureComponent final : public Component {
     const capture::CaptureConfig& config_;
     store::TableStore store_;
     LastIncrease uncounted_requests_;
+    LastIncrease unknown_statuses_;
     std::unique_ptr<capture::Collector> collector_;   // null while capture is off
     std::unique_ptr<pxtrace::Registry> tracepoints_;  // null while capture is off
     std::optional<store::TablePersistence> persistence_;

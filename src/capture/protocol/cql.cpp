@@ -116,14 +116,15 @@ class CqlEnvelopeParser final : public FramedParser {
         if (opcode == CqlOpcode::auth_response && failed) request->operation = "CONNECT";
         emit_row(sink, table::TableId::cql_events, *request, {frame.last_ns, failed},
                  {int64_t{request->code}, request->text, static_cast<int64_t>(header.opcode), response.text});
-        if (opcode == CqlOpcode::prepare) remember(header.stream, response.prepared_id);
+        if (opcode == CqlOpcode::prepare) remember(header.stream, response);
         if (opcode == CqlOpcode::startup && body.version >= 5 && !failed) uses_segments_ = true;
         return State::parsing;
     }
 
-    void remember(uint64_t stream, std::string_view id) {
+    void remember(uint64_t stream, const CqlResponse& response) {
         const PreparedStatement* statement = statements_.find(key_of(stream));
-        if (statement != nullptr && !id.empty()) statements_.put(id, *statement);
+        if (statement != nullptr && !response.prepared_id.empty())
+            statements_.put(response.prepared_id, {statement->sql, response.parameter_types});
         statements_.erase(key_of(stream));
     }
 

@@ -1,7 +1,10 @@
 #include "capture/protocol/cql_bodies.h"
 
 #include "base/json.h"
+#include "base/number.h"
 #include "capture/protocol/row_text.h"
+
+#include <bit>
 
 namespace belfry::capture {
 namespace {
@@ -11,14 +14,44 @@ SqlStatement read_cql_statement(FieldReader& in, const ParserOptions& options) {
     return read_sql_statement(text, !in.ok(), SqlDialect::cql, options);
 }
 
-SqlStatement read_cql_prepared(FieldReader& in, PreparedStatements& statements, const ParserOptions& options) {
+PreparedStatement read_cql_prepared(FieldReader& in, PreparedStatements& statements, const ParserOptions& options) {
     const std::string_view id = read_cql_string(in);
     const PreparedStatement* known = statements.find(id);
-    return known != nullptr ? known->sql : statement_prepared_earlier(hex_digits(id), options);
+    return known != nullptr ? *known : PreparedStatement{statement_prepared_earlier(hex_digits(id), options)};
 }
 
-/// Appends the bound values to the statement as a JSON array. Their types are unknown, so binary ones are hexadecimal.
-void append_cql_values(SqlStatement& sql, CqlBody& body, const ParserOptions& options) {
+/// Decodes numbers, timestamps, booleans and UUIDs. Other values stay as they are.
+std::string cql_value_text(std::string_view bytes, uint8_t type) {
+    enum Type : uint8_t {
+        bigint = 2,
+        boolean = 4,
+        counter = 5,
+        float64 = 7,
+        float32 = 8,
+        int32 = 9,
+        timestamp = 11,
+        uuid = 12,
+        varint = 14,
+        timeuuid = 15,
+        smallint = 19,
+        tinyint = 20
+    };
+    constexpr Type INTEGERS[] = {bigint, counter, int32, timestamp, varint, smallint, tinyint};
+    FieldReader in(bytes);
+    const size_t size = bytes.size();
+    if (std::ranges::count(INTEGERS, type) > 0 && size > 0 && size <= 8) return std::to_string(in.signed_be(size));
+    if (type == boolean && size == 1) return in.u8() != 0 ? "true" : "false";
+    if (type == float32 && size == 4) return fmt::format("{}", std::bit_cast<float>(static_cast<uint32_t>(in.be(4))));
+    if (type == float64 && size == 8) return format_double(std::bit_cast<double>(in.be(8)));
+    if ((type == uuid || type == timeuuid) && size == 16)
+        return hex_digits(bytes).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
+    return std::string(bytes);
+}
+
+/// Appends the bound values to the statement as a JSON array.
+void append_cql_values(PreparedStatement& statement, CqlBody& body, const ParserOptions& options) {
+    SqlStatement& sql = statement.sql;
+    FieldReader types(statement.parameter_types);
     constexpr uint64_t with_values = 0x01;
     constexpr uint64_t with_names = 0x40;
     FieldReader& in = body.in;
@@ -36,7 +69,8 @@ void append_cql_values(SqlStatement& sql, CqlBody& body, const ParserOptions& op
     for (; index < count && in.ok() && json.text().size() < limit; ++index) {
         if (named) read_cql_string(in);
         const bool is_null = FieldReader(in).signed_be(4) < 0;
-        const std::string_view value = read_cql_bytes(in);
+        const std::string_view bytes = read_cql_bytes(in);
+        const std::string value = cql_value_text(bytes, named || !in.ok() ? 0 : types.u8());
         const bool secret = follows_secret_key || (named ? sql.has_secrets : sql.secret_parameters.has(index));
         follows_secret_key = binds_map_key && is_secret_path(value);
         sql.has_secrets = sql.has_secrets || secret;
@@ -59,7 +93,7 @@ SqlStatement read_cql_batch(FieldReader in, PreparedStatements& statements, cons
     uint64_t left = in.be(2);
     for (; left > 0 && in.ok() && json.text().size() < row_text_limit(options); --left) {
         const SqlStatement sql =
-            in.u8() == 0 ? read_cql_statement(in, options) : read_cql_prepared(in, statements, options);
+            in.u8() == 0 ? read_cql_statement(in, options) : read_cql_prepared(in, statements, options).sql;
         batch.has_secrets = batch.has_secrets || sql.has_secrets;
         json.begin_object().field("query", sql.text).end_object();
         for (uint64_t values = in.be(2); values > 0 && in.ok(); --values)
@@ -107,8 +141,33 @@ void skip_cql_type(FieldReader& in, int depth) {
     }
 }
 
+/// Reads a column's specification up to its type. `flags` are those of the metadata.
+std::string_view read_cql_column_name(FieldReader& in, uint64_t flags, uint64_t index) {
+    constexpr uint64_t GLOBAL_TABLE = 1;
+    if (index == 0 || (flags & GLOBAL_TABLE) == 0) {
+        read_cql_string(in);  // keyspace
+        read_cql_string(in);  // table
+    }
+    return read_cql_string(in);
+}
+
+/// `in` stands after the statement's ID.
+std::string read_cql_parameter_types(FieldReader& in, uint8_t version) {
+    if (version >= 5) read_cql_string(in);  // ID of the result metadata
+    const uint64_t flags = in.be(4);
+    const uint64_t count = in.be(4);
+    if (version >= 4) in.bytes(2 * in.be(4));  // partition key
+    std::string types;
+    while (types.size() < count && in.ok()) {
+        read_cql_column_name(in, flags, types.size());
+        types += static_cast<char>(FieldReader(in).be(2));
+        skip_cql_type(in, 0);
+    }
+    return types;
+}
+
 std::string cql_rows_text(FieldReader in, size_t limit) {
-    enum Flag : uint8_t { global_table = 1, more_pages = 2, no_metadata = 4, metadata_changed = 8 };
+    enum Flag : uint8_t { more_pages = 2, no_metadata = 4, metadata_changed = 8 };
     const uint64_t flags = in.be(4);
     const uint64_t columns = in.be(4);
     if ((flags & more_pages) != 0) read_cql_bytes(in);
@@ -116,11 +175,7 @@ std::string cql_rows_text(FieldReader in, size_t limit) {
     JsonWriter names;
     names.begin_array();
     for (uint64_t i = 0; i < columns && (flags & no_metadata) == 0 && in.ok(); ++i) {
-        if (i == 0 || (flags & global_table) == 0) {
-            read_cql_string(in);  // keyspace
-            read_cql_string(in);  // table
-        }
-        names.string(read_cql_string(in));
+        names.string(read_cql_column_name(in, flags, i));
         skip_cql_type(in, 0);
     }
     const uint64_t rows = in.be(4);
@@ -128,14 +183,14 @@ std::string cql_rows_text(FieldReader in, size_t limit) {
            "\nNumber of rows = " + (in.ok() ? std::to_string(rows) : std::string(TRUNCATED_SUFFIX));
 }
 
-CqlResponse read_cql_result(FieldReader in, size_t limit) {
+CqlResponse read_cql_result(FieldReader in, uint8_t version, size_t limit) {
     enum Kind : uint8_t { nothing = 1, rows = 2, set_keyspace = 3, prepared = 4, schema_change = 5 };
     const std::string prefix = "Response type = ";
     switch (in.be(4)) {
         case nothing: return {prefix + "VOID"};
         case rows: return {prefix + cql_rows_text(in, limit)};
         case set_keyspace: return {prefix + "SET_KEYSPACE\nKeyspace = " + limit_text(read_cql_string(in), limit)};
-        case prepared: return {prefix + "PREPARED", read_cql_string(in)};
+        case prepared: return {prefix + "PREPARED", read_cql_string(in), read_cql_parameter_types(in, version)};
         case schema_change: return {prefix + "SCHEMA_CHANGE"};
         default: return {std::string(TRUNCATED_SUFFIX)};
     }
@@ -149,11 +204,11 @@ SqlStatement read_cql_request(CqlBody body, PreparedStatements& statements, cons
         case CqlOpcode::query:
         case CqlOpcode::execute: {
             const bool prepared = body.opcode == CqlOpcode::execute;
-            SqlStatement sql =
-                prepared ? read_cql_prepared(body.in, statements, options) : read_cql_statement(body.in, options);
+            PreparedStatement statement = prepared ? read_cql_prepared(body.in, statements, options)
+                                                   : PreparedStatement{read_cql_statement(body.in, options)};
             if (prepared && body.version >= 5) read_cql_string(body.in);  // ID of the result metadata
-            append_cql_values(sql, body, options);
-            return sql;
+            append_cql_values(statement, body, options);
+            return std::move(statement.sql);
         }
         case CqlOpcode::prepare: return read_cql_statement(body.in, options);
         case CqlOpcode::batch: return read_cql_batch(body.in, statements, options);
@@ -170,7 +225,7 @@ SqlStatement read_cql_request(CqlBody body, PreparedStatements& statements, cons
 CqlResponse read_cql_response(CqlBody body, bool has_secrets, size_t limit) {
     FieldReader& in = body.in;
     switch (body.opcode) {
-        case CqlOpcode::result: return read_cql_result(in, limit);
+        case CqlOpcode::result: return read_cql_result(in, body.version, limit);
         case CqlOpcode::error: {
             const std::string code = std::to_string(in.be(4));
             return {"[" + code + "] " + limit_text(has_secrets ? REDACTED_VALUE : read_cql_string(in), limit)};

@@ -41,6 +41,7 @@ struct CqlBody {
 struct CqlResponse {
     std::string text;
     std::string_view prepared_id;  // of a result of that kind; valid as long as the body
+    std::string parameter_types;   // of that statement; a byte each
 };
 
 /// With `has_secrets`, an error's message is omitted.

@@ -180,7 +180,8 @@ class Http1Parser final : public Parser {
             if (!pipeline_.empty()) pipeline_bytes_ -= queued_bytes(*request);
             request->decode_body(options_);
             response.decode_body(options_);
-            emit_http_exchange(*request, response, false, sink);
+            const bool is_grpc_web_error = response.status == 200 && response.apply_grpc_status();
+            emit_http_exchange(*request, response, is_grpc_web_error, sink);
             pop_request();
         }
         recycle(response);

@@ -45,12 +45,14 @@ class Http2Parser final : public Parser {
         if (gap_ns_ && chunk.time_ns - *gap_ns_ >= GAP_SILENCE_NS) expire(chunk.time_ns, sink);
         Chunk rest = chunk;
         while (true) {
-            switch (direction.frames.next(rest)) {
+            switch (direction.frames.next(rest, last_stream_id_)) {
                 case Event::need_more: return State::parsing;
-                case Event::invalid: return State::lost;
+                case Event::invalid:
+                    if (has_unanswered_stream()) sink.warn_of_loss();
+                    return State::lost;
                 case Event::content: on_content(sender, direction); break;
                 case Event::end: on_frame(sender, direction, chunk.time_ns, sink); break;
-                case Event::gap: on_gap(sender, direction, chunk.time_ns); break;
+                case Event::gap: on_gap(sender, direction, chunk.time_ns, sink); break;
             }
             enforce_memory_limit(sink);
         }
@@ -60,7 +62,10 @@ class Http2Parser final : public Parser {
         for (auto at = streams_.begin(); at != streams_.end() && at->first <= last_accepted_id_;) {
             const auto entry = at++;
             Http2Stream& stream = entry->second;
-            if (stream.has_response() || overlaps_gap(stream, Sender::server) ||
+            if (overlaps_gap(stream, Sender::server)) continue;
+            if (stream.has_response() && !sink.dropped_events_since(stream.message(Sender::server).end_ns))
+                stream.interrupt(socket_close);
+            if (stream.has_response() ||
                 !fails_at_close(stream.message(Sender::client), last_response_ns_, socket_close, sink))
                 continue;
             update(stream, [&] { stream.fail(socket_close.time_ns); });
@@ -123,12 +128,17 @@ class Http2Parser final : public Parser {
         return gap_ns && *gap_ns >= stream.message(Sender::client).start_ns;
     }
 
+    [[nodiscard]] bool has_unanswered_stream() const {
+        return std::ranges::any_of(streams_, [](const auto& entry) { return !entry.second.has_response(); });
+    }
+
     /// The skipped bytes are taken to be DATA frames of the message that was being sent.
-    void on_gap(Sender sender, Direction& direction, int64_t time_ns) {
+    void on_gap(Sender sender, Direction& direction, int64_t time_ns, ExchangeSink& sink) {
         direction.hpack.forget_table();
         direction.clear_block();
         direction.last_gap_ns = time_ns;
         if (sender == Sender::server) gap_ns_ = time_ns;
+        if (sender == Sender::server && has_unanswered_stream()) sink.warn_of_loss();
         if (sender == Sender::client) first_stream_id_ = UINT32_MAX;
         const auto found = streams_.find(direction.sending_stream_id);
         if (found == streams_.end()) return;
@@ -189,8 +199,10 @@ class Http2Parser final : public Parser {
     void on_header_block(
         Sender sender, Direction& direction, const Http2Frame& frame, int64_t time_ns, ExchangeSink& sink) {
         const bool is_headers = frame.type == Http2Frame::headers;
-        if (is_headers && sender == Sender::client && frame.stream_id > last_stream_id_)
+        if (is_headers && sender == Sender::client && frame.stream_id > last_stream_id_) {
+            if (direction.last_gap_ns && frame.stream_id > last_stream_id_ + 2) sink.warn_of_loss();
             open_stream(frame.stream_id, {.start_ns = direction.block_start_ns});
+        }
         const auto found = is_headers ? streams_.find(frame.stream_id) : streams_.end();
         if (found == streams_.end()) {
             direction.hpack.decode(direction.block, [](auto, auto) {});  // it may add to the table
@@ -217,6 +229,9 @@ class Http2Parser final : public Parser {
             // A response can cross the client's RST_STREAM, which has already ended the stream with a row.
             const bool was_seen = frame.stream_id >= first_stream_id_ && frame.stream_id <= last_stream_id_;
             if (ends_response && !was_seen && frame.stream_id > last_evicted_id_) sink.count_discarded();
+            const bool was_in_gap =
+                frame.stream_id > last_stream_id_ && directions_[static_cast<size_t>(Sender::client)].last_gap_ns;
+            if (ends_response && was_in_gap) sink.warn_of_loss();
             return;
         }
         found->second.message(sender).end_ns = time_ns;

@@ -27,6 +27,10 @@ constexpr FrameRule FRAME_RULES[] = {
     {0x00, FrameRule::Stream::optional, 4, 4},          {0x04, FrameRule::Stream::required, 0, UINT32_MAX},
 };
 
+bool is_frame_after_gap(const Http2Frame& frame) {
+    return frame.is_valid() && frame.size <= DEFAULT_FRAME_BYTES_MAX;
+}
+
 }  // namespace
 
 Http2Frame Http2Frame::parse(std::string_view header) {
@@ -51,7 +55,13 @@ size_t Http2Frame::preamble_bytes() const {
            (type == push_promise ? 4U : 0U);
 }
 
-Http2FrameReader::Event Http2FrameReader::next(Chunk& chunk) {
+Http2FrameReader::Event Http2FrameReader::next(Chunk& chunk, uint32_t last_stream_id) {
+    if (skipped_bytes_ > 0 && header_.empty() && !is_frame_after_gap(Http2Frame::parse(chunk.bytes))) {
+        if (const size_t at = find_frame(chunk.bytes, last_stream_id); at != std::string_view::npos) {
+            skipped_bytes_ += chunk.take(at).size();
+            return Event::gap;
+        }
+    }
     if (!in_payload_)
         if (const Event event = read_header(chunk); event != Event::content) return event;
     while (position_ < frame_.size) {
@@ -86,12 +96,13 @@ Http2FrameReader::Event Http2FrameReader::read_header(Chunk& chunk) {
     if (HTTP2_PREFACE.starts_with(header_)) {
         frame_ = {.size = HTTP2_PREFACE.size() - Http2Frame::HEADER_BYTES, .type = PREFACE_TYPE};
     } else if (!synchronized_) {
-        if (!frame_.is_valid() || frame_.size > DEFAULT_FRAME_BYTES_MAX) return skip_chunk(chunk);
+        if (!is_frame_after_gap(frame_)) return skip_chunk(chunk);
     } else if (!frame_.is_valid()) {
         const bool is_extension = frame_.type > Http2Frame::continuation && frame_.type <= EXTENSION_TYPE_MAX;
         if (!is_extension || frame_.size > DEFAULT_FRAME_BYTES_MAX) return Event::invalid;
     }
     header_.clear();
+    if (frame_.type == Http2Frame::data) full_data_bytes_ = std::max(full_data_bytes_, frame_.size);
     position_ = padding_bytes_ = skipped_bytes_ = 0;
     in_payload_ = synchronized_ = true;
     return Event::content;
@@ -103,6 +114,32 @@ Http2FrameReader::Event Http2FrameReader::skip_chunk(Chunk& chunk) {
     synchronized_ = false;
     chunk = {.time_ns = chunk.time_ns};
     return Event::gap;
+}
+
+size_t Http2FrameReader::find_frame(std::string_view bytes, uint32_t last_stream_id) const {
+    constexpr int64_t STREAM_ID_DISTANCE_MAX = 2048;
+    const auto is_near = [&](const Http2Frame& frame) {
+        return frame.stream_id % 2 == 1 &&
+               std::abs(int64_t{frame.stream_id} - last_stream_id) <= STREAM_ID_DISTANCE_MAX;
+    };
+    for (size_t at = 0; at + Http2Frame::HEADER_BYTES <= bytes.size(); ++at) {
+        // The high byte of the size, the type and the low byte of the stream ID rule out most positions.
+        if (bytes[at] != 0 || static_cast<uint8_t>(bytes[at + 3]) > Http2Frame::headers || bytes[at + 8] % 2 == 0)
+            continue;
+        const Http2Frame frame = Http2Frame::parse(bytes.substr(at));
+        // Binary integers resemble short DATA frames.
+        const bool is_full = frame.type == Http2Frame::data && frame.size == full_data_bytes_;
+        if (frame.size == 0 || (frame.flags == 0 && !is_full) || !is_frame_after_gap(frame) || !is_near(frame))
+            continue;
+        const size_t end = at + Http2Frame::HEADER_BYTES + frame.size;
+        if (end + Http2Frame::HEADER_BYTES > bytes.size()) {
+            if (is_full || end == bytes.size()) return at;
+        } else if (const Http2Frame next = Http2Frame::parse(bytes.substr(end));
+                   next.is_valid() && (next.stream_id == 0 || is_near(next))) {
+            return at;
+        }
+    }
+    return std::string_view::npos;
 }
 
 Chunk Http2FrameReader::take(Chunk& chunk, uint64_t bytes_max) {

@@ -43,12 +43,12 @@ class Http2FrameReader {
         need_more,  // the chunk is used up
         content,    // `content()` is the next part of the frame's payload, without preamble and padding
         end,        // of the frame
-        gap,        // frames were lost; the reader looks for a frame at the beginning of each later chunk
+        gap,        // frames were lost; the reader searches the later bytes for a frame
         invalid,
     };
 
-    /// Consumes `chunk` up to the next event.
-    [[nodiscard]] Event next(Chunk& chunk);
+    /// Consumes `chunk` up to the next event. The search after a gap accepts only streams near `last_stream_id`.
+    [[nodiscard]] Event next(Chunk& chunk, uint32_t last_stream_id);
     [[nodiscard]] const Http2Frame& frame() const { return frame_; }
     [[nodiscard]] const Chunk& content() const { return content_; }
     /// After `gap`: the bytes that were skipped since the end of the last frame.
@@ -60,6 +60,8 @@ class Http2FrameReader {
     /// `content` once the header is complete.
     [[nodiscard]] Event read_header(Chunk& chunk);
     [[nodiscard]] Event skip_chunk(Chunk& chunk);
+    /// Where a frame begins within `bytes`; `npos` if none is recognized.
+    [[nodiscard]] size_t find_frame(std::string_view bytes, uint32_t last_stream_id) const;
     Chunk take(Chunk& chunk, uint64_t bytes_max);
 
     std::string header_;
@@ -69,6 +71,7 @@ class Http2FrameReader {
     uint64_t position_ = 0;  // in the payload
     uint64_t padding_bytes_ = 0;
     uint64_t skipped_bytes_ = 0;
+    uint32_t full_data_bytes_ = 0;  // the largest DATA frame so far
     bool in_payload_ = false;
     bool synchronized_ = false;  // the frame boundaries are known
 };

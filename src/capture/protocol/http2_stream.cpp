@@ -13,30 +13,8 @@ constexpr auto SERVER = static_cast<size_t>(Sender::server);
 constexpr size_t METHOD_NAME_BYTES_MAX = 15;
 constexpr uint64_t HTTP_STATUS_MAX = 999;
 
-struct GrpcStatus {
-    std::string_view name;
-    bool is_server_error;  // the counterpart of HTTP's 5xx
-};
-/// By code.
-constexpr GrpcStatus GRPC_STATUSES[] = {{"OK", false},
-                                        {"CANCELLED", false},
-                                        {"UNKNOWN", true},
-                                        {"INVALID_ARGUMENT", false},
-                                        {"DEADLINE_EXCEEDED", true},
-                                        {"NOT_FOUND", false},
-                                        {"ALREADY_EXISTS", false},
-                                        {"PERMISSION_DENIED", false},
-                                        {"RESOURCE_EXHAUSTED", false},
-                                        {"FAILED_PRECONDITION", false},
-                                        {"ABORTED", false},
-                                        {"OUT_OF_RANGE", false},
-                                        {"UNIMPLEMENTED", true},
-                                        {"INTERNAL", true},
-                                        {"UNAVAILABLE", true},
-                                        {"DATA_LOSS", true},
-                                        {"UNAUTHENTICATED", false}};
-
-constexpr uint64_t GRPC_DEADLINE_EXCEEDED = 4;
+constexpr uint8_t GRPC_DEADLINE_EXCEEDED = 4;
+constexpr uint8_t GRPC_UNAVAILABLE = 14;
 /// A client rounds its timeout up, and starts its timer before it sends the request.
 constexpr double TIMEOUT_SHARE_MIN = 0.8;
 
@@ -82,8 +60,6 @@ void Http2Stream::add_field(Sender sender,
         target.status = static_cast<int16_t>(std::min(parse_uint(value).value_or(0), HTTP_STATUS_MAX));
     } else if (name == "content-length") {
         content_lengths_[static_cast<size_t>(sender)] = parse_uint(value);
-    } else if (name == "grpc-status") {
-        grpc_status_ = parse_uint(value);
     } else if (name == "grpc-timeout") {
         timeout_ns_ = grpc_timeout_ns(value);
     }
@@ -114,6 +90,18 @@ void Http2Stream::fail(int64_t time_ns) {
     response_.reason = HTTP_CONNECTION_CLOSED;
 }
 
+void Http2Stream::interrupt(const SocketClose& socket_close) {
+    // gRPC-Web has its trailers in the body, and `decode_body` then replaces this status.
+    if (!is_grpc() || response_.grpc_status || has_whole_body()) return;
+    response_.end_ns = socket_close.time_ns;
+    if (socket_close.by_server) response_.grpc_status = GRPC_UNAVAILABLE;
+    if (is_past_deadline()) response_.grpc_status = GRPC_DEADLINE_EXCEEDED;
+}
+
+bool Http2Stream::is_past_deadline() const {
+    return timeout_ns_ && static_cast<double>(response_.end_ns - request_.start_ns) >= TIMEOUT_SHARE_MIN * *timeout_ns_;
+}
+
 void Http2Stream::drop_payloads() {
     request_.drop_payload();
     response_.drop_payload();
@@ -121,7 +109,8 @@ void Http2Stream::drop_payloads() {
 
 bool Http2Stream::is_grpc() const {
     using ContentType = HttpMessage::ContentType;
-    if (grpc_status_ || request_.content_type == ContentType::grpc || response_.content_type == ContentType::grpc)
+    if (response_.grpc_status || request_.content_type == ContentType::grpc ||
+        response_.content_type == ContentType::grpc)
         return true;
     // Without the content type, a call is recognized by the length prefix of its only message.
     FieldReader body(request_.body);
@@ -132,13 +121,9 @@ bool Http2Stream::is_grpc() const {
 bool Http2Stream::settle_status() {
     const bool is_unanswered = !has_response() && !has_gap_[SERVER] && (reset_code_ || !response_.reason.empty());
     if (response_.status == HTTP_NO_RESPONSE && !is_unanswered) response_.status = HTTP_STATUS_UNKNOWN;
-    if (!grpc_status_ && reset_code_ == NGHTTP2_CANCEL && timeout_ns_ &&
-        static_cast<double>(response_.end_ns - request_.start_ns) >= TIMEOUT_SHARE_MIN * *timeout_ns_)
-        grpc_status_ = GRPC_DEADLINE_EXCEEDED;
-    if (grpc_status_ && *grpc_status_ < std::size(GRPC_STATUSES)) {
-        response_.reason = GRPC_STATUSES[*grpc_status_].name;
-        return GRPC_STATUSES[*grpc_status_].is_server_error;
-    }
+    if (!response_.grpc_status && reset_code_ == NGHTTP2_CANCEL && is_past_deadline())
+        response_.grpc_status = GRPC_DEADLINE_EXCEEDED;
+    if (response_.grpc_status) return response_.apply_grpc_status();
     if (reset_code_) {
         response_.reason = std::string("RST_STREAM ") + nghttp2_http2_strerror(*reset_code_);
         if (*reset_code_ != NGHTTP2_NO_ERROR && *reset_code_ != NGHTTP2_CANCEL) return true;
@@ -159,9 +144,9 @@ void Http2Stream::emit(uint32_t stream_id, const ParserOptions& options, Exchang
         if (has_gap_[index] && body_bytes > 0 && !reset_code_)
             body_bytes = content_lengths_[index].value_or(body_bytes);
     }
-    const bool failed = settle_status();
     request_.decode_body(options);
     response_.decode_body(options);
+    const bool failed = settle_status();
     emit_http_exchange(request_, response_, failed, sink);
     emit_message(request_, stream_id, sink);
     if (has_response()) emit_message(response_, stream_id, sink);

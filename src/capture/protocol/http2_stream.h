@@ -20,6 +20,8 @@ class Http2Stream {
     void reset(Sender sender, uint32_t error_code);
     /// The connection was closed before a response.
     void fail(int64_t time_ns);
+    /// The connection was closed during the response.
+    void interrupt(const SocketClose& socket_close);
     /// Some of the sender's frames may have been in a gap.
     void mark_gap(Sender sender) { has_gap_[static_cast<size_t>(sender)] = true; }
     /// Frees the memory of the headers and bodies.
@@ -27,7 +29,7 @@ class Http2Stream {
     /// Writes one row of `http_events` and a row of `http2_messages.beta` for each message. Call it once.
     void emit(uint32_t stream_id, const ParserOptions& options, ExchangeSink& sink);
 
-    [[nodiscard]] bool has_response() const { return response_header_blocks_ > 0; }
+    [[nodiscard]] bool has_response() const { return response_header_blocks_ > 0 || response_.body_bytes > 0; }
     /// The response has no more content, although END_STREAM or trailers may follow.
     [[nodiscard]] bool has_whole_body() const;
     [[nodiscard]] bool is_grpc() const;
@@ -36,11 +38,11 @@ class Http2Stream {
   private:
     /// Sets the response's status and reason. True for a gRPC server error or a reset with an error.
     [[nodiscard]] bool settle_status();
+    [[nodiscard]] bool is_past_deadline() const;
 
     HttpMessage request_;
     HttpMessage response_;
     uint32_t response_header_blocks_ = 0;
-    std::optional<uint64_t> grpc_status_;
     std::optional<uint32_t> reset_code_;
     std::optional<double> timeout_ns_;  // from `grpc-timeout`
     // By Sender

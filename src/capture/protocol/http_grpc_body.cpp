@@ -1,5 +1,6 @@
 #include "capture/protocol/http_grpc_body.h"
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/utf8.h"
@@ -94,6 +95,21 @@ std::string grpc_body_text(std::string_view body, size_t bytes_max, bool redact)
     }
     if (out.size() > bytes_max) out.resize(bytes_max);
     return out;
+}
+
+std::string_view grpc_web_status(std::string_view body) {
+    constexpr uint8_t TRAILERS_FLAG = 0x80;
+    constexpr std::string_view NAME = "GRPC-STATUS:";
+    for (FieldReader reader(body); reader.ok() && !reader.rest().empty();) {
+        const uint8_t flags = reader.u8();
+        std::string_view frame = reader.bytes(reader.be(4));
+        const size_t at = flags == TRAILERS_FLAG ? upper(frame).find(NAME) : frame.npos;
+        if (at == frame.npos) continue;
+        frame.remove_prefix(at + NAME.size());
+        const size_t end = frame.find_first_of("\r\n");
+        if (end != frame.npos || reader.ok()) return trim_blanks(frame.substr(0, end));
+    }
+    return {};
 }
 
 }  // namespace belfry::capture

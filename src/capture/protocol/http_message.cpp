@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/json_plain.h"
+#include "base/number.h"
 #include "capture/protocol/http_grpc_body.h"
 #include "capture/protocol/span_export.h"
 #include "codec/decompress_stream.h"
@@ -28,6 +29,34 @@ constexpr size_t COMPRESSED_BYTES_MIN = 512;
 /// A client that closes within a round trip of reusing an idle connection has run into the server's keep-alive timeout.
 constexpr int64_t KEEP_ALIVE_IDLE_NS_MIN = 1'000'000'000;
 constexpr int64_t ROUND_TRIP_NS_MAX = 250'000'000;
+
+struct GrpcStatus {
+    std::string_view name;
+    bool is_server_error;  // the counterpart of HTTP's 5xx
+};
+/// By code.
+constexpr GrpcStatus GRPC_STATUSES[] = {{"OK", false},
+                                        {"CANCELLED", false},
+                                        {"UNKNOWN", true},
+                                        {"INVALID_ARGUMENT", false},
+                                        {"DEADLINE_EXCEEDED", true},
+                                        {"NOT_FOUND", false},
+                                        {"ALREADY_EXISTS", false},
+                                        {"PERMISSION_DENIED", false},
+                                        {"RESOURCE_EXHAUSTED", false},
+                                        {"FAILED_PRECONDITION", false},
+                                        {"ABORTED", false},
+                                        {"OUT_OF_RANGE", false},
+                                        {"UNIMPLEMENTED", true},
+                                        {"INTERNAL", true},
+                                        {"UNAVAILABLE", true},
+                                        {"DATA_LOSS", true},
+                                        {"UNAUTHENTICATED", false}};
+
+void set_grpc_status(HttpMessage& message, std::string_view text) {
+    const uint64_t code = parse_uint(text).value_or(UINT64_MAX);
+    if (code < std::size(GRPC_STATUSES)) message.grpc_status = static_cast<uint8_t>(code);
+}
 
 /// Headers whose names end with one of these carry credentials.
 constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {"authorization",
@@ -127,6 +156,8 @@ void interpret_header(HttpMessage& message,
         message.content_encoding = value.substr(0, ENCODING_BYTES_MAX);
     } else if (is_header(name, "traceparent")) {
         name = "traceparent";  // scripts look it up by this spelling
+    } else if (is_header(name, "grpc-status")) {
+        set_grpc_status(message, value);
     } else if (options.redact && is_secret_header(name)) {
         value = "[token]";
     }
@@ -236,12 +267,21 @@ void HttpMessage::reset() {
     minor_version = 0;
     content_type = ContentType::other;
     headers_full = false;
+    grpc_status.reset();
 }
 
 void HttpMessage::decode_body(const ParserOptions& options) {
     if (body.empty()) return;
     if (!content_encoding.empty()) body = decompressed(content_encoding, body, options.body_bytes_max);
-    if (content_type == ContentType::grpc) body = grpc_body_text(body, options.body_bytes_max, options.redact);
+    if (content_type != ContentType::grpc) return;
+    set_grpc_status(*this, grpc_web_status(body));
+    body = grpc_body_text(body, options.body_bytes_max, options.redact);
+}
+
+bool HttpMessage::apply_grpc_status() {
+    if (!grpc_status) return false;
+    reason = GRPC_STATUSES[*grpc_status].name;
+    return GRPC_STATUSES[*grpc_status].is_server_error;
 }
 
 size_t HttpMessage::heap_bytes() const {

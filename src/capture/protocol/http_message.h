@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -38,6 +39,7 @@ struct HttpMessage {
     uint8_t minor_version = 0;
     ContentType content_type = ContentType::other;
     bool headers_full = false;
+    std::optional<uint8_t> grpc_status;
 
     void set_path(std::string_view target);
     void add_header(std::string_view name, std::string_view value, const ParserOptions& options);
@@ -52,6 +54,8 @@ struct HttpMessage {
     [[nodiscard]] std::string_view headers_json() const { return headers.empty() ? "{}" : std::string_view(headers); }
     /// Replaces the body by its readable form: decompressed, or as text for gRPC. Call it once.
     void decode_body(const ParserOptions& options);
+    /// Sets `reason` to the name of `grpc_status`, if there is one. Returns whether it is a server error.
+    [[nodiscard]] bool apply_grpc_status();
     [[nodiscard]] size_t heap_bytes() const;
 };
 

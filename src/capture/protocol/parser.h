@@ -74,7 +74,12 @@ class ExchangeSink {
     /// A request or response was discarded because its counterpart was not captured.
     virtual void count_discarded() = 0;
     /// The same because of a limit or a gap, so scripts get a warning.
-    virtual void count_lost() { count_discarded(); }
+    void count_lost() {
+        count_discarded();
+        warn_of_loss();
+    }
+    /// Requests may be missing, but their number is not known.
+    virtual void warn_of_loss() {}
     /// A DNS response has resolved `name` to `address`.
     virtual void resolved(const Endpoint& /*address*/, std::string_view /*name*/) {}
     /// Whether a response may be missing because the kernel has dropped events, of any socket, since that time.
@@ -95,6 +100,7 @@ struct ParserOptions {
 struct SocketClose {
     Sender side = Sender::client;
     int64_t time_ns = 0;
+    bool by_server = false;  // the server is known to have closed first
 };
 
 /// A parser holds at most this much, whatever the lengths on the wire say.

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "capture/protocol/field_reader.h"
 #include "capture/protocol/framer.h"
+#include "capture/protocol/row_text.h"
 
 namespace belfry::capture {
 namespace {
@@ -11,19 +12,34 @@ namespace {
 constexpr size_t RECORD_HEADER_BYTES = 5;
 constexpr uint64_t RECORD_BYTES_MAX = 16384 + 2048;
 constexpr uint64_t HELLO_BYTES_MIN = 38;
+/// Two bytes, the content type and the tag. The shortest handshake message of a client, Finished, takes 53.
+constexpr uint64_t ENCRYPTED_ALERT_BYTES = 19;
 constexpr size_t RANDOM_BYTES = 32;
-enum TlsRecordType : uint8_t { alert = 21, handshake = 22, application_data = 23 };
+enum TlsRecordType : uint8_t { change_cipher_spec = 20, alert = 21, handshake = 22, application_data = 23 };
 enum HandshakeType : uint8_t { client_hello = 1 };
 enum ExtensionType : uint8_t { server_name = 0, alpn = 16, supported_versions = 43 };
 /// Of each list in the JSON.
 constexpr size_t HELLO_VALUES_MAX = 16;
 
 constexpr std::string_view TLS_VERSIONS[] = {"SSL 3.0", "TLS 1.0", "TLS 1.1", "TLS 1.2", "TLS 1.3"};
-constexpr std::pair<uint8_t, std::string_view> TLS_ALERTS[] = {
-    {10, "unexpected_message"}, {40, "handshake_failure"},       {47, "illegal_parameter"},
-    {50, "decode_error"},       {70, "protocol_version"},        {71, "insufficient_security"},
-    {80, "internal_error"},     {86, "inappropriate_fallback"},  {109, "missing_extension"},
-    {112, "unrecognized_name"}, {120, "no_application_protocol"}};
+constexpr std::pair<uint8_t, std::string_view> TLS_ALERTS[] = {{0, "close_notify"},
+                                                               {10, "unexpected_message"},
+                                                               {40, "handshake_failure"},
+                                                               {42, "bad_certificate"},
+                                                               {43, "unsupported_certificate"},
+                                                               {44, "certificate_revoked"},
+                                                               {45, "certificate_expired"},
+                                                               {46, "certificate_unknown"},
+                                                               {47, "illegal_parameter"},
+                                                               {48, "unknown_ca"},
+                                                               {50, "decode_error"},
+                                                               {70, "protocol_version"},
+                                                               {71, "insufficient_security"},
+                                                               {80, "internal_error"},
+                                                               {86, "inappropriate_fallback"},
+                                                               {109, "missing_extension"},
+                                                               {112, "unrecognized_name"},
+                                                               {120, "no_application_protocol"}};
 
 bool is_tls_version(uint64_t version) {
     return version >> 8 == 3 && (version & 0xff) < std::size(TLS_VERSIONS);
@@ -106,68 +122,115 @@ std::string server_hello_json(const Hello& hello) {
     return out.end_object().take();
 }
 
-std::string alert_json(uint8_t code) {
+std::string alert_name(std::string_view message) {
+    const auto code = static_cast<uint8_t>(FieldReader(message).be(2));
     for (const auto& [known, name] : TLS_ALERTS)
-        if (known == code) return fmt::format(R"({{"alert":"{}"}})", name);
-    return fmt::format(R"({{"alert":"{}"}})", code);
+        if (known == code) return std::string(name);
+    return std::to_string(code);
 }
 
+/// Reads the two hellos and the client's next record, which shows whether it has accepted the certificate.
 class TlsParser final : public Parser, private FrameFormat {
   public:
     State feed(Sender sender, const Chunk& chunk, ExchangeSink& sink) override {
-        // Only the first record of each direction is read.
-        if (sender == Sender::client && !request_.empty()) return State::parsing;
-        Chunk rest = chunk;
+        if (sender == Sender::server && !response_.empty()) return State::parsing;
         Frame frame;
-        const Framer::Step step = (sender == Sender::client ? client_ : server_).next(*this, rest, frame);
-        if (step == Framer::Step::need_more) return State::parsing;
-        if (step == Framer::Step::invalid || (sender == Sender::server && request_.empty())) return State::lost;
-        if (step == Framer::Step::gap) {
-            close(chunk.time_ns, sink);
-            return State::switched;
+        for (Chunk rest = chunk;;) {
+            const Framer::Step step = (sender == Sender::client ? client_ : server_).next(*this, rest, frame);
+            if (step == Framer::Step::need_more) return State::parsing;
+            if (request_.empty() && (step == Framer::Step::invalid || sender == Sender::server)) return State::lost;
+            if (step == Framer::Step::invalid && sender == Sender::server)
+                return fail("error", "The response is not TLS", chunk.time_ns, sink);
+            if (step != Framer::Step::frame) {
+                close(chunk.time_ns, sink);
+                return State::switched;
+            }
+            if (sender == Sender::server) return on_server_record(frame, sink);
+            if (const State state = on_client_record(frame, sink); state != State::parsing) return state;
         }
-        const std::string_view message = frame.bytes.substr(RECORD_HEADER_BYTES);
-        if (sender == Sender::client) {
-            request_ = client_hello_json(read_hello(message, true));
-            start_ns_ = frame.first_ns;
-            return State::parsing;
-        }
-        const bool is_alert = frame.bytes[0] == alert;
-        const std::string response = is_alert ? alert_json(static_cast<uint8_t>(FieldReader(message).be(2)))
-                                              : server_hello_json(read_hello(message, false));
-        const table::Cell cells[] = {int64_t{handshake}, std::string_view(request_), std::string_view(response)};
-        sink.emit({.table = table::TableId::tls_events,
-                   .start_ns = start_ns_,
-                   .end_ns = frame.last_ns,
-                   .cells = cells,
-                   .failed = is_alert});
-        request_.clear();
-        return State::switched;
+    }
+
+    void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
+        if (!request_.empty() && !sink.dropped_events_since(start_ns_))
+            fail("error", response_.empty() ? UNANSWERED_TEXT : "Connection closed during the handshake",
+                 socket_close.time_ns, sink);
     }
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override {
+        if (!response_.empty()) report(false, sink);
         if (!request_.empty()) sink.count_discarded();
     }
 
+    [[nodiscard]] bool is_confirmed() const override { return !request_.empty(); }
+
     [[nodiscard]] size_t memory_bytes() const override {
-        return sizeof *this + client_.memory_bytes() + server_.memory_bytes() + request_.capacity();
+        return sizeof *this + client_.memory_bytes() + server_.memory_bytes() + request_.capacity() +
+               response_.capacity();
     }
 
   private:
-    [[nodiscard]] FrameHeader measure(Sender /*sender*/, std::string_view bytes) const override {
+    [[nodiscard]] FrameHeader measure(Sender sender, std::string_view bytes) const override {
         FieldReader reader(bytes);
         const uint8_t type = reader.u8();
         const uint64_t version = reader.be(2);
         const uint64_t size = reader.be(2);
         if (!reader.ok()) return FrameHeader::need_more();
-        const bool fits = (type == handshake || type == alert) && is_tls_version(version) && size <= RECORD_BYTES_MAX;
+        const bool follows_hello = sender == Sender::client && !request_.empty();
+        const bool is_expected = type == handshake || type == alert ||
+                                 (follows_hello && (type == change_cipher_spec || type == application_data));
+        const bool fits = is_expected && is_tls_version(version) && size <= RECORD_BYTES_MAX;
         return fits ? FrameHeader::of(RECORD_HEADER_BYTES + size) : FrameHeader::invalid();
+    }
+
+    State on_server_record(const Frame& frame, ExchangeSink& sink) {
+        const std::string_view message = frame.bytes.substr(RECORD_HEADER_BYTES);
+        if (frame.bytes[0] == alert) return fail("alert", alert_name(message), frame.last_ns, sink);
+        const Hello hello = read_hello(message, false);
+        response_ = server_hello_json(hello);
+        is_tls13_ = !hello.versions.empty() && hello.versions[0] == "TLS 1.3";
+        end_ns_ = frame.last_ns;
+        return State::parsing;
+    }
+
+    State on_client_record(const Frame& frame, ExchangeSink& sink) {
+        const std::string_view message = frame.bytes.substr(RECORD_HEADER_BYTES);
+        const char type = frame.bytes[0];
+        if (request_.empty()) {
+            request_ = client_hello_json(read_hello(message, true));
+            start_ns_ = frame.first_ns;
+        }
+        // In TLS 1.3, an unencrypted handshake record is the hello that a HelloRetryRequest has asked for.
+        if (response_.empty() || type == change_cipher_spec || (is_tls13_ && type == handshake)) return State::parsing;
+        if (type == alert) return fail("client_alert", alert_name(message), frame.last_ns, sink);
+        if (is_tls13_ && frame.size == RECORD_HEADER_BYTES + ENCRYPTED_ALERT_BYTES)
+            return fail("client_alert", "encrypted", frame.last_ns, sink);
+        return report(false, sink);
+    }
+
+    /// Adds a member to the response. Neither text needs escaping.
+    State fail(std::string_view name, std::string_view reason, int64_t time_ns, ExchangeSink& sink) {
+        if (!response_.empty()) response_.back() = ',';
+        response_ += fmt::format(R"({}"{}":"{}"}})", response_.empty() ? "{" : "", name, reason);
+        end_ns_ = time_ns;
+        return report(true, sink);
+    }
+
+    State report(bool failed, ExchangeSink& sink) {
+        emit_row(sink, table::TableId::tls_events, {.start_ns = start_ns_}, {end_ns_, failed},
+                 {int64_t{handshake}, request_, response_});
+        request_.clear();
+        response_.clear();
+        return State::switched;
     }
 
     Framer client_{Sender::client};
     Framer server_{Sender::server};
-    std::string request_;  // JSON
+    // JSON
+    std::string request_;
+    std::string response_;
     int64_t start_ns_ = 0;
+    int64_t end_ns_ = 0;
+    bool is_tls13_ = false;
 };
 
 }  // namespace

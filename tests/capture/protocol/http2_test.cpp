@@ -243,3 +243,66 @@ TEST_CASE("captured HTTP/2: a gRPC call whose trailers were in a gap has an unkn
     rig.close();
     CHECK(rig.take_text({"resp_status", "resp_message"}) == "200 [unknown]");
 }
+
+TEST_CASE("captured HTTP/2: parsing resumes after a gap although no read begins at a frame") {
+    for (const char filler : {'\0', '\1', 'a'}) {
+        TrackerRig rig;
+        std::string responses;
+        for (uint32_t id = 1; id < 40; id += 2) {
+            rig.play(h2_get(id, "\x84"));
+            responses += h2_ok(id, Http2Frame::end_headers).bytes +
+                         h2_frame(Http2Frame::data, 0, id, std::string(8192, filler)) +
+                         h2_frame(Http2Frame::data, Http2Frame::end_stream, id, std::string(1000, filler));
+        }
+        rig.play_all({from_server(responses.substr(0, 100), 19'900), from_server(responses.substr(20'000))}, 4000);
+        CHECK(rig.losses.contains(table::TableId::http_events));
+        rig.close();
+        CHECK(rig.take().size() >= 18);
+    }
+}
+
+TEST_CASE("captured HTTP/2: a gap warns only if it can hide a request") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, "\x84"), from_client("", 100'000),
+                  from_server(h2_ok(1, Http2Frame::end_headers).bytes, 100'000), h2_get(3, "\x84"), h2_ok(3)});
+    CHECK(rig.losses.empty());
+    rig.play(from_client("", 100));
+    SUBCASE("its response") {
+        rig.play(h2_ok(5));
+    }
+    SUBCASE("the next request") {
+        rig.play(h2_get(7, "\x84"));
+    }
+    CHECK(rig.losses.contains(table::TableId::http_events));
+}
+
+TEST_CASE("captured gRPC: a stream fails if its server closes the connection, or its client does at the deadline") {
+    for (const capture::Sender side : {capture::Sender::client, capture::Sender::server}) {
+        TrackerRig rig;
+        rig.side = side;
+        const auto close = [&](capture::Sender first, int64_t after_ns) {
+            rig.next_socket();
+            rig.play_all({h2_get(1, "\x84\x0f\x10\020application/grpc\0\x0cgrpc-timeout\0021S"s),
+                          h2_ok(1, Http2Frame::end_headers)});
+            rig.now_ns += after_ns;
+            rig.socket.error = first == side ? 0 : ECONNRESET;
+            rig.close();
+            return rig.take_text({"resp_message"});
+        };
+        CHECK(close(capture::Sender::server, 0) == "UNAVAILABLE");
+        CHECK(close(capture::Sender::client, 0).empty());
+        CHECK(close(capture::Sender::client, 990'000'000) == "DEADLINE_EXCEEDED");
+        CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / false", "GET  / true"});
+    }
+}
+
+TEST_CASE("captured gRPC-Web: the status is read from a header or from the trailers in the body") {
+    TrackerRig rig;
+    for (const std::string& rest :
+         {"Grpc-Status: 13\r\nContent-Length: 0\r\n\r\n"s,
+          "Content-Length: 27\r\n\r\n\0\0\0\0\0\x80\0\0\0\x11grpc-status: 14\r\n"s, "Content-Length: 0\r\n\r\n"s})
+        rig.play_all({from_client("POST / HTTP/1.1\r\n\r\n"),
+                      from_server("HTTP/1.1 200 OK\r\nContent-Type: application/grpc-web+proto\r\n" + rest)});
+    CHECK(rig.take_text({"resp_message"}) == "INTERNAL; UNAVAILABLE; OK");
+    CHECK(rig.requests == std::vector<std::string>{"POST  / true", "POST  / true", "POST  / false"});
+}

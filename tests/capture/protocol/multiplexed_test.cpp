@@ -93,19 +93,43 @@ TEST_CASE("mongodb: a legacy query is paired with its reply") {
           ReplayRows{R"(saslStart | {"saslStart":1,"payload":"[token]"} | ok: 0 | {"ok":0} (OTHER failed))"});
 }
 
-TEST_CASE("cql: responses are paired by stream, and compressed bodies keep their opcodes") {
-    const auto envelope = [](uint64_t version, uint64_t flags, uint64_t stream, uint64_t opcode,
-                             const std::string& body) {
-        return big_endian(version, 1) + big_endian(flags, 1) + big_endian(stream, 2) + big_endian(opcode, 1) +
-               size_prefixed(body);
-    };
+std::string cql_envelope(uint64_t version, uint64_t flags, uint64_t stream, uint64_t opcode, const std::string& body) {
+    return big_endian(version, 1) + big_endian(flags, 1) + big_endian(stream, 2) + big_endian(opcode, 1) +
+           size_prefixed(body);
+}
+
+TEST_CASE("cql: the values of a prepared statement are decoded by type") {
+    const std::string name = big_endian(1, 2) + "a";
+    std::string columns = name + name;
+    std::string values;
+    for (const auto& [type, value] : {std::pair<uint64_t, std::string>{9, "ABCD"},
+                                      {13, "ABCD"},
+                                      {19, "\xff\xfb"},
+                                      {7, big_endian(0x3ff8ULL << 48, 8)},
+                                      {12, std::string(16, '\x11')}}) {
+        columns += name + big_endian(type, 2);
+        values += size_prefixed(value);
+    }
     ParserReplay replay(make_cql_parser);
-    replay.client(envelope(3, 0, 1, 7, size_prefixed("USE a") + big_endian(0, 3)) + envelope(3, 1, 2, 7, "????"));
-    replay.server(envelope(0x83, 1, 2, 0, "????"));
-    replay.server(envelope(0x83, 2, 1, 8, std::string(16, 't') + big_endian(3, 4) + big_endian(1, 2) + "a"));
+    replay.client(cql_envelope(4, 0, 1, 9, size_prefixed("SELECT f(?, ?, ?, ?, ?)")));
+    replay.server(cql_envelope(
+        0x84, 0, 1, 8,
+        big_endian(4, 4) + name + big_endian(1, 4) + big_endian(5, 4) + big_endian(1, 4) + big_endian(0, 2) + columns));
+    replay.client(cql_envelope(4, 0, 1, 10, name + big_endian(1, 3) + big_endian(5, 2) + values));
+    replay.server(cql_envelope(0x84, 0, 1, 8, big_endian(1, 4)));
+    CHECK(replay.rows.at(1).find(R"(["1094861636","ABCD","-5","1.5","11111111-1111-1111-1111-111111111111"])") !=
+          std::string::npos);
+}
+
+TEST_CASE("cql: responses are paired by stream, and compressed bodies keep their opcodes") {
+    ParserReplay replay(make_cql_parser);
+    replay.client(cql_envelope(3, 0, 1, 7, size_prefixed("USE a") + big_endian(0, 3)) +
+                  cql_envelope(3, 1, 2, 7, "????"));
+    replay.server(cql_envelope(0x83, 1, 2, 0, "????"));
+    replay.server(cql_envelope(0x83, 2, 1, 8, std::string(16, 't') + big_endian(3, 4) + big_endian(1, 2) + "a"));
     CHECK(replay.rows == ReplayRows{"7 | compressed | 0 | compressed (OTHER failed)",
                                     "7 | USE a | 8 | Response type = SET_KEYSPACE\nKeyspace = a (USE)"});
-    replay.client(envelope(3, 0, 1, 9, size_prefixed("SELECT a")));
+    replay.client(cql_envelope(3, 0, 1, 9, size_prefixed("SELECT a")));
     replay.close_socket();
     CHECK(replay.rows.back() == "9 | SELECT a | 0 | Connection closed before response (SELECT failed)");
 }

@@ -241,3 +241,26 @@ TEST_CASE("an h2c upgrade keeps its request while the peers exchange their setti
                   {server, std::string("\0\0\1\1\5\0\0\0\1\x88", 10)}});
     CHECK(rig.take_text({"req_path", "resp_status"}) == "/a 200");
 }
+
+TEST_CASE("recorded traffic: a TLS handshake that does not complete has one row with the reason") {
+    const auto outcome = [](const char* name, bool has_server_hello, const Transfer& last) {
+        TrackerRig rig;
+        for (int client_flights = 0; const Transfer& transfer : web_recording(name)) {
+            if (transfer.sender == capture::Sender::client ? ++client_flights > 1 : !has_server_hello) break;
+            rig.play(transfer);
+        }
+        rig.play(last);
+        rig.close();
+        return rig.take_text({"resp_body"}, TableId::tls_events);
+    };
+    const std::string hello = R"({"version":"TLS 1.3","cipher_suite":"0x1302",)";
+    CHECK(outcome("curl_tls1.2", true, from_client({"\x15\3\3\0\2\2\x30", 7}))
+              .ends_with(R"(,"client_alert":"unknown_ca"})"));
+    CHECK(outcome("curl_tls1.3", true,
+                  from_client(std::string("\x14\3\3\0\1\1\x17\3\3\0\x13", 11) + std::string(19, 'x'))) ==
+          hello + R"("client_alert":"encrypted"})");
+    CHECK(outcome("curl_tls1.3", true, {}) == hello + R"("error":"Connection closed during the handshake"})");
+    CHECK(outcome("curl_tls1.3", false, {}) == R"({"error":"Connection closed before response"})");
+    CHECK(outcome("curl_tls1.3", false, from_server("HTTP/1.1 400 Bad Request\r\n\r\n")) ==
+          R"({"error":"The response is not TLS"})");
+}

@@ -33,6 +33,7 @@ struct Socket {
     __u8 ignored;
     __u8 carries_tls;
     __u8 has_tls_session;
+    __u8 closed_by_peer;
 };
 
 BPF_MAP(sockets, BPF_MAP_TYPE_HASH, struct SocketKey, struct Socket, SOCKETS_MAX, BPF_F_NO_PREALLOC);
@@ -251,7 +252,7 @@ GLOBAL_FUNCTION int check_socket(__u64 address, __u64 inode_number) {
     if (last.phase == phase_connecting)
         emit_event(&last, record_connect_failed, ECANCELED);
     else if (last.phase == phase_open)
-        emit_event(&last, record_close, 0);
+        emit_event(&last, record_close, last.closed_by_peer ? ECONNRESET : 0);
     return 0;
 }
 

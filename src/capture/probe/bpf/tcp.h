@@ -1,4 +1,4 @@
-// TCP handshakes and retransmits. These hooks also run in interrupts, where the current task is unrelated to the
+// TCP state changes and retransmits. These hooks also run in interrupts, where the current task is unrelated to the
 // socket. Their scope filter is therefore the socket table, which holds only sockets that a task in the scope has used.
 #pragma once
 
@@ -41,6 +41,13 @@ static __always_inline void finish_handshake(struct sock* sock, int state) {
     }
 }
 
+static __always_inline void leave_established(struct sock* sock, int state) {
+    if (state != BPF_TCP_CLOSE_WAIT && sock->sk_err == 0) return;
+    struct SocketKey key = {};
+    struct Socket* socket = traced_socket(sock, &key);
+    if (socket) socket->closed_by_peer = true;
+}
+
 SEC("tp_btf/inet_sock_set_state")
 int tcp_state(__u64* context) {
     const int from = context[1];
@@ -49,6 +56,8 @@ int tcp_state(__u64* context) {
         start_handshake((struct sock*)context[0]);
     else if (from == BPF_TCP_SYN_SENT)
         finish_handshake((struct sock*)context[0], to);
+    else if (from == BPF_TCP_ESTABLISHED)
+        leave_established((struct sock*)context[0], to);
     return 0;
 }
 
