@@ -90,6 +90,7 @@ class Tracker::State {
     }
 
     void on_killed(const ProcessEvent& event) {
+        exchanges_.set_time(event.time_ns);
         for (TrackerEntry& entry : entries_) {
             if (entry.connection.upid != event.upid || entry.connection.transport != Transport::stream) continue;
             fail_unanswered(entry.connection, true, event.time_ns);
@@ -101,6 +102,7 @@ class Tracker::State {
     void advance(int64_t now_ns) { exchanges_.write_deferred(now_ns); }
 
     void flush(int64_t now_ns) {
+        exchanges_.set_time(now_ns);
         const int64_t last_drop_ns = callbacks_.last_drop_ns ? callbacks_.last_drop_ns() : 0;
         for (auto at = dormant_.begin(); at != dormant_.end();) {
             const auto entry = at++;

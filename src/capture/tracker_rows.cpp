@@ -157,7 +157,9 @@ std::span<table::Cell> ExchangeWriter::fill_row(const Layout& layout,
         add(std::string_view(named.address));
         add(int64_t{named.endpoint.port});
     };
-    add(exchange.end_ns);
+    // A schedule may already have run the window of a response whose end is noticed late.
+    constexpr int64_t LATE_ROW_NS = 1'000'000'000;
+    add(now_ns_ - exchange.end_ns > LATE_ROW_NS ? now_ns_ : exchange.end_ns);
     add(side.upid);
     add_endpoint(connection_->remote);
     if (layout.local) add_endpoint(connection_->local);

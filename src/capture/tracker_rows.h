@@ -34,7 +34,7 @@ class ExchangeWriter final : public ExchangeSink {
     void count_discarded() override { ++stats_.discarded_exchanges; }
     void warn_of_loss() override { note_loss(layer_->conversation.protocol(), now_ns_); }
     void note_loss(Protocol protocol, int64_t time_ns);
-    /// The time of the event that is parsed next.
+    /// The time of the event that is parsed next, or of the timeout.
     void set_time(int64_t now_ns) { now_ns_ = now_ns; }
     void resolved(const Endpoint& address, std::string_view name) override;
     [[nodiscard]] bool dropped_events_since(int64_t time_ns) override {

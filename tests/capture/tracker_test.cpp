@@ -391,3 +391,17 @@ TEST_CASE("protocol parsers: repeated and damaged messages stay within the memor
         }
     }
 }
+
+TEST_CASE("tracker: a row whose end is noticed late has that time, so that a schedule finds it") {
+    TrackerRig rig;
+    rig.play_all(
+        {from_client("GET / HTTP/1.1\r\n\r\n"), from_server("HTTP/1.1 500 Error\r\nContent-Length: 9\r\n\r\nab")});
+    rig.now_ns += 7200'000'000'000;
+    SUBCASE("at the close") {
+        rig.close();
+    }
+    SUBCASE("at a timeout") {
+        rig.tracker.flush(rig.now_ns);
+    }
+    CHECK(rig.take_text({"time_", "latency"}) == fmt::format("{} 1000", rig.now_ns));
+}

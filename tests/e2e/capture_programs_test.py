@@ -357,3 +357,31 @@ def test_clean_shutdown_with_many_tls_processes():
         descriptors = f"/proc/{server.process.pid}/fd"
         eventually(lambda: output_of("ls", "-l", descriptors).count("bpf_link") >= 61 * 9, "uprobes are attached", 60)
         check(server.stop(120) == 0, "the server exits with status 0")
+
+
+@in_namespace
+def test_a_client_that_rejects_the_certificate():
+    with certificate_directory() as directory, node_server("https", directory), CaptureServer() as server:
+        for version in ("1.2", "1.3"):
+            output_of("curl", "-s", "--noproxy", "*", "--tls-max", version, "https://127.0.0.1:8080")
+        curl("https://127.0.0.1:8080")
+        clients, _ = both_sides(server, "tls_events", 3, on_port(8080))
+        check(["client_alert" in row["resp_body"] for row in clients] == [True, True, False], clients)
+
+
+@in_namespace
+def test_a_grpc_stream_fails_only_if_its_server_closes_first():
+    def send_headers(sender, receiver, block):
+        sender.sendall(len(block).to_bytes(3, "big") + b"\1\4\0\0\0\1" + block)
+        receiver.recv(1000)
+
+    with CaptureServer() as server, socket.create_server(("127.0.0.1", 8080)) as listener:
+        for server_first in (True, False):
+            with socket.create_connection(("127.0.0.1", 8080)) as client, listener.accept()[0] as accepted:
+                send_headers(client, accepted, b"\x83\x86\x84\x0f\x10\x10application/grpc")
+                send_headers(accepted, client, b"\x88")
+                first, second = (accepted, client) if server_first else (client, accepted)
+                first.close()
+                second.recv(1)
+        for side in both_sides(server, "http_events", 2, on_port(8080)):
+            check([row["resp_message"] for row in side] == ["UNAVAILABLE", ""], side)

@@ -289,3 +289,18 @@ def test_a_stream_ends_with_its_tracepoint():
                 server.pxl(script=ending)
                 rest = run.stdout.read()
                 check("expired, or was deleted or replaced" in rest and run.wait() == 1, (rest, run.wait()))
+
+
+@in_namespace
+def test_a_program_that_throws_gets_no_uretprobe_and_the_result_says_so():
+    source = WORKER.replace("long work", 'extern "C" long work').replace("return a + b", "throw a")
+    source = source.replace("work(a, i, text);", "try { work(a, i, text); } catch (long) {}")
+    with compiled("worker.cpp", source, "c++", "-O0") as path, CaptureServer() as server:
+        program = f'uretprobe:{path}:work {{ printf("r:%d", retval); }}'
+        deploy(server, program)
+        with started(path) as send:
+            eventually(lambda: "C++ exceptions" in str(statuses(server)), "the probe is refused")
+            check(send("1 1 x") == "done", "the program has aborted")
+        eventually(lambda: "earlier: uretprobe" in str(statuses(server)), "the status outlasts the process")
+        body = server.request("POST", "/api/v1/pxl", json.dumps({"script": upsert(program)}), server.admin())[1]
+        check(b"a process was not traced" in body, body)

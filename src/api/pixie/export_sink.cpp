@@ -81,8 +81,11 @@ Status ExportSink::append(TransferKey key, const table::Batch& batch) {
         transfer.pending_items += items_per_resource(spec, key.second);
         return transfer.pending.size() < EXPORT_REQUEST_BYTES ? Status() : flush(key);
     };
+    const table::Column& times =
+        *batch.columns[key.second == OtlpSignal::metrics ? spec.metrics[0].time : spec.spans[0].end_time];
     for (size_t row = 0; row < batch.rows; ++row)
-        TRY(encode_otlp_row(spec, key.second, batch, row, consume));
+        if (times.integers[row] != 0)
+            TRY(encode_otlp_row(spec, key.second, batch, row, consume));  // 0: an aggregate of no rows
     return {};
 }
 

@@ -262,7 +262,8 @@ std::shared_ptr<const pxl::TableSource> logs_table(const query::LogSource& sourc
         .relation = {string_field("service", "The label service_name"),
                      string_field("level", "trace, debug, info, warn, error or fatal"),
                      string_field("message", "Text of the log line"),
-                     string_field("trace_id", "Trace ID in hex, if any"),
+                     string_field("trace_id",
+                                  "The metadata field or label trace_id; use px.pluck for one in a JSON message"),
                      string_field("labels", "Stream labels, as JSON"),
                      string_field("metadata", "Structured metadata, as JSON")},
         .catch_up = std::move(catch_up),
@@ -301,7 +302,7 @@ std::shared_ptr<const pxl::TableSource> alarms_table(const catalog::AlarmStore& 
                      string_field("severity", "LOW, MEDIUM, HIGH or CRITICAL"),
                      string_field("reason", "Why the alarm is in this state"),
                      string_field("labels", "Labels, as JSON"),
-                     value_field("The value that caused the state; NaN if there is none")},
+                     value_field("The value at the last change of state; NaN if there is none")},
         .catch_up = std::move(catch_up),
         .read = [&store](query::Context& context, RowWriter& out) { return read_alarms(store, context, out); },
     });

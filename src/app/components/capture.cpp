@@ -207,6 +207,7 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
     report(last_loss_ns, "discarded requests at a limit", "belfry_capture_discarded_exchanges_total");
     report(store_.statistics(table::TableId::stack_traces).last_loss_ns, "lost profile samples",
            "belfry_capture_lost_profile_samples_total");
+    report(store_.lost_before_ns(), "skipped an unreadable file of captured rows", "see the log");
     report(uncounted_requests_.time_ns, "omitted requests from the service metrics",
            "belfry_capture_uncounted_requests_total");
     report(unknown_statuses_.time_ns, "counted requests with an unreadable status as successful",

@@ -31,6 +31,35 @@ bool has_go_section(Elf* elf) {
     return false;
 }
 
+bool has_exception_symbol(Elf* elf) {
+    for (Elf_Scn* section = nullptr; (section = elf_nextscn(elf, section)) != nullptr;) {
+        GElf_Shdr header{};
+        if (gelf_getshdr(section, &header) == nullptr || header.sh_type != SHT_STRTAB) continue;
+        // A larger table is not read into memory; such a file counts as unsafe.
+        constexpr uint64_t NAMES_BYTES_MAX = 32 << 20;
+        if (header.sh_size > NAMES_BYTES_MAX) return true;
+        const Elf_Data* data = elf_getdata(section, nullptr);
+        if (data == nullptr || data->d_buf == nullptr) continue;
+        const std::string_view names(static_cast<const char*>(data->d_buf), data->d_size);
+        if (names.find("__gxx_personality") != names.npos || names.find("__cxa_throw") != names.npos) return true;
+    }
+    return false;
+}
+
+Status reject_elf_if(const std::string& path, bool (*is_unsafe)(Elf*), std::string_view reason) {
+    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return errno_error("open the executable", errno);
+    elf_version(EV_CURRENT);
+    Elf* elf = elf_begin(fd, ELF_C_READ, nullptr);
+    const bool readable = elf != nullptr && elf_kind(elf) == ELF_K_ELF;
+    const bool rejected = readable && is_unsafe(elf);
+    elf_end(elf);
+    ::close(fd);
+    if (!readable) return make_error(Code::invalid, "the executable is not a readable ELF file");
+    if (rejected) return make_error(Code::invalid, "{}", reason);
+    return {};
+}
+
 [[gnu::noinline]] void uretprobe_canary() {
     asm volatile("");
 }
@@ -69,17 +98,12 @@ Status check_process_allows_uretprobes(uint32_t pid) {
 }
 
 Status check_file_allows_uretprobes(const std::string& path) {
-    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return errno_error("open the executable", errno);
-    elf_version(EV_CURRENT);
-    Elf* elf = elf_begin(fd, ELF_C_READ, nullptr);
-    const bool readable = elf != nullptr && elf_kind(elf) == ELF_K_ELF;
-    const bool go = readable && has_go_section(elf);
-    elf_end(elf);
-    ::close(fd);
-    if (!readable) return make_error(Code::invalid, "the executable is not a readable ELF file");
-    if (go) return make_error(Code::invalid, "it is a Go program, which a uretprobe would crash");
-    return {};
+    return reject_elf_if(path, has_go_section, "it is a Go program, which a uretprobe would crash");
+}
+
+Status check_file_has_no_exceptions(const std::string& path) {
+    return reject_elf_if(path, has_exception_symbol,
+                         "the file uses C++ exceptions, and one that passed a uretprobe would abort the process");
 }
 
 Status check_kernel_allows_uretprobes(const BpfObject& object, const char* program) {

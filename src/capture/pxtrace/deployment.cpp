@@ -101,8 +101,9 @@ void Deployment::update() {
 }
 
 std::string Deployment::warning() const {
-    return user_probes_.is_waiting() ? "no process in the scope has loaded the file of a uprobe"
-                                     : user_probes_.problem();
+    if (!user_probes_.last_problem().empty())
+        return (misses_processes() ? "" : "earlier: ") + user_probes_.last_problem();
+    return user_probes_.is_waiting() ? "no process in the scope has loaded the file of a uprobe" : "";
 }
 
 void Deployment::detach() {

@@ -28,8 +28,9 @@ class Deployment {
 
     /// Follows the cgroups and processes of the scope. Call about once per second.
     void update();
-    /// What is not traced, and why; empty if everything is.
+    /// What is or was not traced, and why; otherwise empty.
     [[nodiscard]] std::string warning() const;
+    [[nodiscard]] bool misses_processes() const { return !user_probes_.problem().empty(); }
     void detach();
 
   private:

@@ -80,8 +80,10 @@ Result<uint64_t> EventTable::scan(const pxl::ScanRequest& request,
         (void)context.warnings()->add(
             fmt::format("{} does not cover the whole time range: older rows were evicted", name_));
     if (context.warnings() && request.from_ns < last_drop_ns_)
-        (void)context.warnings()->add(fmt::format(
-            "{} is incomplete: the kernel has dropped events or map updates; see px.GetTracepointStatus()", name_));
+        (void)context.warnings()->add(
+            fmt::format("{} is incomplete: the kernel has dropped events or map updates, or a process was not traced; "
+                        "see px.GetTracepointStatus()",
+                        name_));
     for (const table::Batch& batch : batches) {
         TRY(context.check());
         table::Batch selected = select(batch, std::max(request.cursor, next_row) - next_row, request);

@@ -57,6 +57,7 @@ Result<AttachPoint> parse_attach_point(const Token& token) {
         return fail(fmt::format("expected {}:{}", provider->name, provider->form));
     if (point.target.find('*') != std::string::npos || (!is_tracepoint && point.name.find('*') != std::string::npos))
         return fail("wildcards are supported only in the event of a tracepoint");
+    if (point.name.ends_with('/')) return fail("a predicate needs a space before it");
     if (point.name.find('+') != std::string::npos) return fail("offsets into a function are not supported");
     return point;
 }

@@ -138,6 +138,7 @@ void Registry::maintain() {
             replace(tracepoint, nullptr);
         } else if (tracepoint->deployment) {
             tracepoint->deployment->update();
+            if (tracepoint->deployment->misses_processes()) tracepoint->rows->set_last_drop(clock_.now_ns());
             const std::lock_guard lock(mutex_);
             tracepoint->message = tracepoint->deployment->warning();
         }

@@ -68,6 +68,7 @@ Result<UniqueFd> UserProbes::attach(const Site& site) const {
     if (target.on_return) {
         TRY(capture::check_process_allows_uretprobes(site.pid));
         TRY(capture::check_file_allows_uretprobes(target.path));
+        TRY(capture::check_file_has_no_exceptions(target.path));
     }
     Result<UniqueFd> link = attach_user_probe(target, probe.program_fd);
     if (link.ok() || link.error().code != Code::not_found) return link;
@@ -91,6 +92,7 @@ void UserProbes::update(const capture::Scope& scope) {
     detach_all_except({sites.begin(), sites.end()});
     for (const Site& site : sites)
         if (!links_.contains(site)) links_.emplace(site, attach(site));
+    if (std::string text = problem(); !text.empty()) last_problem_ = std::move(text);
 }
 
 std::string UserProbes::problem() const {

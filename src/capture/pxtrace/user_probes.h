@@ -20,6 +20,8 @@ class UserProbes {
 
     /// Of the first process that has a probe's file but is not traced; empty if there is none.
     [[nodiscard]] std::string problem() const;
+    /// The latest one, also after its process has exited.
+    [[nodiscard]] const std::string& last_problem() const { return last_problem_; }
     /// Whether there is a probe that no process can be attached to, although some have its file.
     [[nodiscard]] bool has_failed() const;
     [[nodiscard]] bool is_waiting() const { return !probes_.empty() && links_.empty(); }
@@ -44,6 +46,7 @@ class UserProbes {
 
     std::vector<UserProbe> probes_;
     std::map<Site, Result<UniqueFd>> links_;
+    std::string last_problem_;
 };
 
 /// The address range of the first executable mapping of a file in the text of /proc/PID/maps, as /proc/PID/map_files

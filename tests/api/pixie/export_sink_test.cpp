@@ -50,6 +50,18 @@ TEST_CASE("px.export repeats a span for each listed service and restricts payloa
     CHECK(batch.spans[0].status == model::SpanStatus::error);
 }
 
+TEST_CASE("px.export skips an aggregate of no rows, which has no time") {
+    PxlFixture fixture;
+    JsonWriter json;
+    json.begin_object().field("script",
+                              fmt::format("import px\ndf = px.DataFrame('http_events')\n"
+                                          "df = df.agg(time_=('time_', px.max), latency=('latency', px.sum))\n"
+                                          "px.export(df, px.otel.Data({{'service.name': 'a'}}, [{}]))\n",
+                                          EXPORTED_GAUGE));
+    CHECK(PxlFixture::rows_of(fixture.post(json.end_object().take())) == R"([["metrics",0,0,""]])");
+    CHECK(fixture.ingested.empty());
+}
+
 TEST_CASE("px.export reports partial and complete rejections") {
     PxlFixture fixture;
     fixture.requests->rows.resize(3);

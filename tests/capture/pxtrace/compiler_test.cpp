@@ -57,6 +57,7 @@ std::string script_error(const std::string& text, pxl::Tracer* tracer, bool expo
 TEST_CASE("a bpftrace construct outside the subset is named with its line and column") {
     const std::pair<std::string_view, std::string_view> cases[] = {
         {"", "line 1, column 1: expected a probe, found the end"},
+        {"u:libc:f/arg0>4/ {}", "line 1, column 1: a predicate needs a space before it"},
         {"profile:hz:99 {}", "line 1, column 1: the probe type 'profile' is not supported"},
         {"k:f {\n  while (1) {}\n}", "line 2, column 3: 'while' is not supported"},
         {"k:f { @x = count(); }", "line 1, column 12: the function count() is not supported"},
