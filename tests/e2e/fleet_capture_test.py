@@ -1,6 +1,7 @@
 """Distributed and scheduled PxL on agents that each capture their own network namespace."""
 import collections
 import contextlib
+import itertools
 import json
 import os
 import signal
@@ -164,3 +165,23 @@ def test_scripts_reach_an_agent_through_any_node_and_a_schedule_misses_nothing_i
         runs = next(one for one in listed["schedules"] if one["name"] == "remote")["status"]["runs"]
         check(all(newer["from_ms"] == older["to_ms"] for newer, older in zip(runs, runs[1:])), runs)
         check("hush" not in json.dumps([listed, call(near, "GET", "/api/v1/pxl/destinations")]), "a secret is returned")
+
+
+@in_namespace
+def test_a_stream_does_not_repeat_the_rows_that_a_restarted_agent_restores():
+    with Server(*FAST, env=QUIET) as server, contextlib.ExitStack() as stack:
+        url, key = f"http://127.0.0.1:{server.port}", new_key(server, "ingest")
+        agent = stack.enter_context(CaptureAgent(url, key, "edge", "capture.persist=true"))
+        stack.enter_context(program(8080, sys.executable, "-c", WEB))
+        until("the agent is registered", lambda: "edge" in agents(server), 60)
+        connection = stack.enter_context(contextlib.closing(server.connection()))
+        body = json.dumps({"script": f"import px\n{SERVED}px.display(df[['req_path']].stream())"})
+        connection.request("POST", "/api/v1/pxl", body, {"Accept": "application/x-ndjson", **server.admin()})
+        lines = itertools.islice(connection.getresponse(), 50)
+        paths = (row[0] for line in lines for row in json.loads(line).get("rows", []))
+        get(8080, ["/before"])
+        check(next(paths) == "/before", "the first request")
+        agent.stop()
+        agent.start()
+        get(8080, ["/after"])
+        check(next(paths) == "/after", "a row was repeated")

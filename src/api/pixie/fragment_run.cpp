@@ -14,8 +14,8 @@ namespace {
 /// Continues one scan where the previous round ended, and records where this one ends.
 class ResumedSource final : public pxl::SourceWrapper {
   public:
-    ResumedSource(std::shared_ptr<const pxl::TableSource> source, uint64_t& cursor)
-        : SourceWrapper(std::move(source)), cursor_(cursor) {}
+    ResumedSource(std::shared_ptr<const pxl::TableSource> source, uint64_t& cursor, int64_t from_ns)
+        : SourceWrapper(std::move(source)), cursor_(cursor), from_ns_(from_ns) {}
 
     [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest& request,
                                         query::Context& context,
@@ -31,10 +31,12 @@ class ResumedSource final : public pxl::SourceWrapper {
   private:
     [[nodiscard]] pxl::ScanRequest resumed(pxl::ScanRequest request) const {
         request.cursor = cursor_;
+        request.from_ns = std::max(request.from_ns, from_ns_);
         return request;
     }
 
     uint64_t& cursor_;  // outlives this
+    const int64_t from_ns_;
 };
 
 /// Cursors are valid only in the process that made them, which its start time identifies.
@@ -138,12 +140,14 @@ Status run_fragments(const FragmentRequest& request,
                      Warnings* warnings,
                      const fleet::ResponseWriter& write) {
     std::deque<uint64_t> positions = TRY(decode_cursors(cursors, environment.started_ns));
+    // A stream has already read the rows that a restart restores.
+    const int64_t from_ns = !cursors.empty() && positions.empty() ? environment.started_ns : INT64_MIN;
     size_t scan_count = 0;
     const auto find = [&](std::string_view name) -> std::shared_ptr<const pxl::TableSource> {
         if (scan_count == positions.size()) positions.push_back(0);
         for (const auto& source : environment.tables)
             if (source->name() == name && pxl::is_captured(*source))
-                return std::make_shared<ResumedSource>(source, positions[scan_count++]);
+                return std::make_shared<ResumedSource>(source, positions[scan_count++], from_ns);
         return nullptr;
     };
     const std::vector<pxl::Fragment> fragments = TRY(pxl::decode_fragments(request.fragments, find));

@@ -47,7 +47,7 @@ class ResultEncoder {
     [[nodiscard]] virtual std::string end(size_t output, bool truncated) = 0;
     /// The nodes that a stream is missing have changed. Only NDJSON has such a message.
     [[nodiscard]] virtual std::string incomplete(const std::vector<std::string>& /*nodes*/) { return {}; }
-    /// A stream may be missing rows. Only NDJSON has such a message.
+    /// A stream may be missing rows.
     [[nodiscard]] virtual std::string warning(std::string_view /*text*/) { return {}; }
     [[nodiscard]] virtual std::string summary(const RunSummary& run) = 0;
     /// A stream has failed after its response began.

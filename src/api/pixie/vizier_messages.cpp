@@ -155,14 +155,17 @@ class VizierEncoder final : public ResultEncoder {
         std::string stats = nested(1, timing);
         ProtoWriter(stats).varint(2, run.bytes_scanned);
         ProtoWriter(stats).varint(3, run.rows_scanned);
-        // The API has no fields for these, so they are the message of an OK status.
-        std::string notes;
+        notes_.clear();  // the summary has all warnings
         for (const std::string& name : run.truncated)
-            notes += fmt::format("{}the table '{}' is truncated", notes.empty() ? "" : "; ", name);
-        for (const std::string& warning : run.warnings)
-            notes += (notes.empty() ? "" : "; ") + warning;
-        const std::string status = notes.empty() ? "" : nested(1, encode_status(http::GrpcCode::ok, notes));
-        return frame(status + nested(3, nested(2, stats)));
+            warning(fmt::format("the table '{}' is truncated", name));
+        for (const std::string& text : run.warnings)
+            warning(text);
+        return frame(take_notes() + nested(3, nested(2, stats)));
+    }
+
+    std::string warning(std::string_view text) override {
+        notes_.append(notes_.empty() ? "" : "; ").append(text);
+        return {};
     }
 
     std::string failure(const Error& error) override { return status_frame(&error); }
@@ -177,7 +180,12 @@ class VizierEncoder final : public ResultEncoder {
         return http::write_grpc_frame(response);
     }
 
-    [[nodiscard]] std::string batch_frame(size_t output, const RowSlice& slice, bool is_last) const {
+    /// The API has no field for warnings, so they are the message of an OK status in the next response with data.
+    [[nodiscard]] std::string take_notes() {
+        return notes_.empty() ? "" : nested(1, encode_status(http::GrpcCode::ok, std::exchange(notes_, {})));
+    }
+
+    [[nodiscard]] std::string batch_frame(size_t output, const RowSlice& slice, bool is_last) {
         const table::Relation& relation = (*outputs_)[output].node->relation;
         std::string batch;
         ProtoWriter fields(batch);
@@ -187,10 +195,11 @@ class VizierEncoder final : public ResultEncoder {
         fields.varint(3, is_last ? 1 : 0);
         fields.varint(4, is_last ? 1 : 0);
         fields.bytes(5, table_id(output));
-        return frame(nested(3, nested(1, batch)));
+        return frame(take_notes() + nested(3, nested(1, batch)));
     }
 
     const std::string query_id_;
+    std::string notes_;
     const std::vector<pxl::PlanOutput>* outputs_ = nullptr;
 };
 

@@ -44,7 +44,7 @@ class RunRecorder final : public ResultEncoder {
             note(warning);
         if (begins_late && done.warnings.empty())
             note(
-                "a node has no captured rows for the start of this window; a restart loses them without "
+                "a node has no captured rows for the start of this window, as after a restore, or a restart without "
                 "capture.persist");
         return {};
     }

@@ -1,5 +1,6 @@
 #include "api/pixie/pxl_fixture.h"
 #include "api/pixie/stream_slot.h"
+#include "api/pixie/vizier_messages.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
 
@@ -39,6 +40,16 @@ std::vector<std::string> execute(const tests::PxlFixture& f, std::string_view sc
     for (size_t at = 0; at < body.size(); at += 5 + messages.back().size())
         messages.push_back(body.substr(at + 5, get_be32(body.data() + at + 1)));
     return messages;
+}
+
+TEST_CASE("a gRPC stream has a warning once, with its next batch") {
+    const auto encoder = pixie::vizier_encoder("id");
+    const std::vector<pxl::PlanOutput> outputs = {{.node = std::make_shared<pxl::Node>()}};
+    const table::Batch nothing;
+    CHECK_FALSE(encoder->begin(outputs).empty());
+    CHECK(encoder->warning("rows are missing").empty());
+    CHECK(encoder->rows(0, {nothing}).find("rows are missing") != std::string::npos);
+    CHECK(encoder->rows(0, {nothing}).find("rows are missing") == std::string::npos);
 }
 
 TEST_CASE("pxl: ExecuteScript calls a function, and sends metadata, batches, an end and statistics") {
