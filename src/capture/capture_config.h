@@ -15,6 +15,7 @@ struct CaptureConfig {
     bool service_metrics = true;
     uint64_t table_bytes_max = 96ULL << 20;
     uint64_t buffer_bytes_max = 32ULL << 20;
+    uint64_t ring_bytes = 16ULL << 20;  // holds about 400 ms of 100,000 events per second
     uint64_t body_bytes_max = 1024;
     uint64_t routes_max = 100;
     uint64_t profile_hz = 49;

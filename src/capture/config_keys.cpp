@@ -28,6 +28,9 @@ Keys<CaptureConfig> capture_keys() {
             "capture.buffer_bytes_max", {MIB, 64 * GIB}, &CaptureConfig::buffer_bytes_max,
             "Maximum memory for tracking and parsing connections. Beyond it, the least recently active connections "
             "are evicted."),
+        bytes_key(
+            "capture.ring_bytes", {4 * MIB, GIB}, &CaptureConfig::ring_bytes,
+            "Size of the kernel's event buffer, rounded up to a power of two. A larger one absorbs longer bursts."),
         bytes_key("capture.body_bytes_max", {0, 16 * KIB}, &CaptureConfig::body_bytes_max,
                   "Captured bodies and statements are truncated to this size."),
         count_key("capture.routes_max", "routes", {1, 10'000}, &CaptureConfig::routes_max,

@@ -39,7 +39,10 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
     std::array unchecked = {&redacted.operation, &redacted.path, &redacted.host};
     for (TextColumn& column : layout.texts) {
         auto& text = std::get<std::string_view>(row_[column.index]);
-        if (text.empty() || !clean_cell(column, text)) continue;
+        if (text.empty()) continue;
+        if (!(side.protocol == Protocol::http2 ? clean_http2_cell(exchange.table, column, text)
+                                               : clean_cell(column, text)))
+            continue;
 #pragma GCC unroll 3
         for (std::string_view*& label : unchecked)  // the beginning of a cell without secrets has none
             if (label != nullptr && label->data() == text.data() && label->size() <= text.size()) label = nullptr;
@@ -149,7 +152,10 @@ std::span<table::Cell> ExchangeWriter::fill_row(const Layout& layout,
     const size_t common_count = layout.first_own + layout.latency + 2U * layout.remote_upid;
     INVARIANT(common_count + exchange.cells.size() == layout.column_count,
               "a parser gives one cell per column of its protocol");
-    if (!texts_.empty()) texts_.clear();
+    if (exchange.table != table::TableId::http2_messages) {
+        if (!texts_.empty()) texts_.clear();
+        http2_cells_.clear();
+    }
     row_.resize(layout.column_count);
     table::Cell* next = row_.data();
     const auto add = [&](auto value) { std::construct_at(next++, value); };
@@ -186,6 +192,20 @@ bool ExchangeWriter::clean_cell(TextColumn& column, std::string_view& text) {
     if (text.data() != original.data()) return false;
     if (is_whole && text.size() <= REMEMBERED_BYTES_MAX) column.last_clean = text;
     return true;
+}
+
+[[gnu::noinline]] bool ExchangeWriter::clean_http2_cell(table::TableId table,
+                                                        TextColumn& column,
+                                                        std::string_view& text) {
+    for (const auto& [original, cleaned] : http2_cells_) {
+        if (table != table::TableId::http2_messages || original.data() != text.data()) continue;
+        text = cleaned;
+        return false;
+    }
+    const std::string_view original = text;
+    const bool is_unchanged = clean_cell(column, text);
+    http2_cells_.emplace_back(original, text);
+    return is_unchanged;
 }
 
 std::string_view ExchangeWriter::clean_label(std::string_view text) {

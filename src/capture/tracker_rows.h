@@ -82,6 +82,8 @@ class ExchangeWriter final : public ExchangeSink {
     std::span<table::Cell> fill_row(const Layout& layout, const Exchange& exchange, const ExchangeSide& side);
     /// Whether the cell of the current row was left as it is.
     bool clean_cell(TextColumn& column, std::string_view& text);
+    /// The same. The rows of `http2_messages` follow that of their request, and reuse its results.
+    bool clean_http2_cell(table::TableId table, TextColumn& column, std::string_view& text);
     /// Valid until the next row begins.
     [[nodiscard]] std::string_view clean(std::string_view text, Redactor::Extent extent = Redactor::Extent::whole);
     [[nodiscard]] std::string_view clean_label(std::string_view text);
@@ -97,7 +99,8 @@ class ExchangeWriter final : public ExchangeSink {
     const Connection* connection_ = nullptr;
     const Connection::Layer* layer_ = nullptr;
     std::vector<table::Cell> row_;
-    std::deque<std::string> texts_;  // that `row_` refers to
+    std::deque<std::string> texts_;                                           // that `row_` refers to
+    std::vector<std::pair<std::string_view, std::string_view>> http2_cells_;  // before and after cleaning
     std::deque<DeferredRow> deferred_;
     size_t deferred_bytes_ = 0;
 };

@@ -101,6 +101,7 @@ class TrackerRig : private table::RowSink {
     int64_t now_ns = 1'000'000'000;
     int64_t last_drop_ns = 0;
     std::map<table::TableId, int64_t> losses;
+    int failures = 0;
     std::vector<uint64_t> ignored;
     std::vector<std::string> requests;  // from `on_exchange`: "operation host path failed"
     std::map<std::string, std::string> host_names;
@@ -113,6 +114,7 @@ class TrackerRig : private table::RowSink {
         return {.ignore_data = [this](uint64_t socket_id) { ignored.push_back(socket_id); },
                 .on_exchange =
                     [this](const capture::ExchangeSide&, const capture::Exchange& exchange) {
+                        failures += exchange.failed ? 1 : 0;
                         if (exchange.operation.empty() || exchange.status_unknown) return;
                         requests.push_back(fmt::format("{} {} {} {}", exchange.operation, exchange.host, exchange.path,
                                                        exchange.failed));

@@ -198,13 +198,13 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
     for (const table::Schema& schema : table::schemas())
         if (schema.id != table::TableId::stack_traces)
             last_loss_ns = std::max(last_loss_ns, store_.statistics(schema.id).last_loss_ns);
+    std::string losses;
     const auto report = [&](int64_t time_ns, std::string_view what, std::string_view counter) {
         if (time_ns > shared_.clock.now_ns() - LOSS_REPORT_NS)
-            out.problems.push_back(
-                {false, fmt::format("Capture has {} in the last five minutes ({}).", what, counter)});
+            losses += fmt::format("{}{} ({})", losses.empty() ? "" : " and ", what, counter);
     };
     report(store_.last_drop_ns(), "dropped events", "belfry_capture_dropped_events_total");
-    report(last_loss_ns, "discarded requests at a limit", "belfry_capture_discarded_exchanges_total");
+    report(last_loss_ns, "discarded requests at a limit or gap", "belfry_capture_discarded_exchanges_total");
     report(store_.statistics(table::TableId::stack_traces).last_loss_ns, "lost profile samples",
            "belfry_capture_lost_profile_samples_total");
     report(store_.lost_before_ns(), "skipped an unreadable file of captured rows", "see the log");
@@ -212,6 +212,8 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
            "belfry_capture_uncounted_requests_total");
     report(unknown_statuses_.time_ns, "counted requests with an unreadable status as successful",
            "belfry_capture_unknown_status_requests_total");
+    if (!losses.empty())
+        out.problems.push_back({false, fmt::format("Capture has {} in the last five minutes.", losses)});
 }
 
 }  // namespace belfry::app

@@ -13,6 +13,7 @@
 
 #include <array>
 #include <atomic>
+#include <bit>
 #include <mutex>
 
 namespace belfry::capture {
@@ -67,8 +68,10 @@ struct Probes::State {
     mutable std::mutex status_mutex;  // guards `tls_status`
     FacilityStatus tls_status;
 
-    Status load(bool with_tls, uint32_t asid, const Clock& clock, const ProbeOptions& options) {
-        BpfOptions bpf_options{.map_sizes = {{"events", options.ring_bytes}}, .btf_path = options.btf_path};
+    Status load(
+        const CaptureConfig& config, bool with_tls, uint32_t asid, const Clock& clock, const ProbeOptions& options) {
+        BpfOptions bpf_options{.map_sizes = {{"events", static_cast<uint32_t>(std::bit_ceil(config.ring_bytes))}},
+                               .btf_path = options.btf_path};
         if (!with_tls) {
             bpf_options.skipped_programs = TlsProbes::programs();
             bpf_options.map_sizes.insert({{"tls_threads", 1}, {"tls_sessions", 1}, {"tls_hellos", 1}});
@@ -122,7 +125,7 @@ std::unique_ptr<Probes> Probes::open(
     const bool wants_tls = !config.tls_processes.empty();
     const Status uprobes = wants_tls ? check_privilege(Privilege::uprobes) : Status();
     const Status tracing = check_privilege(Privilege::tracing);
-    const Status loaded = tracing ? state->load(wants_tls && uprobes.ok(), asid, clock, options) : tracing;
+    const Status loaded = tracing ? state->load(config, wants_tls && uprobes.ok(), asid, clock, options) : tracing;
     const std::string_view remedy = tracing ? KERNEL_REMEDY : privilege_remedy(Privilege::tracing);
 
     for (const TracepointFacility& facility : TRACEPOINT_FACILITIES) {

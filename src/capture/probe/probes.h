@@ -30,8 +30,7 @@ struct FacilityStatus {
 
 /// Settings that only tests change.
 struct ProbeOptions {
-    uint32_t ring_bytes = 16U << 20;  // a power of two; holds about 400 ms of 100,000 events per second
-    std::string btf_path;             // empty for the running kernel's BTF
+    std::string btf_path;  // empty for the running kernel's BTF
 };
 
 /// The BPF programs that trace sockets, processes and OpenSSL, and the ring buffer of their events.

@@ -44,6 +44,12 @@ class Http1Parser final : public Parser {
     void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
         if (upgraded_) return upgraded_->fail_unanswered(socket_close, sink);
         if (responses_.in_body()) {
+            HttpMessage& partial = responses_.message();
+            if (partial.is_grpc_web && !partial.grpc_status && socket_close.by_server && !responses_.unframed() &&
+                !responses_.announces_close()) {
+                partial.grpc_status = GRPC_UNAVAILABLE;
+                partial.end_ns = socket_close.time_ns;
+            }
             finish_response(sink);
             responses_.abandon();
         }

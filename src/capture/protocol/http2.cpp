@@ -243,6 +243,8 @@ class Http2Parser final : public Parser {
         streams_bytes_ -= sizeof stream->second + MAP_NODE_BYTES + stream->second.heap_bytes();
         for (const Sender sender : {Sender::client, Sender::server})
             if (overlaps_gap(stream->second, sender)) stream->second.mark_gap(sender);
+        if (was_grpc_) stream->second.assume_grpc();
+        was_grpc_ = stream->second.is_grpc();
         if (sink != nullptr) stream->second.emit(stream->first, options_, *sink);
         streams_.erase(stream);
     }
@@ -283,6 +285,7 @@ class Http2Parser final : public Parser {
     uint32_t last_evicted_id_ = 0;
     uint32_t last_accepted_id_ = UINT32_MAX;  // from the server's GOAWAY
     int64_t last_response_ns_ = 0;
+    bool was_grpc_ = false;            // the last finished stream
     bool drops_payloads_ = false;      // `update` drops headers and bodies, because the memory limit was reached
     size_t drops_payloads_until_ = 0;  // this few streams are open
     std::optional<int64_t> gap_ns_;    // of the last gap in the server's direction

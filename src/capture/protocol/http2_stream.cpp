@@ -13,8 +13,6 @@ constexpr auto SERVER = static_cast<size_t>(Sender::server);
 constexpr size_t METHOD_NAME_BYTES_MAX = 15;
 constexpr uint64_t HTTP_STATUS_MAX = 999;
 
-constexpr uint8_t GRPC_DEADLINE_EXCEEDED = 4;
-constexpr uint8_t GRPC_UNAVAILABLE = 14;
 /// A client rounds its timeout up, and starts its timer before it sends the request.
 constexpr double TIMEOUT_SHARE_MIN = 0.8;
 
@@ -91,7 +89,6 @@ void Http2Stream::fail(int64_t time_ns) {
 }
 
 void Http2Stream::interrupt(const SocketClose& socket_close) {
-    // gRPC-Web has its trailers in the body, and `decode_body` then replaces this status.
     if (!is_grpc() || response_.grpc_status || has_whole_body()) return;
     response_.end_ns = socket_close.time_ns;
     if (socket_close.by_server) response_.grpc_status = GRPC_UNAVAILABLE;
@@ -100,6 +97,12 @@ void Http2Stream::interrupt(const SocketClose& socket_close) {
 
 bool Http2Stream::is_past_deadline() const {
     return timeout_ns_ && static_cast<double>(response_.end_ns - request_.start_ns) >= TIMEOUT_SHARE_MIN * *timeout_ns_;
+}
+
+void Http2Stream::assume_grpc() {
+    if (has_unknown_fields_[CLIENT] && request_.method != "GET" &&
+        request_.content_type == HttpMessage::ContentType::other)
+        request_.content_type = HttpMessage::ContentType::grpc;
 }
 
 void Http2Stream::drop_payloads() {
@@ -129,7 +132,8 @@ bool Http2Stream::settle_status() {
         if (*reset_code_ != NGHTTP2_NO_ERROR && *reset_code_ != NGHTTP2_CANCEL) return true;
     }
     const bool grpc_status_unknown =
-        response_.status == 200 && !reset_code_ && (has_unknown_fields_[SERVER] || has_gap_[SERVER]) && is_grpc();
+        response_.status == 200 && !reset_code_ &&
+        (response_.is_grpc_web || ((has_unknown_fields_[SERVER] || has_gap_[SERVER]) && is_grpc()));
     if (response_.status == HTTP_STATUS_UNKNOWN || grpc_status_unknown) response_.reason = HTTP_UNKNOWN_FIELD;
     return false;
 }

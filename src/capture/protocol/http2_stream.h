@@ -24,6 +24,8 @@ class Http2Stream {
     void interrupt(const SocketClose& socket_close);
     /// Some of the sender's frames may have been in a gap.
     void mark_gap(Sender sender) { has_gap_[static_cast<size_t>(sender)] = true; }
+    /// The previous request of the connection was gRPC, so this one is too if its content type is unreadable.
+    void assume_grpc();
     /// Frees the memory of the headers and bodies.
     void drop_payloads();
     /// Writes one row of `http_events` and a row of `http2_messages.beta` for each message. Call it once.

@@ -24,6 +24,14 @@ bool looks_like_text(std::string_view bytes) {
            utf8_prefix(bytes) + CUT_CHARACTER_BYTES_MAX >= bytes.size();
 }
 
+/// Compressed or encrypted data and arrays of numbers. As text they are unreadable, and expensive to redact.
+bool is_opaque(std::string_view bytes) {
+    constexpr size_t SHOWN_BYTES_MAX = 32;
+    const auto is_unreadable = [](unsigned char c) { return c < '\t' || c > '~'; };
+    return bytes.size() > SHOWN_BYTES_MAX && !looks_like_text(bytes) &&
+           3 * std::ranges::count_if(bytes, is_unreadable) > std::ssize(bytes);
+}
+
 bool append_fields(std::string& out, std::string_view message, bool truncated, int depth, bool redact);
 
 void append_sized(std::string& out, std::string_view value, bool truncated, int depth, bool redact) {
@@ -35,6 +43,10 @@ void append_sized(std::string& out, std::string_view value, bool truncated, int 
             return;
         }
         out.resize(size_before);
+    }
+    if (is_opaque(value)) {
+        out += ": [binary]";
+        return;
     }
     if (redact && !looks_like_text(value) && contains_secret_name(value)) value = REDACTED_VALUE;
     out += ": ";
@@ -90,24 +102,19 @@ std::string grpc_body_text(std::string_view body, size_t bytes_max, bool redact)
             out += "[compressed message]";
         } else if (!append_fields(out, message, !reader.ok(), 0, redact)) {
             out.resize(size_before);
-            out += message;  // another codec, such as JSON
+            out += is_opaque(message) ? "[binary]" : message;  // another codec, such as JSON
         }
     }
     if (out.size() > bytes_max) out.resize(bytes_max);
     return out;
 }
 
-std::string_view grpc_web_status(std::string_view body) {
-    constexpr uint8_t TRAILERS_FLAG = 0x80;
-    constexpr std::string_view NAME = "GRPC-STATUS:";
-    for (FieldReader reader(body); reader.ok() && !reader.rest().empty();) {
-        const uint8_t flags = reader.u8();
-        std::string_view frame = reader.bytes(reader.be(4));
-        const size_t at = flags == TRAILERS_FLAG ? upper(frame).find(NAME) : frame.npos;
-        if (at == frame.npos) continue;
-        frame.remove_prefix(at + NAME.size());
-        const size_t end = frame.find_first_of("\r\n");
-        if (end != frame.npos || reader.ok()) return trim_blanks(frame.substr(0, end));
+std::string_view grpc_web_status(std::string_view bytes) {
+    for (const std::string_view name : {"grpc-status:", "Grpc-Status:"}) {
+        std::string_view value;
+        for (size_t at = 0; (at = bytes.find(name)) != bytes.npos; value = bytes)
+            bytes.remove_prefix(at + name.size());
+        if (!value.empty()) return trim_blanks(value.substr(0, value.find_first_of("\r\n")));
     }
     return {};
 }

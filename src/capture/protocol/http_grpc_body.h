@@ -9,7 +9,7 @@ namespace belfry::capture {
 /// `1: "world" 2 { 1: 7 }`. The body may be truncated. `redact` hides map values and binary fields that have a secret name.
 [[nodiscard]] std::string grpc_body_text(std::string_view body, size_t bytes_max, bool redact = true);
 
-/// The value of `grpc-status` in the trailers that gRPC-Web appends to a body. Empty if the body has none.
-[[nodiscard]] std::string_view grpc_web_status(std::string_view body);
+/// The last `grpc-status` in a part of a gRPC-Web body, which ends with its trailers. Empty if there is none.
+[[nodiscard]] std::string_view grpc_web_status(std::string_view bytes);
 
 }  // namespace belfry::capture

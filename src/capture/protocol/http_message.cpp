@@ -152,6 +152,7 @@ void interpret_header(HttpMessage& message,
         message.host = value.substr(0, HOST_BYTES_MAX);
     } else if (is_header(name, "content-type")) {
         message.content_type = content_type_of(value);
+        message.is_grpc_web = value.starts_with("application/grpc-web");
     } else if (is_header(name, "content-encoding") && !equals_ignoring_case(value, "identity")) {
         message.content_encoding = value.substr(0, ENCODING_BYTES_MAX);
     } else if (is_header(name, "traceparent")) {
@@ -238,6 +239,7 @@ void HttpMessage::add_body(std::string_view bytes, uint64_t missing_bytes, const
     if (body.size() == body_bytes)
         append_bounded(body, bytes, std::max(options.body_bytes_max, is_compressed ? COMPRESSED_BYTES_MIN : 0));
     body_bytes += bytes.size() + missing_bytes;
+    if (is_grpc_web) set_grpc_status(*this, grpc_web_status(bytes));
 }
 
 void HttpMessage::drop_payload() {
@@ -267,6 +269,7 @@ void HttpMessage::reset() {
     minor_version = 0;
     content_type = ContentType::other;
     headers_full = false;
+    is_grpc_web = false;
     grpc_status.reset();
 }
 
@@ -274,11 +277,12 @@ void HttpMessage::decode_body(const ParserOptions& options) {
     if (body.empty()) return;
     if (!content_encoding.empty()) body = decompressed(content_encoding, body, options.body_bytes_max);
     if (content_type != ContentType::grpc) return;
-    set_grpc_status(*this, grpc_web_status(body));
+    if (is_grpc_web && !grpc_status) set_grpc_status(*this, grpc_web_status(body));
     body = grpc_body_text(body, options.body_bytes_max, options.redact);
 }
 
 bool HttpMessage::apply_grpc_status() {
+    if (is_grpc_web) reason = HTTP_UNKNOWN_FIELD;
     if (!grpc_status) return false;
     reason = GRPC_STATUSES[*grpc_status].name;
     return GRPC_STATUSES[*grpc_status].is_server_error;
@@ -310,7 +314,8 @@ void emit_http_exchange(const HttpMessage& request, const HttpMessage& response,
                .path = std::string_view(request.path).substr(0, request.path.find('?')),
                .host = request.host,
                .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE,
-               .status_unknown = request.major_version == 2 && response.reason == HTTP_UNKNOWN_FIELD,
+               .status_unknown =
+                   (request.major_version == 2 || response.is_grpc_web) && response.reason == HTTP_UNKNOWN_FIELD,
                .is_span_export = is_span_export(request, response),
                .may_lack_route = response.status == 404 || response.status == 405});
 }

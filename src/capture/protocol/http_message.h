@@ -20,6 +20,10 @@ inline constexpr std::string_view HTTP_CONNECTION_CLOSED = "Connection closed be
 inline constexpr int16_t HTTP_NO_RESPONSE = 0;
 inline constexpr int16_t HTTP_STATUS_UNKNOWN = -1;
 
+// gRPC statuses
+inline constexpr uint8_t GRPC_DEADLINE_EXCEEDED = 4;
+inline constexpr uint8_t GRPC_UNAVAILABLE = 14;
+
 /// What is kept of a request or a response of any HTTP version. Every part is bounded; truncated text ends in "...".
 struct HttpMessage {
     enum class ContentType : uint8_t { other = 0, json = 1, grpc = 2 };  // the values of the column
@@ -39,6 +43,7 @@ struct HttpMessage {
     uint8_t minor_version = 0;
     ContentType content_type = ContentType::other;
     bool headers_full = false;
+    bool is_grpc_web = false;
     std::optional<uint8_t> grpc_status;
 
     void set_path(std::string_view target);
@@ -54,7 +59,8 @@ struct HttpMessage {
     [[nodiscard]] std::string_view headers_json() const { return headers.empty() ? "{}" : std::string_view(headers); }
     /// Replaces the body by its readable form: decompressed, or as text for gRPC. Call it once.
     void decode_body(const ParserOptions& options);
-    /// Sets `reason` to the name of `grpc_status`, if there is one. Returns whether it is a server error.
+    /// Sets `reason` to the name of `grpc_status`, or to HTTP_UNKNOWN_FIELD if gRPC-Web lacks one.
+    /// Returns whether it is a server error.
     [[nodiscard]] bool apply_grpc_status();
     [[nodiscard]] size_t heap_bytes() const;
 };

@@ -26,6 +26,7 @@ std::string_view skip_rest_of_expression(std::string_view rest, SqlDialect diale
     for (bool expects_operand = false;;) {
         const std::string_view before = rest;
         const SqlToken token = next_sql_token(rest, dialect);
+        if (token.kind == SqlToken::Kind::comment) continue;
         const bool is_operand = expects_operand && (is_sql_identifier(token) || SqlSecretFinder::is_value(token));
         if (!is_operand && !is_one_of(token, ")]:|.(")) return before;
         expects_operand = is_one_of(token, ":|.(");
@@ -43,6 +44,11 @@ bool precedes_secret_name(std::string_view rest, SqlDialect dialect, bool is_key
              token = next_sql_token(rest, dialect))
             if (is_secret(token)) return true;
         return false;
+    }
+    if (is_sql_identifier(token) &&
+        is_secret_name(token.text)) {  // an alias without AS, unlike `USER 'a' PASSWORD 'b'`
+        token = next_sql_token(rest, dialect);
+        return token.kind == SqlToken::Kind::end || is_one_of(token, ",;)") || is_sql_keyword(token, "FROM");
     }
     if (!is_one_of(token, "=<!@&") && !is_sql_keyword(token, "AS")) return false;
     do {

@@ -12,8 +12,10 @@ namespace {
 constexpr size_t RECORD_HEADER_BYTES = 5;
 constexpr uint64_t RECORD_BYTES_MAX = 16384 + 2048;
 constexpr uint64_t HELLO_BYTES_MIN = 38;
-/// Two bytes, the content type and the tag. The shortest handshake message of a client, Finished, takes 53.
-constexpr uint64_t ENCRYPTED_ALERT_BYTES = 19;
+/// Two bytes, the content type and the tag. Java adds 16 bytes of padding.
+constexpr uint64_t ENCRYPTED_ALERT_BYTES[] = {19, 35};
+/// A client that closes sooner has probably not timed out, but abandoned a spare connection of its pool.
+constexpr int64_t HANDSHAKE_TIMEOUT_NS_MIN = 900'000'000;
 constexpr size_t RANDOM_BYTES = 32;
 enum TlsRecordType : uint8_t { change_cipher_spec = 20, alert = 21, handshake = 22, application_data = 23 };
 enum HandshakeType : uint8_t { client_hello = 1 };
@@ -151,9 +153,10 @@ class TlsParser final : public Parser, private FrameFormat {
     }
 
     void fail_unanswered(const SocketClose& socket_close, ExchangeSink& sink) override {
+        const bool counts = socket_close.by_server || socket_close.time_ns - start_ns_ >= HANDSHAKE_TIMEOUT_NS_MIN;
         if (!request_.empty() && !sink.dropped_events_since(start_ns_))
             fail("error", response_.empty() ? UNANSWERED_TEXT : "Connection closed during the handshake",
-                 socket_close.time_ns, sink);
+                 socket_close.time_ns, sink, counts);
     }
 
     void close(int64_t /*time_ns*/, ExchangeSink& sink) override {
@@ -189,7 +192,7 @@ class TlsParser final : public Parser, private FrameFormat {
         response_ = server_hello_json(hello);
         is_tls13_ = !hello.versions.empty() && hello.versions[0] == "TLS 1.3";
         end_ns_ = frame.last_ns;
-        return State::parsing;
+        return has_early_data_ ? report(false, sink) : State::parsing;  // a server may answer that and close
     }
 
     State on_client_record(const Frame& frame, ExchangeSink& sink) {
@@ -199,20 +202,25 @@ class TlsParser final : public Parser, private FrameFormat {
             request_ = client_hello_json(read_hello(message, true));
             start_ns_ = frame.first_ns;
         }
+        has_early_data_ |= response_.empty() && type == application_data;
         // In TLS 1.3, an unencrypted handshake record is the hello that a HelloRetryRequest has asked for.
         if (response_.empty() || type == change_cipher_spec || (is_tls13_ && type == handshake)) return State::parsing;
         if (type == alert) return fail("client_alert", alert_name(message), frame.last_ns, sink);
-        if (is_tls13_ && frame.size == RECORD_HEADER_BYTES + ENCRYPTED_ALERT_BYTES)
+        if (is_tls13_ && std::ranges::count(ENCRYPTED_ALERT_BYTES, frame.size - RECORD_HEADER_BYTES) > 0)
             return fail("client_alert", "encrypted", frame.last_ns, sink);
         return report(false, sink);
     }
 
     /// Adds a member to the response. Neither text needs escaping.
-    State fail(std::string_view name, std::string_view reason, int64_t time_ns, ExchangeSink& sink) {
+    State fail(std::string_view name,
+               std::string_view reason,
+               int64_t time_ns,
+               ExchangeSink& sink,
+               bool counts_as_call = true) {
         if (!response_.empty()) response_.back() = ',';
         response_ += fmt::format(R"({}"{}":"{}"}})", response_.empty() ? "{" : "", name, reason);
         end_ns_ = time_ns;
-        return report(true, sink);
+        return report(counts_as_call, sink);
     }
 
     State report(bool failed, ExchangeSink& sink) {
@@ -231,6 +239,7 @@ class TlsParser final : public Parser, private FrameFormat {
     int64_t start_ns_ = 0;
     int64_t end_ns_ = 0;
     bool is_tls13_ = false;
+    bool has_early_data_ = false;
 };
 
 }  // namespace

@@ -94,7 +94,7 @@ class LiveCapture : public capture::EventSink {
         else if (!enter_new_network())
             skip_reason_ = errno_error("create a network namespace", errno).message;
         config.scope = {"netns"};
-        options.ring_bytes = 4U << 20;
+        config.ring_bytes = 4U << 20;
     }
     LiveCapture(const LiveCapture&) = delete;
     LiveCapture& operator=(const LiveCapture&) = delete;

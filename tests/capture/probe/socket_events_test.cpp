@@ -138,7 +138,7 @@ TEST_CASE("probes copy each of 1024 parts of a vector and nothing between or aft
 
 TEST_CASE("probes copy 1 MiB of a call and report the size of the rest") {
     LiveCapture live;
-    live.options.ring_bytes = 16U << 20;
+    live.config.ring_bytes = 16U << 20;
     if (!live.start()) return;
     const std::string bytes = numbered_bytes(1'100'000);
     live.run([&] {
@@ -154,7 +154,7 @@ TEST_CASE("probes copy 1 MiB of a call and report the size of the rest") {
 
 TEST_CASE("probes copy 128 KiB of a call while the ring buffer is a quarter full") {
     LiveCapture live;
-    live.options.ring_bytes = 1U << 20;
+    live.config.ring_bytes = 1U << 20;
     if (!live.start()) return;
     const std::string bytes = numbered_bytes(300'000);
     ForkedChild child([&] { LoopbackConnection().transfer(bytes); });
@@ -375,7 +375,7 @@ TEST_CASE("an ignored socket reports its sizes in batches and no bytes") {
 
 TEST_CASE("a full ring buffer truncates large calls, then counts drops and leaves a gap in the offsets") {
     LiveCapture live;
-    live.options.ring_bytes = 64U << 10;
+    live.config.ring_bytes = 64U << 10;
     if (!live.start()) return;
     constexpr size_t CALLS = 100;
     constexpr size_t CALL_BYTES = 8000;
@@ -401,7 +401,7 @@ TEST_CASE("a full ring buffer truncates large calls, then counts drops and leave
 
 TEST_CASE("poll returns a bounded batch, and does not wait while a large one is pending") {
     LiveCapture live;
-    live.options.ring_bytes = 8U << 20;
+    live.config.ring_bytes = 8U << 20;
     if (!live.start()) return;
     ForkedChild child([] {
         const LoopbackConnection connection(AF_UNIX);

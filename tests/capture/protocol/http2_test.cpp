@@ -176,6 +176,8 @@ TEST_CASE("captured HTTP/2: at the memory limit, headers and bodies are dropped 
 }
 
 TEST_CASE("gRPC bodies: several, compressed, truncated and non-Protobuf messages") {
+    CHECK(capture::grpc_body_text("\0\0\0\0\x44\x0a\x40"s + std::string(64, '\xff') + "\x10\1", 100) ==
+          "1: [binary] 2: 1");
     CHECK(capture::grpc_body_text("\0\0\0\0\2\x08\1\1\0\0\0\1x\0\0\0\0\2{}"s, 100) == "1: 1\n[compressed message]\n{}");
     CHECK(capture::grpc_body_text("\0\0\0\1\0\x12\x40\x0a\x20long"s, 100) == R"(2 { 1: "long)");
 }
@@ -303,6 +305,33 @@ TEST_CASE("captured gRPC-Web: the status is read from a header or from the trail
           "Content-Length: 27\r\n\r\n\0\0\0\0\0\x80\0\0\0\x11grpc-status: 14\r\n"s, "Content-Length: 0\r\n\r\n"s})
         rig.play_all({from_client("POST / HTTP/1.1\r\n\r\n"),
                       from_server("HTTP/1.1 200 OK\r\nContent-Type: application/grpc-web+proto\r\n" + rest)});
-    CHECK(rig.take_text({"resp_message"}) == "INTERNAL; UNAVAILABLE; OK");
-    CHECK(rig.requests == std::vector<std::string>{"POST  / true", "POST  / true", "POST  / false"});
+    CHECK(rig.take_text({"resp_message"}) == "INTERNAL; UNAVAILABLE; [unknown]");
+    CHECK(rig.requests == std::vector<std::string>{"POST  / true", "POST  / true"});
+    const std::string head = "HTTP/1.1 200 OK\r\nContent-Type: application/grpc-web\r\nContent-Length: 2016\r\n\r\n" +
+                             std::string(2000, 'x');
+    for (const char* rest : {"grpc-status:13\r\n", ""})
+        rig.play_all({from_client("POST / HTTP/1.1\r\n\r\n"), from_server(head + rest)});
+    rig.socket.error = ECONNRESET;
+    rig.close();
+    CHECK(rig.take_text({"resp_message"}) == "INTERNAL; UNAVAILABLE");
+}
+
+TEST_CASE("captured gRPC: a call whose content type and trailers are unreadable has an unknown status") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, "\x84\x0f\x10\020application/grpc"), h2_ok(1),
+                  from_client(h2_frame(Http2Frame::headers, HTTP2_LAST, 3, "\x83\xc1")),
+                  from_server(h2_frame(Http2Frame::headers, HTTP2_LAST, 3, "\x88\xc1"))});
+    CHECK(rig.take().back().at("resp_message") == "[unknown]");
+}
+
+TEST_CASE("captured HTTP/2: each body is redacted in both tables") {
+    TrackerRig rig;
+    for (const uint32_t id : {1U, 3U}) {
+        rig.play_all({h2_get(id, "\x84"),
+                      from_client(h2_frame(Http2Frame::data, 0, id, fmt::format("a={}&password=zzz", id))),
+                      h2_ok(id, Http2Frame::end_headers),
+                      from_server(h2_frame(Http2Frame::data, Http2Frame::end_stream, id, "ok"))});
+        CHECK(rig.take_text({"req_body"}) == fmt::format("a={}&password=[token]", id));
+        CHECK(rig.take_text({"body"}, table::TableId::http2_messages) == fmt::format("a={}&password=[token]; ok", id));
+    }
 }

@@ -290,6 +290,7 @@ TEST_CASE("SQL: every part of a concatenation before the name of a secret is red
     const auto read = [](std::string_view sql) { return read_sql_statement(sql, false, SqlDialect::pgsql, {}); };
     CHECK(read("SELECT 'a' || u.b || 'c'::text || 'd' AS password, 'e' || 'f' AS g").text ==
           "SELECT '[token]' || u.b || '[token]'::text || '[token]' AS password, 'e' || 'f' AS g");
+    CHECK(read("SELECT 'a' /* c */ || 'b' password").text == "SELECT '[token]' /* c */ || '[token]' password");
     CHECK(read("SELECT 1 FROM u WHERE $1 = a AND md5($2 || salt) = password").secret_parameters.bits == 2);
 }
 

@@ -264,3 +264,22 @@ TEST_CASE("recorded traffic: a TLS handshake that does not complete has one row 
     CHECK(outcome("curl_tls1.3", false, from_server("HTTP/1.1 400 Bad Request\r\n\r\n")) ==
           R"({"error":"The response is not TLS"})");
 }
+
+TEST_CASE(
+    "recorded traffic: a padded TLS alert and a timeout are failures; early data and a spare connection are not") {
+    TrackerRig rig;
+    const std::vector<Transfer> recording = web_recording("curl_tls1.3");
+    const Transfer record = from_client(std::string("\x17\3\3\0\x23", 5) + std::string(35, 'x'));
+    const auto fails = [&](const std::vector<Transfer>& transfers, int64_t wait_ns) {
+        rig.next_socket();
+        rig.play_all(transfers);
+        rig.now_ns += wait_ns;
+        rig.close();
+        CHECK(rig.take(TableId::tls_events).size() == 1);
+        return std::exchange(rig.failures, 0) == 1;
+    };
+    CHECK(fails({recording[0], recording[1], record}, 0));
+    CHECK(fails({recording[0]}, 1'000'000'000));
+    CHECK_FALSE(fails({recording[0], record, recording[1]}, 1'000'000'000));
+    CHECK_FALSE(fails({recording[0]}, 0));
+}
