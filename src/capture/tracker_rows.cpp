@@ -3,9 +3,27 @@
 #include "base/result.h"
 #include "base/utf8.h"
 #include "capture/endpoint.h"
+#include "capture/protocol/row_text.h"
 #include "table/short_text.h"
 
 namespace belfry::capture {
+namespace {
+
+/// Whether the bytes, which begin with invalid UTF-8, are an image or the like. As text, that is unreadable and expensive to redact.
+bool begins_binary_data(std::string_view bytes) {
+    constexpr size_t SAMPLE_BYTES = 128;
+    if (bytes.size() < SAMPLE_BYTES) return false;
+    size_t unreadable = 0;
+    for (size_t at = 0; at < SAMPLE_BYTES;) {
+        const auto byte = static_cast<uint8_t>(bytes[at]);
+        const size_t length = byte >= 0x80 ? utf8_length(bytes.substr(at)) : byte >= '\t' ? 1 : 0;
+        unreadable += length == 0 ? 1 : 0;
+        at += std::max<size_t>(length, 1);
+    }
+    return unreadable > SAMPLE_BYTES / 4;
+}
+
+}  // namespace
 
 ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
                                table::RowSink& sink,
@@ -218,6 +236,9 @@ std::string_view ExchangeWriter::clean_label(std::string_view text) {
 std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {
     ingest::ByteClasses classes = ingest::ByteClasses::of(text);
     if (classes.may_have(ingest::ByteClasses::NON_ASCII) && !is_utf8(text)) {
+        const std::string_view readable = text.substr(0, utf8_prefix(text));
+        if (begins_binary_data(text.substr(readable.size())))
+            return texts_.emplace_back(clean(readable, Redactor::Extent::truncated)).append(BINARY_TEXT);
         text = texts_.emplace_back(to_valid_utf8(text));
         classes = ingest::ByteClasses::of(text);
     }

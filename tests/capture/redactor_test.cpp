@@ -116,6 +116,8 @@ TEST_CASE("redactor: the prefilter passes every text in which the rules find a s
         if (!ingest::may_contain_secret(text)) FAIL_CHECK(text);
     }
     CHECK(found > 1000);
+    CHECK_FALSE(ingest::may_contain_secret(R"({"keywords":"ann@example.org"})"));
+    CHECK(ingest::may_contain_secret("smtp://ann@example.org:zzz@host"));
     CHECK_FALSE(ingest::may_contain_secret(R"({"Host":"shop","Date":"Sat, 26 Dec 2026 20:00:00 GMT"})"));
 }
 
@@ -212,7 +214,7 @@ TEST_CASE("redactor: the prefilter finds a keyword at every position, also at th
 TEST_CASE("redactor: the prefilter finds a secret at every position of a long text") {
     for (const std::string_view hint :
          {"key", "PWD", "eyJ", "sk-", "bf_", "Secret", "sig=", "ghp_", "k_live", "cvv\"", "AIza", "mysql",
-          "options.auth", "4222222222222", "4111 1111-1111 1111", "@", "k%65y", "k\\u0065y"})
+          "options.auth", "4222222222222", "4111 1111-1111 1111", ":z@", "k%65y", "k\\u0065y"})
         for (const char filler : {'~', '\xc3'})
             for (size_t before = 0; before < 72; ++before)
                 for (const size_t after : {0U, 1U, 2U, 31U, 32U, 40U}) {

@@ -405,3 +405,17 @@ TEST_CASE("tracker: a row whose end is noticed late has that time, so that a sch
     }
     CHECK(rig.take_text({"time_", "latency"}) == fmt::format("{} 1000", rig.now_ns));
 }
+
+TEST_CASE("tracker: binary data in a body is omitted, but text with some invalid bytes is not") {
+    TrackerRig rig;
+    const auto stored = [&](const std::string& body) {
+        rig.play_all({from_client("GET / HTTP/1.1\r\n\r\n"),
+                      from_server(fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", body.size(), body))});
+        return rig.take_text({"resp_body"});
+    };
+    CHECK(stored("password=zzz&file=" + std::string(200, '\xff')) == "password=[token]&file=[binary]");
+    std::string text;
+    while (text.size() < 200)
+        text += "查询";
+    CHECK(stored('\xe9' + text) == "\uFFFD" + text);
+}

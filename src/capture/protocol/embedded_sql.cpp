@@ -20,18 +20,18 @@ bool is_sql_word_byte(unsigned char c) {
 /// Verbs that are common in prose count only with a keyword after them.
 bool begins_sql(std::string_view word, std::string_view rest) {
     constexpr size_t EXAMINED_BYTES_MAX = 128;
-    constexpr std::string_view DISTINCTIVE[] = {"SELECT", "INSERT",  "MERGE",   "WHERE",  "GRANT",
-                                                "ALTER",  "EXECUTE", "PREPARE", "PERFORM"};
+    static constexpr std::string_view DISTINCTIVE[] = {"SELECT", "INSERT",  "MERGE",   "WHERE",  "GRANT",
+                                                       "ALTER",  "EXECUTE", "PREPARE", "PERFORM"};
     struct Phrase {
         std::string_view verb;
         std::string_view keyword;
         int distance_max;  // in tokens
     };
-    constexpr Phrase PHRASES[] = {{"UPDATE", "SET", 16},
-                                  {"REPLACE", "INTO", 2},
-                                  {"SET", "PASSWORD", 1},
-                                  {"CREATE", "USER", 3},
-                                  {"CREATE", "ROLE", 3}};
+    static constexpr Phrase PHRASES[] = {{"UPDATE", "SET", 16},
+                                         {"REPLACE", "INTO", 2},
+                                         {"SET", "PASSWORD", 1},
+                                         {"CREATE", "USER", 3},
+                                         {"CREATE", "ROLE", 3}};
     if (rest.empty() || std::isspace(static_cast<unsigned char>(rest[0])) == 0) return false;
     return !find_sql_keyword(DISTINCTIVE, word).empty() || std::ranges::any_of(PHRASES, [&](const Phrase& phrase) {
         if (!equals_ignoring_case(phrase.verb, word)) return false;

@@ -45,7 +45,7 @@ void append_sized(std::string& out, std::string_view value, bool truncated, int 
         out.resize(size_before);
     }
     if (is_opaque(value)) {
-        out += ": [binary]";
+        out.append(": ").append(BINARY_TEXT);
         return;
     }
     if (redact && !looks_like_text(value) && contains_secret_name(value)) value = REDACTED_VALUE;
@@ -102,7 +102,7 @@ std::string grpc_body_text(std::string_view body, size_t bytes_max, bool redact)
             out += "[compressed message]";
         } else if (!append_fields(out, message, !reader.ok(), 0, redact)) {
             out.resize(size_before);
-            out += is_opaque(message) ? "[binary]" : message;  // another codec, such as JSON
+            out += is_opaque(message) ? BINARY_TEXT : message;  // another codec, such as JSON
         }
     }
     if (out.size() > bytes_max) out.resize(bytes_max);

@@ -13,6 +13,8 @@ namespace belfry::capture {
 
 inline constexpr std::string_view TRUNCATED_SUFFIX = "... [TRUNCATED]";
 inline constexpr std::string_view REDACTED_VALUE = "[token]";
+/// Stands for unreadable data in a body.
+inline constexpr std::string_view BINARY_TEXT = "[binary]";
 /// The response of a request whose connection was closed first, as text and for JSON columns.
 inline constexpr std::string_view UNANSWERED_TEXT = "Connection closed before response";
 inline constexpr std::string_view UNANSWERED_JSON = R"({"error":"Connection closed before response"})";

@@ -35,11 +35,18 @@ bool plus_precedes_value(std::string_view decoded, std::string_view rest) {
 }
 
 /// Malformed escapes stay as they are.
-Decoded decode_word(std::string_view word, bool plus_is_space) {
+Decoded decode_word(std::string_view word, bool plus_is_space, bool with_sources = true) {
     Decoded out;
+    out.text.reserve(word.size());
     for (size_t at = 0; at < word.size();) {
-        out.sources.push_back(at);
         const std::string_view rest = word.substr(at);
+        const std::string_view plain(
+            rest.begin(), std::ranges::find_if(rest, [](char c) { return c == '%' || c == '+' || c == '\\'; }));
+        for (size_t i = 0; with_sources && i < std::max<size_t>(plain.size(), 1); ++i)
+            out.sources.push_back(at + i);
+        out.text += plain;
+        at += plain.size();
+        if (!plain.empty()) continue;
         const size_t prefix = rest[0] == '%' ? 1 : rest.starts_with(JSON_ESCAPE) ? JSON_ESCAPE.size() : 0;
         if (const auto byte = prefix > 0 ? hex_byte(rest.substr(prefix)) : std::nullopt) {
             out.text += static_cast<char>(*byte);
@@ -110,7 +117,7 @@ std::optional<std::string> redact_layers(std::string_view text, const Redact& re
 }  // namespace
 
 std::string decode_escapes(std::string_view text) {
-    return decode_word(text, false).text;
+    return decode_word(text, false, false).text;
 }
 
 std::optional<std::string> redact_encoded(std::string_view text, const Redact& redact) {

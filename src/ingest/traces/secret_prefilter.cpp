@@ -16,7 +16,7 @@
 namespace belfry::ingest {
 namespace {
 
-/// Every match of the patterns of SpanRules and capture::Redactor contains one of these, or an `@`.
+/// Every match of the patterns of SpanRules and capture::Redactor contains one of these, or user info.
 constexpr std::string_view KEYWORDS[] = {
     "authorization", "cookie",       "pass",         "secret",      "key",         "token",        "pwd",
     "sig=",          "signature=",   "identified",   "eyj",         "bearer",      "basic",        "ghp_",
@@ -63,6 +63,7 @@ constexpr auto KEYWORD_SETS = [] {
 
 /// These occur in random text too often, and count only at the end of a name.
 bool continues_abbreviation(std::string_view word, std::string_view rest) {
+    if (word == "key") return rest.starts_with("word") || rest.starts_with("frame");  // of HTML and CSS
     if (word != "jwt" && word != "otp" && word != "cvv" && word != "cvc") return false;
     if (!rest.empty() && (rest[0] | 0x20) == 's') rest.remove_prefix(1);
     return !rest.empty() && std::isalpha(static_cast<unsigned char>(rest[0])) != 0;
@@ -181,8 +182,15 @@ constexpr auto PREFIX_BUCKETS = [] {
 }
 #endif
 
+/// As in `user:password@host`, but not in an email address.
+bool has_user_info(std::string_view text) {
+    for (size_t at = 0; (at = text.find('@')) != text.npos; text.remove_prefix(at + 1))
+        if (const size_t end = text.find_last_of(": \n\"", at); end != text.npos && text[end] == ':') return true;
+    return false;
+}
+
 bool has_hint(std::string_view text, ByteClasses classes) {
-    if (classes.may_have(ByteClasses::AT_SIGN) && text.find('@') != text.npos) return true;
+    if (classes.may_have(ByteClasses::AT_SIGN) && has_user_info(text)) return true;
     if (classes.may_have(ByteClasses::LONG_NUMBER) && has_card(text)) return true;
 #if defined(__x86_64__)
     if (text.size() >= WINDOW_BYTES && __builtin_cpu_supports("avx2")) return has_keyword_avx2(text);
