@@ -67,6 +67,7 @@ build/bench/capture-load: tests/bench/capture/load.cpp
 	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -o $@
 bench-capture: release build/bench/capture-load
 	@BELFRY=build/release/belfry python3 tests/bench/capture/run.py $(ARGS)
+	@BELFRY=build/release/belfry python3 tests/bench/capture/bodies.py
 
 ## bench: every speed and size that docs/internals/performance.md quotes; B=name for one of them
 .PHONY: bench
