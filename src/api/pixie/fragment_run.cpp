@@ -39,13 +39,22 @@ class ResumedSource final : public pxl::SourceWrapper {
     const int64_t from_ns_;
 };
 
-/// Cursors are valid only in the process that made them, which its start time identifies.
-Result<std::deque<uint64_t>> decode_cursors(std::string_view bytes, int64_t started_ns) {
-    std::deque<uint64_t> out;
+struct StreamPosition {
+    std::deque<uint64_t> cursors;  // by scan
+    int64_t from_ns = INT64_MIN;
+};
+
+/// Cursors are valid only in the process that made them, which its start time identifies. After a restart, the time of the
+/// previous round separates the restored rows that the stream has read from the others.
+Result<StreamPosition> decode_cursors(std::string_view bytes, int64_t started_ns) {
+    StreamPosition out;
     pxl::WireFields in(bytes);
-    if (in.done() || TRY(in.signed_number()) != started_ns) return out;
-    while (!in.done())
-        out.push_back(TRY(in.number()));
+    if (in.done()) return out;
+    const bool has_restarted = TRY(in.signed_number()) != started_ns;
+    const int64_t previous_ns = TRY(in.signed_number());
+    if (has_restarted) out.from_ns = std::min(previous_ns, started_ns);
+    while (!has_restarted && !in.done())
+        out.cursors.push_back(TRY(in.number()));
     return out;
 }
 
@@ -139,15 +148,14 @@ Status run_fragments(const FragmentRequest& request,
                      query::Context& context,
                      Warnings* warnings,
                      const fleet::ResponseWriter& write) {
-    std::deque<uint64_t> positions = TRY(decode_cursors(cursors, environment.started_ns));
-    // A stream has already read the rows that a restart restores.
-    const int64_t from_ns = !cursors.empty() && positions.empty() ? environment.started_ns : INT64_MIN;
+    StreamPosition stream = TRY(decode_cursors(cursors, environment.started_ns));
+    std::deque<uint64_t>& positions = stream.cursors;
     size_t scan_count = 0;
     const auto find = [&](std::string_view name) -> std::shared_ptr<const pxl::TableSource> {
         if (scan_count == positions.size()) positions.push_back(0);
         for (const auto& source : environment.tables)
             if (source->name() == name && pxl::is_captured(*source))
-                return std::make_shared<ResumedSource>(source, positions[scan_count++], from_ns);
+                return std::make_shared<ResumedSource>(source, positions[scan_count++], stream.from_ns);
         return nullptr;
     };
     const std::vector<pxl::Fragment> fragments = TRY(pxl::decode_fragments(request.fragments, find));
@@ -168,6 +176,7 @@ Status run_fragments(const FragmentRequest& request,
     trailer.clock_ns = environment.now_ns;
     if (warnings != nullptr) trailer.warnings = warnings->finish();
     put_zigzag(trailer.cursors, environment.started_ns);
+    put_zigzag(trailer.cursors, environment.now_ns);
     for (const uint64_t position : positions)
         put_varint(trailer.cursors, position);
     if (request.needs.any()) pxl::encode_metadata(environment, request.needs, sink.upids(), trailer.metadata);
