@@ -26,17 +26,24 @@ std::string bytes_of_hex(std::string_view digits) {
     return out;
 }
 
+/// Also in UTF-16.
+bool has_binary_secret_name(std::string_view bytes) {
+    std::string narrow(bytes);
+    return contains_secret_name(bytes) || (4 * std::erase(narrow, '\0') > bytes.size() && contains_secret_name(narrow));
+}
+
 }  // namespace
 
 bool begins_like_binary(std::string_view text) {
     if (text.size() < 4) return false;
     const auto first = static_cast<uint8_t>(text[0]);
-    return first < '\t' || text[3] == '\0' || (first >= 0x80 && text.starts_with("\uFFFD"));
+    return first < '\t' || text[3] == '\0' || (first == 'b' && text.starts_with("bplist")) ||
+           (first >= 0x80 && text.starts_with("\uFFFD"));
 }
 
 std::optional<std::string> redact_binary_secrets(std::string_view text,
                                                  const std::function<bool(std::string_view)>& has_secret) {
-    if (begins_like_binary(text) && contains_secret_name(text)) return std::string(REDACTED_VALUE);
+    if (begins_like_binary(text) && has_binary_secret_name(text)) return std::string(REDACTED_VALUE);
     std::string out;
     size_t copied = 0;
     for (size_t at = next_hex_prefix(text, 0); at < text.size(); at = next_hex_prefix(text, at + 1)) {
@@ -46,7 +53,7 @@ std::optional<std::string> redact_binary_secrets(std::string_view text,
             const std::string_view digits =
                 text.substr(begin, text.find_first_not_of("0123456789abcdefABCDEF", begin) - begin);
             const std::string bytes = bytes_of_hex(digits);
-            if (!contains_secret_name(bytes) && !has_secret(bytes)) continue;
+            if (!has_binary_secret_name(bytes) && !has_secret(bytes)) continue;
             out.append(text.substr(copied, begin - copied)).append(REDACTED_VALUE);
             copied = begin + digits.size();
         }

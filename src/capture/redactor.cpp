@@ -3,11 +3,13 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
+#include "capture/dsn_secrets.h"
 #include "capture/field_secrets.h"
 #include "capture/path_secrets.h"
 #include "capture/redactor_rules.h"
 #include "capture/tracker_stats.h"
 #include "capture/url_secrets.h"
+#include "ingest/traces/encoded_secrets.h"
 #include "ingest/traces/secret_prefilter.h"
 
 #include <algorithm>
@@ -98,6 +100,10 @@ std::optional<std::string> Redactor::find_and_redact(std::string_view text, Exte
         }
     };
     apply(classes.may_have(ByteClasses::EQUALS_SIGN), redact_secret_parameters);
+    apply(classes.may_have(ByteClasses::AT_SIGN), redact_dsn_passwords);
+    apply(classes.may_have(ByteClasses::PERCENT_OR_DOLLAR), [](std::string_view form) {
+        return form.find("%40") != form.npos ? ingest::redact_encoded(form, redact_dsn_passwords) : std::nullopt;
+    });
     apply(classes.may_have(ByteClasses::SLASH), redact_path_secrets);
     apply(classes.may_have(ByteClasses::BACKSLASH | ByteClasses::PERCENT_OR_DOLLAR) || begins_like_binary(text),
           [this](std::string_view binary) {

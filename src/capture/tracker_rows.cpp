@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "base/utf8.h"
+#include "capture/binary_secrets.h"
 #include "capture/endpoint.h"
 #include "capture/protocol/row_text.h"
 #include "table/short_text.h"
@@ -21,6 +22,14 @@ bool begins_binary_data(std::string_view bytes) {
         at += std::max<size_t>(length, 1);
     }
     return unreadable > SAMPLE_BYTES / 4;
+}
+
+/// At most `size` bytes, without a secret that only the bytes after them identify.
+std::string_view safe_prefix(std::string_view bytes, size_t size) {
+    const std::string_view prefix = bytes.substr(0, size);
+    if (begins_like_binary(prefix) && contains_secret_name(bytes)) return "";
+    const size_t last = prefix.find_last_of(": \n");  // as in user:password@host
+    return last != prefix.npos && prefix[last] == ':' ? prefix.substr(0, last + 1) : prefix;
 }
 
 }  // namespace
@@ -236,9 +245,10 @@ std::string_view ExchangeWriter::clean_label(std::string_view text) {
 std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {
     ingest::ByteClasses classes = ingest::ByteClasses::of(text);
     if (classes.may_have(ingest::ByteClasses::NON_ASCII) && !is_utf8(text)) {
-        const std::string_view readable = text.substr(0, utf8_prefix(text));
-        if (begins_binary_data(text.substr(readable.size())))
-            return texts_.emplace_back(clean(readable, Redactor::Extent::truncated)).append(BINARY_TEXT);
+        if (const size_t valid = utf8_prefix(text); begins_binary_data(text.substr(valid))) {
+            const std::string_view kept = redactor_ ? safe_prefix(text, valid) : text.substr(0, valid);
+            return texts_.emplace_back(clean(kept, Redactor::Extent::truncated)).append(BINARY_TEXT);
+        }
         text = texts_.emplace_back(to_valid_utf8(text));
         classes = ingest::ByteClasses::of(text);
     }

@@ -90,6 +90,25 @@ TEST_CASE("redactor: complete JSON is not mistaken for truncated text") {
     CHECK_FALSE(shared_redactor().find_and_redact(R"({"hint":"use <password> here"})", Redactor::Extent::truncated));
 }
 
+TEST_CASE("redactor: connection strings that are not valid URLs") {
+    for (const std::string text :
+         {R"({"dsn":"root:zzz@/db"})", "A=exporter:zzz@(db:3306)/", "jdbc:oracle:thin:scott/zzz@//db:1521/x",
+          "u:zzz@a.snowflakecomputing.com/db", "a=root%3Azzz%40%2Fdb"})
+        CHECK(shared_redactor().redact(text) == std::string(text).replace(text.find("zzz"), 3, "[token]"));
+    CHECK(shared_redactor().redact("postgres://app:z/z+Q==@db/x") == "postgres://app:[token]@db/x");
+    for (const char* text : {"http://shop:8080/@ann", "http://[::1]/a@b", "mailto:ann@example.org", "nginx:1@sha256:0a",
+                             "jdbc:oracle:thin:@//db/x", "root:@/db"})
+        CHECK(shared_redactor().redact(text) == text);
+}
+
+TEST_CASE("redactor: UTF-16 and binary property lists with a secret name") {
+    std::string wide;
+    for (const char c : std::string_view(R"({"password":"zzz"})"))
+        wide += {c, '\0'};
+    CHECK(shared_redactor().redact(wide) == "[token]");
+    CHECK(shared_redactor().redact("bplist00XpasswordSzzz") == "[token]");
+}
+
 TEST_CASE("redactor: ordinary text is unchanged") {
     for (const char* text : {"", "/items/17?sort=key&q=a%20b", R"({"time":1700000000000,"mail":"ann@example.org"})",
                              "SELECT key FROM tokens WHERE id = $1", "http://shop:8080", "[not json"})

@@ -414,6 +414,8 @@ TEST_CASE("tracker: binary data in a body is omitted, but text with some invalid
         return rig.take_text({"resp_body"});
     };
     CHECK(stored("password=zzz&file=" + std::string(200, '\xff')) == "password=[token]&file=[binary]");
+    CHECK(stored("\1\2zzz" + std::string(200, '\xff') + "password") == "[binary]");
+    CHECK(stored("u:zzz\xe9@tcp(h)/" + std::string(200, '\xff')) == "u:[binary]");
     std::string text;
     while (text.size() < 200)
         text += "查询";

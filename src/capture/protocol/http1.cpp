@@ -45,7 +45,7 @@ class Http1Parser final : public Parser {
         if (upgraded_) return upgraded_->fail_unanswered(socket_close, sink);
         if (responses_.in_body()) {
             HttpMessage& partial = responses_.message();
-            if (partial.is_grpc_web && !partial.grpc_status && socket_close.by_server && !responses_.unframed() &&
+            if (partial.is_grpc_web && socket_close.by_server && !responses_.unframed() &&
                 !responses_.announces_close()) {
                 partial.grpc_status = GRPC_UNAVAILABLE;
                 partial.end_ns = socket_close.time_ns;

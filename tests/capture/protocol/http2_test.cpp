@@ -309,7 +309,7 @@ TEST_CASE("captured gRPC-Web: the status is read from a header or from the trail
     CHECK(rig.requests == std::vector<std::string>{"POST  / true", "POST  / true"});
     const std::string head = "HTTP/1.1 200 OK\r\nContent-Type: application/grpc-web\r\nContent-Length: 2016\r\n\r\n" +
                              std::string(2000, 'x');
-    for (const char* rest : {"grpc-status:13\r\n", ""})
+    for (const char* rest : {"grpc-status:13\r\n", "grpc-status:0\n"})
         rig.play_all({from_client("POST / HTTP/1.1\r\n\r\n"), from_server(head + rest)});
     rig.socket.error = ECONNRESET;
     rig.close();
