@@ -93,11 +93,13 @@ TEST_CASE("redactor: complete JSON is not mistaken for truncated text") {
 TEST_CASE("redactor: connection strings that are not valid URLs") {
     for (const std::string text :
          {R"({"dsn":"root:zzz@/db"})", "A=exporter:zzz@(db:3306)/", "jdbc:oracle:thin:scott/zzz@//db:1521/x",
-          "u:zzz@a.snowflakecomputing.com/db", "a=root%3Azzz%40%2Fdb"})
+          "u:zzz@a.snowflakecomputing.com/db", R"(["u:zzz@\/db"])", "a=root%3Azzz%40%2Fdb"})
         CHECK(shared_redactor().redact(text) == std::string(text).replace(text.find("zzz"), 3, "[token]"));
+    CHECK(shared_redactor().redact(R"(["amqp:\/\/u:z\/z@h"])") == R"(["amqp:\/\/u:[token]@h"])");
     CHECK(shared_redactor().redact("postgres://app:z/z+Q==@db/x") == "postgres://app:[token]@db/x");
     for (const char* text : {"http://shop:8080/@ann", "http://[::1]/a@b", "mailto:ann@example.org", "nginx:1@sha256:0a",
-                             "jdbc:oracle:thin:@//db/x", "root:@/db"})
+                             "jdbc:oracle:thin:@//db/x", "root:@/db", "e?t:n.replace(/@/g,1)", "glob:*.@(js|ts)",
+                             "cache:GET@/api/users", "file://C:/a/@b/c.js", "http://h:${PORT}/a@b.com"})
         CHECK(shared_redactor().redact(text) == text);
 }
 
