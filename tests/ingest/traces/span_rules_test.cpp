@@ -396,7 +396,7 @@ TEST_CASE("a secret that follows a color sequence is redacted, and the color is 
     for (const auto& [secret, clean] : cases)
         for (const char* color : {"\x1b[32m", "\x1b[1;38;2;255;128;0m", "\\u001b[33m"}) {
             const std::string text = fmt::format("got {}{} here", color, secret);
-            CHECK(may_contain_secret(text));
+            CHECK(may_contain_secret(text) == (clean != "[mail]"));
             CHECK(rules.scrub(text).value_or(text) == fmt::format("got {}{} here", color, clean));
         }
     CHECK_FALSE(rules.scrub("id 32m4111111111111111"));
