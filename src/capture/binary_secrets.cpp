@@ -28,8 +28,11 @@ std::string bytes_of_hex(std::string_view digits) {
 
 /// Also in UTF-16.
 bool has_binary_secret_name(std::string_view bytes) {
+    if (contains_secret_name(bytes)) return true;
+    if (4 * std::ranges::count(bytes, '\0') <= std::ssize(bytes)) return false;
     std::string narrow(bytes);
-    return contains_secret_name(bytes) || (4 * std::erase(narrow, '\0') > bytes.size() && contains_secret_name(narrow));
+    std::erase(narrow, '\0');
+    return contains_secret_name(narrow);
 }
 
 }  // namespace

@@ -43,8 +43,7 @@ std::string cql_value_text(std::string_view bytes, uint8_t type) {
     if (type == boolean && size == 1) return in.u8() != 0 ? "true" : "false";
     if (type == float32 && size == 4) return fmt::format("{}", std::bit_cast<float>(static_cast<uint32_t>(in.be(4))));
     if (type == float64 && size == 8) return format_double(std::bit_cast<double>(in.be(8)));
-    if ((type == uuid || type == timeuuid) && size == 16)
-        return hex_digits(bytes).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
+    if ((type == uuid || type == timeuuid) && size == 16) return table::to_text({.high = in.be(8), .low = in.be(8)});
     return std::string(bytes);
 }
 
