@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "codec/lz4.h"
+#include "table/vector_loop.h"
 
 #include <algorithm>
 #include <array>
@@ -12,12 +13,14 @@ namespace belfry::store {
 namespace {
 
 constexpr uint8_t DELTA_FLAG = 0x80;
+constexpr uint8_t SPARSE_HEADER = 0x40;
 constexpr size_t COMPRESSED_BLOCK_BYTES_MIN = 128;
 // Compression slows scans, so it must reduce a block to this share of its size.
 constexpr double INTEGER_BLOCK_RATIO_MAX = 0.5;
 constexpr double TEXT_BLOCK_RATIO_MAX = 0.875;
-// At -O2, g++ vectorizes only loops with a constant number of iterations.
-constexpr size_t VECTOR_ROWS = 16;
+// The sparse encoding is for columns in which at most one row in this many differs from the most common value.
+constexpr size_t ROWS_PER_EXCEPTION_MIN = 4;
+constexpr size_t SPARSE_SAMPLE_ROWS = 61;
 
 Error corrupt_column() {
     return make_error(Code::corrupt, "invalid column encoding");
@@ -83,26 +86,21 @@ IntegerPacking choose_packing(std::span<const int64_t> values) {
     return {.delta = true, .width = delta_width, .base = base, .start = static_cast<uint64_t>(values[0]) - base};
 }
 
-/// Widens the whole vectors at the start of `out`, and returns their number of rows.
 template <typename Stored, typename T>
-size_t unpack_vectors(std::string_view packed, T base, std::span<T> out) {
-    size_t row = 0;
-    for (; row + VECTOR_ROWS <= out.size(); row += VECTOR_ROWS) {
-        const auto stored = get_le<std::array<Stored, VECTOR_ROWS>>(packed.data() + row * sizeof(Stored));
-#pragma GCC unroll 4
-        for (size_t lane = 0; lane < VECTOR_ROWS; ++lane)
-            out[row + lane] = static_cast<T>(static_cast<std::make_unsigned_t<T>>(base) + stored[lane]);
-    }
-    return row;
+void widen_offsets(std::string_view packed, T base, std::span<T> out) {
+    table::for_each_row(out.size(), [=](size_t row) {
+        out[row] = static_cast<T>(static_cast<std::make_unsigned_t<T>>(base) +
+                                  get_le<Stored>(packed.data() + row * sizeof(Stored)));
+    });
 }
 
 /// `width` is at least 1.
 template <typename T>
 void unpack_offsets(std::string_view packed, size_t width, uint64_t base, std::span<T> out) {
+    if (width == 1) return widen_offsets<uint8_t>(packed, static_cast<T>(base), out);
+    if (width == 2) return widen_offsets<uint16_t>(packed, static_cast<T>(base), out);
+    if (width == 4) return widen_offsets<uint32_t>(packed, static_cast<T>(base), out);
     size_t row = 0;
-    if (width == 1) row = unpack_vectors<uint8_t>(packed, static_cast<T>(base), out);
-    if (width == 2) row = unpack_vectors<uint16_t>(packed, static_cast<T>(base), out);
-    if (width == 4) row = unpack_vectors<uint32_t>(packed, static_cast<T>(base), out);
     const uint64_t mask = width == 8 ? UINT64_MAX : (uint64_t{1} << (8 * width)) - 1;
     // An 8-byte load must not pass the end of the block, so the last rows are copied byte by byte.
     const size_t fast_rows = packed.size() < 8 ? 0 : (packed.size() - 8) / width + 1;
@@ -129,21 +127,12 @@ void unpack_integers(std::string_view packed, const IntegerPacking& packing, std
             value = static_cast<T>(sum);
         }
     } else if (packing.width == 0 && base != 0) {
-#pragma GCC unroll 8
-        for (T& value : out)
-            value = static_cast<T>(base);
+        table::for_each_row(out.size(), [=](size_t row) { out[row] = static_cast<T>(base); });
     }
 }
 
 bool are_all_below(std::span<const uint32_t> codes, uint32_t limit) {
-    std::array<uint32_t, VECTOR_ROWS> out_of_range{};
-    for (; codes.size() >= VECTOR_ROWS; codes = codes.subspan(VECTOR_ROWS)) {
-#pragma GCC unroll 4
-        for (size_t lane = 0; lane < VECTOR_ROWS; ++lane)
-            out_of_range[lane] |= codes[lane] >= limit ? UINT32_MAX : 0;
-    }
-    return out_of_range == std::array<uint32_t, VECTOR_ROWS>{} &&
-           std::all_of(codes.begin(), codes.end(), [&](uint32_t code) { return code < limit; });
+    return table::or_of_rows(codes.size(), [=](size_t row) { return codes[row] >= limit ? UINT32_MAX : 0; }) == 0;
 }
 
 template <typename T>
@@ -163,8 +152,23 @@ Result<std::vector<T>> read_packed_integers(ByteReader& reader, size_t count) {
     return out;
 }
 
+template <typename T>
+Result<std::vector<T>> read_integers(ByteReader& reader, size_t count) {
+    uint8_t header = 0;
+    if (!ByteReader(reader).le(&header) || header != SPARSE_HEADER) return read_packed_integers<T>(reader, count);
+    uint64_t exceptions = 0;
+    if (!reader.le(&header) || !reader.varint(&exceptions) || exceptions > count) return corrupt_column();
+    std::vector<T> out = TRY(read_packed_integers<T>(reader, count));
+    const std::vector<uint32_t> rows = TRY(read_packed_integers<uint32_t>(reader, exceptions));
+    const std::vector<T> values = TRY(read_packed_integers<T>(reader, exceptions));
+    if (!are_all_below(rows, static_cast<uint32_t>(count))) return corrupt_column();
+    for (size_t index = 0; index < rows.size(); ++index)
+        out[rows[index]] = values[index];
+    return out;
+}
+
 Result<DictionaryEntries> read_dictionary_entries(ByteReader& reader, table::Type type, size_t count) {
-    DictionaryEntries out{.ends = TRY(read_packed_integers<uint32_t>(reader, count))};
+    DictionaryEntries out{.ends = TRY(read_integers<uint32_t>(reader, count))};
     uint64_t end = 0;
     for (uint32_t& size : out.ends) {
         if (type == table::Type::uint128 && size != sizeof(table::Uint128)) return corrupt_column();
@@ -178,18 +182,16 @@ Result<DictionaryEntries> read_dictionary_entries(ByteReader& reader, table::Typ
 }
 
 Result<table::Column> read_column(ByteReader& reader, table::Type type, size_t rows) {
-    if (!uses_dictionary(type)) return make_number_column(type, TRY(read_packed_integers<int64_t>(reader, rows)));
+    if (!uses_dictionary(type)) return make_number_column(type, TRY(read_integers<int64_t>(reader, rows)));
     uint64_t count = 0;
     if (!reader.varint(&count) || count > rows) return corrupt_column();
-    std::vector<uint32_t> codes = TRY(read_packed_integers<uint32_t>(reader, rows));
+    std::vector<uint32_t> codes = TRY(read_integers<uint32_t>(reader, rows));
     if (!are_all_below(codes, static_cast<uint32_t>(count))) return corrupt_column();
     DictionaryEntries entries = TRY(read_dictionary_entries(reader, type, count));
     return make_dictionary_column(type, std::move(entries), std::move(codes));
 }
 
-}  // namespace
-
-void encode_integer_column(std::span<const int64_t> values, std::string& out) {
+void put_packed_integers(std::span<const int64_t> values, std::string& out) {
     const IntegerPacking packing = choose_packing(values);
     out.push_back(static_cast<char>(packing.width + (packing.delta ? DELTA_FLAG : 0U)));
     put_zigzag(out, static_cast<int64_t>(packing.base));
@@ -205,6 +207,45 @@ void encode_integer_column(std::span<const int64_t> values, std::string& out) {
         if (packing.delta) previous = value;
     }
     put_column_block({packed.data(), size_bytes}, INTEGER_BLOCK_RATIO_MAX, out);
+}
+
+/// The value of most rows in a sample, if there is one (the Boyer-Moore majority vote).
+int64_t sampled_majority(std::span<const int64_t> values) {
+    int64_t candidate = 0;
+    int votes = 0;
+    for (size_t row = 0; row < values.size(); row += values.size() / SPARSE_SAMPLE_ROWS) {
+        if (votes == 0) candidate = values[row];
+        votes += values[row] == candidate ? 1 : -1;
+    }
+    return candidate;
+}
+
+/// False, without output, unless most but not all rows have the same value.
+bool put_sparse_integers(std::span<const int64_t> values, std::string& out) {
+    if (values.size() < SPARSE_SAMPLE_ROWS) return false;
+    const int64_t common = sampled_majority(values);
+    std::vector<int64_t> rows(values.size() / ROWS_PER_EXCEPTION_MIN + 1);
+    size_t count = 0;
+    for (size_t row = 0; row < values.size() && count < rows.size(); ++row) {
+        rows[count] = static_cast<int64_t>(row);
+        count += values[row] != common ? 1U : 0U;
+    }
+    if (count == 0 || count == rows.size()) return false;
+    rows.resize(count);
+    out.push_back(static_cast<char>(SPARSE_HEADER));
+    put_varint(out, count);
+    put_packed_integers({&common, 1}, out);
+    put_packed_integers(rows, out);
+    for (int64_t& row : rows)
+        row = values[static_cast<size_t>(row)];
+    put_packed_integers(rows, out);
+    return true;
+}
+
+}  // namespace
+
+void encode_integer_column(std::span<const int64_t> values, std::string& out) {
+    if (!put_sparse_integers(values, out)) put_packed_integers(values, out);
 }
 
 void encode_dictionary_column(std::span<const int64_t> codes, const DictionaryEntries& entries, std::string& out) {

@@ -15,8 +15,10 @@ namespace belfry::store {
 // unlike the Rice codes of codec/integer_column. The row count is stored by the batch. Integers are little-endian.
 //
 //   block        varint size | varint compressed size, or 0 if stored as is | bytes, or an LZ4 block
-//   integers     u8 width (0-8), plus 0x80 for deltas | zigzag base | zigzag start (deltas only) | block of `width` bytes per row
+//   packed       u8 width (0-8), plus 0x80 for deltas | zigzag base | zigzag start (deltas only) | block of `width` bytes per row
 //                A value is base + stored. With deltas it is the previous value (at first `start`) + base + stored.
+//   sparse       u8 0x40 | varint exception count | packed: the common value | packed: the exceptions' rows | packed: their values
+//   integers     packed, or since file version 2, sparse
 //   dictionary   varint entry count | integers: a code per row | integers: a size per entry | block: the entries
 //
 // BOOLEAN, INT64, TIME64NS and the bits of FLOAT64 are `integers`. STRING and UINT128 (16 bytes: high, low) are a `dictionary`

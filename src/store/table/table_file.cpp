@@ -57,7 +57,7 @@ Result<TableHeader> decode_table_header(std::string_view bytes) {
     uint8_t version = 0;
     std::string_view name;
     uint64_t count = 0;
-    if (!reader.le(&version) || version != TABLE_FILE_VERSION) return unsupported;
+    if (!reader.le(&version) || version == 0 || version > TABLE_FILE_VERSION) return unsupported;
     if (!reader.sized(&name) || !reader.varint(&count)) return invalid_table_value("header");
     const auto& schemas = table::schemas();
     const auto schema = std::ranges::find(schemas, name, &table::Schema::name);

@@ -17,7 +17,7 @@ namespace belfry::store {
 // to. It depends on no other file. Every value starts with the u32 CRC-32C of its other bytes.
 //
 //   table "meta"
-//     "header"     u8 version (1) | sized table name | varint column count | count x (sized name, u8 type)
+//     "header"     u8 version (1 or 2) | sized table name | varint column count | count x (sized name, u8 type)
 //     "losses"     optional: zigzag previous_row_ns | zigzag last_drop_ns
 //     "processes"  varint count | count x workload | varint count | count x process
 //        workload  sized pod ID, pod name, service ID, service name, namespace, node, container ID, container name, unit, IP
@@ -29,7 +29,7 @@ namespace belfry::store {
 //
 // Example: tests/golden/capture_table.
 
-inline constexpr uint8_t TABLE_FILE_VERSION = 1;
+inline constexpr uint8_t TABLE_FILE_VERSION = 2;
 
 struct PersistedProcess {
     table::Uint128 upid;
@@ -48,7 +48,7 @@ struct TableFile {
 
 /// Replaces the file atomically and returns its size.
 [[nodiscard]] Result<uint64_t> write_table_file(const std::string& path, const TableFile& content);
-/// Matches columns by name. `invalid` if the file has another version, an unknown table or a column of another type.
+/// Matches columns by name. `invalid` if the file has an unknown version, an unknown table or a column of another type.
 [[nodiscard]] Result<TableFile> read_table_file(const std::string& path);
 /// The `kv::CheckValues` of these files.
 [[nodiscard]] Status check_table_file_values(const std::string& path, const kv::Pace& pace, kv::Findings& out);

@@ -34,7 +34,7 @@ class TablePersistence {
         : files_(files), tables_(tables), options_(std::move(options)) {}
 
     /// Restores the rows of earlier runs. Call it once, before the first row is appended. It cannot fail: a file that cannot be
-    /// read is logged and counted, and is deleted if it is corrupt or has another version.
+    /// read is logged and counted, and is deleted if it is corrupt or has an unknown version.
     void load(int64_t now_ns);
     /// Seals the hot batches and calls `flush` once per `FLUSH_INTERVAL_NS`. Call it after `TableStore::maintain`.
     [[nodiscard]] Status maintain(int64_t now_ns);

@@ -56,5 +56,33 @@ TEST_CASE("a code outside its dictionary is found in every row of a long column"
     }
 }
 
+TEST_CASE("a table column with one common value round-trips, and stores only its exceptions") {
+    std::mt19937_64 random(1);
+    for (const size_t rows : {60U, 61U, 100U, 4096U}) {
+        for (const uint64_t percent : {0U, 1U, 10U, 25U, 60U}) {
+            std::vector<int64_t> values(rows, 200);
+            for (int64_t& value : values)
+                if (random() % 100 < percent) value = static_cast<int64_t>(random());
+            std::string bytes;
+            encode_integer_column(values, bytes);
+            REQUIRE(decode_column(table::Type::int64, bytes, rows).value().integers == values);
+            const size_t exceptions = rows - static_cast<size_t>(std::ranges::count(values, 200));
+            if (rows > 60 && percent <= 10) CHECK(bytes.size() <= 48 + exceptions * 10);
+        }
+    }
+}
+
+TEST_CASE("a truncated sparse column or an exception outside its rows is an error") {
+    std::vector<int64_t> values(100, 200);
+    values[3] = values[40] = 404;
+    values[99] = 500;
+    std::string bytes;
+    encode_integer_column(values, bytes);
+    CHECK_FALSE(decode_column(table::Type::int64, bytes, 99).ok());
+    CHECK_FALSE(decode_column(table::Type::int64, bytes, 2).ok());
+    for (size_t size = 0; size < bytes.size(); ++size)
+        CHECK_FALSE(decode_column(table::Type::int64, bytes.substr(0, size), 100).ok());
+}
+
 }  // namespace
 }  // namespace belfry::store
