@@ -249,6 +249,13 @@ TEST_CASE("a service filter shows a local request once, from whichever side it m
             CHECK(std::ssize(run_library_script(name, {{"service", service}})[name]["time_"]) == sides * ROWS_PER_SIDE);
 }
 
+TEST_CASE("the overview of a service separates inbound and outbound requests") {
+    Tables tables = run_library_script("overview", {{"service", "web"}});
+    CHECK(std::ranges::count(tables["http_traffic"]["direction"], "outbound") > 0);
+    tables = run_library_script("overview", {{"service", "api"}});
+    CHECK(std::ranges::count(tables["http_traffic"]["direction"], "inbound") > 0);
+}
+
 TEST_CASE("the library's service map names both processes of a local request") {
     auto calls = run_library_script("service_map")["service_map"];
     std::vector<std::string> edges;
