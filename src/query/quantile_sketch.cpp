@@ -23,8 +23,10 @@ double QuantileSketch::value_of(int32_t number) {
 }
 
 size_t QuantileSketch::add_sparse(int32_t number, double weight) {
-    const auto at = std::lower_bound(sparse_.begin(), sparse_.end(), number,
-                                     [](const Bucket& bucket, int32_t wanted) { return bucket.number < wanted; });
+    // A binary search without branches, which would be unpredictable.
+    auto at = sparse_.begin();
+    for (ptrdiff_t count = std::ssize(sparse_); count > 0; count /= 2)
+        at += (count - count / 2) & -static_cast<ptrdiff_t>(at[count / 2].number < number);
     if (at != sparse_.end() && at->number == number) {
         at->weight += weight;
         return 0;
@@ -36,17 +38,23 @@ size_t QuantileSketch::add_sparse(int32_t number, double weight) {
 }
 
 void QuantileSketch::extend_dense_range() {
-    const auto positive =
-        std::partition_point(sparse_.begin(), sparse_.end(), [](const Bucket& bucket) { return bucket.number <= 0; });
+    const auto positive = sparse_.front().number > 0
+                              ? sparse_.begin()
+                              : std::partition_point(sparse_.begin(), sparse_.end(),
+                                                     [](const Bucket& bucket) { return bucket.number <= 0; });
     const auto count = static_cast<size_t>(sparse_.end() - positive);
     if (count < SPARSE_BUCKETS_MIN) return;
     if (dense_.empty()) dense_first_ = positive->number;
-    const int32_t first = std::min(dense_first_, positive->number);
-    const int32_t end = std::max(dense_first_ + static_cast<int32_t>(dense_.size()), sparse_.back().number + 1);
-    const auto size = static_cast<size_t>(end - first);
-    if (size - dense_.size() > count * DENSE_BUCKETS_PER_SPARSE) return;
+    int32_t first = std::min(dense_first_, positive->number);
+    int32_t end = std::max(dense_first_ + static_cast<int32_t>(dense_.size()), sparse_.back().number + 1);
+    const size_t added = static_cast<size_t>(end - first) - dense_.size();
+    if (added > count * DENSE_BUCKETS_PER_SPARSE) return;
 
-    std::vector<double> weights(size);
+    // A margin on both sides takes most of the later outliers.
+    const auto margin = static_cast<int32_t>(added / 4);
+    first = std::max(first - margin, 1);
+    end = std::min(end + margin, number_of(std::numeric_limits<double>::max()) + 1);
+    std::vector<double> weights(static_cast<size_t>(end - first));
     std::copy(dense_.begin(), dense_.end(), weights.begin() + (dense_first_ - first));
     for (auto bucket = positive; bucket != sparse_.end(); ++bucket)
         weights[static_cast<size_t>(bucket->number - first)] = bucket->weight;
@@ -138,7 +146,7 @@ Status QuantileSketch::merge(std::string_view serialized) {
     smallest_ = std::min(smallest_, low);
     greatest_ = std::max(greatest_, high);
     for (const Bucket& bucket : added)
-        add_to_bucket(bucket.number, bucket.weight);
+        if (!add_dense(bucket.number, bucket.weight)) add_sparse(bucket.number, bucket.weight);
     return {};
 }
 

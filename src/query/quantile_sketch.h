@@ -3,6 +3,7 @@
 #include "base/result.h"
 
 #include <bit>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -19,9 +20,12 @@ class QuantileSketch {
   public:
     /// Counts a finite number `weight` times. Returns the bytes by which the sketch grew.
     size_t add(double value, double weight) {
-        smallest_ = value < smallest_ ? value : smallest_;
-        greatest_ = value > greatest_ ? value : greatest_;
-        return add_to_bucket(number_of(value), weight);
+        if (value < smallest_) [[unlikely]]
+            smallest_ = value;
+        if (value > greatest_) [[unlikely]]
+            greatest_ = value;
+        // The sign bit puts a negative value beyond the dense range.
+        return add_dense(rounded_bits(value), weight) ? 0 : add_sparse(number_of(value), weight);
     }
     [[nodiscard]] bool empty() const { return smallest_ > greatest_; }
     /// The smallest number that at least the share `q` of all does not exceed. The sketch must not be empty.
@@ -46,18 +50,19 @@ class QuantileSketch {
     };
     static constexpr int DROPPED_BITS = 52 - 6;  // of the mantissa
 
-    /// The value rounded to six bits of mantissa. It ascends with the value, and is 0 for zero.
-    static int32_t number_of(double value) {
-        const uint64_t magnitude = std::bit_cast<uint64_t>(value) & (UINT64_MAX >> 1);
-        const auto number = static_cast<int32_t>((magnitude + (uint64_t{1} << (DROPPED_BITS - 1))) >> DROPPED_BITS);
-        return value < 0 ? -number : number;
+    static int32_t rounded_bits(double value) {
+        return static_cast<int32_t>((std::bit_cast<uint64_t>(value) + (uint64_t{1} << (DROPPED_BITS - 1))) >>
+                                    DROPPED_BITS);
     }
+    /// The value rounded to six bits of mantissa. It ascends with the value, and is 0 for zero.
+    static int32_t number_of(double value) { return rounded_bits(std::fabs(value)) * (value < 0 ? -1 : 1); }
     static double value_of(int32_t number);
-    size_t add_to_bucket(int32_t number, double weight) {
+    /// False if the bucket is outside the dense range.
+    bool add_dense(int32_t number, double weight) {
         const auto index = static_cast<uint32_t>(number - dense_first_);
-        if (index >= dense_.size()) return add_sparse(number, weight);
+        if (index >= dense_.size()) return false;
         dense_[index] += weight;
-        return 0;
+        return true;
     }
     size_t add_sparse(int32_t number, double weight);
     void extend_dense_range();

@@ -85,8 +85,8 @@ struct ExtremeState {
         if constexpr (std::is_same_v<T, double>) {
             if (std::isnan(value)) return;
         }
-        if (present == 0) *this = {value, 1};
-        best = Better{}(value, best) ? value : best;
+        if (Better{}(value, best) || present == 0) [[unlikely]]
+            *this = {value, 1};
     }
     void merge(const ExtremeState& other) {
         if (other.present != 0) add(other.best);

@@ -17,10 +17,12 @@ std::string_view trim(string_view text) {
                                       : text.substr(first, text.find_last_not_of(WHITESPACE) + 1 - first);
 }
 
-// Unlike string_view::find, memmem takes linear time for any input.
 int64_t find(string_view text, string_view part) {
     if (part.empty()) return 0;
     if (part.size() > text.size()) return -1;
+    // Unlike string_view::find, memmem takes linear time for any input, but it first builds a table.
+    constexpr size_t short_text_bytes = 64;
+    if (text.size() <= short_text_bytes) return static_cast<int64_t>(text.find(part));
     const void* found = ::memmem(text.data(), text.size(), part.data(), part.size());
     return found == nullptr ? -1 : static_cast<const char*>(found) - text.data();
 }

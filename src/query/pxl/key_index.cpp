@@ -4,6 +4,7 @@
 #include "query/pxl/row_buffer.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <limits>
@@ -161,6 +162,12 @@ Status KeyIndex::hash_rows(const table::Batch& batch, std::span<const size_t> ke
     } else if (is_direct()) {
         TRY(interners_[0]->encode(*batch.columns[keys[0]], add, run_.used_entries, batch_numbers_));
         size_ = interners_[0]->size();
+    } else if (width == 2 && interners_[0] && interners_[1]) {
+        first_numbers_.resize(batch.rows);
+        TRY(interners_[0]->encode(*batch.columns[keys[0]], add, run_.used_entries, first_numbers_));
+        TRY(charge_.set(memory_bytes()));
+        TRY(interners_[1]->encode(*batch.columns[keys[1]], add, run_.used_entries, batch_numbers_));
+        probe_pairs(add);
     } else {
         batch_words_.resize(batch.rows * width);
         for (size_t key = 0; key < width; ++key) {
@@ -179,8 +186,6 @@ Status KeyIndex::hash_rows(const table::Batch& batch, std::span<const size_t> ke
         }
         if (width == 1)
             probe<1>(add);
-        else if (add && fit_pair_table())
-            probe_pair_table();
         else if (width == 2)
             probe<2>(add);
         else
@@ -226,7 +231,6 @@ void KeyIndex::probe(bool add) {
 }
 
 bool KeyIndex::fit_pair_table() {
-    if (interners_.size() != 2 || !interners_[0] || !interners_[1]) return false;
     const size_t stride = std::bit_ceil(interners_[1]->size());
     const size_t entries = std::bit_ceil(interners_[0]->size()) * stride;
     if (entries > PAIR_TABLE_ENTRIES_MAX) return false;
@@ -235,16 +239,21 @@ bool KeyIndex::fit_pair_table() {
     return true;
 }
 
-void KeyIndex::probe_pair_table() {
+void KeyIndex::probe_pairs(bool add) {
+    const uint32_t* first = first_numbers_.data();
+    if (!add || !fit_pair_table()) {
+        for (uint32_t& number : batch_numbers_)
+            number = number_of<2>(std::array<uint64_t, 2>{*first++, number}.data(), add);
+        return;
+    }
     const size_t stride = std::bit_ceil(interners_[1]->size());
     uint32_t* pairs = pair_table_.data();
-    const uint64_t* key = batch_words_.data();
     for (uint32_t& number : batch_numbers_) {
-        uint32_t& cached = pairs[key[0] * stride + key[1]];
+        uint32_t& cached = pairs[*first * stride + number];
         if (cached == ABSENT) [[unlikely]]
-            cached = number_of<2>(key, true);
+            cached = number_of<2>(std::array<uint64_t, 2>{*first, number}.data(), true);
         number = cached;
-        key += 2;
+        ++first;
     }
 }
 
@@ -277,8 +286,10 @@ std::vector<table::ColumnPtr> KeyIndex::key_columns(size_t first, size_t count) 
 }
 
 size_t KeyIndex::memory_bytes() const {
-    size_t bytes = (keys_.capacity() + batch_words_.capacity()) * sizeof(uint64_t) +
-                   (slots_.capacity() + pair_table_.capacity() + batch_numbers_.capacity()) * sizeof(uint32_t);
+    size_t bytes =
+        (keys_.capacity() + batch_words_.capacity()) * sizeof(uint64_t) +
+        (slots_.capacity() + pair_table_.capacity() + first_numbers_.capacity() + batch_numbers_.capacity()) *
+            sizeof(uint32_t);
     for (const auto& interner : interners_)
         if (interner) bytes += interner->memory_bytes();
     return bytes;

@@ -46,9 +46,10 @@ class KeyIndex {
     void probe(bool add);
     template <size_t Width>
     uint32_t number_of(const uint64_t* key, bool add);
-    /// False unless the key is two interned columns with few enough combinations for `pair_table_`.
+    /// False if two interned columns have too many combinations for `pair_table_`.
     [[nodiscard]] bool fit_pair_table();
-    void probe_pair_table();
+    /// For a key of two interned columns, whose numbers are in `first_numbers_` and `batch_numbers_`.
+    void probe_pairs(bool add);
     uint32_t add_key(const uint64_t* key, size_t slot);
     /// A single interned column needs no second table: its interned numbers are the key numbers.
     [[nodiscard]] bool is_direct() const { return interners_.size() == 1 && interners_[0]; }
@@ -64,6 +65,7 @@ class KeyIndex {
     size_t size_ = 0;
     NarrowKeys narrow_keys_;
     std::vector<uint64_t> batch_words_;
+    std::vector<uint32_t> first_numbers_;
     std::vector<uint32_t> batch_numbers_;
 };
 

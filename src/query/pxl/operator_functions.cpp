@@ -2,6 +2,7 @@
 #include "query/pxl/function.h"
 #include "query/pxl/memory_charge.h"
 #include "query/pxl/semantic_rules.h"
+#include "table/vector_loop.h"
 
 #include <algorithm>
 #include <cmath>
@@ -66,9 +67,7 @@ Status binary_kernel(const Call& call, Column& out) {
         const T* b = storage_of<T>(*right.column).data();
         if (right.constant && !left.constant) {
             const T constant = *b;
-#pragma GCC unroll 4
-            for (size_t row = 0; row < rows; ++row)
-                results[row] = Operation(a[row], constant);
+            table::for_each_row(rows, [=](size_t row) { results[row] = Operation(a[row], constant); });
             return {};
         }
         // A stride of 0 repeats a constant, so one branch-free loop serves the other combinations.
@@ -171,6 +170,19 @@ int64_t bin_start(int64_t value, int64_t width) {
     return overflow ? std::numeric_limits<int64_t>::min() : start;
 }
 
+/// Writes the bin of the first value to all results. False unless that is the bin of all values.
+bool fill_first_bin(std::span<const int64_t> values, int64_t width, int64_t* results) {
+    const int64_t start = bin_start(values.front(), width);
+    if (start < 0 || start > INT64_MAX - width || bin_start(values.back(), width) != start) return false;
+    const int64_t last = start + width - 1;
+    // A value outside the bin makes one of the differences negative.
+    return table::or_of_rows(values.size(), [=](size_t row) {
+               const int64_t value = values[row];
+               results[row] = start;
+               return wrapping<std::minus<>>(value, start) | wrapping<std::minus<>>(last, value);
+           }) >= 0;
+}
+
 Status bin_integers(const Call& call, Column& out) {
     const Argument values = call.arguments[0];
     const Argument widths = call.arguments[1];
@@ -180,6 +192,7 @@ Status bin_integers(const Call& call, Column& out) {
     int64_t* results = result_values<int64_t>(call, out);
     const int64_t* inputs = values.column->integers.data();
     const int64_t width = widths.integer(0);
+    if (call.rows != 0 && fill_first_bin({inputs, call.rows}, width, results)) return {};
     int64_t start = 0;
     uint64_t length = 0;  // of the known bin; 0 for a negative one, which can be saturated
 #pragma GCC unroll 4

@@ -3,6 +3,7 @@
 
 #include "query/pxl/expression_program.h"
 #include "query/pxl/memory_charge.h"
+#include "query/pxl/row_filter.h"
 
 #include <algorithm>
 
@@ -92,28 +93,16 @@ class FilterOperator final : public PhysicalOperator {
         MemoryCharge charge(run().query);
         const table::ColumnPtr condition = TRY(program_.evaluate(batch, run(), charge)).columns[0];
         if (is_uniform(*condition)) return condition->integers[0] != 0 ? emit(batch) : emit({});
-        const std::span<const uint32_t> rows = select(*condition);
-        TRY(charge.set(rows.size() * batch.columns.size() * sizeof(int64_t)));
-        table::Batch out{.rows = rows.size(), .columns = std::vector<table::ColumnPtr>(batch.columns.size())};
+        const size_t rows = filter_.select(condition->integers);
+        TRY(charge.set(rows * batch.columns.size() * sizeof(int64_t)));
+        table::Batch out{.rows = rows, .columns = std::vector<table::ColumnPtr>(batch.columns.size())};
         for (size_t column = 0; column < out.columns.size(); ++column)
-            if (is_used_by_consumers(column)) out.columns[column] = take_rows(batch.columns[column], rows);
+            if (is_used_by_consumers(column)) out.columns[column] = filter_.apply(batch.columns[column]);
         return emit(out);
     }
 
-    std::span<const uint32_t> select(const table::Column& condition) {
-        selection_.resize(condition.integers.size());
-        uint32_t* selected = selection_.data();
-        uint32_t row = 0;
-#pragma GCC unroll 4
-        for (const int64_t passes : condition.integers) {
-            *selected = row++;
-            selected += passes != 0 ? 1 : 0;
-        }
-        return {selection_.data(), selected};
-    }
-
     ExpressionProgram program_;
-    std::vector<uint32_t> selection_;
+    RowFilter filter_;
 };
 
 class LimitOperator final : public PhysicalOperator {

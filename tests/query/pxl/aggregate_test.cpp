@@ -111,3 +111,14 @@ TEST_CASE("the quantile sketch stays within 1 % of the exact quantiles and repor
         }
     }
 }
+
+TEST_CASE("the quantile sketch keeps zero and negative values apart from the most extreme positive ones") {
+    for (const double scale : {std::numeric_limits<double>::max() / 64, std::numeric_limits<double>::min() / 64}) {
+        query::QuantileSketch sketch;
+        for (int factor = 1; factor <= 64; ++factor)
+            sketch.add(scale * factor, 1);
+        sketch.add(-0.0, 64);
+        sketch.add(-1, 64);
+        CHECK(sketch.quantiles(std::array{0.2, 0.5, 1.0}) == std::vector<double>{-1, 0, scale * 64});
+    }
+}

@@ -117,3 +117,18 @@ TEST_CASE("PxL operators infer semantic types") {
     CHECK(find_aggregate("quantiles", Type::int64)->infer_semantic({{Semantic::duration_ns}}) ==
           Semantic::duration_ns_quantiles);
 }
+
+TEST_CASE("one value outside the bin of a long column gets its own bin") {
+    const pxl::Function& bin = *find_operator("bin", {Type::int64, Type::int64});
+    const table::ColumnPtr width = column_of(Type::int64, {10});
+    for (const int64_t outlier : std::vector<int64_t>{LOWEST, -1, 19, 20, 29, 30, HIGHEST}) {
+        for (const size_t row : {0U, 5U, 64U, 130U, 139U}) {
+            table::Column values{.integers = std::vector<int64_t>(140, 25)};
+            values.integers[row] = outlier;
+            std::vector<int64_t> expected(140, 20);
+            expected[row] = std::stoll(operate("bin", {outlier, 10}));
+            const pxl::Argument arguments[] = {{&values, false}, {width.get(), true}};
+            CHECK(run_operator(bin, arguments, 140).value().integers == expected);
+        }
+    }
+}
