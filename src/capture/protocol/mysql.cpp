@@ -88,10 +88,15 @@ class MysqlParser final : public FramedParser {
             return on_response(packet, frame.last_ns, sink);
         }
         // What does not begin a response is a greeting, a trailing EOF or the rest of an earlier response.
-        const bool begins = packet.sequence == 1 || (packet.sequence == expected && after_client_packet_);
+        const bool begins = packet.sequence == 1 || (packet.sequence == expected && after_client_packet_) ||
+                            (packet.sequence != 0 && is_login_pending());
         after_client_packet_ = false;
         if (!response_.started() && !begins) return State::parsing;
         return on_response(packet, frame.last_ns, sink);
+    }
+
+    [[nodiscard]] bool is_login_pending() {
+        return !pending_.empty() && static_cast<MysqlCommand>(pending_.front().code) == MysqlCommand::connect;
     }
 
     State on_login(const Packet& packet, int64_t time_ns, ExchangeSink& sink) {
@@ -101,7 +106,6 @@ class MysqlParser final : public FramedParser {
         if (packet.size == MYSQL_LOGIN_BYTES_MIN && (capabilities & MYSQL_CLIENT_SSL) != 0) return State::switched;
         logged_in_ = true;
         pairing_ = PairingGuard(false);
-        after_client_packet_ = true;
         compressed_ = (capabilities & MYSQL_CLIENT_COMPRESS) != 0;
         in.bytes(MYSQL_LOGIN_BYTES_MIN - 4);
         enqueue_login(in.c_string(), time_ns, sink);
@@ -294,7 +298,7 @@ class MysqlParser final : public FramedParser {
     PositionSet long_data_;
     uint64_t discarded_ = 0;
     uint8_t next_sequence_ = 0;
-    bool after_client_packet_ = false;  // the response follows a login or a command of several packets
+    bool after_client_packet_ = false;  // the response follows a command of several packets
     bool request_continues_ = false;
     bool response_continues_ = false;
     bool has_failed_prepare_ = false;  // the last command

@@ -175,5 +175,20 @@ TEST_CASE("mysql: an error that quotes a secret is hidden while the pairing is u
     }
 }
 
+TEST_CASE("mysql: a login gets its response when a command follows it at once, as in HAProxy's health check") {
+    const std::string check = my(1, {my_login(0) + "hc" + '\0'}) + my(0, {"\1"});
+    ParserReplay accepted(make_mysql_parser);
+    accepted.client(check);
+    accepted.server(my(2, {my_ok()}));
+    accepted.client(my(0, {"\x0e"}));
+    accepted.server(my(1, {my_ok()}));
+    CHECK(accepted.rows.back() == "14 |  | 2 | ");
+
+    ParserReplay denied(make_mysql_parser);
+    denied.client(check);
+    denied.server(my(2, {'\xff' + little_endian(1045, 2) + "#28000no"}));
+    CHECK(denied.rows.back() == "11 | hc | 3 | ERROR 1045: no (CONNECT failed)");
+}
+
 }  // namespace
 }  // namespace belfry::capture
