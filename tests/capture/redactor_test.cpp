@@ -367,3 +367,22 @@ TEST_CASE("redactor: a string that is compared with a secret is redacted") {
         CHECK_MESSAGE((out.find("zzz") == out.npos && out.ends_with("[token] && active")), out);
     }
 }
+
+TEST_CASE("redactor: the names of login forms are secrets in JSON too") {
+    for (const std::string name : {"SAMLResponse", "client_assertion", "code_verifier", "PHPSESSID", "pass1", "newpass",
+                                   "PHP_AUTH_PW", "Php-Auth-Pw", "db_pw", "otp_attempt", "otp_code"}) {
+        CHECK(shared_redactor().redact(name + "=kiwi&a=b") == name + "=[token]&a=b");
+        CHECK(shared_redactor().redact("{\"" + name + R"(":"kiwi"})") == "{\"" + name + R"(":"[token]"})");
+    }
+}
+
+TEST_CASE("redactor: XML name-value pairs with attributes or namespaces") {
+    for (const std::string text :
+         {R"(<key xsi:type="xsd:string">password</key><value xsi:type="xsd:string">kiwi</value><a>plum</a>)",
+          "<a:Key>password</a:Key><a:Value>kiwi</a:Value>plum", R"(<entry key="db.password">kiwi</entry>plum)",
+          "<property name='password' type='s'>\n <value>kiwi</value></property>plum",
+          R"(<key>password</key><value nil="true"/>plum)", R"(<label><input name="password">plum</label>)"}) {
+        const std::string clean = shared_redactor().redact(text);
+        CHECK_MESSAGE((clean.find("kiwi") == clean.npos && clean.find("plum") != clean.npos), clean);
+    }
+}

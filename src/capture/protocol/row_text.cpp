@@ -12,9 +12,10 @@ namespace {
 // Names are compared in lower case and without separators.
 constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "passcode", "secret"};
 constexpr std::string_view SECRET_NAME_ENDINGS[] = {
-    "pwd",        "token",      "apikey",    "privatekey", "accesskey",     "encryptionkey",        "requirepass",
-    "masterauth", "credential", "cookie",    "jwt",        "authorization", "authenticationstring", "saltedhash",
-    "sessionkey", "sessionid",  "masterkey", "appkey"};
+    "pwd",        "token",      "apikey",     "privatekey", "accesskey",     "encryptionkey",        "requirepass",
+    "masterauth", "credential", "cookie",     "jwt",        "authorization", "authenticationstring", "saltedhash",
+    "sessionkey", "sessionid",  "masterkey",  "appkey",     "samlresponse",  "clientassertion",      "codeverifier",
+    "phpsessid",  "authpw",     "otpattempt", "otpcode"};
 /// Too short to be searched for in binary values.
 constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
 /// The usage of a language model.
@@ -92,7 +93,8 @@ bool is_secret_name(std::string_view name) {
         plain.remove_suffix(1);
     return std::ranges::any_of(SECRET_NAME_ABBREVIATIONS, is_ending) || plain == "pass" ||
            (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") || name.ends_with("-pass") ||
-           std::ranges::any_of(SECRET_NAME_PARTS, is_part) || std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
+           name.ends_with("_pw") || name.ends_with("_PW") || std::ranges::any_of(SECRET_NAME_PARTS, is_part) ||
+           std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
 }
 
 bool is_secret_path(std::string_view path) {
@@ -107,7 +109,7 @@ bool is_secret_path(std::string_view path) {
 // In CBOR, the length of a string is a letter, so a name need not end a word.
 bool contains_secret_name(std::string_view bytes) {
     constexpr size_t NAME_BYTES_MAX = 32;
-    constexpr std::string_view LAST_LETTERS = "deghlnsty";
+    constexpr std::string_view LAST_LETTERS = "deghlnrstwy";
     constexpr auto is_covered = [=](std::string_view name) { return LAST_LETTERS.find(name.back()) != name.npos; };
     static_assert(std::ranges::all_of(SECRET_NAME_PARTS, is_covered) &&
                   std::ranges::all_of(SECRET_NAME_ENDINGS, is_covered));

@@ -82,9 +82,14 @@ constexpr FormText FORMS[] = {
     {R"re(('--?NAME'\s*,\s*')(?:[^'\\-]|\\.)(?:[^'\\]|\\.)*)re", "$1[token]"},
     {R"re(((?:\b|_)pwd ?= ?)(?:\{[^}]*\}|"[^"]*"|'[^']*'|[^\s"'&;/\\][^\s"'&;\\]*))re",
      "$1[token]"},  // not the shell's PWD=/home
-    {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)(?:\s[^<>]*[^<>/])?\s*>)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)(<\\?/))re",
-     "$1[token]$2"},
-    {R"re((<(?:name|key)>NAME</\w+>\s*(?:<(?:value|string|int|i4)>\s*)+)[^<\s][^<]*)re", "$1[token]"},  // XML-RPC
+    {R"re((<(?:[\w.-]+:)?(?:NAME|pwd)TAG_END)(?:\s*<!\[CDATA\[.*?\]\]>\s*|[^<]+)(<\\?/))re", "$1[token]$2"},
+    // Name-value pairs of XML-RPC, SOAP, Spring and Java's properties
+    {R"re(((?:<(?:\w+:)?(?:name|key)TAG_ENDNAME</[\w:]+>|\s(?:name|key)=["']NAME["']TAG_END)\s*)re"
+     R"re((?:<(?:\w+:)?(?:value|string|int|i4)TAG_END\s*)+)[^<\s][^<]*)re",
+     "$1[token]"},
+    {R"re((<(?:\w+:)?(?:entry|prop|property|param|parameter|string|value|field)\s(?:[^<>]*\s)?)re"
+     R"re((?:name|key)=["']NAME["']TAG_END\s*)[^<\s][^<]*)re",
+     "$1[token]"},
     // XML in Go's JSON, or in other XML
     {R"re(((?:\\u003c|&lt;)(?:[\w.-]+:)?(?:NAME|pwd)(?:\\u003e|&gt;))[^"<]+?((?:\\u003c|&lt;)\\?/))re", "$1[token]$2"},
     {R"re((\b(?:key|name)=\\?["']NAME\\?["']\s+value=\\?["'])(?:[^"'\\]|\\[^"'])+)re", "$1[token]"},
@@ -124,6 +129,8 @@ constexpr std::string_view ENTRY = R"re(\b(?:name|key)'? ?[:=] *['"]?NAME['"]?[,
 /// Its group ends before the indicator.
 constexpr std::string_view BLOCK = R"re((\bNAME["']?: +|ENTRY)[|>][0-9+-]{0,2} *)re";
 constexpr std::string_view PARAMETER = R"re([\w-]+=(?:"\w[^"]*"|[^\s"',\\]+))re";
+/// The attributes and the bracket of an XML start tag that is not self-closing.
+constexpr std::string_view TAG_END = R"((?:\s[^<>]*[^<>/])?\s*>)";
 constexpr std::string_view COLOR = R"((?:(?:\x1b|\\u001b)\[[0-9;]*m)*)";
 /// The start of a pair in a list of pairs: [[...], [...]], [(...), (...)] or Elixir's [{...}, {...}].
 constexpr std::string_view PAIR = R"((?:\[|[\])}]\s*,)\s*[\[({]\s*b?)";
@@ -159,10 +166,11 @@ constexpr std::string_view TRUNCATED =
 Result<model::Pattern> make_pattern(std::string_view regex, std::string_view words = SECRET_WORDS) {
     std::string out = "(?is)" + std::string(regex);
     const std::pair<std::string_view, std::string_view> meanings[] = {
-        {"BLOCK", BLOCK}, {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},
-        {"VALUE", VALUE}, {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
-        {"PAIR", PAIR},   {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
-        {"WORDS", words}, {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE}};
+        {"BLOCK", BLOCK},    {"OBJECT", OBJECT},       {"ENTRY", ENTRY},         {"NAME", NAME},
+        {"VALUE", VALUE},    {"STRING", STRING},       {"PARAMETER", PARAMETER}, {"COLOR", COLOR},
+        {"PAIR", PAIR},      {"STATEMENT", STATEMENT}, {"REDIS", REDIS},         {"UNMASKED", UNMASKED},
+        {"WORDS", words},    {"UNQUOTED", UNQUOTED},   {"QUOTED", QUOTED},       {"BARE", BARE},
+        {"TAG_END", TAG_END}};
     for (const auto& [word, meaning] : meanings)
         for (size_t at = out.find(word); at != std::string::npos; at = out.find(word, at + meaning.size()))
             out.replace(at, word.size(), meaning);

@@ -26,7 +26,9 @@ constexpr std::string_view KEYWORDS[] = {
     "credential",    "hooks",        "auth\"",       "jwt",         "otp",         "pin\"",        "\"pw\"",
     "cvv",           "cvc",          "session_id\"", "sessionid\"", "telegram",    "auth:",        "auth'",
     "auth\\",        "options_auth", "options.auth", "csrf",        "pin\\",       "session_id\\", "sessionid\\",
-    "session_ids",   "sessionids",   "session_id>",  "sessionid>",  "session_id:", "sessionid:",   "session_id\r"};
+    "session_ids",   "sessionids",   "session_id>",  "sessionid>",  "session_id:", "sessionid:",   "session_id\r",
+    "samlresponse",  "assertion",    "verifier",     "sessid",      "_pw",         "auth-pw",      "otpcode",
+    "otpattempt"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = ByteClasses::LONG_NUMBER_BYTES_MIN;
 
@@ -51,30 +53,31 @@ constexpr auto TRIGRAMS = [] {
     return table;
 }();
 
-/// For each of the first two bytes of a text, by its five low bits, the set of keywords that it allows.
+/// For each of the first two bytes of a text, by its five low bits, the keywords that it allows, by their index modulo 64.
 constexpr auto KEYWORD_SETS = [] {
-    static_assert(std::size(KEYWORDS) <= 64);
     std::array<std::array<uint64_t, 32>, 2> sets{};
     for (size_t index = 0; index < std::size(KEYWORDS); ++index)
         for (size_t at = 0; at < sets.size(); ++at)
-            sets[at][KEYWORDS[index][at] & 0x1f] |= uint64_t{1} << index;
+            sets[at][KEYWORDS[index][at] & 0x1f] |= uint64_t{1} << index % 64;
     return sets;
 }();
 
 /// These occur in random text too often, and count only at the end of a name.
 bool continues_abbreviation(std::string_view word, std::string_view rest) {
     if (word == "key") return rest.starts_with("word") || rest.starts_with("frame");  // of HTML and CSS
-    if (word != "jwt" && word != "otp" && word != "cvv" && word != "cvc") return false;
+    if (word != "jwt" && word != "otp" && word != "cvv" && word != "cvc" && word != "_pw") return false;
     if (!rest.empty() && (rest[0] | 0x20) == 's') rest.remove_prefix(1);
     return !rest.empty() && std::isalpha(static_cast<unsigned char>(rest[0])) != 0;
 }
 
 bool starts_with_keyword(std::string_view text) {
     for (uint64_t set = KEYWORD_SETS[0][text[0] & 0x1f] & KEYWORD_SETS[1][text[1] & 0x1f]; set != 0; set &= set - 1) {
-        const std::string_view word = KEYWORDS[std::countr_zero(set)];
-        if (equals_ignoring_case(text.substr(0, word.size()), word) &&
-            !continues_abbreviation(word, text.substr(word.size())))
-            return true;
+        for (auto index = static_cast<size_t>(std::countr_zero(set)); index < std::size(KEYWORDS); index += 64) {
+            const std::string_view word = KEYWORDS[index];
+            if (equals_ignoring_case(text.substr(0, word.size()), word) &&
+                !continues_abbreviation(word, text.substr(word.size())))
+                return true;
+        }
     }
     return false;
 }
