@@ -2,7 +2,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import { Chart } from '../draw/chart.tsx';
 import { Colours, SERIES_COUNT } from '../lib/color.ts';
-import type { Bars, Histogram, TimeSeries } from '../lib/pxl/charts.ts';
+import { boundLabels, type Bars, type Histogram, type TimeSeries } from '../lib/pxl/charts.ts';
 import { ALL_SHOWN, effective, isShown, single } from '../lib/shown.ts';
 import type { Range } from '../lib/timespec.ts';
 import { fmt, plural, whole } from '../lib/units.ts';
@@ -39,7 +39,11 @@ export function TimeSeriesWidget({
     matrix = useMemo(() => ({ ...data.matrix, series: drawn(data.matrix.series) }), [data, chosen]),
     legendWidth = names.join('').length * LEGEND_PX.character + names.length * LEGEND_PX.entry,
     legendPx = legendWidth > width - 24 ? LEGEND_PX.twoLines : LEGEND_PX.oneLine,
-    hasMore = data.seriesCount > names.length;
+    notes = [
+      data.seriesCount > names.length &&
+        `Top ${names.length} of ${plural(data.seriesCount, 'series', 'series')}`,
+      data.hiddenCount && `${plural(data.hiddenCount, 'value')} hidden: same time and series`,
+    ].filter(Boolean);
   return (
     <>
       <Chart
@@ -49,7 +53,7 @@ export function TimeSeriesWidget({
         unit={data.unit}
         fromMs={range.fromMs}
         toMs={range.toMs}
-        height={Math.max(60, height - legendPx - (hasMore ? NOTE_PX : 0))}
+        height={Math.max(60, height - legendPx - notes.length * NOTE_PX)}
         stacked={data.stacked}
         draw={data.draw}
         chosen={-1}
@@ -60,11 +64,11 @@ export function TimeSeriesWidget({
         onBack={zoomOut}
         title={title}
       />
-      {hasMore && (
-        <p class="dp-more">
-          Top {names.length} of {plural(data.seriesCount, 'series', 'series')}
+      {notes.map((note) => (
+        <p key={note} class="dp-more">
+          {note}
         </p>
-      )}
+      ))}
       <LegendList
         entries={names.map((name, i) => ({
           key: name,
@@ -83,7 +87,8 @@ export function TimeSeriesWidget({
 export function HistogramWidget({ data, width }: { data: Histogram; width: number }) {
   const { counts } = data,
     highest = Math.max(1, ...counts),
-    bound = (i: number): string => fmt(data.from + i * data.width, data.unit),
+    bounds = boundLabels(data),
+    bound = (i: number): string => bounds[i]!,
     labelEvery = Math.ceil(counts.length / Math.max(1, Math.floor(width / 90)));
   return (
     <div

@@ -7,7 +7,7 @@ import {
   writeDashboard,
   type Dashboard,
 } from '../../src/lib/dash/model.ts';
-import { barsOf, histogramOf, timeSeriesOf } from '../../src/lib/pxl/charts.ts';
+import { barsOf, boundLabels, histogramOf, timeSeriesOf } from '../../src/lib/pxl/charts.ts';
 import { graphOf } from '../../src/lib/pxl/graph.ts';
 import { quoteLargeIntegers } from '../../src/lib/pxl/json.ts';
 import { complete, offsetOf, tokenize, type Schema } from '../../src/lib/pxl/language.ts';
@@ -352,4 +352,30 @@ test('64-bit integers keep all their digits', () => {
     bytes = { ...id, semantic: 'ST_BYTES' };
   assert.equal(cellOf(id, '9007199254740993', 0).text, '9007199254740993');
   assert.deepEqual(cellOf(bytes, String(2 ** 54), 0), cellOf(bytes, 2 ** 54, 0));
+});
+
+test('a chart counts the values that share a time and a series', () => {
+  const t = table(
+      'time_:TIME64NS n:FLOAT64',
+      [10, 10, 10, 20].map((s) => [at(s), 1]),
+    ),
+    range = { fromMs: 0, toMs: 60_000 };
+  assert.equal(timeSeriesOf(t, { timeseries: [{ value: 'n' }] }, range, 20).hiddenCount, 2);
+});
+
+test('narrow histogram bins have distinct labels', () => {
+  const labelsOf = (width: number) =>
+    boundLabels({ from: 1e9, width, counts: [1, 1], unit: 'nanoseconds' })
+      .join()
+      .replace(/\s/g, '');
+  assert.equal(labelsOf(5e5), '1.0000s,1.0005s,1.0010s');
+  assert.equal(labelsOf(1e9), '1s,2s,3s');
+});
+
+test('a request without a response is marked as failed', () => {
+  const column = { name: 'resp_status', type: 'INT64', semantic: 'ST_HTTP_RESP_STATUS' };
+  assert.deepEqual(
+    [0, 200, 404, 500].map((status) => cellOf(column, status, 0).tone),
+    ['alarm', undefined, 'warn', 'alarm'],
+  );
 });

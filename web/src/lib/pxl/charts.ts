@@ -2,7 +2,7 @@
 import type { Matrix } from '../series.ts';
 import { unitStep } from '../ticks.ts';
 import type { Range } from '../timespec.ts';
-import type { Unit } from '../units.ts';
+import { fixed, THIN, type Unit } from '../units.ts';
 import { cellOf, columnIndex, measureOf, millisecondsOf, type Row, type Table } from './table.ts';
 import { objectOf, objectsOf, textOf, type JsonObject } from './json.ts';
 
@@ -67,6 +67,8 @@ export interface TimeSeries {
   names: string[];
   /** Including those that were left out. */
   seriesCount: number;
+  /** Values that are hidden by a later row with the same time and series. */
+  hiddenCount: number;
   unit: Unit;
   stacked: boolean;
   draw: 'lines' | 'area' | 'points';
@@ -86,6 +88,7 @@ export function timeSeriesOf(
     ),
     slots = new Map(axis.timesMs.map((ms, i) => [ms, i])),
     found = new Map<string, { total: number; points: Map<number, number> }>();
+  let hiddenCount = 0;
   for (const line of lines) {
     const value = requiredColumn(t, line['value']),
       series = optionalColumn(t, line['series']),
@@ -100,6 +103,7 @@ export function timeSeriesOf(
       const entry = found.get(name) ?? { total: 0, points: new Map() };
       found.set(name, entry);
       entry.total += Math.abs(y);
+      if (entry.points.has(slot)) hiddenCount++;
       entry.points.set(slot, y);
     }
   }
@@ -114,6 +118,7 @@ export function timeSeriesOf(
     matrix: { ...axis, series, notes: [] },
     names: kept.map(([name]) => name),
     seriesCount: all.length,
+    hiddenCount,
     unit: measureOf(t.columns[requiredColumn(t, lines[0]?.['value'])]!).unit,
     stacked: lines.some((line) => line['stackBySeries'] === true),
     draw: lines.every((line) => line['mode'] === 'MODE_POINT')
@@ -153,6 +158,19 @@ export function histogramOf(t: Table, spec: JsonObject): Histogram {
     counts = new Array<number>(Math.floor(max / width) - first + 1).fill(0);
   for (const { x, n } of samples) counts[Math.floor(x / width) - first]! += n;
   return { from: first * width, width, counts, unit };
+}
+
+/** The bounds of the bins, with as many decimals as it takes to tell them apart. */
+export function boundLabels({ from, width, counts, unit }: Histogram): string[] {
+  const labelsWith = (decimals: number | null): string[] =>
+    [0, ...counts].map((_, i) => {
+      const shown = fixed(from + i * width, unit, decimals);
+      return (shown.text + THIN + shown.unit).trim();
+    });
+  return (
+    [null, 1, 2, 3, 4, 5, 6].map(labelsWith).find((all) => new Set(all).size === all.length) ??
+    labelsWith(null)
+  );
 }
 
 export interface Bars {

@@ -78,8 +78,8 @@ function referenceCell(reference: JsonObject): Cell {
 function numberCell(c: Column, value: number): Cell {
   const measure = MEASURES.get(c.semantic);
   if (measure) return { text: fmt(value * measure.factor, measure.unit) };
-  if (c.semantic === 'ST_HTTP_RESP_STATUS' && value >= 400)
-    return { text: String(value), tone: value >= 500 ? 'alarm' : 'warn' };
+  if (c.semantic === 'ST_HTTP_RESP_STATUS' && (value >= 400 || value === 0))
+    return { text: String(value), tone: value >= 400 && value < 500 ? 'warn' : 'alarm' };
   // An integer without a unit may be an identifier, such as a port or a PID, so it is not rounded.
   return { text: Number.isInteger(value) ? String(value) : fmt(value) };
 }

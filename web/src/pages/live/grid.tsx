@@ -1,7 +1,13 @@
 // The widgets of a script on a grid of twelve columns.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { fileName, toCsv } from '../../lib/csv.ts';
-import { isTime, millisecondsOf, type ScriptLink, type Table } from '../../lib/pxl/table.ts';
+import {
+  filterRows,
+  isTime,
+  millisecondsOf,
+  type ScriptLink,
+  type Table,
+} from '../../lib/pxl/table.ts';
 import { widgetsFor, type Widget } from '../../lib/pxl/vis.ts';
 import type { Range } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
@@ -70,7 +76,11 @@ function WidgetPanel({
   const body = useRef<HTMLDivElement>(null),
     [size, setSize] = useState({ width: 0, height: 0 }),
     [filter, setFilter] = useState(''),
-    listed = showsTable(widget) && table?.rows.length ? table : null;
+    filtered = useMemo(
+      () => table && { ...table, rows: filterRows(table.rows, filter) },
+      [table, filter],
+    ),
+    listed = showsTable(widget) && table?.rows.length ? filtered : null;
   useEffect(() => {
     const element = body.current!,
       observer = new ResizeObserver(() =>
@@ -106,7 +116,7 @@ function WidgetPanel({
               type="button"
               class="ctl sm"
               title="Download as CSV"
-              onClick={() => downloadCsv(table)}
+              onClick={() => downloadCsv(listed ?? table)}
             >
               CSV
             </button>

@@ -179,7 +179,7 @@ function Operations({ name, l, chosen }: { name: string; l: Loaded<Operation[]>;
     <section class="panel oh" aria-labelledby="so">
       <header>
         <h2 id="so">Operations</h2>
-        <span class="sub">sorted by request rate; click an operation to chart it</span>
+        <span class="sub">averaged over the time range; click an operation to chart it</span>
       </header>
       <Panel l={l} what="the operations" rows={6}>
         {(all) =>
