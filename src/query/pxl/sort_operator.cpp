@@ -15,14 +15,15 @@ int compare_sort_values(const T& a, const T& b) {
     return static_cast<int>(b < a) - static_cast<int>(a < b);
 }
 
-/// NaN is greater than every number, which makes the order total.
-int compare_sort_cells(const table::Column& a, size_t a_row, const table::Column& b, size_t b_row) {
+/// NaN comes last in both directions, as in pandas.
+int compare_sort_cells(const table::Column& a, size_t a_row, const table::Column& b, size_t b_row, bool descending) {
     if (table::is_integer(a.type)) return compare_sort_values(a.integers[a_row], b.integers[b_row]);
     if (a.type == table::Type::string) return a.string_at(a_row).compare(b.string_at(b_row));
     if (a.type == table::Type::uint128) return compare_sort_values(a.uint128_at(a_row), b.uint128_at(b_row));
     const double x = a.floats[a_row];
     const double y = b.floats[b_row];
-    if (std::isnan(x) || std::isnan(y)) return compare_sort_values(std::isnan(x), std::isnan(y));
+    if (std::isnan(x) || std::isnan(y))
+        return compare_sort_values(std::isnan(x) != descending, std::isnan(y) != descending);
     return compare_sort_values(x, y);
 }
 
@@ -43,7 +44,8 @@ class SortOperator final : public PhysicalOperator {
   private:
     [[nodiscard]] bool precedes(const table::Batch& a, size_t a_row, const table::Batch& b, size_t b_row) const {
         for (const SortOp::Key& key : keys_) {
-            const int order = compare_sort_cells(*a.columns[key.column], a_row, *b.columns[key.column], b_row);
+            const int order =
+                compare_sort_cells(*a.columns[key.column], a_row, *b.columns[key.column], b_row, key.descending);
             if (order != 0) return key.descending ? order > 0 : order < 0;
         }
         return false;

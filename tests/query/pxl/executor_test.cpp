@@ -269,6 +269,7 @@ TEST_CASE_FIXTURE(PlanRig, "sorting is stable and puts NaN last") {
     const auto reals = std::make_shared<BatchTable>("t", table::Relation{{"f", Type::float64}});
     reals->add({{2.0}, {std::numeric_limits<double>::quiet_NaN()}, {-1.0}});
     CHECK(rows(after(scan_of(reals), pxl::SortOp{{{0, false}}})) == TextRows{"-1", "2", "nan"});
+    CHECK(rows(after(scan_of(reals), pxl::SortOp{{{0, true}}})) == TextRows{"2", "-1", "nan"});
 }
 
 TEST_CASE_FIXTURE(PlanRig, "a top-k sort needs less memory than a full sort") {
