@@ -142,6 +142,7 @@ class DnsParser final : public Parser, private FrameFormat {
                      const Frame& frame,
                      ExchangeSink& sink) {
         const PendingRequest* query = pending_.find(header.id);
+        if (query == nullptr && header.id == transfer_id_) return;
         const std::optional<DnsQuestion> asked = query != nullptr ? DnsQuestion::parse(query->text) : std::nullopt;
         // An error response may omit the question.
         const bool fits =
@@ -149,6 +150,7 @@ class DnsParser final : public Parser, private FrameFormat {
                              : header.questions == 0 && header.is_response());
         if (!fits && !echoed) std::ignore = pending_.take(header.id);  // unreadable, but not a timeout
         if (!fits) return sink.count_discarded();
+        if (dns_type_name(asked->type).ends_with("XFR")) transfer_id_ = header.id;
         header.extended_rcode = dns_extended_rcode(frame.bytes, echoed ? echoed->end : DnsHeader::BYTES);
 
         const std::string texts[] = {
@@ -192,6 +194,7 @@ class DnsParser final : public Parser, private FrameFormat {
     Framer queries_{Sender::client};
     Framer responses_{Sender::server};
     PendingRequests pending_;
+    std::optional<uint16_t> transfer_id_;  // of a zone transfer, whose response can have further messages
 };
 
 }  // namespace

@@ -193,6 +193,16 @@ TEST_CASE("recorded traffic: the peers of a busy DNS server do not evict a slow 
     CHECK(rig.take(TableId::dns_events).size() == 1000);
 }
 
+TEST_CASE("a zone transfer of several messages has one row and no discarded exchange") {
+    const auto message = [](char flags) {
+        return std::string{0, 19, 0, 7, flags, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 'a', 0, 0, '\xfc', 0, 1};
+    };
+    TrackerRig rig;
+    rig.play_all({from_client(message(0)), from_server(message('\x84')), from_server(message('\x84'))});
+    CHECK(rig.take(TableId::dns_events).size() == 1);
+    CHECK(rig.tracker.stats().discarded_exchanges == 0);
+}
+
 TEST_CASE("recorded traffic: a DNS query whose TCP connection closes is a failure") {
     TrackerRig rig;
     rig.play(web_recording("dig_tcp")[0]);
