@@ -25,7 +25,7 @@ constexpr std::string_view TRUNCATED_LABEL = " [TRUNCATED]";  // follows "..." i
 std::string captured_secret_words() {
     return fmt::format(
         R"((?:{}|(?:jwt|otp|cvv|cvc|(?:session|master|app)[_.-]?key|secret_id)s?|(?:[_.]|\b)credentials?|passwords|secrets)"
-        R"(|\b(?:pass[12](?:-text)?|(?:new|old|db)pass))"
+        R"(|\b(?:pass[12](?:-text)?|(?:new|old|db)pass)|(?:bind|root|admin|user)(?:pass|pw)|(?:smtp|store)pass)"
         R"(|(?:api|private|access)[_.-]?keys|(?:access|refresh|auth)[_.-]?tokens))",
         ingest::SECRET_WORDS);
 }

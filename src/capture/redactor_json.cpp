@@ -69,8 +69,7 @@ bool names_count_or_id(std::string_view name) {
 
 /// Secrets only as the whole name of a member. The prefilter has each of them with its closing quote.
 bool is_short_secret_name(std::string_view name) {
-    constexpr std::string_view NAMES[] = {"pass",  "pw",    "auth",    "pin",     "csrf",
-                                          "pass1", "pass2", "newpass", "oldpass", "dbpass"};
+    constexpr std::string_view NAMES[] = {"pass", "pw", "auth", "pin", "csrf", "pass1", "pass2"};
     return std::ranges::any_of(NAMES, [&](std::string_view known) {
         return known.size() == name.size() && equals_ignoring_case(known, name);
     });

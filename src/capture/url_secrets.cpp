@@ -66,10 +66,16 @@ bool ends_with_secret_field(std::string_view before) {
 std::optional<std::string> redact_secret_parameters(std::string_view text) {
     std::string out;
     size_t copied = 0;
+    // InfluxDB and Subsonic name their credentials `u` and `p`.
+    auto has_user = [text, found = std::optional<bool>()]() mutable {
+        if (!found) found = text.starts_with("u=") || text.find("?u=") != text.npos || text.find("&u=") != text.npos;
+        return *found;
+    };
     for (size_t at = text.find('='); at != text.npos; at = text.find('=', std::max(at + 1, copied))) {
-        const bool is_login_link = text.substr(0, at).ends_with("/#t");  // of `belfry open`
-        if (!is_login_link && !ends_with_secret_parameter(text.substr(0, at)) &&
-            !ends_with_secret_field(text.substr(0, at)))
+        const std::string_view before = text.substr(0, at);
+        const bool is_login_link = before.ends_with("/#t");  // of `belfry open`
+        const bool is_short_login = (before.ends_with("&p") || before.ends_with("?p")) && has_user();
+        if (!is_login_link && !is_short_login && !ends_with_secret_parameter(before) && !ends_with_secret_field(before))
             continue;
         std::string_view value = text.substr(at + 1);
         value = value.substr(0, value.find_first_of(PARAMETER_VALUE_ENDS));

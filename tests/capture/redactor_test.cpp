@@ -369,11 +369,19 @@ TEST_CASE("redactor: a string that is compared with a secret is redacted") {
 }
 
 TEST_CASE("redactor: the names of login forms are secrets in JSON too") {
-    for (const std::string name : {"SAMLResponse", "client_assertion", "code_verifier", "PHPSESSID", "pass1", "newpass",
-                                   "PHP_AUTH_PW", "Php-Auth-Pw", "db_pw", "otp_attempt", "otp_code"}) {
+    for (const std::string name :
+         {"SAMLResponse", "client_assertion", "code_verifier", "PHPSESSID", "pass1", "newpass", "PHP_AUTH_PW",
+          "Php-Auth-Pw", "db_pw", "otp_attempt", "otp_code", "bindpass", "ftppass", "rootpw"}) {
         CHECK(shared_redactor().redact(name + "=kiwi&a=b") == name + "=[token]&a=b");
         CHECK(shared_redactor().redact("{\"" + name + R"(":"kiwi"})") == "{\"" + name + R"(":"[token]"})");
     }
+}
+
+TEST_CASE("redactor: the parameter p is a password only beside a user") {
+    CHECK(shared_redactor().redact("/query?u=a&p=kiwi&q=1") == "/query?u=a&p=[token]&q=1");
+    CHECK(shared_redactor().redact("/write?p=kiwi&u=a") == "/write?p=[token]&u=a");
+    for (const std::string text : {"/list?menu=a&p=2", R"({"bypass":"a","compass":"north"})"})
+        CHECK(shared_redactor().redact(text) == text);
 }
 
 TEST_CASE("redactor: XML name-value pairs with attributes or namespaces") {

@@ -28,13 +28,15 @@ constexpr SecretOptions SECRET_OPTIONS[] = {
     {"redis-cli redis-benchmark valkey-cli valkey-benchmark keydb-cli", "a", "AUTH auth"},
     {"curl", "uUbE", "--user --proxy-user --oauth2-bearer --cert"},
     {"mongo mongosh mongodump mongorestore mongoexport mongoimport mongostat mongotop cqlsh cqlsh.py sshpass "
-     "rabbitmqadmin",
+     "rabbitmqadmin supervisorctl cypher-shell nodetool couchbase-cli mydumper myloader",
      "p", ""},
     {"mosquitto_pub mosquitto_sub sqlcmd bcp ipmitool zip unzip", "P", "--pw"},
     {"ldapsearch ldapadd ldapmodify ldapdelete ldapwhoami", "w", ""},
     {"smbclient rpcclient", "U", "--user"},
     {"etcdctl", "", "--user"},
     {"nats-server", "", "--auth -auth"},
+    {"snmpget snmpwalk snmpbulkwalk snmpset", "cAX", ""},
+    {"lftp", "u", ""},
     {"ab", "APC", ""},
     {"openssl", "kK", ""},
 };

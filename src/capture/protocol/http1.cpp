@@ -55,12 +55,12 @@ class Http1Parser final : public Parser {
         }
         if (responses_in_gap_ || responses_.announces_close() || answered_closing_request_) return;
         if (std::exchange(has_request_, false)) queue_request();
-        const HttpMessage response{.end_ns = socket_close.time_ns, .reason = std::string(HTTP_CONNECTION_CLOSED)};
+        HttpMessage response{.end_ns = socket_close.time_ns, .reason = std::string(HTTP_CONNECTION_CLOSED)};
         for (; !pipeline_.empty(); pipeline_.pop_front()) {
             HttpMessage& request = pipeline_.front();
             pipeline_bytes_ -= queued_bytes(request);
             if (fails_at_close(request, last_response_ns_, socket_close, sink)) {
-                request.decode_body(options_);
+                decode_bodies(request, response, options_);
                 emit_http_exchange(request, response, true, sink);
             } else {
                 sink.count_discarded();
@@ -184,8 +184,7 @@ class Http1Parser final : public Parser {
                 sink.count_discarded();
         } else {
             if (!pipeline_.empty()) pipeline_bytes_ -= queued_bytes(*request);
-            request->decode_body(options_);
-            response.decode_body(options_);
+            decode_bodies(*request, response, options_);
             const bool is_grpc_web_error = response.status == 200 && response.apply_grpc_status();
             emit_http_exchange(*request, response, is_grpc_web_error, sink);
             pop_request();

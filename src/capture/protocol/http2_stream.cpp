@@ -149,8 +149,7 @@ void Http2Stream::emit(uint32_t stream_id, const ParserOptions& options, Exchang
         if (has_gap_[index] && body_bytes > 0 && !reset_code_)
             body_bytes = content_lengths_[index].value_or(body_bytes);
     }
-    request_.decode_body(options);
-    response_.decode_body(options);
+    decode_bodies(request_, response_, options);
     const bool failed = settle_status();
     emit_http_exchange(request_, response_, failed, sink);
     emit_message(request_, stream_id, sink);

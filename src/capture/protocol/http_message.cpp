@@ -5,6 +5,7 @@
 #include "base/json_plain.h"
 #include "base/number.h"
 #include "capture/protocol/http_grpc_body.h"
+#include "capture/protocol/row_text.h"
 #include "capture/protocol/span_export.h"
 #include "codec/decompress_stream.h"
 #include "table/short_text.h"
@@ -290,6 +291,18 @@ bool HttpMessage::apply_grpc_status() {
 
 size_t HttpMessage::heap_bytes() const {
     return path.capacity() + host.capacity() + reason.capacity() + headers.capacity() + body.capacity();
+}
+
+void decode_bodies(HttpMessage& request, HttpMessage& response, const ParserOptions& options) {
+    request.decode_body(options);
+    response.decode_body(options);
+    // Vault's unseal keys and stored values have no telling field names.
+    constexpr std::string_view VAULT_PATHS[] = {"/v1/secret/", "/v1/sys/unseal", "/v1/sys/init", "/v1/sys/rekey",
+                                                "/v1/sys/generate-root"};
+    const auto has_prefix = [&](std::string_view prefix) { return request.path.starts_with(prefix); };
+    if (!options.redact || !has_prefix("/v1/s") || std::ranges::none_of(VAULT_PATHS, has_prefix)) return;
+    if (!request.body.empty()) request.body = REDACTED_VALUE;
+    if (!response.body.empty() && response.status < 400) response.body = REDACTED_VALUE;
 }
 
 void emit_http_exchange(const HttpMessage& request, const HttpMessage& response, bool failed, ExchangeSink& sink) {

@@ -95,6 +95,9 @@ class PlainHeaderWriter {
     return true;
 }
 
+/// Decodes both bodies, and redacts them if the path says that they are secrets. Call it once.
+void decode_bodies(HttpMessage& request, HttpMessage& response, const ParserOptions& options);
+
 /// Emits a row of `http_events` from messages whose bodies are decoded. A 5xx status or a missing response is
 /// always a failure. `http_outcomes` in pxviews.pxl derives the same outcome from the row.
 void emit_http_exchange(const HttpMessage& request, const HttpMessage& response, bool failed, ExchangeSink& sink);

@@ -11,13 +11,41 @@ namespace {
 
 // Names are compared in lower case and without separators.
 constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "passcode", "secret"};
-constexpr std::string_view SECRET_NAME_ENDINGS[] = {
-    "pwd",        "token",      "apikey",     "privatekey", "accesskey",     "encryptionkey",        "requirepass",
-    "masterauth", "credential", "cookie",     "jwt",        "authorization", "authenticationstring", "saltedhash",
-    "sessionkey", "sessionid",  "masterkey",  "appkey",     "samlresponse",  "clientassertion",      "codeverifier",
-    "phpsessid",  "authpw",     "otpattempt", "otpcode"};
+constexpr std::string_view SECRET_NAME_ENDINGS[] = {"pwd",
+                                                    "token",
+                                                    "apikey",
+                                                    "privatekey",
+                                                    "accesskey",
+                                                    "encryptionkey",
+                                                    "requirepass",
+                                                    "masterauth",
+                                                    "credential",
+                                                    "cookie",
+                                                    "jwt",
+                                                    "authorization",
+                                                    "authenticationstring",
+                                                    "saltedhash",
+                                                    "sessionkey",
+                                                    "sessionid",
+                                                    "masterkey",
+                                                    "appkey",
+                                                    "samlresponse",
+                                                    "clientassertion",
+                                                    "codeverifier",
+                                                    "phpsessid",
+                                                    "authpw",
+                                                    "otpattempt",
+                                                    "otpcode",
+                                                    "bindpw",
+                                                    "rootpw",
+                                                    "adminpw",
+                                                    "userpw"};
 /// Too short to be searched for in binary values.
 constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
+/// Any other name that ends in "pass" is a password, such as "bindpass".
+constexpr std::string_view PLAIN_PASS_ENDINGS[] = {"bypass",   "compass",   "surpass",   "trespass",
+                                                   "overpass", "underpass", "lowpass",   "highpass",
+                                                   "bandpass", "multipass", "renderpass"};
 /// The usage of a language model.
 constexpr std::string_view TOKEN_COUNT_ENDINGS[] = {"inputtokens", "outputtokens", "prompttokens", "completiontokens",
                                                     "totaltokens", "maxtokens",    "cachedtokens", "reasoningtokens",
@@ -91,7 +119,8 @@ bool is_secret_name(std::string_view name) {
     const auto is_ending = [&](std::string_view ending) { return plain.ends_with(ending); };
     if (plain.ends_with('s') && !plain.ends_with("ss") && std::ranges::none_of(TOKEN_COUNT_ENDINGS, is_ending))
         plain.remove_suffix(1);
-    return std::ranges::any_of(SECRET_NAME_ABBREVIATIONS, is_ending) || plain == "pass" ||
+    return std::ranges::any_of(SECRET_NAME_ABBREVIATIONS, is_ending) ||
+           (is_ending("pass") && std::ranges::none_of(PLAIN_PASS_ENDINGS, is_ending)) ||
            (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") || name.ends_with("-pass") ||
            name.ends_with("_pw") || name.ends_with("_PW") || std::ranges::any_of(SECRET_NAME_PARTS, is_part) ||
            std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);

@@ -28,7 +28,7 @@ constexpr std::string_view KEYWORDS[] = {
     "auth\\",        "options_auth", "options.auth", "csrf",        "pin\\",       "session_id\\", "sessionid\\",
     "session_ids",   "sessionids",   "session_id>",  "sessionid>",  "session_id:", "sessionid:",   "session_id\r",
     "samlresponse",  "assertion",    "verifier",     "sessid",      "_pw",         "auth-pw",      "otpcode",
-    "otpattempt"};
+    "otpattempt",    "bindpw",       "rootpw",       "adminpw",     "userpw"};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = ByteClasses::LONG_NUMBER_BYTES_MIN;
 

@@ -10,6 +10,7 @@ namespace {
 TEST_CASE("command lines: the credential options of known programs are redacted") {
     const std::pair<std::vector<std::string_view>, std::string_view> rows[] = {
         {{"/usr/bin/mariadb", "-P3306", "-pa b", "shop"}, "/usr/bin/mariadb -P3306 -p[token] shop"},
+        {{"python3", "/bin/supervisorctl", "-p", "x", "pid"}, "python3 /bin/supervisorctl -p [token] pid"},
         {{"mysql", "-p", "shop"}, "mysql -p shop"},
         {{"sudo", "redis-cli", "-p", "1", "-a", "a b", "ping"}, "sudo redis-cli -p 1 -a [token] ping"},
         {{"server", "--requirepass", "x", "--masterauth=y"}, "server --requirepass [token] --masterauth=[token]"},

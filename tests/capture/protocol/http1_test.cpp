@@ -353,3 +353,11 @@ TEST_CASE("captured HTTP/1: a busy connection reuses its buffers until a flush, 
 TEST_CASE("captured HTTP/1: an empty line may precede the first request") {
     CHECK(replay_http({from_client("\r\n" + http_get("/a").bytes), http_ok("1")}) == "GET /a 200 1 1");
 }
+
+TEST_CASE("captured HTTP/1: the bodies of Vault's unseal and secret paths are redacted") {
+    TrackerRig rig;
+    rig.play_all({from_client("PUT /v1/sys/unseal HTTP/1.1\r\nContent-Length: 11\r\n\r\n{\"key\":\"a\"}"),
+                  http_ok("{}"), http_get("/v1/secret/data/db"), http_ok(R"({"a":"b"})"), http_get("/v1/sys/health"),
+                  http_ok("{}")});
+    CHECK(rig.take_text({"req_body", "resp_body"}) == "[token] [token];  [token];  {}");
+}
