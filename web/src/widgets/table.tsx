@@ -84,7 +84,7 @@ export function TableWidget({
       [table, width],
     );
   const rows = useMemo(() => {
-    const kept = filterRows(table.rows, filter),
+    const kept = filterRows(table, filter),
       column = sort ? columnIndex(table, sort.name) : -1;
     return sort && column >= 0 ? sortRows(table, kept, column, sort.descending) : kept;
   }, [table, filter, sort]);

@@ -14,6 +14,7 @@ import { complete, offsetOf, tokenize, type Schema } from '../../src/lib/pxl/lan
 import { profileOf } from '../../src/lib/pxl/stacks.ts';
 import {
   cellOf,
+  filterRows,
   listedColumns,
   sortRows,
   traceOf,
@@ -378,4 +379,14 @@ test('a request without a response is marked as failed', () => {
     [0, 200, 404, 500].map((status) => cellOf(column, status, 0).tone),
     ['alarm', undefined, 'warn', 'alarm'],
   );
+});
+
+test('a row filter matches raw and displayed values', () => {
+  const t = table('latency:INT64:ST_DURATION_NS', [[1_500_000], [7]]);
+  for (const text of ['1500000', '1.5 MS']) assert.deepEqual(filterRows(t, text), [[1_500_000]]);
+});
+
+test('the histogram of a constant begins at that value', () => {
+  const t = table('size:INT64:ST_BYTES', [[1000], [1000]]);
+  assert.equal(histogramOf(t, { histogram: { value: 'size' } }).from, 1000);
 });

@@ -157,7 +157,7 @@ export function histogramOf(t: Table, spec: JsonObject): Histogram {
     first = Math.floor(min / width),
     counts = new Array<number>(Math.floor(max / width) - first + 1).fill(0);
   for (const { x, n } of samples) counts[Math.floor(x / width) - first]! += n;
-  return { from: first * width, width, counts, unit };
+  return { from: min === max ? min : first * width, width, counts, unit };
 }
 
 /** The bounds of the bins, with as many decimals as it takes to tell them apart. */

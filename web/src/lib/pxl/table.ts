@@ -1,7 +1,7 @@
 // A table in the result of a PxL script, and how its values are displayed. Pure.
 import { inert } from '../logs/line.ts';
 import { clock, fullTime } from '../timespec.ts';
-import { fmt, type Unit } from '../units.ts';
+import { fmt, THIN, type Unit } from '../units.ts';
 import { isObject, objectIn, type JsonObject } from './json.ts';
 
 export type Value = string | number | boolean | null;
@@ -127,10 +127,15 @@ export function sortRows(
     .map((r) => r.row);
 }
 
-export function filterRows(rows: readonly Row[], text: string): readonly Row[] {
-  const wanted = text.trim().toLowerCase();
+/** Matches the raw values, and numbers as they are displayed, such as `1.5 ms`. */
+export function filterRows({ columns, rows }: Table, text: string): readonly Row[] {
+  const plain = (s: string): string => s.toLowerCase().replaceAll(THIN, ' '),
+    wanted = plain(text.trim()),
+    has = (s: string): boolean => plain(s).includes(wanted);
   if (!wanted) return rows;
-  return rows.filter((row) => row.some((v) => String(v).toLowerCase().includes(wanted)));
+  return rows.filter((row) =>
+    columns.some((c, i) => has(String(row[i])) || (isNumeric(c) && has(cellOf(c, row[i], 0).text))),
+  );
 }
 
 const HTTP_PAYLOAD = /^(req|resp)_(headers|body)$/;

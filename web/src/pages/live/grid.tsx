@@ -77,7 +77,7 @@ function WidgetPanel({
     [size, setSize] = useState({ width: 0, height: 0 }),
     [filter, setFilter] = useState(''),
     filtered = useMemo(
-      () => table && { ...table, rows: filterRows(table.rows, filter) },
+      () => table && { ...table, rows: filterRows(table, filter) },
       [table, filter],
     ),
     listed = showsTable(widget) && table?.rows.length ? filtered : null;
