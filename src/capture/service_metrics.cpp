@@ -1,5 +1,6 @@
 #include "capture/service_metrics.h"
 
+#include "base/bytes.h"
 #include "capture/endpoint.h"
 #include "capture/stats.h"
 #include "table/short_text.h"
@@ -47,6 +48,15 @@ std::string external_name(const ObservedRequest& request, const ServiceMetrics::
     if (const auto host = names.host(address)) return fmt::format("{}:{}", *host, request.remote.port);
     return request.remote.family == AF_INET6 ? fmt::format("[{}]:{}", address, request.remote.port)
                                              : fmt::format("{}:{}", address, request.remote.port);
+}
+
+/// Empty if the server of the edge is not a captured process.
+std::string_view captured_server_of(std::string_view edge_key) {
+    ByteReader in(edge_key);
+    std::string_view client;
+    std::string_view server;
+    std::string_view type;
+    return in.sized(&client) && in.sized(&server) && in.sized(&type) && type.empty() ? server : "";
 }
 
 }  // namespace
@@ -250,7 +260,9 @@ trend::Row* ServiceMetrics::edge_row(std::array<std::string_view, 4> labels, int
 /// Requests that were counted before their service's first spans arrived are dropped, unless they are already written.
 void ServiceMetrics::drop_instrumented(trend::RowTable& table, int64_t now_ms) {
     for (auto& [key, row] : table.rows())
-        if (is_instrumented(table.owner_of(key), now_ms)) row.changed_ms = 0;
+        if (is_instrumented(table.owner_of(key), now_ms) ||
+            (&table == &edges_ && is_instrumented(captured_server_of(key), now_ms)))
+            row.changed_ms = 0;
     table.forget_before(now_ms - IDLE_MS);
 }
 

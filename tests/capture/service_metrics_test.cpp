@@ -122,6 +122,7 @@ TEST_CASE("a service that sends spans is not counted from captured requests") {
     Rig rig;
     rig.serve("/a", false, OUTSIDE);
     rig.call(SHOP, OUTSIDE, Protocol::pgsql);
+    rig.call(PROXY, SHOP_PORT, Protocol::http);
     SUBCASE("known by its name") {
         rig.write({"shop"});
     }
