@@ -125,8 +125,10 @@ bool Http2Stream::is_grpc() const {
 bool Http2Stream::settle_status() {
     const bool is_unanswered = !has_response() && !has_gap_[SERVER] && (reset_code_ || !response_.reason.empty());
     if (response_.status == HTTP_NO_RESPONSE && !is_unanswered) response_.status = HTTP_STATUS_UNKNOWN;
-    if (!response_.grpc_status && reset_code_ == NGHTTP2_CANCEL && is_past_deadline())
-        response_.grpc_status = GRPC_DEADLINE_EXCEEDED;
+    // grpclib cancels with NO_ERROR, which a server also sends after trailers that may be unreadable.
+    const bool is_canceled =
+        reset_code_ == NGHTTP2_CANCEL || (reset_code_ == NGHTTP2_NO_ERROR && response_header_blocks_ < 2);
+    if (!response_.grpc_status && is_canceled && is_past_deadline()) response_.grpc_status = GRPC_DEADLINE_EXCEEDED;
     if (response_.grpc_status) return response_.apply_grpc_status();
     if (reset_code_) {
         response_.reason = std::string("RST_STREAM ") + nghttp2_http2_strerror(*reset_code_);

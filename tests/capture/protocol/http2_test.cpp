@@ -157,6 +157,14 @@ TEST_CASE("captured HTTP/2: a gRPC stream that is canceled at its deadline has f
     CHECK(rig.requests == std::vector<std::string>{"GET  / true", "GET  / false"});
 }
 
+TEST_CASE("captured HTTP/2: a reset with NO_ERROR at the gRPC deadline is a cancellation too") {
+    TrackerRig rig;
+    rig.play_all({h2_get(1, "\x84\0\x0cgrpc-timeout\4"s + "100m"), h2_ok(1, Http2Frame::end_headers)});
+    rig.now_ns += 99'000'000;
+    rig.play(from_client(h2_frame(Http2Frame::reset, 0, 1, "\0\0\0\0"s)));
+    CHECK(rig.take_text({"resp_message"}) == "DEADLINE_EXCEEDED");
+}
+
 TEST_CASE("captured HTTP/2: at the memory limit, headers and bodies are dropped before streams") {
     TrackerRig rig({.redact = false});
     const auto run = [&](uint32_t streams) {
