@@ -6,6 +6,8 @@
 #include "capture/protocol/framer.h"
 #include "capture/protocol/row_text.h"
 
+#include <map>
+
 // A frame is a type byte, a 2-byte channel, a 4-byte size, the payload and an end marker.
 
 namespace belfry::capture {
@@ -19,6 +21,7 @@ constexpr uint64_t AMQP_PAYLOAD_BYTES_MAX = 128 << 20;
 constexpr uint64_t AMQP_EXAMINED_BYTES_MAX = 600;  // more than a publication or delivery can have
 constexpr char AMQP_FRAME_END = '\xce';
 constexpr uint64_t AMQP_REPLY_SUCCESS = 200;
+constexpr size_t AMQP_EXPECTED_BODIES_MAX = 2048;  // RabbitMQ's default limit on channels
 
 /// The columns of one side of a row.
 struct AmqpSide {
@@ -90,15 +93,32 @@ class AmqpParser final : public FramedParser {
         if (event.type == AmqpFrameType::method) {
             on_method(event, in, sink);
         } else if (event.type == AmqpFrameType::content_header) {
+            expect_body(event, in);
             const auto class_id = static_cast<int64_t>(in.be(2));
             report_alone(event, {class_id, 0, read_amqp_content_header(in, options_)}, "", false, sink);
         } else if (event.type == AmqpFrameType::content_body) {
             JsonWriter json;
             json.begin_object().field("size", size);
-            json.field("body", limit_value(in.rest(), row_text_limit(options_), !header.ok())).end_object();
-            report_alone(event, {0, 0, json.text()}, "", false, sink);
+            // A later frame can begin within a secret, whose name is in the previous one.
+            const uint64_t body_bytes = take_body_size(event);
+            if (body_bytes > 0 || !options_.redact)
+                json.field("body", limit_value(in.rest(), row_text_limit(options_), !header.ok() || body_bytes > size));
+            report_alone(event, {0, 0, json.end_object().text()}, "", false, sink);
         }
         return State::parsing;
+    }
+
+    void expect_body(const Event& event, FieldReader content_header) {
+        content_header.bytes(4);  // class and weight
+        const uint64_t size = content_header.be(8);
+        if (size > 0 && body_sizes_.size() < AMQP_EXPECTED_BODIES_MAX)
+            body_sizes_[key_of(event.channel, event.sender == Sender::client)] = size;
+    }
+
+    /// The size of the whole message for its first body frame, and otherwise 0.
+    uint64_t take_body_size(const Event& event) {
+        const auto entry = body_sizes_.extract(key_of(event.channel, event.sender == Sender::client));
+        return entry ? entry.mapped() : 0;
     }
 
     // Without a method that waits for its reply, the two directions are independent.
@@ -106,6 +126,7 @@ class AmqpParser final : public FramedParser {
 
     void on_frames_missed(Sender sender) override {
         if (sender == Sender::server) confirms_ = {};
+        body_sizes_.clear();
     }
 
     [[nodiscard]] size_t find_frame(Sender /*sender*/, std::string_view bytes) const override {
@@ -192,14 +213,17 @@ class AmqpParser final : public FramedParser {
     void on_end(ExchangeSink& sink) override {
         pending_.discard_all(sink);
         confirms_ = {};
+        body_sizes_.clear();
     }
     [[nodiscard]] size_t state_bytes() const override {
-        return sizeof(*this) + pending_.memory_bytes() + confirms_.memory_bytes();
+        constexpr size_t map_node_bytes = 64;
+        return sizeof(*this) + pending_.memory_bytes() + confirms_.memory_bytes() + body_sizes_.size() * map_node_bytes;
     }
 
     ParserOptions options_;
     PendingRequests pending_;
     AmqpConfirms confirms_;
+    std::map<uint64_t, uint64_t> body_sizes_;  // by `key_of`, from a content header until its first body frame
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "capture/protocol/amqp_methods.h"
 
 #include "base/json.h"
+#include "capture/protocol/http_message.h"
 #include "capture/protocol/row_text.h"
 
 #include <algorithm>
@@ -148,7 +149,7 @@ class AmqpDecoder {
             if (is_table) json_.key(name);
             const char type = static_cast<char>(in.u8());
             const std::string_view value = take_value(type, in);
-            if (redact_ && type != 't' && is_secret_path(name))
+            if (redact_ && type != 't' && (is_secret_path(name) || is_secret_header(name)))
                 json_.string(REDACTED_VALUE);
             else
                 write_value(type, value, !in.ok(), depth);

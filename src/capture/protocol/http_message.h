@@ -95,6 +95,9 @@ class PlainHeaderWriter {
     return true;
 }
 
+/// Also for the headers of NATS and AMQP messages.
+[[nodiscard]] bool is_secret_header(std::string_view name);
+
 /// Decodes both bodies, and redacts them if the path says that they are secrets. Call it once.
 void decode_bodies(HttpMessage& request, HttpMessage& response, const ParserOptions& options);
 

@@ -66,6 +66,7 @@ constexpr KafkaSchemaText KAFKA_SCHEMAS[] = {
      "group_id:string generation_id:i32 member_id:string group_instance_id:string@3 protocol_type:string@5 "
      "protocol_name:string@5 assignments:[ member_id:string :bytes ]",
      "throttle_time_ms:i32@1 error_code:i16 protocol_type:string@5 protocol_name:string@5"},
+    {16, 5, "", ":i32@1 error_code:i16"},                                                         // ListGroups
     {17, 1, "mechanism:string", "error_code:i16"},                                                // SaslHandshake
     {18, 4, "client_software_name:string@3 client_software_version:string@3", "error_code:i16"},  // ApiVersions
     {19, 7, "",                                                                                   // CreateTopics
@@ -78,7 +79,13 @@ constexpr KafkaSchemaText KAFKA_SCHEMAS[] = {
     {28, 5, "", ":i32 topics:[ name:string partitions:[ index:i32 error_code:i16 ] ]"},            // TxnOffsetCommit
     {36, 2, "", "error_code:i16"},                                      // SaslAuthenticate: the tokens are credentials
     {37, 3, "", ":i32 topics:[ name:string error_code:i16 :string ]"},  // CreatePartitions
+    {60, 2, "", ":i32 error_code:i16"},                                 // DescribeCluster
+    {62, 4, "", ":i32 error_code:i16"},                                 // BrokerRegistration
+    {63, 1, "", ":i32 error_code:i16"},                                 // BrokerHeartbeat
+    {67, 0, "", ":i32 error_code:i16"},                                 // AllocateProducerIds
     {68, 1, "", ":i32 error_code:i16"},                                 // ConsumerGroupHeartbeat
+    {70, 0, "", ":i32 error_code:i16"},                                 // ControllerRegistration
+    {76, 1, "", ":i32 error_code:i16"},                                 // ShareGroupHeartbeat
 };
 
 KafkaField::Type kafka_type_named(std::string_view name) {

@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "capture/protocol/field_reader.h"
 #include "capture/protocol/framer.h"
+#include "capture/protocol/http_message.h"
 #include "capture/protocol/row_text.h"
 
 #include <algorithm>
@@ -96,6 +97,20 @@ bool has_secret_subject(std::string_view subject, std::string_view content) {
            });
 }
 
+std::string without_secret_headers(std::string_view headers) {
+    std::string out;
+    while (!headers.empty()) {
+        const std::string_view line = headers.substr(0, std::max<size_t>(headers.find_first_of("\r\n"), 1));
+        const std::string_view name = line.substr(0, line.find(':'));
+        if (name.size() < line.size() && is_secret_header(name))
+            out.append(name).append(": ").append(REDACTED_VALUE);
+        else
+            out.append(line);
+        headers.remove_prefix(line.size());
+    }
+    return out;
+}
+
 /// The operation under which a reply counts as a failure, or empty. Pull consumers get 404 and 408 in normal operation.
 std::string_view nats_rejection(const NatsLine& line, std::string_view content) {
     if (!line.operation->name.ends_with("MSG")) return {};
@@ -180,7 +195,9 @@ class NatsParser final : public FramedParser {
         FieldReader in(payload);
         const auto add_part = [&](std::string_view name, uint64_t size) {
             const std::string_view part = in.bytes(size);
-            json.field(name, limit_value(part, pending_.text_limit(limit_), part.size() < size));
+            const std::string clean = redact_ && name == "headers" ? without_secret_headers(part) : "";
+            json.field(name,
+                       limit_value(clean.empty() ? part : clean, pending_.text_limit(limit_), part.size() < size));
         };
         if (operation.sizes > 1) add_part("headers", line.header_bytes);
         const uint64_t payload_bytes = line.total_bytes - line.header_bytes;

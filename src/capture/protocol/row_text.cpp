@@ -39,7 +39,9 @@ constexpr std::string_view SECRET_NAME_ENDINGS[] = {"pwd",
                                                     "bindpw",
                                                     "rootpw",
                                                     "adminpw",
-                                                    "userpw"};
+                                                    "userpw",
+                                                    "authkey",
+                                                    "signingkey"};
 /// Too short to be searched for in binary values.
 constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
 /// Any other name that ends in "pass" is a password, such as "bindpass".

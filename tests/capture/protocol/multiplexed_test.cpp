@@ -351,5 +351,40 @@ TEST_CASE("amqp: a gap leaves the other direction intact, and parsing resumes at
     CHECK(replay.discarded == 2);
 }
 
+TEST_CASE("amqp: only the first body frame of a message has text, also on interleaved channels") {
+    const auto frame = [](char type, uint64_t channel, const std::string& payload) {
+        return type + big_endian(channel, 2) + size_prefixed(payload) + '\xce';
+    };
+    const std::string header = big_endian(60, 2) + big_endian(0, 2) + big_endian(7, 8) + big_endian(0, 2);
+    ParserReplay replay(make_amqp_parser);
+    replay.client(frame(2, 1, header) + frame(2, 2, header) + frame(3, 1, "pwd=") + frame(3, 2, "a whole") +
+                  frame(3, 1, "zzz"));
+    CHECK(replay.rows.at(2).find("pwd=...") != std::string::npos);
+    CHECK(replay.rows.at(3).find(R"("a whole")") != std::string::npos);
+    CHECK(replay.rows.at(4).find(R"({"size":3})") != std::string::npos);
+}
+
+TEST_CASE("the secret headers of HTTP are redacted in NATS and AMQP") {
+    const std::string headers = "NATS/1.0\r\nX-Shop-Key: zzz\r\nX-Routing-Key: ann\r\n\r\n";
+    ParserReplay nats(make_nats_parser);
+    nats.client(fmt::format("HPUB a {0} {0}\r\n{1}\r\n", headers.size(), headers));
+    ParserReplay amqp(make_amqp_parser);
+    const std::string fields = "\12X-Shop-KeyS" + size_prefixed("zzz") + "\15X-Routing-KeyS" + size_prefixed("ann");
+    amqp.client(
+        '\2' + big_endian(1, 2) +
+        size_prefixed(big_endian(60, 2) + std::string(10, '\0') + big_endian(0x2000, 2) + size_prefixed(fields)) +
+        '\xce');
+    for (const std::string& row : {nats.rows.at(0), amqp.rows.at(0)})
+        CHECK_MESSAGE((row.find("zzz") == row.npos && row.find("ann") != row.npos), row);
+}
+
+TEST_CASE("kafka: a broker's heartbeat has a known status") {
+    for (const uint64_t code : {0U, 77U}) {
+        const std::string response = big_endian(0, 5) + big_endian(code, 2) + big_endian(0, 4);
+        const KafkaBody body = read_kafka_response({63, 1}, FieldReader(response));
+        CHECK((body.is_complete && body.failed == (code != 0)));
+    }
+}
+
 }  // namespace
 }  // namespace belfry::capture
