@@ -127,6 +127,7 @@ void TableStore::maintain(int64_t now_ns) {
     for (const std::unique_ptr<Table>& target : tables_) {
         if (!target) continue;
         if (target->last_loss_ns < expired_before_ns) target->last_loss_ns = INT64_MIN;
+        if (target->last_evicted_ns < expired_before_ns) target->last_evicted_ns = INT64_MIN;
         if (target->hot) {
             // The second test holds for an empty batch, and after the clock was set back.
             const int64_t min_ns = target->hot->extent().min_ns;

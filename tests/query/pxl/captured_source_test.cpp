@@ -241,6 +241,15 @@ px.display(df.agg(rows=('time_', px.count), first=('time_', px.min), n=('n', px.
     CHECK(sink.outputs[1].rows == executor_test::TextRows{"60000,0,30000,59999"});
 }
 
+TEST_CASE("an eviction is forgotten once its rows would have expired") {
+    store::TableStore tables({.retention_ms = 1000});
+    tables.restore_eviction(table::TableId::proc_stat, 10);
+    tables.maintain(1'000'000'000);
+    CHECK(tables.statistics(table::TableId::proc_stat).last_evicted_ns == 10);
+    tables.maintain(2'000'000'000);
+    CHECK(tables.statistics(table::TableId::proc_stat).last_evicted_ns == INT64_MIN);
+}
+
 TEST_CASE("a scan warns when rows of its time range were evicted") {
     store::TableStore tables({.bytes_max = 1});
     for (const int64_t time_ns : {10, 20, 30}) {
