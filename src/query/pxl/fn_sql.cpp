@@ -42,6 +42,12 @@ bool is_value(const SqlToken& token) {
            equals_ignoring_case(token.text, "true") || equals_ignoring_case(token.text, "false");
 }
 
+/// The truncation marker, if the statement was cut within this string or comment.
+string_view truncation_within(const SqlToken& token, string_view rest) {
+    constexpr string_view MARKER = "... [TRUNCATED]";
+    return rest.empty() && token.text.ends_with(MARKER) ? MARKER : "";
+}
+
 /// Recognizes the numbered names that drivers generate for prepared statements, savepoints and cursors.
 class GeneratedNames {
   public:
@@ -75,7 +81,10 @@ std::string normalize(string_view text, SqlDialect dialect) {
     GeneratedNames names;
     const char* previous_end = sql.data();
     for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;) {
-        if (token.kind == SqlToken::Kind::comment) continue;
+        if (token.kind == SqlToken::Kind::comment) {
+            query += truncation_within(token, sql);
+            continue;
+        }
         if (std::exchange(previous_end, sql.data()) != token.text.data() && !query.empty()) query += ' ';
         string_view value = token.text;
         if (!names.matches(value) && !is_value(token)) {
@@ -90,6 +99,7 @@ std::string normalize(string_view text, SqlDialect dialect) {
         }
         parameters.string(value);
         query += dialect == SqlDialect::mysql ? "?" : fmt::format("${}", ++value_count);
+        query += truncation_within(token, sql);
     }
     JsonWriter json;
     return json.begin_object()
@@ -150,13 +160,17 @@ std::string fingerprint(string_view text) {
     SqlToken previous;
     const char* previous_end = sql.data();
     for (SqlToken token; (token = next_sql_token(sql, DIALECT)).kind != SqlToken::Kind::end;) {
-        if (token.kind == SqlToken::Kind::comment) continue;
+        if (token.kind == SqlToken::Kind::comment) {
+            out += truncation_within(token, sql);
+            continue;
+        }
         if (previous_end != token.text.data() && !out.empty()) out += ' ';
         if (string_view rest = sql;
             token.is('-') && precedes_operand(previous) && next_sql_token(rest, DIALECT).kind == SqlToken::Kind::number)
             token = next_sql_token(sql, DIALECT);
         if (names.matches(token.text) || is_value(token)) {
             out += DIALECT == SqlDialect::mysql ? "?" : fmt::format("${}", ++value_count);
+            out += truncation_within(token, sql);
         } else {
             out += token.text;
             if (equals_ignoring_case(token.text, "IN") && skip_value_list(sql, DIALECT)) out += " (...)";

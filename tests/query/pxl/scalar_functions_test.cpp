@@ -159,6 +159,15 @@ TEST_CASE("SQL normalization replaces literals and keeps identifiers") {
     CHECK(call("normalize_mysql", {"", n(0x0e)}).starts_with(R"({"query":"",)"));
 }
 
+TEST_CASE("a statement that is truncated within a string or comment keeps its marker") {
+    for (const std::string_view statement :
+         {"UPDATE t SET b='yy... [TRUNCATED]", "UPDATE t SET b=1 /* a... [TRUNCATED]"}) {
+        CHECK(call("fingerprint_mysql", {statement}) == "UPDATE t SET b=?... [TRUNCATED]");
+        CHECK(call("normalize_pgsql", {statement, "Query"})
+                  .starts_with(R"({"query":"UPDATE t SET b=$1... [TRUNCATED]")"));
+    }
+}
+
 TEST_CASE("a SQL fingerprint does not depend on signs or on the length of an IN list") {
     for (const char* statement :
          {"SELECT a-1 FROM t WHERE b IN (1) AND id = 1", "SELECT a-1 FROM t WHERE b IN(-1, 'x', 3) AND id = -1",
