@@ -122,13 +122,12 @@ void run_screen(const config::CommandLine& line, const PxScript& script, Remote 
         const int64_t elapsed_ms = clock.monotonic_ms() - refreshed_ms;
         if (!pending.valid()) {
             if (action != PxScreen::Action::refresh && (screen.is_paused() || elapsed_ms < LIVE_REFRESH_MS)) continue;
+            follow_restart(line, remote);
             pending = std::async(std::launch::async, request_result, script, remote);
             refreshed_ms = clock.monotonic_ms();
         } else if (pending.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
-            if (const Outcome outcome = show_result(script, pending.get(), screen); outcome.status != 0) {
+            if (const Outcome outcome = show_result(script, pending.get(), screen); outcome.status != 0)
                 screen.show_error(outcome.err);
-                follow_restart(line, remote);
-            }
             refreshed_ms = clock.monotonic_ms();
         } else if (elapsed_ms >= STALE_AFTER_MS) {
             screen.show_error(fmt::format("stale: no response for {} s", elapsed_ms / 1000));
