@@ -382,11 +382,17 @@ test('a request without a response is marked as failed', () => {
 });
 
 test('a row filter matches raw and displayed values', () => {
-  const t = table('latency:INT64:ST_DURATION_NS', [[1_500_000], [7]]);
+  const t = table('latency:INT64:DURATION_NS', [[1_500_000], [7]]);
   for (const text of ['1500000', '1.5 MS']) assert.deepEqual(filterRows(t, text), [[1_500_000]]);
 });
 
 test('the histogram of a constant begins at that value', () => {
-  const t = table('size:INT64:ST_BYTES', [[1000], [1000]]);
+  const t = table('size:INT64:BYTES', [[1000], [1000]]);
   assert.equal(histogramOf(t, { histogram: { value: 'size' } }).from, 1000);
+});
+
+test('a missing number is last in both sort directions', () => {
+  const t = table('n:FLOAT64', [[1], [null], [-1]]);
+  for (const descending of [false, true])
+    assert.deepEqual(sortRows(t, t.rows, 0, descending)[2], [null]);
 });

@@ -122,7 +122,10 @@ export function sortRows(
 ): Row[] {
   const sign = descending ? -1 : 1;
   return rows
-    .map((row) => ({ row, key: sortKey(t.columns[column]!, row[column]) }))
+    .map((row) => ({
+      row,
+      key: row[column] === null ? sign * Infinity : sortKey(t.columns[column]!, row[column]),
+    }))
     .sort((a, b) => (a.key < b.key ? -sign : a.key > b.key ? sign : 0))
     .map((r) => r.row);
 }
