@@ -25,6 +25,19 @@ std::optional<double> grpc_timeout_ns(std::string_view text) {
     return static_cast<double>(*count) * UNIT_NS[unit];
 }
 
+/// Whether the stored part of a body consists of length-prefixed messages that fit its size.
+bool has_grpc_framing(const HttpMessage& message) {
+    constexpr uint64_t prefix_bytes = 5;
+    const std::string_view body = message.body;
+    uint64_t at = 0;
+    while (at + prefix_bytes <= body.size()) {
+        FieldReader prefix(body.substr(at));
+        if (prefix.u8() > 1) return false;
+        at += prefix_bytes + prefix.be(4);
+    }
+    return at > 0 && (at == message.body_bytes || at + prefix_bytes <= message.body_bytes);
+}
+
 void emit_message(const HttpMessage& message, uint32_t stream_id, ExchangeSink& sink) {
     const table::Cell cells[] = {int64_t{stream_id}, message.headers_json(), std::string_view(message.body),
                                  static_cast<int64_t>(message.body_bytes)};
@@ -116,10 +129,11 @@ bool Http2Stream::is_grpc() const {
     if (response_.grpc_status || request_.content_type == ContentType::grpc ||
         response_.content_type == ContentType::grpc)
         return true;
-    // Without the content type, a call is recognized by the length prefix of its only message.
-    FieldReader body(request_.body);
-    return (has_unknown_fields_[CLIENT] || has_unknown_fields_[SERVER]) && body.u8() <= 1 &&
-           body.be(4) + 5 == request_.body_bytes && body.ok();
+    // Without the content type, a call is recognized by its length prefixes, or by its trailers if no body is stored.
+    if (!has_unknown_fields_[CLIENT] && !has_unknown_fields_[SERVER]) return false;
+    if (!request_.body.empty()) return has_grpc_framing(request_);
+    if (request_.method == "GET") return false;
+    return response_.body.empty() ? response_header_blocks_ > 1 : has_grpc_framing(response_);
 }
 
 bool Http2Stream::settle_status() {

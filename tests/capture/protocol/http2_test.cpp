@@ -332,6 +332,20 @@ TEST_CASE("captured gRPC: a call whose content type and trailers are unreadable 
     CHECK(rig.take().back().at("resp_message") == "[unknown]");
 }
 
+TEST_CASE("captured gRPC: a stream of any number of messages is recognized without its content type") {
+    const auto message_of = [](const std::string& body) {
+        TrackerRig rig;
+        rig.play_all({from_client(h2_frame(Http2Frame::headers, Http2Frame::end_headers, 41, "\x83\x86\xc1") +
+                                  h2_frame(Http2Frame::data, 0, 41, body)),
+                      h2_ok(41, Http2Frame::end_headers),
+                      from_server(h2_frame(Http2Frame::headers, HTTP2_LAST, 41, "\xc1"))});
+        return rig.take().at(0).at("resp_message");
+    };
+    for (std::string body; body.size() < 5000; body += body + "\0\0\0\0\4\x0a\2hi"s)
+        CHECK(message_of(body) == "[unknown]");
+    CHECK(message_of("\0\0\0\0\1another format"s) == "");
+}
+
 TEST_CASE("captured HTTP/2: each body is redacted in both tables") {
     TrackerRig rig;
     for (const uint32_t id : {1U, 3U}) {
