@@ -58,6 +58,12 @@ bool is_secret_option(std::string_view name) {
            std::ranges::none_of(SWITCH_PREFIXES, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
+/// A program that splits `-X sasl.password=x` in place, as kcat does, leaves the name and the value as two arguments.
+bool is_secret_property(std::string_view word) {
+    return word.find_first_of("=/ ") == word.npos && word.find_first_of("._") != word.npos && !word.starts_with('-') &&
+           is_secret_option('-' + std::string(word));
+}
+
 /// The size of the shell word at the start of `text`.
 size_t shell_word_size(std::string_view text) {
     char quote = 0;
@@ -90,6 +96,10 @@ class SecretOptionScanner {
         for (const SecretOptions& options : SECRET_OPTIONS)
             if (is_listed(options.programs, program) && std::ranges::count(active_, &options) == 0)
                 active_.push_back(&options);
+        if (std::exchange(follows_option_, word.starts_with('-')) && is_secret_property(word)) {
+            secret_follows_ = true;
+            return word.size();
+        }
         for (const SecretOptions* options : active_) {
             const size_t begin = value_begin(*options, word);
             if (begin == word.npos) continue;
@@ -113,6 +123,7 @@ class SecretOptionScanner {
 
     std::vector<const SecretOptions*> active_ = {&ANY_PROGRAM};
     bool secret_follows_ = false;
+    bool follows_option_ = false;
 };
 
 /// An argument can be a whole command, as after `sh -c` or in a process title.
