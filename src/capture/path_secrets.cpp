@@ -148,6 +148,13 @@ size_t segment_end(std::string_view text, size_t at) {
 
 }  // namespace
 
+bool is_bare_token(std::string_view text) {
+    constexpr size_t bytes_max = 128;
+    const auto is_token_byte = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
+    return text.size() <= bytes_max && is_random_token(text) && std::ranges::all_of(text, is_token_byte) &&
+           !is_route_name(text);
+}
+
 [[gnu::flatten]] std::optional<std::string> redact_path_secrets(std::string_view text) {
     std::string out;
     size_t copied = 0;

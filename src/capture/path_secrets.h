@@ -10,4 +10,7 @@ namespace belfry::capture {
 /// secret if it is long and random, or if it is not a word and follows one such as `reset`. JSON stays valid.
 [[nodiscard]] std::optional<std::string> redact_path_secrets(std::string_view text);
 
+/// Whether the whole text is one random token, by the rule for path segments.
+[[nodiscard]] bool is_bare_token(std::string_view text);
+
 }  // namespace belfry::capture

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/field_secrets.h"
+#include "capture/path_secrets.h"
 #include "capture/protocol/embedded_sql.h"
 #include "capture/redactor_rules.h"
 #include "capture/tracker_stats.h"
@@ -63,7 +64,7 @@ bool ends_with_word(std::string_view name, std::initializer_list<std::string_vie
 /// A number in `"tokens": 100`, or as the `session_id` of Kafka's Fetch, is not a credential.
 bool names_count_or_id(std::string_view name) {
     return (name.ends_with('s') && !name.ends_with("ss") && !name.ends_with("ials") && name != "otps" &&
-            name != "cvvs") ||
+            name != "cvvs" && !ends_with_word(name, {"codes"})) ||
            name == "session_id";
 }
 
@@ -199,7 +200,8 @@ class Redactor::JsonPass {
         const std::string_view content = rest.substr(1, close - 1);
         const size_t next = after_blanks(rest, token.size());
         const bool is_key = next < rest.size() && rest[next] == ':';
-        const bool is_secret = !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_);
+        const bool is_secret = !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_ ||
+                                           (equals_ignoring_case(key_, "key") && is_bare_token(content)));
         const bool is_suspect = ingest::may_contain_secret(token);  // it knows some names only with their closing quote
         if (is_secret) {
             if (!content.empty() && token != REDACTED_JSON) replace_secret(token);

@@ -371,10 +371,18 @@ TEST_CASE("redactor: a string that is compared with a secret is redacted") {
 TEST_CASE("redactor: the names of login forms are secrets in JSON too") {
     for (const std::string name :
          {"SAMLResponse", "client_assertion", "code_verifier", "PHPSESSID", "pass1", "newpass", "PHP_AUTH_PW",
-          "Php-Auth-Pw", "db_pw", "otp_attempt", "otp_code", "bindpass", "ftppass", "rootpw"}) {
+          "Php-Auth-Pw", "db_pw", "otp_attempt", "otp_code", "bindpass", "ftppass", "rootpw", "backupCodes",
+          "recovery_codes", "mfa_code", "twoFactorCode", "verificationCode"}) {
         CHECK(shared_redactor().redact(name + "=kiwi&a=b") == name + "=[token]&a=b");
         CHECK(shared_redactor().redact("{\"" + name + R"(":"kiwi"})") == "{\"" + name + R"(":"[token]"})");
     }
+}
+
+TEST_CASE("redactor: a field named key is a secret if its value is a random token") {
+    CHECK(shared_redactor().redact(R"({"key":"GEvlAbJnjufFdwUb5qo3b9DvFepi6TmW"})") == R"({"key":"[token]"})");
+    for (const std::string text :
+         {R"({"key":"UseNewTaxApiForAllUsersNow"})", R"({"id":"GEvlAbJnjufFdwUb5qo3b9DvFepi6TmW","key":"a"})"})
+        CHECK(shared_redactor().redact(text) == text);
 }
 
 TEST_CASE("redactor: the parameter p is a password only beside a user") {

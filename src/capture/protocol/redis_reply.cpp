@@ -91,7 +91,9 @@ void RedisReply::write(const RespElement& element) {
     if (full_) return;
     if (open_.empty() && !element.is_aggregate()) {
         if (failed()) json_.buffer() = "-";
-        json_.buffer() += element.null ? "<NULL>" : limit_value(element.text, limit_, element.missing_bytes > 0);
+        std::string value = element.null ? "<NULL>" : limit_value(element.text, limit_, element.missing_bytes > 0);
+        if (redact_) redact_session_key(value);
+        json_.buffer() += value;
         return;
     }
     // Maps and the replies of HGETALL and CONFIG GET alternate between names and values.

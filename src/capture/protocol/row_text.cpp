@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/utf8.h"
+#include "capture/path_secrets.h"
 
 #include <algorithm>
 #include <array>
@@ -41,7 +42,12 @@ constexpr std::string_view SECRET_NAME_ENDINGS[] = {"pwd",
                                                     "adminpw",
                                                     "userpw",
                                                     "authkey",
-                                                    "signingkey"};
+                                                    "signingkey",
+                                                    "backupcode",
+                                                    "recoverycode",
+                                                    "mfacode",
+                                                    "twofactorcode",
+                                                    "verificationcode"};
 /// Too short to be searched for in binary values.
 constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
 /// Any other name that ends in "pass" is a password, such as "bindpass".
@@ -164,7 +170,10 @@ void redact_session_key(std::string& key) {
     const auto found =
         std::search(key.begin(), key.end(), MARK.begin(), MARK.end(), [](char a, char b) { return (a | 0x20) == b; });
     auto begin = static_cast<size_t>(found - key.begin());
-    if (begin == key.size()) return;
+    if (begin == key.size()) {
+        if (is_bare_token(key)) key = REDACTED_VALUE;
+        return;
+    }
     const bool is_text = key.find_first_of(" \"") != key.npos;
     while (begin < key.size() && std::isalpha(static_cast<unsigned char>(key[begin])) != 0)
         ++begin;

@@ -42,7 +42,7 @@ void shorten_for_backlog(std::string& text, const PendingRequests& pending);
 /// Whether binary data has a secret name.
 [[nodiscard]] bool contains_secret_name(std::string_view bytes);
 
-/// Redacts the ID at the end of a session store's key, such as `sess:ID`.
+/// Redacts the ID at the end of a session store's key, such as `sess:ID`, or a key that is only a random token.
 void redact_session_key(std::string& key);
 
 /// `sender` if `bytes` begin with `prefix`, and `need_more` if they are a part of it.

@@ -218,5 +218,16 @@ TEST_CASE("redis: a gap outside a pipeline hides no later reply") {
     CHECK(replay.rows.back().ends_with("| x (GET)"));
 }
 
+TEST_CASE("redis: a session token without a prefix is redacted") {
+    ParserReplay replay(make_redis_parser);
+    const std::string token = "GEvlAbJnjufFdwUb5qo3b9DvFepi6TmW";
+    replay.client("ECHO " + token + "\r\n");
+    replay.server("*1\r\n+" + token + "\r\n");
+    CHECK(replay.rows.at(0) == R"(ECHO | ["[token]"] | ["[token]"] (ECHO))");
+    replay.client("RANDOMKEY\r\n");
+    replay.server("+" + token + "\r\n");
+    CHECK(replay.rows.at(1).find(token) == std::string::npos);
+}
+
 }  // namespace
 }  // namespace belfry::capture
