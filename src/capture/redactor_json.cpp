@@ -68,6 +68,13 @@ bool names_count_or_id(std::string_view name) {
            name == "session_id";
 }
 
+/// Shorter hexadecimal values are mostly UUIDs and MD5 hashes.
+bool is_key_material(std::string_view value) {
+    constexpr size_t HEX_DIGITS_MIN = 40;
+    return is_bare_token(value) ||
+           (value.size() >= HEX_DIGITS_MIN && value.find_first_not_of("0123456789abcdefABCDEF") == value.npos);
+}
+
 /// Secrets only as the whole name of a member. The prefilter has each of them with its closing quote.
 bool is_short_secret_name(std::string_view name) {
     constexpr std::string_view NAMES[] = {"pass", "pw", "auth", "pin", "csrf", "pass1", "pass2"};
@@ -201,7 +208,7 @@ class Redactor::JsonPass {
         const size_t next = after_blanks(rest, token.size());
         const bool is_key = next < rest.size() && rest[next] == ':';
         const bool is_secret = !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_ ||
-                                           (equals_ignoring_case(key_, "key") && is_bare_token(content)));
+                                           (equals_ignoring_case(key_, "key") && is_key_material(content)));
         const bool is_suspect = ingest::may_contain_secret(token);  // it knows some names only with their closing quote
         if (is_secret) {
             if (!content.empty() && token != REDACTED_JSON) replace_secret(token);

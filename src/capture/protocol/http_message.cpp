@@ -148,6 +148,14 @@ std::string decompressed(std::string_view encoding, std::string_view bytes, size
     return fmt::format("[{}-encoded body]", encoding);
 }
 
+/// A JSON field `code` is a credential only at a login endpoint.
+bool submits_login_code(const HttpMessage& request) {
+    constexpr std::string_view PATH_PARTS[] = {"auth/", "login", "verif", "2fa", "mfa", "otp", "two-factor", "token"};
+    return request.body.find(R"("code":)") != std::string::npos &&
+           std::ranges::any_of(PATH_PARTS,
+                               [&](std::string_view part) { return request.path.find(part) < request.path.find('?'); });
+}
+
 }  // namespace
 
 bool is_secret_header(std::string_view name) {
@@ -283,6 +291,7 @@ size_t HttpMessage::heap_bytes() const {
 void decode_bodies(HttpMessage& request, HttpMessage& response, const ParserOptions& options) {
     request.decode_body(options);
     response.decode_body(options);
+    if (options.redact && submits_login_code(request)) request.body = REDACTED_VALUE;
     // Vault's unseal keys and stored values have no telling field names.
     constexpr std::string_view VAULT_PATHS[] = {"/v1/secret/", "/v1/sys/unseal", "/v1/sys/init", "/v1/sys/rekey",
                                                 "/v1/sys/generate-root"};

@@ -36,11 +36,14 @@ bool precedes_query(const SqlToken& token) {
 
 bool selects_renamed_secret(std::string_view sql) {
     std::vector<SqlLevel> levels(1);
-    const bool has_secret_table = names_secret_table(sql, SqlDialect::pgsql);
+    const bool has_sessions = names_secret_table(sql, SqlDialect::pgsql, is_session_table);
+    const bool has_secret_table = has_sessions || names_secret_table(sql, SqlDialect::pgsql);
     for (SqlToken token, previous; (token = next_sql_token(sql, SqlDialect::pgsql)).kind != SqlToken::Kind::end;
          previous = token) {
         SqlLevel& level = levels.back();
-        const bool selects_key = level.in_select_list && (is_key_column(token) || (token.is('*') && !previous.is('(')));
+        const bool selects_key =
+            level.in_select_list &&
+            (is_key_column(token) || (has_sessions && is_id_column(token)) || (token.is('*') && !previous.is('(')));
         const bool selects_table = is_sql_keyword(token, "TABLE") && precedes_query(previous);
         if (has_secret_table && (selects_key || selects_table)) return true;
         if (is_one_of(token, "|>+-")) level.has_operator = true;

@@ -57,6 +57,18 @@ inline constexpr std::string_view SQL_CRYPTOGRAPHY[] = {"CRYPT",
     return is_sql_keyword(token, "KEY") || token.text == "\"key\"" || token.text == "`key`";
 }
 
+/// In a table of sessions, this column can hold it too.
+[[nodiscard]] inline bool is_id_column(const SqlToken& token) {
+    return is_sql_keyword(token, "ID") || equals_ignoring_case(token.text, "\"id\"") ||
+           equals_ignoring_case(token.text, "`id`");
+}
+
+[[nodiscard]] inline bool is_session_table(std::string_view name) {
+    constexpr std::string_view word = "session";
+    name = name.substr(0, name.find_last_not_of("\"`sS") + 1);
+    return name.size() >= word.size() && equals_ignoring_case(name.substr(name.size() - word.size()), word);
+}
+
 /// Follows the tokens of a statement and says which are in a list of tables, as in `FROM ONLY public.a, b JOIN c`.
 class SqlTableList {
   public:
@@ -87,10 +99,12 @@ class SqlTableList {
     bool after_start_ = false;
 };
 
-[[nodiscard]] inline bool names_secret_table(std::string_view sql, SqlDialect dialect) {
+[[nodiscard]] inline bool names_secret_table(std::string_view sql,
+                                             SqlDialect dialect,
+                                             bool (*matches)(std::string_view) = is_secret_name) {
     SqlTableList tables;
     for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;)
-        if (token.kind != SqlToken::Kind::comment && tables.contains(token) && is_secret_name(token.text)) return true;
+        if (token.kind != SqlToken::Kind::comment && tables.contains(token) && matches(token.text)) return true;
     return false;
 }
 
@@ -139,8 +153,12 @@ class SqlSecretFinder {
         after_set_ = std::exchange(at_start_, false) && is_sql_keyword(token, "SET");
         const bool secret = is_value(token) && (rest_is_secret_ || value_depth_ >= 0 || in_secret_column());
         const bool secret_name =
-            is_name(token) && (is_secret_name(token.text) || (has_secret_table_ && is_key_column(token)));
-        if (tables_.contains(token) && secret_name) has_secret_table_ = true;
+            is_name(token) && (is_secret_name(token.text) || (has_secret_table_ && is_key_column(token)) ||
+                               (has_session_table_ && is_id_column(token)));
+        if (tables_.contains(token)) {
+            has_session_table_ = has_session_table_ || is_session_table(token.text);
+            has_secret_table_ = has_secret_table_ || has_session_table_ || secret_name;
+        }
         after_secret_name_ = secret_name || extends_name || is_sql_keyword(token, SQL_CRYPTOGRAPHY);
         follow_set_config(token, secret_name);
         follow_brackets(token, secret_name);
@@ -148,6 +166,7 @@ class SqlSecretFinder {
     }
 
     [[nodiscard]] bool follows_secret_name() const { return after_secret_name_; }
+    [[nodiscard]] bool has_session_table() const { return has_session_table_; }
     static bool is_value(const SqlToken& token) {
         return token.kind == Kind::string || token.kind == Kind::number || token.kind == Kind::placeholder;
     }
@@ -261,6 +280,7 @@ class SqlSecretFinder {
     SqlTableList tables_;
     bool is_key_secret_;
     bool has_secret_table_;
+    bool has_session_table_ = false;
     int tokens_from_execute_ = 0;
     bool sets_config_ = false;
     bool rest_is_secret_ = false;

@@ -154,7 +154,7 @@ SqlStatement redact_statement(std::string_view sql,
     std::string_view rest = sql;
     for (SqlToken token; (token = next_sql_token(rest, dialect)).kind != Kind::end;) {
         bool secret = options.redact && token.kind != Kind::comment && finder.is_secret(token);
-        mentions_secret |= finder.follows_secret_name();
+        mentions_secret |= finder.follows_secret_name() || finder.has_session_table();
         names_secret |= finder.follows_secret_name() && is_sql_identifier(token);
         names_key |= is_key_column(token);
         secret |= all_values && SqlSecretFinder::is_value(token);

@@ -361,3 +361,11 @@ TEST_CASE("captured HTTP/1: the bodies of Vault's unseal and secret paths are re
                   http_ok("{}")});
     CHECK(rig.take_text({"req_body", "resp_body"}) == "[token] [token];  [token];  {}");
 }
+
+TEST_CASE("captured HTTP/1: a submitted code is redacted only at a login endpoint") {
+    TrackerRig rig;
+    for (const std::string path : {"/two-factor/backup", "/countries"})
+        rig.play_all(
+            {from_client("POST " + path + " HTTP/1.1\r\nContent-Length: 12\r\n\r\n{\"code\":\"a\"}"), http_ok("")});
+    CHECK(rig.take_text({"req_body"}) == R"([token]; {"code":"a"})");
+}

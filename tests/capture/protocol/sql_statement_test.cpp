@@ -22,6 +22,8 @@ constexpr SqlExample SQL_WITH_PASSWORDS[] = {
     {SqlDialect::pgsql, "SELECT 1 FROM (SELECT 1) x, (tokens t JOIN u USING (id)) WHERE t.key = 'zzz'"},
     {SqlDialect::pgsql, "DELETE FROM ONLY public.authtoken_token WHERE key = 'zzz'"},
     {SqlDialect::pgsql, "SELECT 1 FROM users u, authtoken_token t WHERE t.key = 'zzz'"},
+    {SqlDialect::pgsql, "INSERT INTO ir_session (a, key) VALUES (1, 'zzz')"},
+    {SqlDialect::mysql, "SELECT 1 FROM `user_sessions` WHERE `id` = 'zzz'"},
     {SqlDialect::pgsql, "INSERT INTO public.authtoken_token (key) VALUES ('zzz')"},
     {SqlDialect::pgsql, R"(SELECT 1 FROM "authtoken_token" WHERE "authtoken_token"."key" = 'zzz')"},
     {SqlDialect::mysql, R"(SELECT 1 FROM t WHERE CASE a WHEN b THEN c ELSE f(d, '$.\"api_key\"') END = 'zzz')"},
@@ -268,6 +270,9 @@ TEST_CASE("sql: the key of a table of tokens is a secret result") {
     CHECK(has_secrets(R"(SELECT t."key" FROM authtoken_token t)"));
     CHECK(has_secrets("SELECT * FROM authtoken_token"));
     CHECK(has_secrets("DELETE FROM api_tokens WHERE uid = 7 RETURNING *"));
+    CHECK(has_secrets("SELECT * FROM sessions"));
+    CHECK(has_secrets(R"(SELECT "a"."id" FROM "ir_session" AS "a")"));
+    CHECK_FALSE(has_secrets("SELECT id FROM session_topics WHERE id = 1"));
     CHECK(has_secrets("TABLE public.api_tokens"));
     CHECK(has_secrets("SELECT 1, 'a' UNION TABLE api_tokens"));
     CHECK(has_secrets("VALUES (1, 'a') UNION ALL TABLE api_tokens"));
