@@ -53,6 +53,19 @@ T built_in(Result<T> result) {
     return ingest::may_contain_secret(text, classes);
 }
 
+/// Applies the rules for URLs to those that are percent-encoded, as in `/login?next=%2Fa%3Fcode%3Dx`.
+std::optional<std::string> redact_encoded_urls(std::string_view text) {
+    constexpr std::string_view DELIMITERS[] = {"%2F", "%2f", "%3D", "%3d", "%40", "%25"};
+    if (std::ranges::none_of(DELIMITERS, [&](std::string_view one) { return text.find(one) != text.npos; }))
+        return std::nullopt;
+    return ingest::redact_encoded(text, [](std::string_view url) {
+        std::optional<std::string> out;
+        for (const auto rule : {redact_secret_parameters, redact_dsn_passwords, redact_path_secrets})
+            if (auto clean = rule(out ? std::string_view(*out) : url)) out = std::move(clean);
+        return out;
+    });
+}
+
 }  // namespace
 
 Redactor::Rules::Rules()
@@ -101,10 +114,8 @@ std::optional<std::string> Redactor::find_and_redact(std::string_view text, Exte
     };
     apply(classes.may_have(ByteClasses::EQUALS_SIGN), redact_secret_parameters);
     apply(classes.may_have(ByteClasses::AT_SIGN), redact_dsn_passwords);
-    apply(classes.may_have(ByteClasses::PERCENT_OR_DOLLAR), [](std::string_view form) {
-        return form.find("%40") != form.npos ? ingest::redact_encoded(form, redact_dsn_passwords) : std::nullopt;
-    });
     apply(classes.may_have(ByteClasses::SLASH), redact_path_secrets);
+    apply(classes.may_have(ByteClasses::PERCENT_OR_DOLLAR), redact_encoded_urls);
     apply(classes.may_have(ByteClasses::BACKSLASH | ByteClasses::PERCENT_OR_DOLLAR) || begins_like_binary(text),
           [this](std::string_view binary) {
               return redact_binary_secrets(binary, [this](std::string_view bytes) {

@@ -386,6 +386,17 @@ TEST_CASE("redactor: a field named key is a secret if its value is a random toke
         CHECK(shared_redactor().redact(text) == text);
 }
 
+TEST_CASE("redactor: the rules for URLs apply to a percent-encoded redirect target") {
+    for (const std::string text :
+         {"/login?next=%2Fa%3Fcode%3Dkiwi%26b%3Dplum", "/login?next=%252fa%253fsessionid%253dkiwi&b=plum",
+          "/login?next=%2Freset%2Fkiwi12345&b=plum", R"({"Location":"/a?n=%2Fplum%3Fkey%3Dkiwi"})",
+          "_xsrf=kiwi&b=plum"}) {
+        const std::string clean = shared_redactor().redact(text);
+        CHECK_MESSAGE((clean.find("kiwi") == clean.npos && clean.find("plum") != clean.npos), clean);
+    }
+    CHECK(shared_redactor().redact("/a?next=%2Fb%3Fpage%3D2") == "/a?next=%2Fb%3Fpage%3D2");
+}
+
 TEST_CASE("redactor: the parameter p is a password only beside a user") {
     CHECK(shared_redactor().redact("/query?u=a&p=kiwi&q=1") == "/query?u=a&p=[token]&q=1");
     CHECK(shared_redactor().redact("/write?p=kiwi&u=a") == "/write?p=[token]&u=a");
