@@ -370,9 +370,10 @@ TEST_CASE("redactor: a string that is compared with a secret is redacted") {
 
 TEST_CASE("redactor: the names of login forms are secrets in JSON too") {
     for (const std::string name :
-         {"SAMLResponse", "client_assertion", "code_verifier", "PHPSESSID", "pass1", "newpass", "PHP_AUTH_PW",
-          "Php-Auth-Pw", "db_pw", "otp_attempt", "otp_code", "bindpass", "ftppass", "rootpw", "backupCodes",
-          "recovery_codes", "mfa_code", "twoFactorCode", "verificationCode"}) {
+         {"SAMLResponse",     "client_assertion", "code_verifier", "PHPSESSID",      "pass1",    "newpass",
+          "PHP_AUTH_PW",      "Php-Auth-Pw",      "db_pw",         "otp_attempt",    "otp_code", "bindpass",
+          "ftppass",          "rootpw",           "backupCodes",   "recovery_codes", "mfa_code", "twoFactorCode",
+          "verificationCode", "tf_authr_key",     "authr_b32key",  "totp_key"}) {
         CHECK(shared_redactor().redact(name + "=kiwi&a=b") == name + "=[token]&a=b");
         CHECK(shared_redactor().redact("{\"" + name + R"(":"kiwi"})") == "{\"" + name + R"(":"[token]"})");
     }

@@ -148,12 +148,16 @@ std::string decompressed(std::string_view encoding, std::string_view bytes, size
     return fmt::format("[{}-encoded body]", encoding);
 }
 
-/// A JSON field `code` is a credential only at a login endpoint.
+/// A field `code` is a credential at a login endpoint. The rules for URLs cover the fields of a form after its first.
 bool submits_login_code(const HttpMessage& request) {
-    constexpr std::string_view PATH_PARTS[] = {"auth/", "login", "verif", "2fa", "mfa", "otp", "two-factor", "token"};
-    return request.body.find(R"("code":)") != std::string::npos &&
-           std::ranges::any_of(PATH_PARTS,
-                               [&](std::string_view part) { return request.path.find(part) < request.path.find('?'); });
+    constexpr std::string_view PATH_PARTS[] = {"auth/",      "login", "verif",   "2fa",      "mfa",     "otp",
+                                               "two-factor", "token", "recover", "validate", "confirm", "callback"};
+    const std::string_view body = request.body;
+    const bool has_code = body.starts_with("code=") || body.starts_with("key=") ||
+                          body.find(body.starts_with("--") ? R"(name="code")" : R"("code":)") != body.npos;
+    return has_code && std::ranges::any_of(PATH_PARTS, [&](std::string_view part) {
+               return request.path.find(part) < request.path.find('?');
+           });
 }
 
 }  // namespace

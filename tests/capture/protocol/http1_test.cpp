@@ -364,8 +364,12 @@ TEST_CASE("captured HTTP/1: the bodies of Vault's unseal and secret paths are re
 
 TEST_CASE("captured HTTP/1: a submitted code is redacted only at a login endpoint") {
     TrackerRig rig;
-    for (const std::string path : {"/two-factor/backup", "/countries"})
-        rig.play_all(
-            {from_client("POST " + path + " HTTP/1.1\r\nContent-Length: 12\r\n\r\n{\"code\":\"a\"}"), http_ok("")});
-    CHECK(rig.take_text({"req_body"}) == R"([token]; {"code":"a"})");
+    for (const std::string body :
+         {R"({"code":"a"})", "code=a&b=c", "key=a", "--b\r\nContent-Disposition: form-data; name=\"code\"\r\n\r\na"}) {
+        for (const std::string path : {"/two-factor/backup", "/countries"})
+            rig.play_all(
+                {from_client(fmt::format("POST {} HTTP/1.1\r\nContent-Length: {}\r\n\r\n{}", path, body.size(), body)),
+                 http_ok("")});
+        CHECK(rig.take_text({"req_body"}) == "[token]; " + body);
+    }
 }
