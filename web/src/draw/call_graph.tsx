@@ -301,8 +301,8 @@ const Disc = ({
         />
       )}
       {telling ? (
-        <text class="in" x={p.x} y={p.y + 4}>
-          {fmt(share, 'ratio')}
+        <text class="in" x={p.x} y={p.y + 4} style={{ fontSize: `${Math.min(11, p.r * 0.55)}px` }}>
+          {fmt(Number(share.toFixed(share < 0.1 ? 3 : 2)), 'ratio')}
         </text>
       ) : n.kind === 'service' ? (
         <path class="tick" d="M-5 .5 -1.5 4 5 -3.5" transform={`translate(${p.x} ${p.y})`} />
