@@ -207,8 +207,10 @@ class Redactor::JsonPass {
         const std::string_view content = rest.substr(1, close - 1);
         const size_t next = after_blanks(rest, token.size());
         const bool is_key = next < rest.size() && rest[next] == ':';
-        const bool is_secret = !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_ ||
-                                           (equals_ignoring_case(key_, "key") && is_key_material(content)));
+        const bool is_secret =
+            !is_key && (std::exchange(follows_secret_name_, false) || secret_depth_ ||
+                        ((equals_ignoring_case(key_, "key") || equals_ignoring_case(key_, "session")) &&
+                         is_key_material(content)));
         const bool is_suspect = ingest::may_contain_secret(token);  // it knows some names only with their closing quote
         if (is_secret) {
             if (!content.empty() && token != REDACTED_JSON) replace_secret(token);

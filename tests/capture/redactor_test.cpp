@@ -379,7 +379,8 @@ TEST_CASE("redactor: the names of login forms are secrets in JSON too") {
     }
 }
 
-TEST_CASE("redactor: a field named key is a secret if its value is a random token") {
+TEST_CASE("redactor: a field named key or session is a secret if its value is a random token") {
+    CHECK(shared_redactor().redact(R"({"session":"VeGAmVqJYYAUXAMcqnCvuPyn"})") == R"({"session":"[token]"})");
     CHECK(shared_redactor().redact(R"({"key":")" + std::string(40, 'e') + "\"}") == R"({"key":"[token]"})");
     CHECK(shared_redactor().redact(R"({"key":"GEvlAbJnjufFdwUb5qo3b9DvFepi6TmW"})") == R"({"key":"[token]"})");
     for (const std::string text :

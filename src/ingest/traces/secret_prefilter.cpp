@@ -101,7 +101,8 @@ constexpr std::string_view KEYWORDS[] = {"authorization",
                                          "factorcode",
                                          "factor_code",
                                          "verificationcode",
-                                         "verification_code"};
+                                         "verification_code",
+                                         "session\""};
 constexpr size_t TRIGRAM_BYTES = 3;
 constexpr size_t CARD_DIGITS_MIN = ByteClasses::LONG_NUMBER_BYTES_MIN;
 
