@@ -28,7 +28,7 @@ constexpr SecretOptions SECRET_OPTIONS[] = {
     {"redis-cli redis-benchmark valkey-cli valkey-benchmark keydb-cli", "a", "AUTH auth"},
     {"curl", "uUbE", "--user --proxy-user --oauth2-bearer --cert"},
     {"mongo mongosh mongodump mongorestore mongoexport mongoimport mongostat mongotop cqlsh cqlsh.py sshpass "
-     "rabbitmqadmin supervisorctl cypher-shell nodetool couchbase-cli mydumper myloader",
+     "rabbitmqadmin supervisorctl cypher-shell couchbase-cli mydumper myloader",
      "p", ""},
     {"mosquitto_pub mosquitto_sub sqlcmd bcp ipmitool zip unzip", "P", "--pw"},
     {"ldapsearch ldapadd ldapmodify ldapdelete ldapwhoami", "w", ""},
@@ -36,6 +36,7 @@ constexpr SecretOptions SECRET_OPTIONS[] = {
     {"etcdctl", "", "--user"},
     {"nats-server", "", "--auth -auth"},
     {"snmpget snmpwalk snmpbulkwalk snmpset", "cAX", ""},
+    {"nodetool", "", "-pw"},
     {"lftp", "u", ""},
     {"ab", "APC", ""},
     {"openssl", "kK", ""},

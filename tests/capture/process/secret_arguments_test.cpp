@@ -12,6 +12,7 @@ TEST_CASE("command lines: the credential options of known programs are redacted"
         {{"/usr/bin/mariadb", "-P3306", "-pa b", "shop"}, "/usr/bin/mariadb -P3306 -p[token] shop"},
         {{"python3", "/bin/supervisorctl", "-p", "x", "pid"}, "python3 /bin/supervisorctl -p [token] pid"},
         {{"kcat", "-X", "sasl.password", "x", "-X", "a.b", "y"}, "kcat -X sasl.password [token] -X a.b y"},
+        {{"nodetool", "-p", "7199", "-pw", "x"}, "nodetool -p 7199 -pw [token]"},
         {{"cp", "db.password", "backup"}, "cp db.password backup"},
         {{"mysql", "-p", "shop"}, "mysql -p shop"},
         {{"sudo", "redis-cli", "-p", "1", "-a", "a b", "ping"}, "sudo redis-cli -p 1 -a [token] ping"},
