@@ -37,7 +37,7 @@ function summary(g: Graph): string {
     plural(services.length, 'service'),
     g.nodes.length > services.length ? `${g.nodes.length - services.length} external` : '',
     plural(g.edges.length, 'connection'),
-    `${fmt(total, 'per_s')} averaged over the time range`,
+    `${fmt(total, 'per_s')} avg`,
   ]
     .filter(Boolean)
     .join(', ');
