@@ -18,7 +18,8 @@
 
 namespace belfry::alarm {
 class DataGaps;
-}
+class LiveMetrics;
+}  // namespace belfry::alarm
 
 namespace belfry::consumer {
 class TopicConsumer;
@@ -62,6 +63,7 @@ struct Shared {
     std::function<bool(std::string_view tenant)> is_merge_behind;                       // likewise
     std::shared_ptr<const forward::Destinations> startup_destinations;  // null unless forward.file was valid then
     std::set<const http::Route*> unproxied_routes;  // write routes that any node of a cluster serves
+    std::shared_ptr<alarm::LiveMetrics> live_metrics;
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

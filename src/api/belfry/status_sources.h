@@ -1,5 +1,7 @@
 #pragma once
 
+#include "model/health_check.h"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -110,10 +112,13 @@ struct ClusterHealth {
     std::vector<std::string> problems;     // of any member, as sentences
 };
 
-/// A condition that no other fact describes.
+/// One finding of a health check. An error raises the built-in health alarm; a warning only shows in the status.
 struct ProblemFacts {
     bool is_error = false;  // else a warning
     std::string sentence;
+    model::HealthCheck check = model::HealthCheck::storage;
+    std::string subject = {};  // tells the findings of one check apart, such as a file or a receiver
+    std::string tenant = {};   // empty: the whole installation
 };
 
 struct StatusFacts {

@@ -1,5 +1,6 @@
 #include "app/components/all.h"
 
+#include "alarm/rules/live_metrics.h"
 #include "app/components/agent.h"
 #include "app/components/alarm_keeper.h"
 #include "app/components/alarm_pages.h"
@@ -40,6 +41,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      Shared& shared,
                                      http::Router& router,
                                      const SettledClock& clock) {
+    shared.live_metrics = std::make_shared<alarm::LiveMetrics>();
     TRY(all.open<KnownTimeComponent>(shared, clock));
     TRY(all.open<ClusterComponent>(shared));
     datapath::DataPath& data_path = TRY(all.open<DataPathComponent>(shared))->path();
