@@ -3,6 +3,7 @@
 #include "api/pixie/distributed_run.h"
 #include "api/pixie/export_sink.h"
 #include "api/pixie/result_buffer.h"
+#include "api/pixie/stats.h"
 #include "api/pixie/stream_slot.h"
 #include "api/pixie/visibility.h"
 #include "api/query_context.h"
