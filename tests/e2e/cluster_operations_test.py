@@ -1,4 +1,4 @@
-"""The runbooks of docs/cluster.md: one command line, new addresses and disks, removal, retention, and health checks."""
+"""The runbooks of docs/reference/cluster.md: one command line, new addresses and disks, removal, retention, and health checks."""
 import concurrent.futures
 import contextlib
 import json

@@ -1,6 +1,6 @@
 """Every intended difference between Belfry and Apache Kafka. Anything else that differs fails the test.
 
-`documented` is a phrase of docs/compatibility.md, and the test fails if that page loses it.
+`documented` is a phrase of docs/reference/compatibility.md, and the test fails if that page loses it.
 """
 from dataclasses import dataclass
 from typing import Callable
