@@ -26,7 +26,7 @@ struct TraceApiParts {
     const query::TraceSource& source;
     const Clock& clock;
     query::BudgetLimits limits;               // of each request
-    const promql::Engine* metrics = nullptr;  // those that are made of spans (docs/services.md)
+    const promql::Engine* metrics = nullptr;  // those that are made of spans (docs/reference/services.md)
     const TraceArchive* archive = nullptr;    // where traces are looked for by id, too
     const query::LogSource* logs = nullptr;   // where programs tell exceptions, too
 };

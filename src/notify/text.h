@@ -10,7 +10,7 @@
 namespace belfry::notify {
 
 /// A text of a method's options, in the language of Go's templates, with the data and functions that Alertmanager gives
-/// (docs/alarms.md): Receiver, Status, Alerts (of each Status, Labels, Annotations, StartsAt, EndsAt, GeneratorURL,
+/// (docs/reference/alarms.md): Receiver, Status, Alerts (of each Status, Labels, Annotations, StartsAt, EndsAt, GeneratorURL,
 /// Fingerprint), GroupLabels, CommonLabels, CommonAnnotations, RouteLabels, NotificationReason, ExternalURL. Beside
 /// them, of the (first) alarm State, OldState, Name, Description, Severity, Reason, Value, AlarmID, DefinitionID,
 /// Tenant, Timestamp, Time, LifecycleState, Link, URL, Host, Metrics; Firing and Resolved (lists), GroupKey, Repeat.

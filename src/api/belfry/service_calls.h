@@ -36,7 +36,7 @@ struct CallCount {
     void write(JsonWriter& json, model::TimeRange range) const;
 };
 
-/// What trends have counted (docs/services.md), read for one request.
+/// What trends have counted (docs/reference/services.md), read for one request.
 class TrendReader {
   public:
     /// `fine_context` is for the fine buckets. When they exceed its budget, percentiles come from the coarse buckets.

@@ -145,7 +145,7 @@ Result<Member> Membership::admit(NodeId from, const Greeting& greeting) {
     if (greeting.shared_keys != parts_.shared_keys && greeting.shared_keys != parts_.shared_keys_in_effect)
         return make_error(Code::conflict,
                           "the node's configuration differs in keys that must match on all nodes (retention, storage "
-                          "limits): see docs/cluster.md");
+                          "limits): see docs/reference/cluster.md");
     // the first node has a number before it has a document
     const std::vector<Member> members = members_in(parts_.catalog, parts_.cluster);
     if (std::find(members.begin(), members.end(), parts_.self) == members.end())

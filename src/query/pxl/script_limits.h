@@ -5,7 +5,7 @@
 
 namespace belfry::pxl {
 
-// The limits of the compiler. They bound its time, memory and stack, and are listed in docs/pxl.md.
+// The limits of the compiler. They bound its time, memory and stack, and are listed in docs/reference/pxl.md.
 
 inline constexpr size_t SCRIPT_BYTES_MAX = 256 << 10;
 inline constexpr size_t SCRIPT_NESTING_MAX = 200;     // of the syntax tree, and of a column expression

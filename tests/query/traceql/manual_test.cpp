@@ -9,7 +9,7 @@ namespace belfry::traceql {
 namespace {
 
 TEST_CASE("the manual's queries are right") {
-    std::ifstream in("docs/querying.md");
+    std::ifstream in("docs/reference/querying.md");
     std::string line;
     while (std::getline(in, line) && line != "## TraceQL") {
     }
