@@ -15,8 +15,9 @@ struct Dependency {
     uint64_t errors = 0;  // seen by either side
 };
 
-/// By the service graph, which has counted every call (docs/reference/services.md). Before it has any of the range, which takes
-/// some seconds after the first spans, the traces are read: a span whose parent belongs to another service is a call.
+/// By the service graph, which has counted every call (docs/reference/services.md). Before it has any of the range,
+/// which takes some seconds after the first spans, the traces are read: a span whose parent belongs to another service
+/// is a call.
 [[nodiscard]] Result<std::vector<Dependency>> dependencies(const TraceApiParts& parts,
                                                            const http::Request& request,
                                                            RangeNs range);
