@@ -3,6 +3,7 @@
 #include "app/node_name.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "http/connection_config.h"
 #include "http/trust.h"
 #include "ingest/host/proc_file.h"
 
@@ -23,6 +24,9 @@ Status pin_server(const config::Config& config, std::string_view url) {
 
 Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& config, const Options& options) {
     const http::Url url = TRY(http::parse_url(options.url));
+    std::vector<std::string> warnings;  // the caller has reported them
+    const http::ConnectionOptions connection =
+        TRY(http::load_connection_options(config.forward.to_http_config_file, warnings));
     const std::string name = agent_name(config);
     const bool is_local = url.host == "localhost" || url.host == "::1" || url.host.starts_with("127.");
     if (options.handler && url.scheme != "https" && !is_local)
@@ -44,7 +48,8 @@ Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& 
     };
     const fleet::AgentClient::Parts parts{
         .clock = system_clock(),
-        .server = {url, options.key, options.key_file},
+        .server = {url, options.key, options.key_file, std::make_shared<http::TlsClient>(connection.tls),
+                   connection.proxy},
         .facts = facts,
         .describe = describe,
         .assign = [&monitors](const std::vector<fleet::Monitor>& all) { monitors.assign(all); },

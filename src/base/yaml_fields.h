@@ -39,6 +39,7 @@ class YamlFields {
     /// Keeps an error of whoever read a value himself.
     void check(const Status& status, int line);
     [[nodiscard]] bool failed() const { return error_.has_value(); }
+    [[nodiscard]] const YamlNode& node() const { return node_; }
     [[nodiscard]] int line() const { return node_.line(); }
     /// A key that is nearly a known one is a slip and an error. Another one comes from a newer program: it goes to
     /// `warnings`, or is an error without them.

@@ -51,7 +51,7 @@ void AgentClient::report(std::string& problem, std::string_view what, const std:
 }
 
 void AgentClient::send_heartbeats() {
-    http::FetchConnection connection(parts_.clock, parts_.server.url, parts_.server.tls, stopping_.fd());
+    http::FetchConnection connection(parts_.clock, parts_.server.url, parts_.server.connection(), stopping_.fd());
     Backoff backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX);
     int64_t interval_ms = HEARTBEAT_MS_MAX;
     for (int64_t pause_ms = 0; !stopping_.wait(pause_ms);) {
@@ -114,7 +114,7 @@ void AgentClient::keep_channel() {
 
 Status AgentClient::serve_channel() {
     using Kind = http::SocketMessage::Kind;
-    http::FetchConnection connection(parts_.clock, parts_.server.url, parts_.server.tls, stopping_.fd());
+    http::FetchConnection connection(parts_.clock, parts_.server.url, parts_.server.connection(), stopping_.fd());
     http::WebSocketClient socket(connection, TASK_BYTES_MAX);
     const http::FetchRequest request =
         TRY(parts_.server.request(fmt::format("{}?id={}", CHANNEL_PATH, parts_.facts.id)));

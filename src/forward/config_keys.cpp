@@ -19,6 +19,9 @@ Keys<ForwardConfig> forward_keys() {
                  "API key for forward.to, with the ingest scope."),
         text_key("forward.to_key_file", "path", Shown::yes, &ForwardConfig::to_key_file,
                  "File that contains the API key for forward.to. Read on every request."),
+        text_key("forward.to_http_config_file", "path", Shown::yes, &ForwardConfig::to_http_config_file,
+                 "YAML file with Prometheus's tls_config and proxy settings for forward.to and for the server of "
+                 "`belfry agent`."),
         bytes_key("forward.keep_bytes", {MIB, 1024 * GIB}, &ForwardConfig::keep_bytes,
                   "Maximum WAL size retained for a lagging destination, capped at half of queue.log_bytes_max. Beyond "
                   "it, the oldest unsent records are dropped."),

@@ -4,8 +4,11 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "codec/relabel_config.h"
+#include "http/connection_config.h"
 #include "http/url.h"
 #include "http/url_parts.h"
+
+#include <algorithm>
 
 namespace belfry::forward {
 namespace {
@@ -72,7 +75,6 @@ class EntryReader {
     Status read_authorization(const YamlNode& map);
     Status read_headers(const YamlNode& map);
     Status read_queue(const YamlNode& map);
-    Status read_tls(const YamlNode& map);
     Status read_url(const YamlNode& value);
     Result<bool> read_span_key(const std::string& name, const YamlNode& value);
     Status read_bucket(const YamlNode& map);
@@ -160,40 +162,6 @@ Status EntryReader::read_queue(const YamlNode& map) {
     return {};
 }
 
-Status EntryReader::read_tls(const YamlNode& map) {
-    http::TlsOptions& out = out_.tls;
-    for (const auto& [key, value] : map.items()) {
-        const std::string& name = key.text();
-        if (name == "ca_file")
-            out.ca_file = TRY(path_of(value, name));
-        else if (name == "cert_file")
-            out.certificate_file = TRY(path_of(value, name));
-        else if (name == "key_file")
-            out.key_file = TRY(path_of(value, name));
-        else if (name == "ca")
-            out.ca_text = TRY(text_of(value, name));
-        else if (name == "cert")
-            out.certificate_text = TRY(text_of(value, name));
-        else if (name == "key")
-            out.key_text = TRY(text_of(value, name));
-        else if (name == "server_name")
-            out.server_name = TRY(text_of(value, name));
-        else if (name == "insecure_skip_verify")
-            out.skip_verify = TRY(flag_of(value, name));
-        else if (name == "min_version" || name == "max_version") {
-            const std::string version = TRY(text_of(value, name));
-            constexpr std::string_view KNOWN[] = {"TLS10", "TLS11", "TLS12", "TLS13"};
-            const auto found = std::find(std::begin(KNOWN), std::end(KNOWN), version);
-            if (found == std::end(KNOWN))
-                return at(value, fmt::format("{} must be TLS10, TLS11, TLS12 or TLS13, not {}", name, version));
-            (name == "min_version" ? out.min_version : out.max_version) = 10 + static_cast<int>(found - KNOWN);
-        } else {
-            pass_over(key, "tls_config");
-        }
-    }
-    return {};
-}
-
 /// `https://user:password@host:443/path/?query`; what stands before the @ is basic_auth, as in every browser.
 Status EntryReader::read_url(const YamlNode& value) {
     std::string text = TRY(text_of(value, "url"));
@@ -275,6 +243,7 @@ Status EntryReader::check_bucket(const YamlNode& map) {
     if (!out_.headers.empty() || !out_.file_headers.empty() || out_.basic_auth)
         return at(map, "a bucket takes AWS credentials, and no headers or HTTP authentication");
     bucket_.tls = out_.tls;
+    bucket_.proxy = out_.proxy;
     Result<s3::Options> options = s3::resolve_options(bucket_, BUCKET_KEY_NAMES);
     if (!options.ok()) return at(map, options.error().message);
     out_.url = options->url_of("");
@@ -316,8 +285,6 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
             out_.tenant = TRY(text_of(value, name));
         else if (name == "s3")
             TRY(read_bucket(value));
-        else if (name == "tls_config")
-            TRY(read_tls(value));
         else if (name == "basic_auth")
             TRY(read_basic_auth(value));
         else if (name == "authorization")
@@ -339,19 +306,21 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
         } else if (name == "metadata_config") {
             if (const YamlNode* send = value.find("send"); send != nullptr)
                 out_.send_metadata = TRY(flag_of(*send, "send"));
+            for (const auto& [setting, unused] : value.items())
+                if (setting.text() != "send") pass_over(setting, name);
         } else if (name == "protobuf_message") {
             if (const std::string message = TRY(text_of(value, name)); message != "prometheus.WriteRequest")
                 warnings_.push_back(
                     fmt::format("line {}: {} is not supported; using prometheus.WriteRequest", key.line(), message));
         } else if (name == "oauth2" || name == "sigv4" || name == "azuread" || name == "google_iam") {
             return at(key, fmt::format("{} is not supported", name));
-        } else if (name == "proxy_url" || name == "proxy_from_environment") {
-            warnings_.push_back(
-                fmt::format("line {}: {} is not supported: the destination is contacted directly", key.line(), name));
-        } else {
+        } else if (std::ranges::count(http::CONNECTION_KEYS, name) == 0) {
             pass_over(key, section_);
         }
     }
+    http::ConnectionOptions connection = TRY(http::read_connection_options(map, directory_, warnings_));
+    out_.tls = std::move(connection.tls);
+    out_.proxy = std::move(connection.proxy);
     TRY(check(map));
     return std::move(out_);
 }

@@ -62,6 +62,7 @@ struct DestinationConfig {
     uint64_t file_bytes_max = 100ULL << 20;  // then it becomes file.1, file.1 becomes file.2 ...
     uint64_t old_files_max = 5;              // ... and what was the last of these goes
     std::optional<s3::Options> bucket;       // in place of a server: requests become objects there (archive.h)
+    http::ProxyOptions proxy = {};
 
     [[nodiscard]] bool takes_tenant(std::string_view owner) const { return (owner == tenant) != other_tenants; }
 };

@@ -14,6 +14,7 @@ struct ForwardConfig {
     uint64_t keep_bytes = 4ULL << 30;      // of the log, kept for a destination that is behind
     int64_t keep_ms = 12 * 3'600'000LL;    // the age of what is kept; at most a day: see label_table.h
     uint64_t labels_bytes_max = 64 << 20;  // encoded labels of known series, a destination
+    std::string to_http_config_file = {};  // TLS and proxy settings for `to`
 };
 
 }  // namespace belfry::forward

@@ -8,6 +8,7 @@
 #include "forward/span_requests.h"
 #include "forward/stats.h"
 #include "forward/write_request.h"
+#include "http/connection_config.h"
 #include "http/url.h"
 
 #include <pthread.h>
@@ -308,8 +309,13 @@ Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
         log_warn("forward", "the file has unsupported settings", {{"file", config.file}, {"what", warning}});
     if (!config.to.empty()) {
         TRY(http::parse_url(config.to).context("forward.to"));
-        for (DestinationConfig& one : destinations_at(config.to, {config.to_key, config.to_key_file}))
+        const http::ConnectionOptions connection =
+            TRY(http::load_connection_options(config.to_http_config_file, read.warnings));
+        for (DestinationConfig& one : destinations_at(config.to, {config.to_key, config.to_key_file})) {
+            one.tls = connection.tls;
+            one.proxy = connection.proxy;
             read.list.push_back(std::move(one));
+        }
     }
     if (read.list.empty()) return out;
     const model::Labels external = with_labels(out->parts_.external_labels, read.external_labels);

@@ -71,8 +71,8 @@ Post post_to(const DestinationConfig& config, Clock& clock, int cancel_fd) {
 Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
     auto url = http::parse_url(config.url);
     INVARIANT(url.ok(), "the URL was read with the configuration");
-    auto tls = url->scheme == "https" ? std::make_shared<http::TlsClient>(config.tls) : nullptr;
-    auto connection = std::make_shared<http::FetchConnection>(clock, *std::move(url), std::move(tls), cancel_fd);
+    auto connection = std::make_shared<http::FetchConnection>(
+        clock, *std::move(url), http::ConnectionOptions{config.tls, config.proxy}, cancel_fd);
     const uint64_t bytes_max =
         config.protocol == Protocol::remote_write ? REMOTE_WRITE_ANSWER_BYTES_MAX : ANSWER_BYTES_MAX;
     return [connection, bytes_max, target = config.target, timeout_ms = config.timeout_ms](

@@ -4,7 +4,6 @@ namespace belfry::http {
 
 Result<ClientResponse> send(const ClientOptions& options, const ClientRequest& request) {
     Url url = TRY(parse_url(options.base_url));
-    auto tls = url.scheme == "https" ? std::make_shared<TlsClient>(options.tls) : nullptr;
     FetchRequest out{.method = request.method,
                      .target = url.path + request.path,
                      .headers = request.headers,
@@ -17,7 +16,7 @@ Result<ClientResponse> send(const ClientOptions& options, const ClientRequest& r
     if (out.target.empty()) out.target = "/";
     if (!request.content_type.empty()) out.headers.emplace_back("Content-Type", request.content_type);
     out.headers.emplace_back("Connection", "close");
-    FetchConnection connection(system_clock(), std::move(url), std::move(tls));
+    FetchConnection connection(system_clock(), std::move(url), ConnectionOptions{options.tls, options.proxy});
     Result<FetchResponse> answer = connection.send(out);
     if (!answer.ok()) return std::move(answer).error().context("{}", options.base_url);
     std::string content_type(answer->header("content-type"));

@@ -34,6 +34,7 @@ struct ClientOptions {
     int64_t read_timeout_ms = 120'000;
     uint64_t body_bytes_max = 256ULL << 20;  // a longer answer is `exhausted`
     TlsOptions tls = {};
+    ProxyOptions proxy = {.environment = ProxyEnvironment::ignored};
 };
 
 /// One request on a connection of its own. `unavailable` when the server does not answer; any status is an answer.

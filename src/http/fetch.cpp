@@ -1,6 +1,7 @@
 #include "http/fetch.h"
 
 #include "base/ascii.h"
+#include "base/fiber_poll.h"
 #include "base/number.h"
 #include "base/text.h"
 #include "http/chunked.h"
@@ -17,11 +18,14 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 namespace belfry::http {
 namespace {
+
+constexpr std::string_view PROXY_LOGIN_FAILED = "HTTP 407: the proxy credentials are missing or wrong";
 
 std::string_view trimmed(std::string_view s) {
     while (!s.empty() && (s.front() == ' ' || s.front() == '\t'))
@@ -70,6 +74,22 @@ Status check_pins(SSL* ssl, const std::vector<std::string>& pins) {
     return make_error(Code::unavailable, "the server's public key ({}) is not in agent.server_pins", shown);
 }
 
+int64_t earliest_expiry_ms(SSL* ssl) {
+    const auto expiry_ms = [](const X509* certificate) -> int64_t {
+        std::tm end{};
+        return certificate != nullptr && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1
+                   ? timegm(&end) * 1'000
+                   : 0;
+    };
+    int64_t out = expiry_ms(SSL_get0_peer_certificate(ssl));
+    if (SSL_get_verify_result(ssl) != X509_V_OK) return out;
+    const STACK_OF(X509)* chain = SSL_get0_verified_chain(ssl);
+    for (int i = 1; i < sk_X509_num(chain); ++i)
+        out = std::min(out,
+                       expiry_ms(static_cast<const X509*>(OPENSSL_sk_value(ossl_check_const_X509_sk_type(chain), i))));
+    return out;
+}
+
 }  // namespace
 
 std::string_view FetchResponse::header(std::string_view lower_name) const {
@@ -81,6 +101,13 @@ std::string_view FetchResponse::header(std::string_view lower_name) const {
 FetchConnection::FetchConnection(Clock& clock, Url url, std::shared_ptr<TlsClient> tls, int cancel_fd)
     : clock_(clock), url_(std::move(url)), tls_(std::move(tls)), cancel_fd_(cancel_fd) {}
 
+FetchConnection::FetchConnection(Clock& clock, Url url, const ConnectionOptions& options, int cancel_fd)
+    : clock_(clock),
+      url_(std::move(url)),
+      tls_(std::make_shared<TlsClient>(options.tls)),
+      cancel_fd_(cancel_fd),
+      proxy_options_(options.proxy) {}
+
 FetchConnection::~FetchConnection() {
     close();
 }
@@ -89,6 +116,7 @@ void FetchConnection::close() {
     if (ssl_ != nullptr) SSL_free(ssl_);
     ssl_ = nullptr;
     context_.reset();
+    forwarding_proxy_.reset();
     if (fd_ >= 0) ::close(fd_);
     fd_ = -1;
 }
@@ -98,7 +126,8 @@ Status FetchConnection::wait(short events, int64_t deadline_ms) {
         const int64_t left_ms = deadline_ms - clock_.monotonic_ms();
         if (left_ms <= 0) return make_error(Code::timeout, "{}: timed out waiting for a response", url_.authority());
         pollfd fds[2] = {{fd_, events, 0}, {cancel_fd_, POLLIN, 0}};
-        const int ready = ::poll(fds, cancel_fd_ < 0 ? 1 : 2, static_cast<int>(std::min<int64_t>(left_ms, 1 << 30)));
+        const int ready =
+            fiber_poll(fds, cancel_fd_ < 0 ? 1 : 2, static_cast<int>(std::min<int64_t>(left_ms, 1 << 30)));
         if (ready < 0 && errno != EINTR) return errno_error("poll", errno);
         if (ready > 0 && cancel_fd_ >= 0 && fds[1].revents != 0)
             return make_error(Code::unavailable, "canceled because Belfry is shutting down");
@@ -106,14 +135,14 @@ Status FetchConnection::wait(short events, int64_t deadline_ms) {
     }
 }
 
-Status FetchConnection::connect(int64_t deadline_ms) {
-    const std::vector<ResolvedAddress> addresses = TRY(resolve(clock_, url_.host, url_.port, deadline_ms));
+Status FetchConnection::connect(const Url& peer, int64_t deadline_ms, bool needs_admission) {
+    const std::vector<ResolvedAddress> addresses = TRY(resolve(clock_, peer.host, peer.port, deadline_ms));
     std::optional<Error> last;
     for (size_t i = 0; i < addresses.size(); i++) {
         const auto& address = addresses[i];
-        if (admit_) {
+        if (admit_ && needs_admission) {
             if (Status may = admit_(address.address); !may.ok()) {
-                last = std::move(may).error().context("{}", url_.authority());
+                last = std::move(may).error().context("{}", peer.authority());
                 continue;
             }
         }
@@ -130,7 +159,7 @@ Status FetchConnection::connect(int64_t deadline_ms) {
                 const auto left = static_cast<int64_t>(addresses.size() - i);
                 if (Status ready = wait(POLLOUT, now_ms + std::max<int64_t>((deadline_ms - now_ms) / left, 1));
                     !ready.ok()) {
-                    last = make_error(ready.error().code, "{}: connection timed out", url_.authority());
+                    last = make_error(ready.error().code, "{}: connection timed out", peer.authority());
                     close();
                     continue;
                 }
@@ -140,21 +169,45 @@ Status FetchConnection::connect(int64_t deadline_ms) {
             }
         }
         if (error == 0) return {};
-        last = make_error(Code::unavailable, "{}: cannot connect: {}", url_.authority(),
+        last = make_error(Code::unavailable, "{}: cannot connect: {}", peer.authority(),
                           std::error_code(error, std::generic_category()).message());
         close();
     }
-    return last ? *last : make_error(Code::unavailable, "{} has no address", url_.host);
+    return last ? *last : make_error(Code::unavailable, "{} has no address", peer.host);
 }
 
-Status FetchConnection::start_tls(int64_t deadline_ms) {
-    INVARIANT(tls_ != nullptr, "https needs its options");
-    context_ = TRY(tls_->context(clock_.monotonic_ms()));
+Status FetchConnection::open_tunnel(const OutboundProxy& proxy, int64_t deadline_ms) {
+    const std::string host = url_.host.find(':') == std::string::npos ? url_.host : "[" + url_.host + "]";
+    std::string out = fmt::format("CONNECT {0}:{1} HTTP/1.1\r\nHost: {0}:{1}\r\n", host, url_.port);
+    if (!proxy.authorization.empty()) out += fmt::format("Proxy-Authorization: {}\r\n", proxy.authorization);
+    for (const auto& [name, value] : proxy_options_.connect_headers)
+        if (proxy.authorization.empty() || !equals_ignoring_case(name, "Proxy-Authorization"))
+            out += fmt::format("{}: {}\r\n", name, value);
+    TRY(write_all(out + "\r\n", deadline_ms));
+    std::string head;
+    std::string rest;
+    bool unused = false;
+    TRY(read_head(deadline_ms, head, rest, &unused));
+    const int status = TRY(parse_head(head, &unused)).status;
+    if (status / 100 == 2) return {};
+    if (status == 407) return make_error(Code::unavailable, "{}", PROXY_LOGIN_FAILED);
+    return make_error(Code::unavailable, "CONNECT to {}:{} failed with HTTP {}", host, url_.port, status);
+}
+
+Status FetchConnection::start_tls(TlsClient& tls, const Url& peer, int64_t deadline_ms) {
+    context_ = TRY(tls.context(clock_.monotonic_ms()));
     ERR_clear_error();
-    ssl_ = SSL_new(context_.get());
-    SSL_set_fd(ssl_, fd_);
-    const TlsOptions& options = tls_->options();
-    const std::string& name = options.server_name.empty() ? url_.host : options.server_name;
+    if (SSL* const to_proxy = std::exchange(ssl_, SSL_new(context_.get()))) {
+        // TLS inside a tunnel through an https proxy. The inner session owns the outer one.
+        SSL_set_quiet_shutdown(to_proxy, 1);
+        BIO* const tunnel = BIO_new(BIO_f_ssl());
+        BIO_ctrl(tunnel, BIO_C_SET_SSL, BIO_CLOSE, to_proxy);
+        SSL_set_bio(ssl_, tunnel, tunnel);
+    } else {
+        SSL_set_fd(ssl_, fd_);
+    }
+    const TlsOptions& options = tls.options();
+    const std::string& name = options.server_name.empty() ? peer.host : options.server_name;
     if (is_literal_address(name)) {
         X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), name.c_str());
     } else {
@@ -162,11 +215,13 @@ Status FetchConnection::start_tls(int64_t deadline_ms) {
         SSL_set1_host(ssl_, name.c_str());
     }
     // With pins, the certificate is judged after the handshake, which proves possession of its key.
-    const std::vector<std::string> pins = options.skip_verify ? std::vector<std::string>() : pins_of(url_.authority());
+    const std::vector<std::string> pins = options.skip_verify ? std::vector<std::string>() : pins_of(peer.authority());
     if (!pins.empty()) SSL_set_verify(ssl_, SSL_VERIFY_NONE, nullptr);
     while (true) {
+        ERR_clear_error();
         const int done = SSL_connect(ssl_);
-        if (done == 1) return pins.empty() ? Status() : check_pins(ssl_, pins).context("{}: TLS", url_.authority());
+        if (done == 1 && &tls == tls_.get()) certificate_expiry_ms_ = earliest_expiry_ms(ssl_);
+        if (done == 1) return pins.empty() ? Status() : check_pins(ssl_, pins).context("{}: TLS", peer.authority());
         const int why = SSL_get_error(ssl_, done);
         if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
             if (Status ready = wait(why == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, deadline_ms); !ready.ok())
@@ -177,7 +232,7 @@ Status FetchConnection::start_tls(int64_t deadline_ms) {
         const char* reason = verified != X509_V_OK ? X509_verify_cert_error_string(verified)
                                                    : ERR_reason_error_string(ERR_peek_last_error());
         ERR_clear_error();
-        return make_error(Code::unavailable, "{}: TLS: {}", url_.authority(),
+        return make_error(Code::unavailable, "{}: TLS: {}", peer.authority(),
                           reason == nullptr ? "the connection closed" : reason);
     }
 }
@@ -185,11 +240,10 @@ Status FetchConnection::start_tls(int64_t deadline_ms) {
 Result<int64_t> FetchConnection::certificate_end_ms(int64_t timeout_ms) {
     const int64_t deadline_ms = clock_.monotonic_ms() + timeout_ms;
     close();
-    Status done = connect(deadline_ms);
-    if (done.ok()) done = start_tls(deadline_ms);
+    Status done = open({deadline_ms, deadline_ms}, true);
     std::tm end{};
     if (done.ok()) {
-        X509* certificate = SSL_get1_peer_certificate(ssl_);
+        X509* certificate = ssl_ == nullptr ? nullptr : SSL_get1_peer_certificate(ssl_);
         if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
             done = make_error(Code::corrupt, "{} has no certificate with an expiry date", url_.authority());
         X509_free(certificate);
@@ -235,6 +289,9 @@ Result<size_t> FetchConnection::read_some(char* out, size_t count, int64_t deadl
             if (got > 0) return static_cast<size_t>(got);
             const int why = SSL_get_error(ssl_, got);
             if (why == SSL_ERROR_ZERO_RETURN) return size_t{0};
+            // In TLS 1.3, a rejected client certificate shows only here.
+            if (const char* alert = why == SSL_ERROR_SSL ? ERR_reason_error_string(ERR_peek_last_error()) : nullptr)
+                return make_error(Code::unavailable, "{}: TLS: {}", url_.authority(), alert);
             if (why == SSL_ERROR_WANT_WRITE)
                 wanted = POLLOUT;
             else if (why != SSL_ERROR_WANT_READ)
@@ -256,15 +313,18 @@ Result<FetchResponse> FetchConnection::send(const FetchRequest& request) {
         const bool kept = fd_ >= 0;
         if (!kept) {
             const int64_t connect_ms = std::min(deadline_ms, start_ms + request.connect_timeout_ms);
-            Status connected = connect(connect_ms);
-            if (connected.ok() && url_.scheme == "https") connected = start_tls(deadline_ms);
-            if (!connected.ok()) {
-                close();
-                return std::move(connected).error();
-            }
+            TRY(open({connect_ms, deadline_ms}, request.upgrades));
         }
+        const std::string proxy = forwarding_proxy_ ? forwarding_proxy_->url.authority() : "";
         bool untouched = true;  // no byte of an answer was seen
         Result<FetchResponse> answer = exchange(request, deadline_ms, &untouched);
+        if (!proxy.empty() && (!answer.ok() || answer->status >= 300)) {
+            // The proxy itself may have responded, so the next request selects its route again.
+            was_proxied_.reset();
+            close();
+            if (answer.ok() && answer->status == 407)
+                return make_error(Code::unavailable, "proxy {}: {}", proxy, PROXY_LOGIN_FAILED);
+        }
         if (answer.ok()) return answer;
         close();
         // The server may have let go of a kept connection just now; on a new one it is asked once more.
@@ -302,7 +362,13 @@ Status FetchConnection::read_head(int64_t deadline_ms, std::string& head, std::s
 }
 
 Result<FetchResponse> FetchConnection::exchange(const FetchRequest& request, int64_t deadline_ms, bool* untouched) {
-    std::string out = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", request.method, request.target, url_.authority());
+    std::string out = fmt::format("{} {}{} HTTP/1.1\r\n", request.method,
+                                  forwarding_proxy_ ? "http://" + url_.authority() : "", request.target);
+    if (std::ranges::none_of(request.headers,
+                             [](const auto& header) { return equals_ignoring_case(header.first, "Host"); }))
+        out += fmt::format("Host: {}\r\n", url_.authority());
+    if (forwarding_proxy_ && !forwarding_proxy_->authorization.empty())
+        out += fmt::format("Proxy-Authorization: {}\r\n", forwarding_proxy_->authorization);
     for (const auto& [name, value] : request.headers)
         fmt::format_to(std::back_inserter(out), "{}: {}\r\n", name, value);
     if (!request.body.empty() || request.method == "POST" || request.method == "PUT")

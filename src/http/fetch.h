@@ -2,12 +2,14 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "http/proxy.h"
 #include "http/url_parts.h"
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,6 +32,14 @@ struct TlsOptions {
     bool adds_system_cas = false;  // to those of server.ca_file, which otherwise replace them
     int min_version = 0;           // 10, 11, 12, 13; 0: 12
     int max_version = 0;
+    friend bool operator==(const TlsOptions&, const TlsOptions&) = default;
+};
+
+/// How a client reaches one server; see connection_config.h.
+struct ConnectionOptions {
+    TlsOptions tls;
+    ProxyOptions proxy;
+    friend bool operator==(const ConnectionOptions&, const ConnectionOptions&) = default;
 };
 
 /// What all connections with the same options share: read from its files again after a minute, so that renewed
@@ -85,6 +95,8 @@ class FetchConnection {
   public:
     /// `cancel_fd`: as soon as it can be read, what waits gives up (-1: none). `tls` may be null for http.
     FetchConnection(Clock& clock, Url url, std::shared_ptr<TlsClient> tls, int cancel_fd = -1);
+    /// Only this constructor uses proxies.
+    FetchConnection(Clock& clock, Url url, const ConnectionOptions& options, int cancel_fd = -1);
     ~FetchConnection();
     FetchConnection(const FetchConnection&) = delete;
     FetchConnection& operator=(const FetchConnection&) = delete;
@@ -95,6 +107,8 @@ class FetchConnection {
     /// When the certificate that the server shows ends, in milliseconds since 1970; whether it is trusted depends on the
     /// options. Of an https URL only; the connection is not kept.
     [[nodiscard]] Result<int64_t> certificate_end_ms(int64_t timeout_ms);
+    /// The earliest expiry in the verified chain of the last handshake, or the leaf's if it is not trusted; 0 without one.
+    [[nodiscard]] int64_t certificate_expiry_ms() const { return certificate_expiry_ms_; }
     [[nodiscard]] const Url& url() const { return url_; }
     /// Asked for each address before it is connected to; an error passes it over. Before the first request.
     void admit(std::function<Status(const sockaddr_storage&)> check) { admit_ = std::move(check); }
@@ -106,8 +120,18 @@ class FetchConnection {
   private:
     friend class WebSocketClient;
     struct Exchange;
-    [[nodiscard]] Status connect(int64_t deadline_ms);
-    [[nodiscard]] Status start_tls(int64_t deadline_ms);
+    struct Deadlines {
+        int64_t connect_ms = 0;
+        int64_t handshake_ms = 0;
+    };
+    [[nodiscard]] bool is_proxy_optional() const {
+        return proxy_options_.url.empty() && proxy_options_.environment == ProxyEnvironment::automatic;
+    }
+    [[nodiscard]] Status open(Deadlines deadlines, bool needs_tunnel);
+    [[nodiscard]] Status connect(const Url& peer, int64_t deadline_ms, bool needs_admission);
+    [[nodiscard]] Status connect_through(const OutboundProxy& proxy, int64_t deadline_ms, bool needs_tunnel);
+    [[nodiscard]] Status open_tunnel(const OutboundProxy& proxy, int64_t deadline_ms);
+    [[nodiscard]] Status start_tls(TlsClient& tls, const Url& peer, int64_t deadline_ms);
     [[nodiscard]] Result<FetchResponse> exchange(const FetchRequest& request, int64_t deadline_ms, bool* untouched);
     [[nodiscard]] Status read_head(int64_t deadline_ms, std::string& head, std::string& rest, bool* untouched);
     [[nodiscard]] Status wait(short events, int64_t deadline_ms);
@@ -119,7 +143,11 @@ class FetchConnection {
     const Url url_;
     const std::shared_ptr<TlsClient> tls_;
     const int cancel_fd_;
+    const ProxyOptions proxy_options_ = {.environment = ProxyEnvironment::ignored};
+    std::optional<bool> was_proxied_;                // which route to try first if the proxy is optional
+    std::optional<OutboundProxy> forwarding_proxy_;  // the peer, if it is a proxy without a tunnel
     std::function<Status(const sockaddr_storage&)> admit_;
+    int64_t certificate_expiry_ms_ = 0;
     int fd_ = -1;
     std::shared_ptr<ssl_ctx_st> context_;
     ssl_st* ssl_ = nullptr;

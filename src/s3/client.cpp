@@ -23,8 +23,8 @@ bool is_error_document(std::string_view body) {
 }  // namespace
 
 Transport connect_to(const Options& options, Clock& clock, int cancel_fd) {
-    auto tls = options.bucket_url.scheme == "https" ? std::make_shared<http::TlsClient>(options.tls) : nullptr;
-    auto connection = std::make_shared<http::FetchConnection>(clock, options.bucket_url, std::move(tls), cancel_fd);
+    auto connection = std::make_shared<http::FetchConnection>(
+        clock, options.bucket_url, http::ConnectionOptions{options.tls, options.proxy}, cancel_fd);
     return {.send = [connection](const http::FetchRequest& request) { return connection->send(request); },
             .pause =
                 [cancel_fd](int64_t ms) {

@@ -120,6 +120,7 @@ Result<Options> resolve_options(const Settings& settings, const SettingNames& na
         return make_error(Code::invalid, "{} must be a region name such as eu-west-1", names.region);
     TRY(locate_bucket(settings, environment, out));
     out.tls = settings.tls;
+    out.proxy = settings.proxy;
     out.tls.ca_file = first_set({settings.tls.ca_file, environment("AWS_CA_BUNDLE")});
     out.credentials = TRY(find_credentials(settings, names, environment));
     if (const std::string text = environment("AWS_MAX_ATTEMPTS"); !text.empty()) {

@@ -20,6 +20,7 @@ struct Settings {
     std::string credentials_file;
     std::string profile;
     http::TlsOptions tls;
+    http::ProxyOptions proxy = {};
 };
 
 /// How the user spells these settings, for error messages. Views of string literals.
@@ -46,6 +47,7 @@ struct Options {
     int64_t max_backoff_ms = 10'000;
     int64_t timeout_ms = 30'000;        // without progress
     uint64_t part_bytes = 64ULL << 20;  // a larger file is a multipart upload; S3 needs at least 5 MiB
+    http::ProxyOptions proxy = {};
 
     /// "s3://bucket/prefix/key"
     [[nodiscard]] std::string url_of(std::string_view key) const;

@@ -338,8 +338,10 @@ remote_write:
     CHECK(got->external_labels ==
           std::vector<std::pair<std::string, std::string>>{{"cluster", "north"}, {"cost", "$5"}});
     CHECK(got->warnings ==
-          std::vector<std::string>{"line 12: capacity of queue_config is not supported",
-                                   "line 14: proxy_url is not supported: the destination is contacted directly"});
+          std::vector<std::string>{
+              "line 12: capacity of queue_config is not supported",
+              "line 10: tls_config needs both a certificate and its key; no client certificate is sent"});
+    CHECK(got->list[2].proxy.url == "http://p");
 }
 
 TEST_CASE("what is not known of a destination is told, and one that cannot work is left out alone") {

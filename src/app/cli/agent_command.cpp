@@ -6,12 +6,14 @@
 #include "app/node_name.h"
 #include "base/log.h"
 #include "config/load.h"
+#include "http/connection_config.h"
 #include "http/trust.h"
 #include "ingest/agent/node_metrics.h"
 #include "ingest/agent/runner.h"
 #include "ingest/agent/sender.h"
 
 #include <csignal>
+#include <utility>
 
 namespace belfry::app {
 namespace {
@@ -70,9 +72,15 @@ Outcome agent_command(const config::CommandLine& line) {
     if (const Status pinned = pin_server(loaded->config, line.to); !pinned.ok()) return failed(pinned.error());
     AgentConfig agent = loaded->config.agent;
     agent.system_metrics = true;
-    const auto to = sender_config(line, agent);
+    auto to = sender_config(line, agent);
     if (!to.ok()) return failed(to.error());
     std::vector<std::string> warnings;
+    const std::string& http_file = loaded->config.forward.to_http_config_file;
+    const auto connection = http::load_connection_options(http_file, warnings);
+    if (!connection.ok()) return failed(connection.error());
+    to->connection = *connection;
+    for (const std::string& warning : std::exchange(warnings, {}))
+        log_warn("agent", "setting ignored", {{"file", http_file}, {"what", warning}});
     auto checks = load_checks(agent, system_clock(), warnings);
     if (!checks.ok()) return failed(checks.error());
     // A Monasca server has no use for node_exporter's names.

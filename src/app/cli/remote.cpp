@@ -35,7 +35,7 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
             line.data_dir);
     if (url.empty()) url = DEFAULT_URL;
     if (auto parsed = http::parse_url(url); !parsed.ok()) return parsed.error();
-    http::ClientOptions options{.base_url = url};
+    http::ClientOptions options{.base_url = url, .proxy = {.environment = http::ProxyEnvironment::automatic}};
     if (line.command == config::Command::status || line.command == config::Command::cluster_status)
         options.read_timeout_ms = STATUS_TIMEOUT_MS;
     auto send = [options = std::move(options), key](const http::ClientRequest& request) {

@@ -7,13 +7,6 @@
 #include <chrono>
 
 namespace belfry::ingest::agent {
-namespace {
-
-std::shared_ptr<http::TlsClient> tls_for(const http::Url& url) {
-    return url.scheme == "https" ? std::make_shared<http::TlsClient>(http::TlsOptions{}) : nullptr;
-}
-
-}  // namespace
 
 std::string to_json(const Measurement& m) {
     JsonWriter json;
@@ -39,7 +32,7 @@ Sender::Sender(const SenderConfig& config, Clock& clock, http::Url url)
     : config_(config),
       clock_(clock),
       target_(url.path + "/metrics"),
-      connection_(clock, url, tls_for(url)),
+      connection_(clock, url, config.connection),
       token_(config.key) {}
 
 Sender::~Sender() {
@@ -162,7 +155,8 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
 
 Status Sender::get_token() {
     const http::Url url = TRY(http::parse_url(config_.auth_url));
-    http::FetchConnection connection(clock_, url, tls_for(url));
+    http::FetchConnection connection(clock_, url,
+                                     http::ConnectionOptions{.tls = {}, .proxy = config_.connection.proxy});
     JsonWriter json;
     const auto domain = [&](const std::string& name) {
         json.key("domain").begin_object().field("name", name).end_object();

@@ -21,6 +21,7 @@ struct SenderConfig {
     uint64_t backlog_bytes_max = 64 << 20;
     uint64_t batch_max = 1'000;
     int64_t timeout_ms = 20'000;
+    http::ConnectionOptions connection = {};  // Keystone shares only the proxy
 };
 
 /// Sends measurements by POST .../metrics, newest first, from a thread of its own. What cannot be sent waits, within

@@ -1,6 +1,7 @@
 #include "ingest/scrape/access_config.h"
 
 #include "base/ascii.h"
+#include "http/connection_config.h"
 
 namespace belfry::ingest::scrape {
 namespace {
@@ -38,38 +39,19 @@ Status read_authorization(const YamlNode& node, const std::string& directory, Ht
     return fields.finish();
 }
 
-Status read_tls(const YamlNode& node, const std::string& directory, http::TlsOptions& out) {
-    YamlFields fields(node, "tls_config");
-    fields.text("ca", out.ca_text);
-    fields.text("ca_file", out.ca_file);
-    fields.text("cert", out.certificate_text);
-    fields.text("cert_file", out.certificate_file);
-    fields.text("key", out.key_text);
-    fields.text("key_file", out.key_file);
-    fields.text("server_name", out.server_name);
-    fields.flag("insecure_skip_verify", out.skip_verify);
-    for (const char* key : {"ca_ref", "cert_ref", "key_ref"})
-        fields.ignore(key);
-    for (const auto& [key, version] : {std::pair("min_version", &out.min_version), {"max_version", &out.max_version}}) {
-        std::string text;
-        if (!fields.text(key, text)) continue;
-        if (text == "TLS10")
-            *version = 10;
-        else if (text == "TLS11")
-            *version = 11;
-        else if (text == "TLS12")
-            *version = 12;
-        else if (text == "TLS13")
-            *version = 13;
-        else
-            fields.fail(node.line(), fmt::format("{} must be TLS10, TLS11, TLS12 or TLS13, not {}", key, text));
-    }
-    const bool certificate = !out.certificate_file.empty() || !out.certificate_text.empty();
-    const bool key = !out.key_file.empty() || !out.key_text.empty();
-    if (certificate != key) fields.fail(node.line(), "tls_config needs both a certificate and its key, or neither");
-    for (std::string* file : {&out.ca_file, &out.certificate_file, &out.key_file})
-        *file = join_path(directory, *file);
-    return fields.finish();
+Status read_connection(const YamlNode& map,
+                       const std::string& directory,
+                       HttpAccess& out,
+                       std::vector<std::string>& warnings) {
+    http::ConnectionOptions read = TRY(http::read_connection_options(map, directory, warnings));
+    if (http::has_partial_key_pair(read.tls))
+        return make_error(Code::invalid, "line {}: tls_config needs both a certificate and its key, or neither",
+                          map.find("tls_config")->line());
+    if (read.proxy.environment == http::ProxyEnvironment::automatic)
+        read.proxy.environment = http::ProxyEnvironment::ignored;
+    out.tls = std::move(read.tls);
+    out.proxy = std::move(read.proxy);
+    return {};
 }
 
 Status read_headers(const YamlNode& node, const std::string& directory, HttpAccess& out) {
@@ -133,19 +115,23 @@ void read_access(YamlFields& fields,
         if (!bearer_file.empty()) out.credentials_file = join_path(directory, bearer_file);
     }
     if (ways > 1) fields.fail(fields.line(), "only one of basic_auth, authorization and bearer_token may be set");
-    if (const YamlNode* node = fields.take("tls_config"))
-        fields.check(read_tls(*node, directory, out.tls), node->line());
+    for (const std::string_view key : http::CONNECTION_KEYS)
+        fields.ignore(key);
+    fields.check(read_connection(fields.node(), directory, out, warnings), fields.line());
     if (const YamlNode* node = fields.take("http_headers"))
         fields.check(read_headers(*node, directory, out), node->line());
     fields.flag("follow_redirects", out.follow_redirects);
     bool http2 = true;
     fields.flag("enable_http2", http2);  // HTTP/1.1 is spoken to every server; nothing is lost by it
-    for (const char* key : {"oauth2", "proxy_url", "proxy_from_environment", "proxy_connect_header"}) {
-        if (const YamlNode* node = fields.take(key))
-            warnings.push_back(fmt::format("line {}: {} of {} is not supported: targets are contacted directly",
-                                           node->line(), key, where));
-    }
-    fields.ignore("no_proxy");
+    if (const YamlNode* node = fields.take("oauth2"))
+        warnings.push_back(
+            fmt::format("line {}: oauth2 of {} is not supported: requests carry no token", node->line(), where));
+    for (const char* section : {"basic_auth", "authorization"})
+        if (const YamlNode* node = fields.node().find(section))
+            for (const auto& [key, value] : node->items())
+                if (key.text().ends_with("_ref"))
+                    warnings.push_back(
+                        fmt::format("line {}: {} of {} is not supported", key.line(), key.text(), where));
 }
 
 }  // namespace belfry::ingest::scrape

@@ -113,8 +113,9 @@ void read_static(YamlFields& fields, JobConfig& job) {
 }
 
 bool is_secret(std::string_view key) {
-    for (const char* secret : {"password", "credentials", "bearer_token", "secrets", "client_secret", "secret_key",
-                               "key", "api_url", "token", "application_credential_secret", "consumer_secret"})
+    for (const char* secret :
+         {"password", "credentials", "bearer_token", "secrets", "client_secret", "secret_key", "key", "api_url",
+          "token", "application_credential_secret", "consumer_secret", "proxy_connect_header"})
         if (key == secret) return true;
     return false;
 }

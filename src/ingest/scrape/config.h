@@ -32,6 +32,10 @@ struct HttpAccess {
     std::vector<Header> headers;
     bool follow_redirects = true;
     http::TlsOptions tls;
+    /// As in Prometheus, the environment applies only with proxy_from_environment.
+    http::ProxyOptions proxy = {.environment = http::ProxyEnvironment::ignored};
+
+    [[nodiscard]] http::ConnectionOptions connection() const { return {tls, proxy}; }
 };
 
 /// Targets that a kind of discovery gave at once, and their labels.

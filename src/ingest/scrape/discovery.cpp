@@ -122,8 +122,7 @@ bool Discovery::ask(Clock& clock, const HttpDiscovery& from, const std::string& 
         http::Url url = TRY(http::parse_url(from.url.substr(0, path)));
         std::string target = from.url.substr(path);
         if (!target.starts_with('/')) target.insert(0, "/");
-        auto tls = url.scheme == "https" ? std::make_shared<http::TlsClient>(from.access.tls) : nullptr;
-        http::FetchConnection connection(clock, std::move(url), std::move(tls), cancel_fd);
+        http::FetchConnection connection(clock, std::move(url), from.access.connection(), cancel_fd);
         const http::FetchResponse answer = TRY(Scraper::ask(
             clock, connection, from.access,
             {.method = "GET",

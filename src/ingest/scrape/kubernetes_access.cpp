@@ -80,8 +80,9 @@ Result<ApiServer> read_kubeconfig(std::string_view text, const std::string& dire
     if (current.empty()) return make_error(Code::invalid, "current-context is not set");
     const YamlNode context = TRY(named_entry(root, "context", current));
     const YamlNode cluster = TRY(named_entry(root, "cluster", scalar_at(context, "cluster")));
-    if (!scalar_at(cluster, "proxy-url").empty()) return make_error(Code::invalid, "proxy-url is not supported");
     ApiServer server;
+    server.http.proxy.url = scalar_at(cluster, "proxy-url");
+    if (!server.http.proxy.url.empty()) (void)TRY(http::parse_proxy_url(server.http.proxy.url).context("proxy-url"));
     server.url = TRY(http::parse_url(scalar_at(cluster, "server")).context("server"));
     server.own_namespace = scalar_at(context, "namespace");
     if (server.own_namespace.empty()) server.own_namespace = "default";
@@ -112,8 +113,7 @@ kubernetes::Cluster cluster_of(Clock& clock, const KubernetesAccess& access) {
     const auto connect = [&clock, access](int cancel_fd) -> kubernetes::Transport {
         return [&clock, access, cancel_fd](http::FetchRequest request) -> Result<http::FetchResponse> {
             const ApiServer server = TRY(find_api_server(access));
-            auto tls = server.url.scheme == "https" ? std::make_shared<http::TlsClient>(server.http.tls) : nullptr;
-            http::FetchConnection connection(clock, server.url, std::move(tls), cancel_fd);
+            http::FetchConnection connection(clock, server.url, server.http.connection(), cancel_fd);
             request.target.insert(0, server.url.path);
             request.headers.emplace_back("Accept", "application/json");
             return Scraper::ask(clock, connection, server.http, std::move(request), cancel_fd);

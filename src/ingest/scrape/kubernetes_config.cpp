@@ -83,6 +83,9 @@ void read_server(const YamlNode& node,
     if (out.api_server.empty()) {
         if (has_tls || out.http.has_basic || !out.http.authorization_type.empty() || !out.http.headers.empty())
             fields.fail(node.line(), "credentials, headers and tls_config of Kubernetes discovery need api_server");
+        if (out.http.proxy != HttpAccess().proxy)
+            warnings.push_back(
+                fmt::format("line {}: the proxy of Kubernetes discovery is ignored without api_server", node.line()));
         return;
     }
     if (!out.kubeconfig_file.empty()) fields.fail(node.line(), "only one of api_server and kubeconfig_file may be set");

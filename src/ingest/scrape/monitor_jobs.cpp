@@ -32,8 +32,12 @@ class ScrapeConfigWriter {
           lookup_(lookup) {}
 
     Result<std::string> write(const std::string& name) {
-        for (const char* key : {"oauth2", "proxyUrl"})
-            if (endpoint_.has(key)) return make_error(Code::invalid, "{} is not supported", key);
+        if (endpoint_.has("oauth2")) return make_error(Code::invalid, "oauth2 is not supported");
+        if (const std::string proxy = endpoint_.string_or("proxyUrl", ""); !proxy.empty()) {
+            (void)TRY(http::parse_proxy_url(proxy).context("proxyUrl"));
+            if (endpoint_.has("proxyConnectHeader"))
+                return make_error(Code::invalid, "proxyConnectHeader is not supported");
+        }
         json_.begin_object().key("global").begin_object();
         json_.field("scrape_interval", format_duration_ms(config_.interval_ms)).end_object();
         json_.key("scrape_configs").begin_array().begin_object().field("job_name", name);
@@ -77,6 +81,9 @@ class ScrapeConfigWriter {
                          {"honorLabels", "honor_labels"},
                          {"honorTimestamps", "honor_timestamps"},
                          {"trackTimestampsStaleness", "track_timestamps_staleness"},
+                         {"proxyUrl", "proxy_url"},
+                         {"noProxy", "no_proxy"},
+                         {"proxyFromEnvironment", "proxy_from_environment"},
                          {"followRedirects", "follow_redirects"}});
         if (const std::string scheme = endpoint_.string_or("scheme", ""); !scheme.empty())
             json_.field("scheme", lower(scheme));

@@ -63,8 +63,7 @@ Result<http::FetchResponse> Scraper::ask(Clock& clock,
         if (url.authority() == to->url().authority() && url.scheme == to->url().scheme) continue;
         request.headers.resize(
             std::min(request.headers.size(), public_headers));  // our secrets are for our server alone
-        auto tls = url.scheme == "https" ? std::make_shared<http::TlsClient>(access.tls) : nullptr;
-        elsewhere = std::make_unique<http::FetchConnection>(clock, std::move(url), std::move(tls), cancel_fd);
+        elsewhere = std::make_unique<http::FetchConnection>(clock, std::move(url), access.connection(), cancel_fd);
         to = elsewhere.get();
     }
 }

@@ -321,9 +321,8 @@ class Scraper::Session {
 Result<http::FetchResponse> Scraper::fetch(Target& target, InFlight& held) {
     const JobConfig& job = *target.job;
     if (!target.connection) {
-        auto tls = target.plan.server.scheme == "https" ? std::make_shared<http::TlsClient>(job.access.tls) : nullptr;
-        target.connection =
-            std::make_unique<http::FetchConnection>(parts_.clock, target.plan.server, std::move(tls), parts_.cancel_fd);
+        target.connection = std::make_unique<http::FetchConnection>(parts_.clock, target.plan.server,
+                                                                    job.access.connection(), parts_.cancel_fd);
     }
     const uint64_t own_max = parts_.config.body_bytes_max;
     const uint64_t body_max = job.limits.body_bytes == 0 ? own_max : std::min(own_max, job.limits.body_bytes);

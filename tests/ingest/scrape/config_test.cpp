@@ -103,7 +103,8 @@ scrape_configs:
 - job_name: a
   consul_sd_configs: [{server: "consul:8500"}]
   basic_auth: {username: u, password: hidden}
-  proxy_url: http://p:1
+  proxy_url: socks5://u:hidden@p:1
+  proxy_connect_header: {X-Token: [hidden]}
 )");
     REQUIRE(file.warnings.size() == 3);  // the rules read rule_files themselves
     CHECK(std::any_of(file.warnings.begin(), file.warnings.end(),
