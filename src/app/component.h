@@ -55,10 +55,10 @@ struct Shared {
     api::ServerFacts& server;                       // its addresses are known once the front door listens
     cluster::Leadership& leadership;                // whether this node leads its cluster; alone it always does
     const cluster::ClusterNode* cluster = nullptr;  // null: this server is alone
-    std::shared_ptr<ingest::kubernetes::NodePods> node_pods;                            // see `node_pod_source`
-    const shard::ShardedMetrics* sharded_metrics = nullptr;                             // null without shards
-    std::function<cluster::ShardHealth()> shard_health;                                 // empty without shards
-    std::shared_ptr<alarm::DataGaps> data_gaps;                                         // null without shards
+    std::shared_ptr<ingest::kubernetes::NodePods> node_pods;  // see `node_pod_source`
+    const shard::ShardedMetrics* sharded_metrics = nullptr;   // null without shards
+    std::function<cluster::ShardHealth()> shard_health;       // empty without shards
+    std::shared_ptr<alarm::DataGaps> data_gaps;
     std::function<bool(std::string_view metric, bool is_merged)> is_metric_incomplete;  // empty without shards
     std::function<bool(std::string_view tenant)> is_merge_behind;                       // likewise
     std::shared_ptr<const forward::Destinations> startup_destinations;  // null unless forward.file was valid then

@@ -69,6 +69,7 @@ void AppStatus::show_stopped(api::StatusFacts& out) const {
 
 api::StatusFacts AppStatus::facts() const {
     api::StatusFacts out;
+    out.now_ms = shared_.clock.now_ms();
     add_receivers(out);
     all_.for_each([&](const Component& component) { component.add_status(out); });
     show_stopped(out);

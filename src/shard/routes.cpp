@@ -91,7 +91,7 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
             if (destination.has_recent_loss) lossy_destinations.insert(destination.consumer);
     }
     const auto report = [&](bool is_error, const std::string& what) {
-        out.problems.push_back({is_error, what + "; see `belfry shards status`."});
+        out.problems.push_back({is_error, what + "; see `belfry shards status`.", model::HealthCheck::shards});
     };
     if (unavailable > 0)
         report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
@@ -101,15 +101,18 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(facts.problems.front().is_error,
                "The shards' Kafka topic, their bucket or a connection to them has a problem");
     if (std::string problem = node.span_metric_feed().problem(); !problem.empty())
-        out.problems.push_back({true, std::move(problem)});
+        out.problems.push_back({true, std::move(problem), model::HealthCheck::shards});
     if (facts.has_ingestion_gap)  // an error would hide a warning
         out.problems.push_back(
             {std::ranges::any_of(out.problems, &api::ProblemFacts::is_error),
-             "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data."});
+             "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data.",
+             model::HealthCheck::shards});
     for (const std::string& name : lossy_destinations)
         out.problems.push_back(
-            {false,
-             fmt::format("Some data of \"{}\" was discarded in the last hour; see the logs of the nodes.", name)});
+            {.sentence =
+                 fmt::format("Some data of \"{}\" was discarded in the last hour; see the logs of the nodes.", name),
+             .check = model::HealthCheck::shards,
+             .alerts = true});
     out.stores.push_back(
         {.id = "shards",
          .title = "Shards",

@@ -31,7 +31,7 @@ def firing(server, name):
     """Speeds up the built-in alarm of that name, and returns its firing alarms."""
     listed = until(name, lambda: [d for d in call(server, "GET", DEFINITIONS)["definitions"] if d["name"] == name])[0]
     if listed["interval_ms"] != 1000:
-        call(server, "PUT", f"{DEFINITIONS}/{listed['id']}", {**listed, "interval_ms": 1000})
+        call(server, "PUT", f"{DEFINITIONS}/{listed['id']}", {**listed, "interval_ms": 1000, "for_ms": 0})
     return [alarm for alarm in call(server, "GET", ALARMS + "?state=ALARM")["alarms"] if alarm["name"] == name]
 
 
@@ -57,6 +57,8 @@ def test_the_generated_command_registers_an_agent_that_can_fall_silent_and_be_re
                     check(server.request("GET", path, headers=bearer(key))[0] == 403, f"an agent's key reads {path}")
             finally:
                 agent.kill()
+        covering = next(d for d in call(server, "GET", DEFINITIONS)["definitions"] if d["name"] == "Host is down")
+        call(server, "DELETE", f"{DEFINITIONS}/{covering['id']}", want=204)
         until("the alarm fires", lambda: firing(server, "Agent is silent"), 60)
         check(belfry(server, "agents", "retire", "edge").returncode == 0 and not agents(server), "not retired")
         until("the alarm resolves", lambda: not firing(server, "Agent is silent"), 60)

@@ -7,12 +7,26 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace belfry::alarm {
 
 /// What an alarm that comes with Belfry watches; those of what is switched off are not made.
-/// The last three are created in a tenant once it has an agent, an uptime monitor or a scheduled script.
-enum class Watches : uint8_t { host, belfry, anything, shards, agents, monitors, schedules };
+/// A tenant gets each kind once it has such data or resources.
+enum class Watches : uint8_t {
+    host,
+    belfry,
+    anything,
+    shards,
+    agents,
+    monitors,
+    schedules,
+    consumer_groups,
+    checks,
+    health,
+    tenant_health,
+    cluster
+};
 
 struct ReadyMade {
     std::string_view key;  // known again by it, for ever
@@ -24,9 +38,19 @@ struct ReadyMade {
     catalog::NoData no_data = catalog::NoData::ok;
     std::string_view summary;     // annotation, a template
     std::string_view what_to_do;  // annotation
+    int64_t interval_ms = 60'000;
+    int64_t keep_firing_for_ms = 0;
+    std::string_view covered_by =
+        {};                      // keys of the alarms that report its possible causes, separated by spaces; see Causes
+    std::string_view page = {};  // annotation: the link's path, if not the alarm's page
 };
 [[nodiscard]] std::span<const ReadyMade> ready_made();
 [[nodiscard]] catalog::AlarmDefinition to_definition(const ReadyMade& entry);
+/// Null for a user's definition, and for a built-in one that was renamed.
+[[nodiscard]] const ReadyMade* find_ready_made(const catalog::AlarmDefinition& definition);
+[[nodiscard]] std::vector<std::string_view> causes_of(const ReadyMade& entry);
+/// Brings the built-in definitions that nobody has edited up to date, in all tenants.
+[[nodiscard]] Status upgrade_ready_made(Definitions& definitions, const catalog::Catalog& catalog);
 
 /// Makes those that were never made here, in the default tenant, once: a setting remembers them, so that a deleted one
 /// stays deleted. Gives how many were made.

@@ -11,15 +11,35 @@ void DataGaps::note_missed_sample(const std::string& metric, int64_t duration_ms
     until_ms_[metric] = now_ms + duration_ms;
 }
 
+void DataGaps::watch_for_suspend(int64_t recovery_ms) {
+    const std::lock_guard lock(mutex_);
+    recovery_ms_ = recovery_ms;
+    running_ms_ = clock_.now_ms();
+}
+
+void DataGaps::note_outage() {
+    const std::lock_guard lock(mutex_);
+    recovered_ms_ = clock_.monotonic_ms() + recovery_ms_;
+}
+
+bool DataGaps::is_recovering() const {
+    constexpr int64_t SUSPEND_MS_MIN = 30'000;
+    const std::lock_guard lock(mutex_);
+    const int64_t now_ms = clock_.now_ms();
+    if (now_ms - std::exchange(running_ms_, now_ms) > SUSPEND_MS_MIN)
+        recovered_ms_ = clock_.monotonic_ms() + recovery_ms_;
+    return clock_.monotonic_ms() < recovered_ms_;
+}
+
 bool DataGaps::affects_metric(std::string_view metric) const {
-    if (affects_all_()) return true;
+    if (affects_all_() || is_recovering()) return true;
     const std::lock_guard lock(mutex_);
     const auto gap = until_ms_.find(metric);
     return gap != until_ms_.end() && clock_.monotonic_ms() < gap->second;
 }
 
 bool DataGaps::affects(const promql::Expr* expr) const {
-    return affects_all_() || (expr != nullptr && reads_gap(*expr));
+    return affects_all_() || is_recovering() || (expr != nullptr && reads_gap(*expr));
 }
 
 bool DataGaps::reads_gap(const promql::Expr& expr) const {

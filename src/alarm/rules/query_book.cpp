@@ -87,6 +87,12 @@ void QueryBook::sync() {
     runs_ = std::move(runs);
 }
 
+void QueryBook::evaluate_live() {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, run] : runs_)
+        if (run->has_live_change()) schedule_.expedite(*run);
+}
+
 void QueryBook::sweep() {
     const std::lock_guard one(sync_mutex_);
     if (!seen_ || !parts_.outbox.flush() || !parts_.outbox.settled() || !parts_.outbox.stored().all) return;

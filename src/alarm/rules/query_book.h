@@ -28,6 +28,8 @@ class QueryBook {
     /// Takes over what has changed; nothing but a comparison when nothing has. The first time states are restored from
     /// the stored alarms, which must be complete by then.
     void sync();
+    /// Schedules the definitions whose live metric has changed for immediate evaluation.
+    void evaluate_live();
     /// Alarms of definitions that are gone are removed. Now and then.
     void sweep();
 

@@ -1,5 +1,6 @@
 #include "alarm/rules/query_run.h"
 
+#include "alarm/rules/live_query.h"
 #include "alarm/rules/missing_data.h"
 #include "alarm/rules/query_past.h"
 #include "alarm/rules/stats.h"
@@ -100,6 +101,9 @@ QueryRun::QueryRun(const QueryParts& parts,
       definition_(std::move(definition)),
       interval_ms_(std::max(INTERVAL_MS_MIN, definition_->interval_ms)),
       condition_(read_condition(definition_->expression, definition_->language)),
+      live_selector_(parts.live != nullptr && condition_.ok() && definition_->match_by.empty()
+                         ? live_selector(*condition_)
+                         : nullptr),
       texts_(read_texts(*definition_)),
       quiet_until_ms_(quiet_until_ms),
       quiet_rounds_(quiet_until_ms == 0 ? 0
@@ -109,6 +113,7 @@ QueryRun::QueryRun(const QueryParts& parts,
     for (const auto& alarm : restored) {
         Entry& entry = entries_[alarm->id];
         entry.shown_labels = alarm->labels;
+        if (live_selector_ != nullptr && definition_->ready_made) entry.live_annotations = alarm->annotations;
         entry.machine.state = alarm->state;
         entry.machine.is_unresolved = alarm->state == AlarmState::undetermined && model::rings(*alarm);
         entry.told = alarm->state;
@@ -189,24 +194,50 @@ AlertTextContext QueryRun::context(int64_t at_ms) {
             .now_ms = at_ms};
 }
 
-Status QueryRun::see(int64_t at_ms, bool is_data_missing) {
-    if (!condition_.ok()) return condition_.error();
-    const Condition& condition = *condition_;
+void QueryRun::step(Entry& entry, Seen seen, int64_t at_ms, const Patience& patience) const {
+    const TriState before = entry.machine;
+    entry.machine.see(seen, at_ms, patience);
+    const bool was_firing = before.state == AlarmState::alarm;
+    const bool needs_review = was_firing ? !entry.value : entry.machine.state == AlarmState::alarm;
+    if (!needs_review || !definition_->ready_made || !parts_.review) return;
+    const model::Labels labels = entry.known_labels();
+    const Review review =
+        parts_.review({.definition = *definition_,
+                       .labels = labels.view(),
+                       .annotations = entry.live_annotations,
+                       .was_firing = was_firing,
+                       .has_data = entry.value.has_value(),
+                       .since_ms = was_firing ? entry.seen_ms + interval_ms_ : entry.machine.bad_since_ms});
+    if (review == Review::proceed) return;
+    entry.is_removed = review == Review::remove;
+    if (was_firing) entry.machine = before;
+    entry.machine.state = before.state;
+}
+
+Result<std::vector<QueryRow>> QueryRun::query_rows(int64_t at_ms) {
     const promql::QueryResult result =
         TRY(ask_condition({.start_ms = at_ms, .end_ms = at_ms, .step_ms = interval_ms_}));
     if (result.series.size() > parts_.config.definition_alarms_max && definition_->match_by.empty())
         return make_error(Code::exhausted, "{} series, more than the limit of {} (alarm.definition_alarms_max)",
                           result.series.size(), parts_.config.definition_alarms_max);
-    const std::vector<QueryRow> rows = TRY(rows_of(result, condition, definition_->match_by));
+    return rows_of(result, *condition_, definition_->match_by);
+}
+
+Status QueryRun::see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* snapshot) {
+    if (!condition_.ok()) return condition_.error();
+    const Condition& condition = *condition_;
+    const std::vector<QueryRow> rows =
+        TRY(snapshot == nullptr ? query_rows(at_ms) : live_rows(*snapshot, *live_selector_));
     if (rows.size() > parts_.config.definition_alarms_max)
         return make_error(Code::exhausted, "{} alarms, more than the limit of {} (alarm.definition_alarms_max)",
                           rows.size(), parts_.config.definition_alarms_max);
     Patience patience = patience_of(*definition_);
     if (is_data_missing && patience.for_ms > 0) patience.for_ms = INT64_MAX;  // the sample may be outdated
-    const auto advance = [&](TriState& machine, Seen seen) {
+    const auto advance = [&](Entry& entry, Seen seen) {
+        TriState& machine = entry.machine;
         const bool is_firing = machine.state == AlarmState::alarm || machine.is_unresolved;
         if (!is_data_missing || seen == Seen::bad || (seen == Seen::good && !is_firing))
-            machine.see(seen, at_ms, patience);
+            step(entry, seen, at_ms, patience);
         else if (!is_firing && patience.no_data != catalog::NoData::keep)
             machine.bad_since_ms = 0;
     };
@@ -225,7 +256,8 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing) {
         entry.value = row.value;
         entry.last_value = row.value;
         entry.seen_ms = at_ms;
-        advance(entry.machine, !condition.split || condition.breaches(row.value) ? Seen::bad : Seen::good);
+        if (row.annotations != nullptr && !row.annotations->empty()) entry.live_annotations = *row.annotations;
+        advance(entry, !condition.split || condition.breaches(row.value) ? Seen::bad : Seen::good);
     }
     const bool quiet = is_data_missing || quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
     std::vector<AlarmEvent> gone;
@@ -236,10 +268,10 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing) {
             continue;
         }
         entry.value.reset();
-        advance(entry.machine, condition.split ? Seen::nothing : Seen::good);
+        advance(entry, condition.split ? Seen::nothing : Seen::good);
         const bool unknown_to_all = !condition.split && !entry.told && entry.machine.state != AlarmState::alarm;
         const bool forget = !quiet && (expression_changed_ || at_ms - entry.seen_ms > parts_.config.forget_ms);
-        if (!unknown_to_all && !forget) {
+        if (!unknown_to_all && !forget && !entry.is_removed) {
             ++at;
             continue;
         }
@@ -284,7 +316,7 @@ void QueryRun::look_back(int64_t at_ms) {
         const auto found = since->find(entry.labels.bytes());
         if (found == since->end() || entry.machine.state == AlarmState::alarm) continue;
         entry.machine.bad_since_ms = std::min(entry.machine.bad_since_ms, found->second);
-        entry.machine.see(Seen::bad, at_ms, patience);
+        step(entry, Seen::bad, at_ms, patience);
     }
 }
 
@@ -292,6 +324,7 @@ std::string QueryRun::reason_of(const Entry& entry) const {
     const Condition& condition = *condition_;
     const AlarmState state = entry.machine.state;
     if (state == AlarmState::undetermined) return fmt::format("No data for {}", condition.asked_text());
+    if (live_version_ != 0 && !entry.value && state == AlarmState::ok) return "The failure is over";
     const std::string waited =
         definition_->for_ms > 0 ? " for " + promql::print_duration_ms(definition_->for_ms) : std::string();
     if (!condition.split) {
@@ -327,6 +360,7 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
         for (const auto& [name, text] : texts_->annotations)
             out.annotations.emplace_back(name, expand_alert_text(text, data, functions));
     }
+    if (live_version_ != 0) add_live_annotations(entry.live_annotations, out.annotations);
     out.state = entry.machine.state;
     out.reason = reason_of(entry);
     out.value = entry.value;
@@ -340,8 +374,10 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
 // Events for every alarm whose state differs from the last event.
 void QueryRun::tell(int64_t at_ms) {
     if (quiet_rounds_ > 0) --quiet_rounds_;
-    if (quiet_rounds_ > 0 || at_ms < quiet_until_ms_) return;
-    if (looks_back_) look_back(at_ms);
+    // A live metric does not wait for senders to catch up, so its alarms can fire right after a start.
+    const bool is_held_back = quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
+    if (is_held_back && live_version_ == 0) return;
+    if (looks_back_ && live_version_ == 0) look_back(at_ms);
     const StoredAlarms& stored = parts_.outbox.stored();
     const bool store_is_current = stored.find && parts_.outbox.settled();
     std::vector<AlarmEvent> events;
@@ -357,6 +393,7 @@ void QueryRun::tell(int64_t at_ms) {
             }
         }
         const AlarmState state = entry.machine.state;
+        if (is_held_back && state != AlarmState::alarm) continue;
         if (entry.told && *entry.told == state && !texts_changed_) continue;
         if (!entry.told && !condition_->split && state != AlarmState::alarm) continue;
         if (entry.shown_labels.empty() || texts_changed_) {
@@ -406,16 +443,31 @@ void QueryRun::clock_was_set(int64_t by_ms) {
         for (int64_t* since_ms : {&entry.machine.bad_since_ms, &entry.machine.good_since_ms})
             if (*since_ms != 0) *since_ms += by_ms;
     }
+    if (evaluated_ms_ != 0) evaluated_ms_ += by_ms;
     if (quiet_until_ms_ != 0) quiet_until_ms_ += by_ms;
 }
 
+bool QueryRun::has_live_change() const {
+    return live_selector_ != nullptr && parts_.live->version(definition_->tenant, live_selector_->name) > live_version_;
+}
+
 void QueryRun::evaluate(int64_t at_ms) {
+    std::vector<LiveSnapshot> snapshots;
+    if (live_selector_ != nullptr)
+        snapshots = parts_.live->read(definition_->tenant, live_selector_->name, live_version_);
+    live_version_ = snapshots.empty() ? 0 : snapshots.back().version;
+    if (snapshots.empty()) evaluate_once(at_ms, nullptr);
+    for (const LiveSnapshot& snapshot : snapshots)
+        evaluate_once(std::max(at_ms, evaluated_ms_ + 1), &snapshot);
+}
+
+void QueryRun::evaluate_once(int64_t at_ms, const LiveSnapshot* snapshot) {
     if (stopped_.load()) return;
-    const bool is_data_missing =
-        parts_.gaps != nullptr && condition_.ok() && parts_.gaps->affects(condition_->whole.get());
+    const bool is_data_missing = snapshot == nullptr && parts_.gaps != nullptr && condition_.ok() &&
+                                 parts_.gaps->affects(condition_->whole.get());
     if (is_data_missing && fires_on_missing_data(*condition_)) return;
     const int64_t start_ns = parts_.clock.monotonic_ns();
-    const Status done = see(at_ms, is_data_missing);
+    const Status done = see(at_ms, is_data_missing, snapshot);
     if (stopped_.load()) return;
     if (done.ok() && !(is_data_missing && definition_->for_ms > 0)) tell(at_ms);
     const int64_t took_ns = parts_.clock.monotonic_ns() - start_ns;

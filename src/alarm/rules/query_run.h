@@ -5,9 +5,11 @@
 #include "alarm/rules/ask.h"
 #include "alarm/rules/data_gaps.h"
 #include "alarm/rules/group_run.h"
+#include "alarm/rules/live_metrics.h"
 #include "alarm/rules/query_config.h"
 #include "alarm/rules/schedule.h"
 #include "alarm/rules/split.h"
+#include "alarm/rules/state_review.h"
 #include "alarm/rules/tri_state.h"
 #include "catalog/alarm_definition.h"
 
@@ -34,7 +36,9 @@ struct QueryParts {
     const query::TraceSource* traces = nullptr;  // for expressions in TraceQL
     const query::LogSource* lines = nullptr;     // for those in LogQL
     bool took_over = false;                      // another node evaluated them until now: nothing was missed
-    DataGaps* gaps = nullptr;                    // null without shards
+    DataGaps* gaps = nullptr;
+    const LiveMetrics* live = nullptr;
+    StateReviewer review = {};  // of built-in alarms
 };
 
 /// How a definition does. Times are 0 before the first evaluation.
@@ -69,6 +73,7 @@ struct DefinitionTexts {
 struct QueryRow {
     model::Labels labels;
     double value = 0;
+    const model::Dimensions* annotations = nullptr;  // of a live sample
 };
 [[nodiscard]] Result<std::vector<QueryRow>> rows_of(const promql::QueryResult& result,
                                                     const Condition& condition,
@@ -85,6 +90,8 @@ class QueryRun final : public Turn {
     ~QueryRun() override;
 
     void evaluate(int64_t at_ms) override;
+    /// Its live metric has changed since the last evaluation. Any thread.
+    [[nodiscard]] bool has_live_change() const;
     void clock_was_set(int64_t by_ms) override;
     /// From the definition as it was before a change.
     void take_over(QueryRun& before);
@@ -103,6 +110,8 @@ class QueryRun final : public Turn {
     struct Entry {
         model::Labels labels;  // of the series or group; empty of a restored one that was not seen yet
         model::Dimensions shown_labels;
+        model::Dimensions live_annotations;
+        bool is_removed = false;  // by the reviewer
         TriState machine;
         std::optional<model::AlarmState> told;  // nothing: nobody knows of it
         std::optional<double> value;
@@ -117,7 +126,10 @@ class QueryRun final : public Turn {
     [[nodiscard]] Result<promql::QueryResult> ask_condition(const promql::QueryRange& times);
     [[nodiscard]] Result<promql::QueryResult> with_context(
         const std::function<Result<promql::QueryResult>(const promql::QueryOptions&, query::Context&)>& run);
-    [[nodiscard]] Status see(int64_t at_ms, bool is_data_missing);
+    [[nodiscard]] Result<std::vector<QueryRow>> query_rows(int64_t at_ms);
+    void evaluate_once(int64_t at_ms, const LiveSnapshot* snapshot);
+    [[nodiscard]] Status see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* snapshot);
+    void step(Entry& entry, Seen seen, int64_t at_ms, const Patience& patience) const;
     void look_back(int64_t at_ms);
     void tell(int64_t at_ms);
     [[nodiscard]] model::Alarm alarm_of(const std::string& id, const Entry& entry, int64_t at_ms);
@@ -129,6 +141,8 @@ class QueryRun final : public Turn {
     const std::shared_ptr<const catalog::AlarmDefinition> definition_;
     const int64_t interval_ms_;
     const Result<Condition> condition_;
+    const promql::VectorSelector* const live_selector_;  // in condition_; null if it can only read the store
+    std::atomic<uint64_t> live_version_ = 0;             // 0: the last evaluation read the store
     Result<DefinitionTexts> texts_;
     int64_t quiet_until_ms_ = 0;
     int quiet_rounds_ = 0;

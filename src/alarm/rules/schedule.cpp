@@ -36,6 +36,13 @@ void Schedule::remove(Turn& turn) {
         at = at->second == &turn ? due_.erase(at) : std::next(at);
 }
 
+void Schedule::expedite(const Turn& turn) {
+    const std::lock_guard lock(mutex_);
+    if (std::erase_if(due_, [&](const auto& entry) { return entry.second == &turn; }) == 0) return;
+    due_.emplace(clock_.now_ms(), &turn);
+    wake_.notify_one();
+}
+
 // Somebody has set the wall clock: all turns get their next slot by the new time, whichever way it went.
 void Schedule::follow_clock(int64_t now_ms) {
     const int64_t offset_ms = now_ms - clock_.monotonic_ms();

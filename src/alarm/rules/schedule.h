@@ -52,6 +52,9 @@ class Schedule {
     /// It is stopped; if it is being evaluated, that ends by itself.
     void remove(Turn& turn);
 
+    /// Makes it due now, unless it is being evaluated.
+    void expedite(const Turn& turn);
+
     void start();
     /// Stops every turn and waits for the threads.
     void stop();

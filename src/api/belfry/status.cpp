@@ -1,5 +1,6 @@
 #include "api/belfry/status.h"
 
+#include "api/belfry/health.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/plural.h"
@@ -8,8 +9,6 @@ namespace belfry::api {
 namespace {
 
 constexpr size_t LOG_LINES_SHOWN = 100;
-constexpr size_t ERRORS_SHOWN = 4;
-constexpr int64_t LAG_WARN_MS = 10'000;  // longer than any store needs for a batch
 
 void number_or_null(JsonWriter& json, std::string_view name, std::optional<double> value) {
     json.key(name);
@@ -271,87 +270,31 @@ void write_config(JsonWriter& json, const std::vector<ConfigRow>& rows, bool sho
     json.end_array();
 }
 
-/// " Unreachable: node 2 (b), node 3 (c).", or nothing.
-std::string unreachable_nodes(const ClusterHealth& cluster) {
-    std::string out;
-    for (const std::string& node : cluster.unreachable)
-        out += (out.empty() ? " Unreachable: " : ", ") + node;
-    return out.empty() ? out : out + ".";
-}
-
-/// Includes the other errors, because one of them may be the cause, such as an undelivered forwarding buffer.
-std::string describe_full_disk(const StatusFacts& facts) {
-    std::string out = "The disk is full: new data is rejected until space is freed.";
-    for (const ProblemFacts& problem : facts.problems) {
-        const bool is_redundant =
-            problem.sentence.ends_with("disk is full.") || out.find(problem.sentence) != std::string::npos;
-        if (problem.is_error && !is_redundant) out += " " + problem.sentence;
+void write_checks(JsonWriter& json, const StatusFacts& facts) {
+    constexpr std::string_view LEVELS[] = {"ok", "notice", "warning", "error"};
+    const std::vector<ProblemFacts> findings = health_findings(facts);
+    json.key("checks").begin_array();
+    for (const alarm::HealthCheckSpec& spec : alarm::health_checks()) {
+        if (!check_applies(spec, facts)) continue;
+        json.begin_object().field("id", spec.id).field("title", spec.title);
+        json.field("level", LEVELS[static_cast<size_t>(level_of(spec.check, findings))]).key("findings").begin_array();
+        for (const ProblemFacts& finding : findings)
+            if (finding.check == spec.check) json.string(finding.sentence);
+        json.end_array().field("what_to_do", spec.what_to_do).end_object();
     }
-    return out;
-}
-
-/// Every corrupt store and the first few other errors, or nothing.
-std::string describe_errors(const StatusFacts& facts) {
-    std::string out;
-    const auto add = [&](const std::string& sentence) { out += (out.empty() ? "" : " ") + sentence; };
-    for (const StoreFacts& s : facts.stores) {
-        if (s.damaged > 0)
-            add(fmt::format("{}: {} {} corrupt and cannot be read.", s.title, s.damaged,
-                            s.damaged == 1 ? "file or block is" : "files or blocks are"));
-    }
-    size_t shown = 0;
-    for (const ProblemFacts& problem : facts.problems)
-        if (problem.is_error && shown++ < ERRORS_SHOWN) add(problem.sentence);
-    return out;
-}
-
-Judgement judge_this_node(const StatusFacts& facts) {
-    for (const ConsumerFacts& c : facts.consumers) {
-        if (c.state == ConsumerState::stopped)
-            return {"error",
-                    fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the server log" : c.error)};
-    }
-    if (facts.disk.guard == DiskGuard::full) return {"error", describe_full_disk(facts)};
-    if (std::string errors = describe_errors(facts); !errors.empty()) return {"error", std::move(errors)};
-    if (!facts.problems.empty()) return {"warn", facts.problems.front().sentence};
-    if (facts.disk.guard == DiskGuard::low)
-        return {
-            "warn",
-            "The disk is nearly full: the write-ahead log retains only records that are not yet stored or forwarded."};
-    for (const ConsumerFacts& c : facts.consumers) {
-        if (c.lag_ms > LAG_WARN_MS)
-            return {"warn", fmt::format("All accepted data is safe; the {} consumer is lagging by {} s.", c.title,
-                                        c.lag_ms / 1000)};
-    }
-    if (const uint64_t refused = refused_last_hour(facts); refused > 0)
-        return {"warn", fmt::format("All accepted data is stored; {} {} rejected in the last hour.", refused,
-                                    refused == 1 ? "record or request was" : "records or requests were")};
-    return {"ok", "All accepted data is stored."};
+    json.end_array();
 }
 
 }  // namespace
-
-Judgement judge(const StatusFacts& facts) {
-    Judgement out = judge_this_node(facts);
-    if (!facts.cluster) return out;
-    if (!facts.cluster->has_leader) {
-        const std::string cause = out.state == "error" ? " " + out.sentence : "";
-        return {"error", "This node cannot reach a cluster leader: writes are rejected until a quorum elects one." +
-                             unreachable_nodes(*facts.cluster) + cause};
-    }
-    if (facts.cluster->unreachable.empty() && facts.cluster->problems.empty()) return out;
-    std::string degraded = "The cluster is degraded." + unreachable_nodes(*facts.cluster);
-    for (const std::string& problem : facts.cluster->problems)
-        degraded += " " + problem;
-    if (out.state == "ok") return {"warn", degraded};
-    return {out.state, out.sentence + " " + degraded};
-}
 
 http::Response StatusResource::status(const http::Request& request) const {
     StatusFacts facts = source_.facts();
     const bool all = !request.identity.tenant_bound;
     for (ConsumerFacts& consumer : facts.consumers)
         if (!all) consumer.error.clear();  // it names files
+    std::erase_if(facts.problems, [&](const ProblemFacts& problem) {
+        return !all && !problem.tenant.empty() && problem.tenant != request.identity.tenant;
+    });
     const Judgement judgement = judge(facts);
     JsonWriter json;
     json.begin_object().field("now_ms", clock_.now_ms());
@@ -360,6 +303,7 @@ http::Response StatusResource::status(const http::Request& request) const {
         .field("state", judgement.state)
         .field("sentence", judgement.sentence)
         .end_object();
+    write_checks(json, facts);
     write_pipeline(json, facts, history_);
     write_receivers(json, facts, all);
     write_refusals(json, facts, all);

@@ -112,13 +112,14 @@ struct ClusterHealth {
     std::vector<std::string> problems;     // of any member, as sentences
 };
 
-/// One finding of a health check. An error raises the built-in health alarm; a warning only shows in the status.
+/// One finding of a health check. An error fails `belfry status` and raises the check's alarm.
 struct ProblemFacts {
     bool is_error = false;  // else a warning
     std::string sentence;
     model::HealthCheck check = model::HealthCheck::storage;
     std::string subject = {};  // tells the findings of one check apart, such as a file or a receiver
     std::string tenant = {};   // empty: the whole installation
+    bool alerts = false;       // a warning raises the alarm too
 };
 
 struct StatusFacts {
@@ -137,6 +138,7 @@ struct StatusFacts {
     std::optional<ClusterHealth> cluster;                         // none on a single node
     std::map<std::string, uint64_t, std::less<>> alarms_ringing;  // by tenant
     std::map<std::string, int64_t, std::less<>> newest_alarm_ms;  // by tenant: when the last of those went to ALARM
+    int64_t now_ms = 0;
 };
 
 /// Any thread; called about once a second and for each status request.

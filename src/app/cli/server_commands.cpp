@@ -17,6 +17,29 @@ std::string consumer_state(const std::string& state) {
     return state == "behind" ? "lagging" : state;
 }
 
+/// The text may quote a remote server's response.
+std::string printable(std::string text) {
+    std::replace_if(
+        text.begin(), text.end(), [](unsigned char byte) { return byte < ' '; }, ' ');
+    return text;
+}
+
+/// The findings that the first line of the status does not contain.
+std::string other_findings(const JsonView& checks, const std::string& judgement) {
+    std::string out;
+    for (size_t i = 0; i < checks.size(); ++i) {
+        const JsonView check = checks.at(i);
+        for (size_t k = 0; k < check.get("findings").size(); ++k) {
+            const std::string finding = check.get("findings").at(k).as_string().value_or("");
+            if (judgement.find(finding) == std::string::npos)
+                out += printable(fmt::format("{} ({}): {}", check.string_or("title", ""), check.string_or("level", ""),
+                                             finding)) +
+                       "\n";
+        }
+    }
+    return out;
+}
+
 std::string render_status(const JsonView& s) {
     const JsonView received = s.get("pipeline").get("received");
     const JsonView log = s.get("pipeline").get("log");
@@ -30,9 +53,7 @@ std::string render_status(const JsonView& s) {
                                        log.double_or("sync_p99_ms", 0))});
     for (size_t i = 0; i < s.get("consumers").size(); ++i) {
         const JsonView c = s.get("consumers").at(i);
-        std::string error = c.string_or("error", "");  // may quote a remote server's response
-        std::replace_if(
-            error.begin(), error.end(), [](unsigned char byte) { return byte < ' '; }, ' ');
+        const std::string error = printable(c.string_or("error", ""));
         rows.push_back({c.string_or("title", ""),
                         fmt::format("{}, lag {}{}{}", consumer_state(c.string_or("state", "")),
                                     plural(c.int_or("behind", 0), "record"), error.empty() ? "" : "; ", error)});
@@ -50,7 +71,8 @@ std::string render_status(const JsonView& s) {
     rows.push_back({"disk", fmt::format("{} free of {}{}", format_size(free), format_size(total),
                                         total > 0 ? " (" + percent(free / total) + " free)" : "")});
     rows.push_back({"memory", format_size(memory.double_or("rss_bytes", 0))});
-    return s.get("judgement").string_or("sentence", "") + "\n" + format_table(rows);
+    const std::string judgement = s.get("judgement").string_or("sentence", "");
+    return printable(judgement) + "\n" + other_findings(s.get("checks"), judgement) + format_table(rows);
 }
 
 }  // namespace

@@ -46,7 +46,8 @@ void AgentComponent::add_status(api::StatusFacts& out) const {
     const std::lock_guard lock(mutex_);
     // Every tenant sees this, so the server's address and response appear only in the log.
     if (agent_ && !agent_->problem().empty())
-        out.problems.push_back({.sentence = "This agent's heartbeat or script channel is failing; see its log."});
+        out.problems.push_back({.sentence = "This agent's heartbeat or script channel is failing; see its log.",
+                                .check = model::HealthCheck::forwarding});
 }
 
 }  // namespace belfry::app

@@ -1,31 +1,142 @@
 #include "app/components/alarm_keeper.h"
 
+#include "alarm/desk/health_checks.h"
 #include "alarm/desk/ready_made.h"
+#include "alarm/rules/live_metrics.h"
 #include "base/log.h"
 
 namespace belfry::app {
+namespace {
+
+using alarm::Watches;
+
+constexpr int64_t KEEPER_TICK_MS = 2'000;
+constexpr int64_t METRIC_TURNS = 8;  // between two searches for tenants with new kinds of metrics
+constexpr int64_t RECENT_MS = 120'000;
+
+constexpr std::pair<std::string_view, Watches> WATCHED_RESOURCES[] = {{"agent", Watches::agents},
+                                                                      {"monitor", Watches::monitors},
+                                                                      {"monitor", Watches::checks},
+                                                                      {"pxl_schedule", Watches::schedules}};
+constexpr std::pair<std::string_view, Watches> WATCHED_METRICS[] = {
+    {"node_load1|node_filesystem_avail_bytes|node_memory_MemAvailable_bytes", Watches::host},
+    {"node_load1|up", Watches::anything},
+    {"kafka_consumergroup_lag_sum", Watches::consumer_groups},
+    {"probe_success|probe_ssl_earliest_cert_expiry|http_status|host_alive_status|https[.]cert_expire_days",
+     Watches::checks}};
+
+LogLimiter install_log;
+
+}  // namespace
+
+AlarmKeeperComponent::AlarmKeeperComponent(Shared& shared,
+                                           CatalogComponent& catalog,
+                                           AlarmComponent& alarms,
+                                           QueryComponent& queries)
+    : shared_(shared),
+      catalog_(catalog),
+      alarms_(alarms),
+      queries_(queries),
+      agents_(catalog.catalog()),
+      causes_(shared.clock, std::bind_front(&AlarmKeeperComponent::evidence_of, this)) {}
 
 void AlarmKeeperComponent::ready() {
+    tick(1);
+    ticks_.emplace("alarm-keeper", KEEPER_TICK_MS, [this, turn = int64_t{0}]() mutable { tick(turn++); });
+}
+
+void AlarmKeeperComponent::tick(int64_t turn) {
+    follow_retirements();
     if (!shared_.config.alarm_desk.ready_made) return;
-    const auto wanted = [this](alarm::Watches what) {
+    for (const Status& step :
+         {install_defaults(), follow_resources(), turn % METRIC_TURNS == 0 ? follow_metrics() : Status()})
+        if (uint64_t more = 0; !step.ok() && install_log.allow(&more))
+            log_warn("app", "cannot create the built-in alarms; retrying", {{"error", step.error().message}});
+}
+
+void AlarmKeeperComponent::follow_retirements() {
+    const auto before = std::exchange(known_agents_, agents_.all());
+    if (!before || before == known_agents_) return;
+    std::set<std::pair<std::string, std::string>> names;
+    for (const fleet::RegisteredAgent& agent : *known_agents_)
+        names.emplace(agent.tenant, agent.facts.name);
+    for (const fleet::RegisteredAgent& agent : *before)
+        if (!names.contains({agent.tenant, agent.facts.name})) causes_.retire(agent.tenant, agent.facts.name);
+}
+
+Status AlarmKeeperComponent::install_defaults() {
+    if (has_defaults_) return {};
+    const auto wanted = [this](Watches what) {
         switch (what) {
-            case alarm::Watches::host: return shared_.config.host.enabled;
-            case alarm::Watches::belfry: return shared_.config.self.enabled;
-            case alarm::Watches::anything: return true;
-            case alarm::Watches::shards: return shared_.config.self.enabled && shared_.config.shards.is_enabled();
-            case alarm::Watches::agents:
-            case alarm::Watches::monitors:
-            case alarm::Watches::schedules: return false;
+            case Watches::belfry: return shared_.config.self.enabled;
+            case Watches::shards: return shared_.config.shards.is_enabled();
+            case Watches::cluster: return shared_.cluster != nullptr;
+            case Watches::agents:
+            case Watches::monitors:
+            case Watches::schedules: return false;
+            default: return true;
         }
-        return false;
     };
-    const Result<size_t> made =
-        alarm::make_ready_made(alarms_.definitions(), catalog_.catalog(), catalog_.changes(), wanted);
-    if (!made.ok())
-        log_warn("app", "cannot create the built-in alarms; will retry at the next start",
-                 {{"error", made.error().message}});
-    else if (*made > 0)
-        log_debug("app", "created the built-in alarms", {{"definitions", *made}});
+    TRY(alarm::upgrade_ready_made(alarms_.definitions(), catalog_.catalog()));
+    TRY(alarm::make_ready_made(alarms_.definitions(), catalog_.catalog(), catalog_.changes(), wanted));
+    has_defaults_ = true;
+    return {};
+}
+
+Status AlarmKeeperComponent::install(const std::string& tenant, Watches what) {
+    if (installed_.contains({tenant, what})) return {};
+    TRY(alarm::make_ready_made_in(tenant, what, alarms_.definitions(), catalog_.catalog(), catalog_.changes()));
+    installed_.emplace(tenant, what);
+    return {};
+}
+
+Status AlarmKeeperComponent::follow_resources() {
+    const auto snapshot = catalog_.catalog().snapshot();
+    for (const auto& [kind, what] : WATCHED_RESOURCES) {
+        const auto documents = snapshot->documents(kind);
+        for (const auto& entry : *documents)
+            TRY(install(entry.second->tenant, what));
+    }
+    for (const std::string& tenant : shared_.live_metrics->tenants(alarm::HEALTH_METRIC))
+        TRY(install(tenant, Watches::tenant_health));
+    return {};
+}
+
+// A failed query is repeated in the next round; its cause has a health check.
+Status AlarmKeeperComponent::follow_metrics() {
+    const int64_t now_ms = shared_.clock.now_ms();
+    query::Context context(std::string(model::DEFAULT_TENANT), queries_.own_limits(), shared_.clock);
+    const auto tenants = queries_.source().tenants(context, {now_ms - RECENT_MS, now_ms});
+    if (!tenants.ok()) return {};
+    Status out;
+    for (const std::string& tenant : *tenants)
+        for (const auto& [names, what] : WATCHED_METRICS) {
+            if (installed_.contains({tenant, what})) continue;
+            const auto found = queries_.run_own(tenant, fmt::format("count({{__name__=~\"{}\"}})", names));
+            if (!found.ok() || found->series.empty()) continue;
+            if (Status done = install(tenant, what); !done.ok()) out = std::move(done);
+        }
+    return out;
+}
+
+alarm::TenantEvidence AlarmKeeperComponent::evidence_of(const std::string& tenant) const {
+    alarm::TenantEvidence out{.definitions = alarms_.definitions().list(tenant),
+                              .alarms = alarms_.store().alarms(tenant)};
+    for (const auto agents = agents_.all(); const fleet::RegisteredAgent& agent : *agents)
+        if (agent.tenant == tenant) out.agents.push_back({agent.facts.name, agent.address, agent.is_silent});
+    if (const auto hosts = queries_.run_own(tenant, "max by (instance) (timestamp(node_load1))"); hosts.ok()) {
+        out.last_sample_ms.emplace();
+        for (const promql::ResultSeries& series : hosts->series)
+            out.last_sample_ms->emplace(series.labels.get("instance"),
+                                        static_cast<int64_t>(series.samples.values.back() * 1000));
+    }
+    for (const ingest::ReceiverSnapshot& endpoint : shared_.receivers.snapshot())
+        for (const ingest::RefusalSnapshot& rejection : endpoint.refusals) {
+            if (rejection.total == 0 || shared_.clock.now_ms() - rejection.last_ms > RECENT_MS) continue;
+            out.rejects_writes |= rejection.reason == "overloaded" || rejection.reason == "unavailable";
+            out.rejected_series += rejection.sample;
+        }
+    return out;
 }
 
 void AlarmKeeperComponent::every_minute() {

@@ -53,6 +53,11 @@ void AlarmComponent::add_status(api::StatusFacts& out) const {
                           .value = static_cast<double>(shared_.config.alarms.alarms_max),
                           .used = static_cast<double>(store_->alarm_count()),
                           .unit = "alarms"});
+    if (store_->alarm_count() >= shared_.config.alarms.alarms_max)
+        out.problems.push_back({.sentence = "New alarms are not stored, because alarms.max has been reached.",
+                                .check = model::HealthCheck::evaluation,
+                                .subject = "alarms.max",
+                                .alerts = true});
     for (const auto& alarm : store_->alarms("")) {
         if (alarm->state != model::AlarmState::alarm) continue;
         ++out.alarms_ringing[alarm->tenant];

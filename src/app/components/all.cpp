@@ -1,5 +1,6 @@
 #include "app/components/all.h"
 
+#include "alarm/rules/data_gaps.h"
 #include "alarm/rules/live_metrics.h"
 #include "app/components/agent.h"
 #include "app/components/alarm_keeper.h"
@@ -15,6 +16,7 @@
 #include "app/components/demo_topic.h"
 #include "app/components/fleet.h"
 #include "app/components/forwarding.h"
+#include "app/components/health.h"
 #include "app/components/integrity.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
@@ -41,7 +43,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      Shared& shared,
                                      http::Router& router,
                                      const SettledClock& clock) {
-    shared.live_metrics = std::make_shared<alarm::LiveMetrics>();
+    shared.live_metrics = std::make_shared<alarm::LiveMetrics>(shared.clock);
     TRY(all.open<KnownTimeComponent>(shared, clock));
     TRY(all.open<ClusterComponent>(shared));
     datapath::DataPath& data_path = TRY(all.open<DataPathComponent>(shared))->path();
@@ -53,10 +55,10 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
     auto& shards = *TRY(all.open<ShardComponent>(shared, data_path, catalog));
+    if (!shared.data_gaps) shared.data_gaps = std::make_shared<alarm::DataGaps>(shared.clock, [] { return false; });
     TRY(all.open<BlobApiComponent>(shared, blobs, traces));
     auto& alarms = *TRY(all.open<AlarmComponent>(shared, wal, catalog));
 
-    TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms));
     auto& files = *TRY(all.open_at_leader<ConfigFileComponent>(shared, catalog));
 
     // engines that read the WAL, and notifications
@@ -68,10 +70,11 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
+    auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules = *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule));
-    auto& query_alarms =
-        *TRY(all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications, schedule));
+    auto& query_alarms = *TRY(
+        all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications, schedule, keeper));
     auto& anomalies = *TRY(all.open_at_leader<AnomalyComponent>(shared, metrics, catalog, queries, traces, schedule));
     TRY(all.open_at_leader<TransformComponent>(shared,
                                                TransformComponent::Uses{metrics, catalog, queries, files, shards}));
@@ -119,6 +122,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // the status page and housekeeping of all
     TRY(all.open<IntegrityComponent>(shared));
+    TRY(all.open<HealthComponent>(shared, all, HealthComponent::Uses{catalog, alarms, queries}));
     TRY(all.open<OwnPagesComponent>(shared, all, OwnPagesComponent::Uses{catalog, identity, collectors}));
     return &front_door;
 }

@@ -187,9 +187,11 @@ void CaptureComponent::add_status(api::StatusFacts& out) const {
     const std::vector<capture::FacilityStatus> facilities = collector_->status();
     if (!facilities.empty() && !facilities.front().active)
         out.problems.push_back(
-            {true, fmt::format("Capture is enabled, but sockets are not traced: {}", facilities.front().reason)});
+            {true, fmt::format("Capture is enabled, but sockets are not traced: {}", facilities.front().reason),
+             model::HealthCheck::collection});
     else if (!facilities.empty() && !facilities.front().reason.empty())
-        out.problems.push_back({false, fmt::format("Capture may miss processes: {}", facilities.front().reason)});
+        out.problems.push_back({false, fmt::format("Capture may miss processes: {}", facilities.front().reason),
+                                model::HealthCheck::collection});
     report_losses(out);
 }
 
@@ -213,7 +215,8 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
     report(unknown_statuses_.time_ns, "counted requests with an unreadable status as successful",
            "belfry_capture_unknown_status_requests_total");
     if (!losses.empty())
-        out.problems.push_back({false, fmt::format("Capture has {} in the last five minutes.", losses)});
+        out.problems.push_back(
+            {false, fmt::format("Capture has {} in the last five minutes.", losses), model::HealthCheck::collection});
 }
 
 }  // namespace belfry::app

@@ -250,16 +250,21 @@ void KafkaComponent::note_skipped(const std::string& message) {
 void KafkaComponent::add_status(api::StatusFacts& out) const {
     const std::lock_guard lock(bridge_status_mutex_);
     if (is_state_full_)
-        out.problems.push_back({false,
-                                "New consumer groups and transactional IDs are rejected, because the existing ones "
-                                "have reached their size limit. Delete unused consumer groups."});
+        out.problems.push_back({.sentence =
+                                    "New consumer groups and transactional IDs are rejected, because the existing ones "
+                                    "have reached their size limit. Delete unused consumer groups.",
+                                .check = model::HealthCheck::topics,
+                                .alerts = true});
     if (!compaction_error_.empty())
-        out.problems.push_back({false, fmt::format("Topic compaction is failing: {}.", compaction_error_)});
+        out.problems.push_back({.sentence = fmt::format("Topic compaction is failing: {}.", compaction_error_),
+                                .check = model::HealthCheck::topics,
+                                .alerts = true});
     if (skipped_.total > 0) out.refusals.push_back(skipped_);
     for (const auto& [bridge, problem] : bridge_problems_)
-        if (!problem.empty()) out.problems.push_back({false, problem});
+        if (!problem.empty())
+            out.problems.push_back({.sentence = problem, .check = model::HealthCheck::topics, .alerts = true});
     for (const std::string& problem : missing_sources_)
-        out.problems.push_back({false, problem});
+        out.problems.push_back({false, problem, model::HealthCheck::topics});
 }
 
 void KafkaComponent::follow() {

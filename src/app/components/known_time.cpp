@@ -27,9 +27,11 @@ void KnownTimeComponent::every_minute() {
 void KnownTimeComponent::add_status(api::StatusFacts& out) const {
     if (const int64_t ms = clock_.set_back_ms(); ms > 0)
         out.problems.push_back(
-            {false,
-             fmt::format("The system clock was set back by {} s: data with later timestamps is rejected. Check NTP.",
-                         ms / 1000)});
+            {.sentence = fmt::format(
+                 "The system clock was set back by {} s: data with later timestamps is rejected. Check NTP.",
+                 ms / 1000),
+             .check = model::HealthCheck::clock,
+             .alerts = true});
 }
 
 void KnownTimeComponent::save() {

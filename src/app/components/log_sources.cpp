@@ -45,7 +45,9 @@ void LogSourceComponent::begin_reading() {
 
 void LogSourceComponent::add_status(api::StatusFacts& out) const {
     if (const std::string error = shared_.node_pods ? shared_.node_pods->error() : ""; !error.empty())
-        out.problems.push_back({.sentence = fmt::format("Kubernetes metadata is not being updated: {}", error)});
+        out.problems.push_back({.sentence = fmt::format("Kubernetes metadata is not being updated: {}", error),
+                                .check = model::HealthCheck::collection,
+                                .alerts = true});
 }
 
 void LogSourceComponent::stop() {

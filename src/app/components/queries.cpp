@@ -8,6 +8,14 @@
 
 namespace belfry::app {
 
+Result<promql::QueryResult> QueryComponent::run_own(const std::string& tenant, std::string_view expression) const {
+    query::BudgetLimits limits = own_limits();
+    limits.wall_ms_max = 10'000;
+    query::Context context(tenant, limits, shared_.clock);
+    context.accept_ingestion_gap();
+    return engine_->run_instant(expression, shared_.clock.now_ms(), {}, context);
+}
+
 Status QueryComponent::open() {
     const config::Config& config = shared_.config;
     const unsigned cores = std::max(1U, std::thread::hardware_concurrency());

@@ -32,6 +32,8 @@ class QueryComponent final : public Component {
     /// Limits of queries that Belfry runs itself. Their memory is counted separately, so that large queries of users do
     /// not keep alarms from being evaluated.
     [[nodiscard]] query::BudgetLimits own_limits() const;
+    /// An instant PromQL query of Belfry's own, at the current time. Any thread.
+    [[nodiscard]] Result<promql::QueryResult> run_own(const std::string& tenant, std::string_view expression) const;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;

@@ -8,6 +8,7 @@ constexpr int64_t SWEEP_TURNS = 30;  // between two looks for alarms that are to
 }  // namespace
 
 Status QueryAlarmComponent::open() {
+    shared_.live_metrics->drop_stale();
     book_ = std::make_unique<alarm::QueryBook>(
         alarm::QueryParts{.engine = queries_.engine(),
                           .clock = shared_.clock,
@@ -19,15 +20,29 @@ Status QueryAlarmComponent::open() {
                           .traces = &traces_.source(),
                           .lines = &queries_.lines(),
                           .took_over = shared_.leadership.took_over(),
-                          .gaps = shared_.data_gaps.get()},
+                          .gaps = shared_.data_gaps.get(),
+                          .live = shared_.live_metrics.get(),
+                          .review = std::bind_front(&alarm::Causes::review, &keeper_.causes())},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ALARM_DEFINITION); });
     notifications_.take_texts_from(model::AlarmSource::query,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });
     schedule_.each_second([this](int64_t turn) {
         book_->sync();
+        book_->evaluate_live();
         if (turn % SWEEP_TURNS == 0) book_->sweep();
     });
     return {};
+}
+
+void QueryAlarmComponent::add_status(api::StatusFacts& out) const {
+    for (const auto& view : book_->views())
+        if (view->health == alarm::Health::bad)
+            out.problems.push_back({.sentence = fmt::format("The alarm \"{}\" cannot be evaluated: {}.",
+                                                            view->definition->name, view->last_error),
+                                    .check = model::HealthCheck::evaluation,
+                                    .subject = "alarms",
+                                    .tenant = view->definition->tenant,
+                                    .alerts = true});
 }
 
 }  // namespace belfry::app

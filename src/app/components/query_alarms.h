@@ -2,6 +2,7 @@
 
 #include "alarm/rules/query_book.h"
 #include "app/component.h"
+#include "app/components/alarm_keeper.h"
 #include "app/components/alarm_schedule.h"
 #include "app/components/catalog.h"
 #include "app/components/notifications.h"
@@ -20,18 +21,21 @@ class QueryAlarmComponent final : public Component {
                         QueryComponent& queries,
                         datapath::Traces& traces,
                         NotifyComponent& notifications,
-                        AlarmScheduleComponent& schedule)
+                        AlarmScheduleComponent& schedule,
+                        AlarmKeeperComponent& keeper)
         : shared_(shared),
           catalog_(catalog),
           queries_(queries),
           traces_(traces),
           notifications_(notifications),
-          schedule_(schedule) {}
+          schedule_(schedule),
+          keeper_(keeper) {}
 
     [[nodiscard]] alarm::QueryBook& book() { return *book_; }
 
     [[nodiscard]] Status open() override;
     void start() override { book_->sync(); }
+    void add_status(api::StatusFacts& out) const override;
 
   private:
     Shared& shared_;
@@ -40,6 +44,7 @@ class QueryAlarmComponent final : public Component {
     datapath::Traces& traces_;
     NotifyComponent& notifications_;
     AlarmScheduleComponent& schedule_;
+    AlarmKeeperComponent& keeper_;
     std::unique_ptr<alarm::QueryBook> book_;
 };
 

@@ -142,4 +142,17 @@ Status RuleComponent::listen() {
     return {};
 }
 
+void RuleComponent::add_status(api::StatusFacts& out) const {
+    for (const auto& group : book_->groups())
+        for (const alarm::RuleView& rule : group->rules)
+            if (rule.health == alarm::Health::bad)
+                out.problems.push_back(
+                    {.sentence = fmt::format("The rule \"{}\" in the group \"{}\" cannot be evaluated: {}.",
+                                             rule.rule->name, group->group->name, rule.last_error),
+                     .check = model::HealthCheck::evaluation,
+                     .subject = "rules",
+                     .tenant = group->tenant,
+                     .alerts = true});
+}
+
 }  // namespace belfry::app

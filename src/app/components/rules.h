@@ -42,6 +42,7 @@ class RuleComponent final : public Component {
     [[nodiscard]] Status listen() override;
     void start() override;
     [[nodiscard]] Status reload() override { return book_->load(); }
+    void add_status(api::StatusFacts& out) const override;
     void stop() override { watch_.reset(); }
 
   private:

@@ -58,7 +58,8 @@ Status ShardBackupComponent::back_up_if_due() {
 
 void ShardBackupComponent::add_status(api::StatusFacts& out) const {
     if (is_failing_)
-        out.problems.push_back({true, "The scheduled backup to shards.bucket is failing; see this node's log."});
+        out.problems.push_back({true, "The scheduled backup to shards.bucket is failing; see this node's log.",
+                                model::HealthCheck::backups});
 }
 
 void ShardBackupComponent::stop() {

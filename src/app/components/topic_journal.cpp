@@ -93,13 +93,16 @@ void TopicJournalComponent::add_status(api::StatusFacts& out) const {
     if (const queue::ProducerLimit limit = queue_->log_use().limit; limit != queue::ProducerLimit::none) {
         const std::string reason(kafka::describe(limit, config));
         detail += "; rejecting producers: " + reason;
-        out.problems.push_back({true, fmt::format("Topics reject all producers: {}.", reason)});
+        out.problems.push_back(
+            {true, fmt::format("Topics reject all producers: {}.", reason),
+             limit != queue::ProducerLimit::size ? model::HealthCheck::disk : model::HealthCheck::topics});
     }
     // A cluster node skips no records, and the counter outlives a resync at startup.
     if (shared_.cluster == nullptr && journal::bad_blocks.value() > 0)
         out.problems.push_back(
             {true,
-             "Reads have skipped corrupt records of topics or the write-ahead log; the server log names the files."});
+             "Reads have skipped corrupt records of topics or the write-ahead log; the server log names the files.",
+             model::HealthCheck::data_loss});
     const bool evicts = config.retention_bytes > 0;
     out.limits.push_back({.key = evicts ? "kafka.retention_bytes" : "kafka.bytes_max",
                           .value = static_cast<double>(evicts ? config.retention_bytes : config.bytes_max),

@@ -79,9 +79,12 @@ Status TransformComponent::replicate_position(int64_t position_ms) {
 void TransformComponent::add_status(api::StatusFacts& out) const {
     if (!specs_->has_any()) return;
     if (engine_->has_skipped())
-        out.problems.push_back({false, "Hourly aggregation has skipped results in the last hour; see the server log."});
+        out.problems.push_back({false, "Hourly aggregation has skipped results in the last hour; see the server log.",
+                                model::HealthCheck::evaluation});
     if (is_retrying_)
-        out.problems.push_back({false, "Hourly aggregation has failed and is being retried; see the server log."});
+        out.problems.push_back({.sentence = "Hourly aggregation has failed and is being retried; see the server log.",
+                                .check = model::HealthCheck::evaluation,
+                                .alerts = true});
 }
 
 void TransformComponent::add_routes(http::Router& router) {

@@ -126,7 +126,8 @@ void NodeStatus::add_status(api::StatusFacts& out) const {
         for (const NodeProblem& problem : problems_of(polled, member.node))
             health.problems.push_back(fmt::format("Node {} ({}) {}.", member.node, member.name, problem.text));
     if (health.has_leader && !topics_have_leader())
-        out.problems.push_back({true, "The topic log has no leader: topics reject producers and consumers."});
+        out.problems.push_back(
+            {true, "The topic log has no leader: topics reject producers and consumers.", model::HealthCheck::topics});
     out.cluster = std::move(health);
 }
 

@@ -44,7 +44,9 @@ struct World {
                                                       .external_url = "http://x",
                                                       .traces = &traces,
                                                       .lines = &logs,
-                                                      .gaps = &gaps},
+                                                      .gaps = &gaps,
+                                                      .live = &live,
+                                                      .review = [this](const ReviewedAlarm&) { return review; }},
                                            *schedule, [this] { return documents; });
         book->sync();
     }
@@ -72,6 +74,8 @@ struct World {
     QueryAlarmConfig config;
     bool is_data_missing = false;
     DataGaps gaps{clock, [this] { return is_data_missing; }};
+    LiveMetrics live{clock};
+    Review review = Review::proceed;
     test::MemoryAlarms alarms;
     std::shared_ptr<const catalog::Documents> documents = std::make_shared<const catalog::Documents>();
     std::unique_ptr<Schedule> schedule;
@@ -138,6 +142,7 @@ TEST_CASE("a silent host fires Host is down, across a restart, until it reports 
     const auto all = ready_made();
     auto d = to_definition(*std::find_if(all.begin(), all.end(), [](const auto& e) { return e.key == "host_down"; }));
     d.id = "d1";
+    d.interval_ms = 60'000;
     World w(d);
     const auto minutes = [&](int count, std::initializer_list<const char*> reporting) {
         for (; count > 0; --count) {
@@ -166,6 +171,70 @@ TEST_CASE("a silent host fires Host is down, across a restart, until it reports 
         if (alarm->state == model::AlarmState::alarm) w.alarms.alarms.erase(alarm->id);
     CHECK(minutes(10, {"web"}).empty());
     CHECK(w.alarms.all().size() == 1);
+}
+
+TEST_CASE("an alarm on a live metric sees every change at once, even while samples cannot be stored") {
+    auto d = definition(R"(x{host!="b"} == 0)");
+    d.annotations = {{"summary", "mine"}};
+    World w(d);
+    w.is_data_missing = true;
+    const auto publish = [&](std::initializer_list<double> values) {
+        for (const double value : values)
+            w.live.publish("default", "x", {{{{"host", "a"}}, value, {{"summary", "HTTP 503"}}}, {{{"host", "b"}}, 0}});
+        w.book->evaluate_live();
+        w.schedule->run_due();
+        return std::exchange(w.alarms.lines, {});
+    };
+    CHECK(publish({1}) == Lines{"created Load OK a"});
+    CHECK(publish({0, 1}) == Lines{"transition Load OK->ALARM a", "transition Load ALARM->OK a"});
+    CHECK(publish({1}).empty());
+    w.open();
+    CHECK(publish({0}) == Lines{"transition Load OK->ALARM a"});
+    CHECK(w.alarms.all().at(0)->annotations == model::Dimensions{{"description", "HTTP 503"}, {"summary", "mine"}});
+    w.clock.advance_ms(LiveMetrics::HISTORY_MS + 1);
+    w.live.drop_stale();
+    CHECK(w.live.read("default", "x", 0).empty());
+}
+
+TEST_CASE("the reviewer holds and removes built-in alarms, and no others") {
+    auto d = definition("x > 5");
+    d.no_data = catalog::NoData::ok;
+    World users(d);
+    users.review = Review::hold;
+    users.sample("a", 9);
+    CHECK(users.minute().back() == "transition Load OK->ALARM a");
+
+    d.ready_made = true;
+    World w(d);
+    w.review = Review::hold;
+    w.sample("a", 9);
+    CHECK(w.minute() == Lines{"created Load OK a"});
+    w.review = Review::proceed;
+    CHECK(w.minute() == Lines{"transition Load OK->ALARM a"});
+    w.review = Review::hold;
+    w.clock.advance_ms(600'000);
+    CHECK(w.minute().empty());
+    w.review = Review::remove;
+    w.minute();
+    CHECK(w.alarms.all().empty());
+}
+
+TEST_CASE("an absence alarm waits after a suspend, and then fires") {
+    World w(definition("absent_over_time(x[10m])"));
+    w.sample("a", 1);
+    w.minute();
+    w.gaps.watch_for_suspend(120'000);
+    w.clock.jump_ms(9LL * 3'600'000);
+    const auto run_for = [&](int seconds) {
+        for (; seconds > 0; --seconds) {
+            w.clock.advance_ms(1'000);
+            w.gaps.note_running();
+            w.schedule->run_due();
+        }
+        return w.alarms.all().at(0)->state;
+    };
+    CHECK(run_for(110) == model::AlarmState::ok);
+    CHECK(run_for(80) == model::AlarmState::alarm);
 }
 
 TEST_CASE("an expression in TraceQL rings by series of spans") {

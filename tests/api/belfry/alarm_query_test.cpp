@@ -26,7 +26,7 @@ TEST_CASE("the query of a disk alarm has label matchers") {
 
 TEST_CASE("no built-in alarm needs label_replace to select an instance") {
     for (const alarm::ReadyMade& entry : alarm::ready_made()) {
-        if (entry.watches == alarm::Watches::belfry) continue;
+        if (entry.watches == alarm::Watches::belfry || entry.key == "agent_no_data") continue;  // no instance label
         CAPTURE(entry.key);
         const std::string query =
             api::promql_for_labels(*alarm::read_condition(entry.expression)->value, {{"instance", "a"}});

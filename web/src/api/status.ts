@@ -52,6 +52,14 @@ export interface OwnLine {
 export interface Status {
   now_ms: number;
   judgement: { state: 'ok' | 'warn' | 'error'; sentence: string };
+  /** Absent in the response of an older cluster node. */
+  checks?: {
+    id: string;
+    title: string;
+    level: 'ok' | 'notice' | 'warning' | 'error';
+    findings: string[];
+    what_to_do: string;
+  }[];
   pipeline: {
     received: {
       per_s: number;

@@ -336,10 +336,10 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         )}
       </div>
       {Object.entries(a.annotations)
-        .filter(([, v]) => v)
+        .filter(([k, v]) => v && k !== 'page' && k !== 'unit')
         .map(([k, v]) => (
           <p key={k} class="small break dann">
-            <span class="faint">{k}</span> {v}
+            <span class="faint">{k === 'what_to_do' ? 'what to do' : k}</span> {v}
           </p>
         ))}
       {a.acknowledged && (

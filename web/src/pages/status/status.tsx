@@ -10,6 +10,7 @@ import { frame } from '../../state/live.ts';
 import { copy } from '../../state/toast.ts';
 import { plural } from '../../lib/units.ts';
 import { Flow } from './flow.tsx';
+import { HealthChecks } from './health_checks.tsx';
 import { Consumers, Receivers, Refusals } from './pipeline_tables.tsx';
 import { Config, Disk, Limits, Memory, OwnLog, Stores, Work } from './store_tables.tsx';
 
@@ -54,6 +55,7 @@ export default function StatusPage() {
           Copy report
         </button>
       </div>
+      <HealthChecks s={s} />
       <section class="panel" aria-labelledby="pl">
         <header>
           <h2 id="pl">Pipeline</h2>

@@ -1,0 +1,207 @@
+#include "alarm/desk/causes.h"
+
+#include "base/ascii.h"
+
+#include <algorithm>
+
+namespace belfry::alarm {
+namespace {
+
+constexpr std::string_view HOST_DOWN = "host_down";
+constexpr int64_t COINCIDENCE_MS = 600'000;   // failures that begin further apart have different causes
+constexpr int64_t RECOVERY_MS = 120'000;      // services start after their host
+constexpr int64_t HOST_VERDICT_MS = 240'000;  // by then, "Host is down" has fired
+constexpr int64_t RETIREMENT_MS = 900'000;    // longer than a series outlives its last sample
+constexpr int64_t EVIDENCE_MS = 1'000;
+constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
+// Two alarms concern different things if they have different values of one of these.
+constexpr std::string_view IDENTITY_LABELS[] = {"mountpoint", "consumergroup", "topic", "monitor"};
+
+std::string_view dimension(const model::Dimensions& pairs, std::string_view name) {
+    const auto found =
+        std::find_if(pairs.begin(), pairs.end(), [name](const auto& pair) { return pair.first == name; });
+    return found == pairs.end() ? std::string_view() : found->second;
+}
+
+std::string host_in(const std::function<std::string_view(std::string_view)>& label,
+                    const model::Dimensions& annotations) {
+    if (const std::string_view host = dimension(annotations, "host"); !host.empty()) return host_of_target(host);
+    for (const std::string_view name : HOST_LABELS)
+        if (!label(name).empty()) return host_of_target(label(name));
+    return "";
+}
+
+/// Whoever the effect's actions would notify also hears of the cause.
+bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog::AlarmDefinition& effect) {
+    return cause.actions_enabled && std::ranges::all_of(effect.alarm_actions, [&](const std::string& id) {
+               return std::ranges::count(cause.alarm_actions, id) > 0;
+           });
+}
+
+}  // namespace
+
+std::string host_of_target(std::string_view target) {
+    if (const size_t scheme = target.find("://"); scheme != std::string_view::npos) target.remove_prefix(scheme + 3);
+    target = target.substr(0, target.find_first_of("/?"));
+    if (target.starts_with('['))
+        target = target.substr(1, target.find(']') - 1);
+    else if (target.find(':') == target.rfind(':'))
+        target = target.substr(0, target.find(':'));
+    return lower(target);
+}
+
+/// The evidence of a tenant, by built-in alarm and host.
+class Causes::Index {
+  public:
+    Index(TenantEvidence evidence, int64_t now_ms, int64_t started_ms)
+        : evidence_(std::move(evidence)), now_ms_(now_ms), started_ms_(started_ms) {
+        std::map<std::string_view, BuiltIn*> by_id;
+        for (const Definitions::Ptr& definition : evidence_.definitions)
+            if (const ReadyMade* entry = find_ready_made(*definition))
+                by_id[definition->id] = &(built_in_[entry->key] = {definition.get(), {}});
+        for (const AlarmPtr& alarm : evidence_.alarms)
+            if (const auto found = by_id.find(alarm->definition_id); found != by_id.end())
+                found->second->alarms.emplace(
+                    host_in(std::bind_front(dimension, std::cref(alarm->labels)), alarm->annotations), alarm.get());
+        for (const TenantEvidence::Agent& agent : evidence_.agents) {
+            const std::string name = host_of_target(agent.name);
+            agent_is_up_[name] |= !agent.is_silent;
+            if (agent.address.empty() || agent.address.starts_with("127.") || agent.address == "::1") continue;
+            // Agents behind NAT or a proxy share an address, which then identifies none of them.
+            if (const auto [at, is_new] = by_address_.emplace(host_of_target(agent.address), name); !is_new)
+                at->second.clear();
+        }
+        if (!evidence_.last_sample_ms) return;
+        for (const auto& [instance, at_ms] : *evidence_.last_sample_ms) {
+            int64_t& last_ms = last_sample_ms_[host_of_target(instance)];
+            last_ms = std::max(last_ms, at_ms);
+        }
+    }
+
+    /// The name under which the host reports its metrics, if it does.
+    [[nodiscard]] std::string resolve(const std::string& host) const {
+        const auto agent = by_address_.find(host);
+        for (const std::string& name :
+             {host, agent == by_address_.end() ? "" : agent->second, host.substr(0, host.find('.'))})
+            if (is_monitored(name)) return name;
+        return host;
+    }
+
+    [[nodiscard]] bool has_agent(const std::string& host) const { return agent_is_up_.contains(host); }
+
+    /// The host is monitored, and has sent no sample since that time.
+    [[nodiscard]] bool is_silent(const std::string& host, int64_t since_ms) const {
+        if (!evidence_.last_sample_ms || !is_monitored(host)) return false;
+        const auto last = last_sample_ms_.find(host);
+        return last == last_sample_ms_.end() || last->second < since_ms;
+    }
+
+    /// The host's samples are missing for another reason than its death, and another alarm reports that reason.
+    [[nodiscard]] bool is_alive(const ReviewedAlarm& down, const std::string& host) const {
+        if (const auto agent = agent_is_up_.find(host); agent != agent_is_up_.end())
+            return agent->second && cause_for("agent_no_data", down) != nullptr;
+        const std::string label = fmt::format("instance=\"{}\"", down.labels.get("instance"));
+        return (evidence_.rejects_writes || evidence_.rejected_series.find(label) != std::string::npos) &&
+               cause_for("belfry_refused", down) != nullptr;
+    }
+
+    /// `key` names the cause. With a leading "*", the cause may be on any host.
+    [[nodiscard]] bool is_covered(const ReviewedAlarm& effect, const std::string& host, std::string_view key) const {
+        const bool is_global = key.starts_with('*');
+        const BuiltIn* cause = cause_for(key.substr(is_global ? 1 : 0), effect);
+        if (cause == nullptr) return false;
+        const auto any_explains = [&](auto range) {
+            return std::any_of(range.first, range.second,
+                               [&](const auto& entry) { return explains(*entry.second, effect); });
+        };
+        if (is_global) return any_explains(std::pair(cause->alarms.begin(), cause->alarms.end()));
+        if (any_explains(cause->alarms.equal_range(host))) return true;
+        // The effects of a dead host show before its silence does. Its next sample, or the lack of one, decides.
+        return key == HOST_DOWN && now_ms_ - effect.since_ms < HOST_VERDICT_MS && is_silent(host, effect.since_ms);
+    }
+
+  private:
+    struct BuiltIn {
+        const catalog::AlarmDefinition* definition = nullptr;
+        std::multimap<std::string, const model::Alarm*> alarms;  // by host
+    };
+
+    [[nodiscard]] bool is_monitored(const std::string& host) const {
+        const auto down = built_in_.find(HOST_DOWN);
+        return !host.empty() && down != built_in_.end() && down->second.alarms.contains(host);
+    }
+
+    [[nodiscard]] const BuiltIn* cause_for(std::string_view key, const ReviewedAlarm& effect) const {
+        const auto found = built_in_.find(key);
+        return found != built_in_.end() && reaches_same_receivers(*found->second.definition, effect.definition)
+                   ? &found->second
+                   : nullptr;
+    }
+
+    [[nodiscard]] bool explains(const model::Alarm& cause, const ReviewedAlarm& effect) const {
+        if (cause.started_ms == 0 || (!model::rings(cause) && now_ms_ - cause.state_updated_ms > RECOVERY_MS))
+            return false;
+        // A restart forgets when the effect began.
+        const bool is_onset_known = effect.since_ms - started_ms_ > RECOVERY_MS;
+        if (is_onset_known && effect.since_ms - cause.started_ms > COINCIDENCE_MS) return false;
+        return std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
+            const std::string_view of_cause = dimension(cause.labels, name);
+            const std::string_view of_effect = effect.labels.get(name);
+            return of_cause.empty() || of_effect.empty() || of_cause == of_effect;
+        });
+    }
+
+    const TenantEvidence evidence_;
+    const int64_t now_ms_;
+    const int64_t started_ms_;
+    std::map<std::string_view, BuiltIn> built_in_;  // by key
+    std::map<std::string, bool> agent_is_up_;
+    std::map<std::string, std::string> by_address_;
+    std::map<std::string, int64_t> last_sample_ms_;
+};
+
+std::shared_ptr<const Causes::Index> Causes::index_of(const std::string& tenant) {
+    {
+        const std::lock_guard lock(mutex_);
+        const int64_t oldest_ms = clock_.monotonic_ms() - EVIDENCE_MS;
+        std::erase_if(indexes_, [oldest_ms](const auto& entry) { return entry.second.first < oldest_ms; });
+        if (const auto found = indexes_.find(tenant); found != indexes_.end()) return found->second.second;
+    }
+    auto index = std::make_shared<const Index>(collect_(tenant), clock_.now_ms(), started_ms_);
+    const std::lock_guard lock(mutex_);
+    indexes_[tenant] = {clock_.monotonic_ms(), index};
+    return index;
+}
+
+void Causes::retire(const std::string& tenant, std::string_view host) {
+    const std::lock_guard lock(mutex_);
+    const int64_t now_ms = clock_.monotonic_ms();
+    std::erase_if(retired_ms_, [now_ms](const auto& entry) { return now_ms - entry.second > RETIREMENT_MS; });
+    retired_ms_[{tenant, host_of_target(host)}] = now_ms;
+}
+
+bool Causes::is_retired(const std::string& tenant, const std::string& host) {
+    const std::lock_guard lock(mutex_);
+    const auto found = retired_ms_.find({tenant, host});
+    return found != retired_ms_.end() && clock_.monotonic_ms() - found->second <= RETIREMENT_MS;
+}
+
+Review Causes::review(const ReviewedAlarm& alarm) {
+    const ReadyMade* entry = find_ready_made(alarm.definition);
+    if (entry == nullptr) return Review::proceed;
+    const std::string& tenant = alarm.definition.tenant;
+    const auto index = index_of(tenant);
+    const std::string host =
+        index->resolve(host_in([&](std::string_view name) { return alarm.labels.get(name); }, alarm.annotations));
+    if (!alarm.has_data && !index->has_agent(host) && is_retired(tenant, host)) return Review::remove;
+    // A full disk has not recovered just because its host has died.
+    if (alarm.was_firing)
+        return entry->watches == Watches::host && index->is_silent(host, alarm.since_ms) ? Review::hold
+                                                                                         : Review::proceed;
+    if (entry->key == HOST_DOWN && index->is_alive(alarm, host)) return Review::hold;
+    for (const std::string_view key : causes_of(*entry))
+        if (index->is_covered(alarm, host, key)) return Review::hold;
+    return Review::proceed;
+}
+
+}  // namespace belfry::alarm

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "alarm/desk/ready_made.h"
+#include "alarm/rules/state_review.h"
+#include "base/clock.h"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace belfry::alarm {
+
+/// What is known about the built-in alarms and the hosts of a tenant.
+struct TenantEvidence {
+    struct Agent {
+        std::string name;
+        std::string address;
+        bool is_silent = false;
+    };
+    std::vector<Definitions::Ptr> definitions;
+    std::vector<AlarmPtr> alarms;
+    std::vector<Agent> agents;
+    std::optional<std::map<std::string, int64_t>> last_sample_ms;  // by instance; none if the query has failed
+    bool rejects_writes = false;
+    std::string rejected_series;  // recent examples
+};
+
+/// "db-1" for "DB-1:9100" and "https://db-1/health".
+[[nodiscard]] std::string host_of_target(std::string_view target);
+
+/// Makes one cause send one notification: a built-in alarm stays pending while another one reports its cause. When in doubt,
+/// it fires. docs/internals/alarms.md has the rules. Any thread.
+class Causes {
+  public:
+    /// `clock` outlives this.
+    Causes(const Clock& clock, std::function<TenantEvidence(const std::string& tenant)> collect)
+        : clock_(clock), collect_(std::move(collect)), started_ms_(clock.now_ms()) {}
+
+    [[nodiscard]] Review review(const ReviewedAlarm& alarm);
+    /// The host's agent was retired, so its alarms are removed once they have no data.
+    void retire(const std::string& tenant, std::string_view host);
+
+  private:
+    class Index;
+    [[nodiscard]] std::shared_ptr<const Index> index_of(const std::string& tenant);
+    [[nodiscard]] bool is_retired(const std::string& tenant, const std::string& host);
+
+    const Clock& clock_;
+    const std::function<TenantEvidence(const std::string& tenant)> collect_;
+    const int64_t started_ms_;
+    std::mutex mutex_;  // guards what follows
+    std::map<std::string, std::pair<int64_t, std::shared_ptr<const Index>>>
+        indexes_;                                                        // by tenant, with their monotonic time
+    std::map<std::pair<std::string, std::string>, int64_t> retired_ms_;  // by tenant and host; monotonic
+};
+
+}  // namespace belfry::alarm

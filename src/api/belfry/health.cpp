@@ -1,0 +1,177 @@
+#include "api/belfry/health.h"
+
+#include "api/belfry/status.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace belfry::api {
+namespace {
+
+using model::HealthCheck;
+
+constexpr size_t ERRORS_SHOWN = 5;
+constexpr int64_t LAG_NOTICE_MS = 10'000;  // longer than any store needs for a batch
+constexpr int64_t LAG_WARNING_MS = 60'000;
+constexpr int64_t REJECTION_MS = 75'000;  // a client that is rejected every minute keeps the finding alive
+
+struct RejectionReason {
+    std::string_view reason;
+    std::string_view explanation;
+    int64_t reported_ms = REJECTION_MS;  // after the last rejection
+};
+// A rejection's own message can quote any tenant's data, so findings use these texts.
+constexpr RejectionReason REJECTION_REASONS[] = {
+    {"series_limit", "a series limit has been reached (metric.max_series); the Cardinality page shows the cause",
+     600'000},
+    {"too_old", "its timestamps are too old; check the sender's clock"},
+    {"too_far_ahead", "its timestamps are in the future; check the sender's clock"},
+    {"overloaded", "the server is overloaded or a limit has been reached"},
+    {"unavailable", "the server cannot store it"},
+    // These drop a part of a record by design.
+    {"exemplar", "", 0},
+    {"text_field", "", 0},
+    {"event_not_stored", "", 0},
+};
+
+void append_sentence(std::string& text, std::string_view sentence) {
+    if (text.find(sentence) == std::string::npos) text.append(text.empty() ? "" : " ").append(sentence);
+}
+
+void find_storage_faults(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
+    for (const ConsumerFacts& c : facts.consumers)
+        if (c.state == ConsumerState::stopped)
+            out.push_back(
+                {true,
+                 fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the server log" : c.error),
+                 HealthCheck::consumers, c.id});
+    if (facts.disk.guard == DiskGuard::full)
+        out.push_back({true, "The disk is full: new data is rejected until space is freed.", HealthCheck::disk});
+    for (const StoreFacts& s : facts.stores)
+        if (s.damaged > 0)
+            out.push_back({true,
+                           fmt::format("{}: {} {} corrupt and cannot be read.", s.title, s.damaged,
+                                       s.damaged == 1 ? "file or block is" : "files or blocks are"),
+                           HealthCheck::data_loss, s.id});
+}
+
+void find_lag(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
+    for (const ConsumerFacts& c : facts.consumers)
+        if (c.lag_ms > LAG_NOTICE_MS && c.state != ConsumerState::stopped)
+            out.push_back({.sentence = fmt::format("All accepted data is safe; the {} consumer is lagging by {} s.",
+                                                   c.title, c.lag_ms / 1000),
+                           .check = HealthCheck::lag,
+                           .subject = c.id,
+                           .alerts = c.lag_ms > LAG_WARNING_MS});
+}
+
+void find_rejections(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
+    if (const uint64_t count = refused_last_hour(facts); count > 0)
+        out.push_back({false,
+                       fmt::format("All accepted data is stored; {} {} rejected in the last hour.", count,
+                                   count == 1 ? "record or request was" : "records or requests were"),
+                       HealthCheck::ingestion});
+    for (const RefusalFacts& rejection : facts.refusals) {
+        std::string words = rejection.reason;
+        std::replace(words.begin(), words.end(), '_', ' ');
+        const auto* known = std::ranges::find(REJECTION_REASONS, rejection.reason, &RejectionReason::reason);
+        const RejectionReason reason = known != std::end(REJECTION_REASONS) ? *known : RejectionReason{"", words};
+        const auto endpoint = std::ranges::find(facts.receivers, rejection.receiver, &ReceiverFacts::id);
+        if (rejection.total == 0 || endpoint == facts.receivers.end() ||
+            std::abs(facts.now_ms - rejection.last_ms) >= reason.reported_ms)
+            continue;
+        out.push_back(
+            {.sentence = fmt::format("Data from \"{}\" is being rejected: {}.", endpoint->title, reason.explanation),
+             .check = HealthCheck::ingestion,
+             .subject = rejection.reason,
+             .alerts = true});
+    }
+}
+
+/// " Unreachable: node 2 (b), node 3 (c).", or nothing.
+std::string unreachable_nodes(const ClusterHealth& cluster) {
+    return cluster.unreachable.empty() ? "" : fmt::format(" Unreachable: {}.", fmt::join(cluster.unreachable, ", "));
+}
+
+void find_cluster_faults(const ClusterHealth& cluster, std::vector<ProblemFacts>& out) {
+    if (!cluster.has_leader) {
+        out.insert(out.begin(),
+                   {true,
+                    "This node cannot reach a cluster leader: writes are rejected until a quorum elects one." +
+                        unreachable_nodes(cluster),
+                    HealthCheck::quorum});
+        return;
+    }
+    for (const std::string& node : cluster.unreachable) {
+        const size_t name = node.find('(') + 1;
+        out.push_back({.sentence = fmt::format("Belfry's cluster cannot reach {}.", node),
+                       .check = HealthCheck::cluster,
+                       .subject = node.substr(name, node.size() - name - 1),
+                       .alerts = true});
+    }
+    for (const std::string& problem : cluster.problems)
+        out.push_back({.sentence = problem, .check = HealthCheck::replication, .alerts = true});
+}
+
+/// The first few errors, because one may be the cause of another; or else the first warning.
+Judgement judge_this_node(const std::vector<ProblemFacts>& findings, bool is_disk_full) {
+    std::string errors;
+    size_t shown = 0;
+    for (const ProblemFacts& finding : findings) {
+        if (!finding.is_error || (is_disk_full && finding.sentence.ends_with("disk is full."))) continue;
+        append_sentence(errors, finding.sentence);
+        if (++shown == ERRORS_SHOWN || finding.check == HealthCheck::consumers) break;
+    }
+    if (!errors.empty()) return {"error", errors};
+    for (const ProblemFacts& finding : findings)
+        if (alarm::spec_of(finding.check).scope != alarm::HealthScope::cluster) return {"warn", finding.sentence};
+    return {"ok", "All accepted data is stored."};
+}
+
+}  // namespace
+
+std::vector<ProblemFacts> health_findings(const StatusFacts& facts) {
+    std::vector<ProblemFacts> out;
+    find_storage_faults(facts, out);
+    out.insert(out.end(), facts.problems.begin(), facts.problems.end());
+    if (facts.disk.guard == DiskGuard::low)
+        out.push_back({.sentence = "The disk is nearly full: the write-ahead log retains only records that are not yet "
+                                   "stored or forwarded.",
+                       .check = HealthCheck::disk,
+                       .alerts = true});
+    find_lag(facts, out);
+    find_rejections(facts, out);
+    if (facts.cluster) find_cluster_faults(*facts.cluster, out);
+    return out;
+}
+
+alarm::HealthLevel level_of(const ProblemFacts& finding) {
+    if (finding.is_error) return alarm::HealthLevel::error;
+    return finding.alerts ? alarm::HealthLevel::warning : alarm::HealthLevel::notice;
+}
+
+alarm::HealthLevel level_of(HealthCheck check, const std::vector<ProblemFacts>& findings) {
+    alarm::HealthLevel out = alarm::HealthLevel::ok;
+    for (const ProblemFacts& finding : findings)
+        if (finding.check == check) out = std::max(out, level_of(finding));
+    return out;
+}
+
+bool check_applies(const alarm::HealthCheckSpec& spec, const StatusFacts& facts) {
+    if (spec.scope == alarm::HealthScope::cluster) return facts.cluster.has_value();
+    return spec.scope != alarm::HealthScope::shards || std::ranges::count(facts.stores, "shards", &StoreFacts::id) > 0;
+}
+
+Judgement judge(const StatusFacts& facts) {
+    Judgement out = judge_this_node(health_findings(facts), facts.disk.guard == DiskGuard::full);
+    if (!facts.cluster || !facts.cluster->has_leader) return out;
+    if (facts.cluster->unreachable.empty() && facts.cluster->problems.empty()) return out;
+    std::string degraded = "The cluster is degraded." + unreachable_nodes(*facts.cluster);
+    for (const std::string& problem : facts.cluster->problems)
+        degraded += " " + problem;
+    if (out.state == "ok") return {"warn", degraded};
+    return {out.state, out.sentence + " " + degraded};
+}
+
+}  // namespace belfry::api

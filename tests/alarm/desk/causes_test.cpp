@@ -1,0 +1,137 @@
+#include "alarm/desk/causes.h"
+
+#include <doctest/doctest.h>
+
+using namespace belfry;
+using namespace belfry::alarm;
+
+namespace {
+
+constexpr int64_t ONE_MINUTE = 60'000;
+
+/// One host, db-1 at 192.0.2.7, an hour after the server's start.
+struct Fleet {
+    Fleet() {
+        for (const ReadyMade& entry : ready_made()) {
+            auto& definition = definitions[entry.key] =
+                std::make_shared<catalog::AlarmDefinition>(to_definition(entry));
+            definition->id = entry.key;
+            evidence.definitions.push_back(definition);
+        }
+        clock.advance_ms(60 * ONE_MINUTE);
+        evidence.agents = {{"db-1", "192.0.2.7"}};
+        host = add("host_down", {{"instance", "db-1"}});
+        report();
+    }
+    std::shared_ptr<model::Alarm> add(const std::string& key, model::Dimensions labels) {
+        auto alarm = std::make_shared<model::Alarm>(
+            model::Alarm{.definition_id = key, .labels = std::move(labels), .state = model::AlarmState::ok});
+        evidence.alarms.push_back(alarm);
+        return alarm;
+    }
+    void set(model::Alarm& alarm, model::AlarmState state) const {
+        alarm.state = state;
+        alarm.state_updated_ms = clock.now_ms();
+        if (state == model::AlarmState::alarm) alarm.started_ms = clock.now_ms();
+    }
+    void report() { evidence.last_sample_ms = {{{"db-1", clock.now_ms()}}}; }
+    int64_t wait(int64_t minutes) {
+        clock.advance_ms(minutes * ONE_MINUTE);
+        return clock.now_ms();
+    }
+    Review review(std::string_view key, const model::Labels& labels, int64_t since_ms, bool was_firing = false) {
+        clock.advance_ms(2'000);
+        return causes.review(
+            {*definitions.at(key), labels.view(), {}, was_firing, key != "host_down" && !was_firing, since_ms});
+    }
+    Review target(std::string_view instance, int64_t since_ms) {
+        return review("scrape_target_down", {{"instance", instance}}, since_ms);
+    }
+
+    ManualClock clock{1'700'000'000'000};
+    std::map<std::string_view, std::shared_ptr<catalog::AlarmDefinition>> definitions;
+    TenantEvidence evidence;
+    std::shared_ptr<model::Alarm> host;
+    Causes causes{clock, [this](const std::string&) { return evidence; }};
+};
+
+}  // namespace
+
+TEST_CASE("a target's host is found in addresses and URLs") {
+    for (const char* target : {"db-1", "DB-1:9100", "https://db-1/a:b", "http://db-1:80?x=1"})
+        CHECK(host_of_target(target) == "db-1");
+    CHECK(host_of_target("[2001:db8::1]:9100") == "2001:db8::1");
+    CHECK(host_of_target("2001:db8::1") == "2001:db8::1");
+}
+
+TEST_CASE("a failing target waits for its host's next sample") {
+    Fleet fleet;
+    const int64_t since_ms = fleet.wait(1);
+    for (const char* instance : {"db-1:9187", "192.0.2.7:9187", "db-1.example.org:9187"})
+        CHECK(fleet.target(instance, since_ms) == Review::hold);
+    CHECK(fleet.target("db-2:9187", since_ms) == Review::proceed);
+    SUBCASE("the host reports") {
+        fleet.report();
+    }
+    SUBCASE("the host's alarm never fires") {
+        fleet.wait(5);
+    }
+    SUBCASE("the samples cannot be read") {
+        fleet.evidence.last_sample_ms.reset();
+    }
+    SUBCASE("the host's alarm notifies nobody") {
+        fleet.definitions["host_down"]->actions_enabled = false;
+    }
+    SUBCASE("the target has a receiver of its own") {
+        fleet.definitions["scrape_target_down"]->alarm_actions = {"dba"};
+    }
+    SUBCASE("another agent has the same address") {
+        fleet.evidence.agents.push_back({"db-2", "192.0.2.7"});
+    }
+    CHECK(fleet.target("192.0.2.7:9187", since_ms) == Review::proceed);
+}
+
+TEST_CASE("a dead host covers what failed with it, until shortly after its return") {
+    Fleet fleet;
+    const int64_t since_ms = fleet.wait(1);
+    fleet.wait(3);
+    fleet.set(*fleet.host, model::AlarmState::alarm);
+    const int64_t later_ms = fleet.wait(60);
+    fleet.wait(5);
+    CHECK(fleet.target("db-1:9187", since_ms) == Review::hold);
+    CHECK(fleet.target("db-1:9121", later_ms) == Review::proceed);
+    fleet.report();
+    fleet.set(*fleet.host, model::AlarmState::ok);
+    CHECK(fleet.target("db-1:9187", since_ms) == Review::hold);
+    fleet.wait(3);
+    CHECK(fleet.target("db-1:9187", since_ms) == Review::proceed);
+}
+
+TEST_CASE("a full disk covers its own forecast only, and does not resolve while its host is silent") {
+    Fleet fleet;
+    const model::Labels var{{"instance", "db-1"}, {"mountpoint", "/var"}};
+    fleet.set(*fleet.add("host_disk_space", {{"instance", "db-1"}, {"mountpoint", "/var"}}), model::AlarmState::alarm);
+    const int64_t since_ms = fleet.wait(1);
+    CHECK(fleet.review("host_disk_forecast", var, since_ms) == Review::hold);
+    CHECK(fleet.review("host_disk_forecast", {{"instance", "db-1"}, {"mountpoint", "/"}}, since_ms) == Review::proceed);
+    CHECK(fleet.review("host_disk_space", var, since_ms, true) == Review::hold);
+    fleet.report();  // the disk was unmounted
+    CHECK(fleet.review("host_disk_space", var, since_ms, true) == Review::proceed);
+}
+
+TEST_CASE("a host is not down while its agent runs, its data is rejected, or after it was retired") {
+    Fleet fleet;
+    const auto host_down = [&] { return fleet.review("host_down", {{"instance", "db-1"}}, fleet.clock.now_ms()); };
+    CHECK(host_down() == Review::hold);
+    fleet.evidence.agents.front().is_silent = true;
+    CHECK(host_down() == Review::proceed);
+    fleet.evidence.agents.clear();
+    fleet.evidence.rejected_series = R"(node_load1{instance="db-10"})";
+    CHECK(host_down() == Review::proceed);
+    fleet.evidence.rejected_series = R"(node_load1{instance="db-1"})";
+    CHECK(host_down() == Review::hold);
+    fleet.causes.retire("other", "db-1");
+    CHECK(host_down() == Review::hold);
+    fleet.causes.retire("default", "db-1");
+    CHECK(host_down() == Review::remove);
+}
