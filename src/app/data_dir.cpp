@@ -44,7 +44,9 @@ Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
             std::string_view(pid).substr(0, std::string_view(pid).find('\n')));
     }
     const std::string pid = std::to_string(::getpid()) + "\n";
-    if (::ftruncate(fd, 0) != 0 || ::pwrite(fd, pid.data(), pid.size(), 0) < 0)
+    // Overwritten in place and optional, so that a full disk does not prevent the startup.
+    const ssize_t written = ::pwrite(fd, pid.data(), pid.size(), 0);
+    if ((written < 0 && errno != ENOSPC && errno != EDQUOT) || ::ftruncate(fd, std::max<ssize_t>(written, 0)) != 0)
         return errno_error("write " + lock, errno);
     return held;
 }

@@ -11,4 +11,7 @@ namespace belfry::catalog {
 /// Makes the connection leave room for the checksums in a database that it creates, or writes with VACUUM INTO.
 void reserve_checksum_bytes(sqlite3* db);
 
+/// Keeps blocks preallocated, so that small transactions commit on a full disk. `db` must use `checksum_vfs`.
+void keep_disk_headroom(sqlite3* db);
+
 }  // namespace belfry::catalog

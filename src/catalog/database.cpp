@@ -148,6 +148,7 @@ Result<Database> Database::open(const std::string& path) {
         }
     }
     Database database = TRY(connect(path, vfs));
+    if (vfs != nullptr) keep_disk_headroom(database.db_.get());
     auto set = database.execute(
         "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA foreign_keys=ON; PRAGMA trusted_schema=OFF;");
     if (!set.ok()) return std::move(set).error().context("open {}", path);

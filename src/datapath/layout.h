@@ -79,6 +79,7 @@ inline constexpr Entry COPY_WANTED{.name = "copy.wanted"};
 inline constexpr Entry TOPICS_WANTED{.name = "topics.wanted"};
 
 inline constexpr Entry LOCK{.name = "lock", .scope = Scope::rebuilt};
+inline constexpr Entry RESERVE{.name = "reserve", .scope = Scope::rebuilt};
 inline constexpr Entry LOCAL_ACCESS{.name = "server.json", .scope = Scope::rebuilt, .is_secret = true};
 inline constexpr Entry CONFIG_FILES{.name = "config_files", .scope = Scope::rebuilt};
 inline constexpr Entry DEMO_RULES{.name = "demo_rules.yml", .scope = Scope::rebuilt};
@@ -115,6 +116,7 @@ inline constexpr Entry ENTRIES[] = {entry::WAL,
                                     entry::COPY_WANTED,
                                     entry::TOPICS_WANTED,
                                     entry::LOCK,
+                                    entry::RESERVE,
                                     entry::LOCAL_ACCESS,
                                     entry::CONFIG_FILES,
                                     entry::DEMO_RULES,

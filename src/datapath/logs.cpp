@@ -67,6 +67,7 @@ Status Logs::apply(const queue::Record& record, const void* decoded) {
 }
 
 Status Logs::erase(std::string_view tenant, const codec::LogDeletion& deletion) {
+    TRY(prepare_deletion());
     const uint64_t offset = TRY(writer_->erase(tenant, deletion));
     write_counts();  // so that a deletion of these lines' metrics finds all of them
     return wait_for_deletion(offset);

@@ -63,10 +63,18 @@ std::optional<ingest::WireBatch> Metrics::redacted(const ingest::WireBatch& batc
     return secrets_ ? ingest::redact_exemplars(batch, *secrets_) : std::nullopt;
 }
 
+Result<ingest::WriteOutcome> Metrics::write_locally(const ingest::WireBatch& batch, std::string_view receiver) {
+    Result<ingest::WriteOutcome> outcome = writer_->write(batch, receiver);
+    if (outcome.ok() || !outcome.error().message.starts_with(queue::DISK_FULL_ERROR)) return outcome;
+    const ingest::WireBatch hosts = host_sampler_.select(batch, environment().clock.now_ms());
+    if (!hosts.series.empty()) (void)writer_->write(hosts, "host").ok();  // the caller reports the rejection
+    return outcome;
+}
+
 Result<ingest::WriteOutcome> Metrics::write(const ingest::WireBatch& batch, std::string_view receiver) {
     const std::optional<ingest::WireBatch> clean = redacted(batch);
     if (redirect_.write) return redirect_.write(clean ? *clean : batch, receiver);
-    return writer_->write(clean ? *clean : batch, receiver);
+    return write_locally(clean ? *clean : batch, receiver);
 }
 
 Result<ingest::WriteOutcome> Metrics::write_replicated(const ingest::WireBatch& batch, std::string_view receiver) {
@@ -74,7 +82,7 @@ Result<ingest::WriteOutcome> Metrics::write_replicated(const ingest::WireBatch& 
 }
 
 Result<ingest::WriteOutcome> Metrics::write_as_leader(const ingest::WireBatch& batch, std::string_view receiver) {
-    return redirect_.write_as_leader ? redirect_.write_as_leader(batch, receiver) : writer_->write(batch, receiver);
+    return redirect_.write_as_leader ? redirect_.write_as_leader(batch, receiver) : write_locally(batch, receiver);
 }
 
 ingest::MetricSink Metrics::sink(std::string_view receiver) {
@@ -114,6 +122,7 @@ void Metrics::seed_dictionary() {
 
 Status Metrics::erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
     if (before_erase_) before_erase_();
+    TRY(prepare_deletion());
     const uint64_t offset = TRY(redirect_.erase ? redirect_.erase({std::string(tenant), matchers, range})
                                                 : writer_->erase(tenant, matchers, range));
     return wait_for_deletion(offset);

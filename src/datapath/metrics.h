@@ -1,6 +1,7 @@
 #pragma once
 
 #include "datapath/store_component.h"
+#include "ingest/metric/host_sampler.h"
 #include "ingest/metric/writer.h"
 #include "ingest/metric_sink.h"
 #include "store/metric/metric_store.h"
@@ -65,6 +66,8 @@ class Metrics final : public StoreComponent {
     static constexpr int64_t APPLY_MS = 10'000;
 
     [[nodiscard]] Result<store::Store*> open_store(const std::string& directory) override;
+    /// If a full disk rejects the batch, its current host metrics are stored anyway. The sender still has to retry all of it.
+    [[nodiscard]] Result<ingest::WriteOutcome> write_locally(const ingest::WireBatch& batch, std::string_view receiver);
     /// Empty if redaction changes nothing.
     [[nodiscard]] std::optional<ingest::WireBatch> redacted(const ingest::WireBatch& batch) const;
     /// Series that another leader has defined, so that this node can assign IDs as soon as it is elected.
@@ -75,6 +78,7 @@ class Metrics final : public StoreComponent {
     std::unique_ptr<ingest::Dictionary> dictionary_;
     std::unique_ptr<ingest::MetricWriter> writer_;
     std::shared_ptr<const ingest::LineSecrets> secrets_;  // null: redaction is disabled
+    ingest::HostSampler host_sampler_;
     Forward forward_;
     Redirect redirect_;
     std::function<void()> before_erase_;

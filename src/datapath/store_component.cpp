@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/byte_size.h"
+#include "base/disk_reserve.h"
 #include "base/duration.h"
 #include "base/log.h"
 #include "base/plural.h"
@@ -24,8 +25,11 @@ api::ProblemFacts problem_of(const store::StoreTrouble& trouble, std::string_vie
     if (const size_t colon = cause.rfind(": "); colon != std::string_view::npos) cause.remove_prefix(colon + 2);
     if (cause.find('/') != std::string_view::npos) cause = "see the server log";
     const bool is_flush = trouble.work == "seal";
-    return {is_flush, fmt::format("The {}'s {} keeps failing ({}){}.", store_name, name_of_work(trouble.work), cause,
-                                  is_flush ? "; its new data remains in the WAL" : "")};
+    return {is_flush,
+            fmt::format("The {}'s {} keeps failing ({}){}.", store_name, name_of_work(trouble.work), cause,
+                        is_flush ? "; its new data remains in the WAL" : ""),
+            reports_no_space(trouble.error) ? model::HealthCheck::disk : model::HealthCheck::storage,
+            fmt::format("{} {}", store_name, name_of_work(trouble.work))};
 }
 
 std::string describe_troubles(const store::StoreStatus& status) {
@@ -50,6 +54,7 @@ Status StoreComponent::open() {
     TRY(check_not_lost(environment_.files, data, entry(), wal_));
     const Freshness freshness = TRY(check_manifest_is_current(environment_.files, data, entry(), wal_));
     base_ = TRY(open_store(data.path_of(entry())));
+    update_disk_pressure();
     if (freshness == Freshness::has_gap) TRY(base_->record_gap());
     TRY(mark_created(environment_.files, data, entry(), wal_, base_->covered_offset()));
     consumer_ =
@@ -60,7 +65,31 @@ Status StoreComponent::open() {
     return {};
 }
 
+bool StoreComponent::update_disk_pressure() {
+    if (environment_.origin != nullptr) return false;  // the files are a cache, and eviction frees their space
+    const Result<DiskSpace> disk = environment_.files.space(environment_.data.path_of(entry()));
+    if (!disk.ok()) return false;
+    const uint64_t reserve_bytes = queue::required_free_bytes(environment_.config.queue, *disk);
+    const bool is_full = disk->free_bytes <= reserve_bytes;
+    base_->set_disk_pressure(reserve_bytes, is_full);
+    return is_full;
+}
+
+Status StoreComponent::prepare_deletion() {
+    if (!update_disk_pressure()) return {};
+    const std::string directory = environment_.data.path_of(entry());
+    const auto has_space = [&] { return flush().ok() && !is_disk_exhausted(directory); };
+    settle();
+    if (has_space()) return {};
+    DiskReserve(environment_.data.path()).release(DiskReserve::BALLAST);
+    if (has_space()) return {};
+    return make_error(Code::try_again,
+                      "{}, and a deletion needs space to flush the {} first: free some space or shorten retention",
+                      queue::DISK_FULL_ERROR, description_.store);
+}
+
 void StoreComponent::maintain() {
+    update_disk_pressure();
     if (Status done = base_->maintain(); !done.ok())
         log_warn("app", fmt::format("{} maintenance failed; will retry", description_.store),
                  {{"error", done.error().message}});
@@ -138,7 +167,8 @@ void StoreComponent::add_store_status(const store::StoreStatus& status,
         out.problems.push_back(
             {true,
              fmt::format("The {}'s {} has made no progress for {} s; its disk may have stalled.", description_.store,
-                         status.stall->is_flush ? "flush" : "compaction", status.stall->duration_ms / 1000)});
+                         status.stall->is_flush ? "flush" : "compaction", status.stall->duration_ms / 1000),
+             model::HealthCheck::storage, std::string(description_.store)});
     if (!status.work.empty())
         out.work.push_back({.title = status.work, .done_ratio = status.work_done_ratio, .left_ms = std::nullopt});
     out.memory.parts.push_back({.title = lower(description_.title) + ": not yet flushed", .bytes = usage.head_bytes});

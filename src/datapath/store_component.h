@@ -90,6 +90,8 @@ class StoreComponent : public consumer::Stage {
 
     [[nodiscard]] const Environment& environment() const { return environment_; }
     [[nodiscard]] queue::Queue& wal() const { return wal_; }
+    /// Before a deletion is recorded. Fails if a full disk could not apply it, which would block the consumer.
+    [[nodiscard]] Status prepare_deletion();
     /// Returns when no query sees what the deletion record at this offset deletes.
     [[nodiscard]] Status wait_for_deletion(uint64_t offset) const;
     /// Adds the store's row, its background work, its memory and its limits.
@@ -98,6 +100,9 @@ class StoreComponent : public consumer::Stage {
 
   private:
     static constexpr int64_t SETTLE_MS = 1'000;
+
+    /// Tells the store how full its disk is, which need not be the WAL's. True if it is full.
+    bool update_disk_pressure();
 
     const Environment environment_;
     queue::Queue& wal_;

@@ -48,6 +48,7 @@ Status Traces::apply(const queue::Record& record, const void* decoded) {
 }
 
 Status Traces::erase(std::string_view tenant, const codec::SpanDeletion& deletion) {
+    TRY(prepare_deletion());
     return wait_for_deletion(TRY(writer_->erase(tenant, deletion)));
 }
 

@@ -307,6 +307,7 @@ Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
         read = TRY(load_destinations(out->parts_.files, config.file));
     for (const std::string& warning : read.warnings)
         log_warn("forward", "the file has unsupported settings", {{"file", config.file}, {"what", warning}});
+    const size_t server_samples_index = read.list.size();  // the first of `destinations_at`
     if (!config.to.empty()) {
         TRY(http::parse_url(config.to).context("forward.to"));
         const http::ConnectionOptions connection =
@@ -326,6 +327,11 @@ Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
         for (const auto& earlier : out->destinations_)
             if (earlier->config.name == one->config.starts_with_offset_of) first_offset = earlier->offset();
         TRY(one->open(first_offset).context("destination {}", one->config.name));
+        if (out->destinations_.size() == server_samples_index) {
+            out->server_samples_ = one.get();
+            out->direct_sender_ =
+                std::make_unique<DirectSender>(one->config, external, out->parts_.clock, out->parts_.post);
+        }
         out->destinations_.push_back(std::move(one));
     }
     return out;
@@ -345,6 +351,11 @@ void Forwarder::stop() {
         destination->sender.stop();
     for (const auto& destination : destinations_)
         destination->stop();
+}
+
+bool Forwarder::is_server_disk_full() const {
+    return server_samples_ != nullptr &&
+           server_samples_->sender.trouble().find(queue::DISK_FULL_ERROR) != std::string::npos;
 }
 
 std::vector<DestinationStatus> Forwarder::status() const {

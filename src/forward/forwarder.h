@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/result.h"
+#include "forward/direct_sender.h"
 #include "forward/forward_config.h"
 #include "forward/label_table.h"
 #include "forward/pacer.h"
@@ -68,12 +69,18 @@ class Forwarder {
     [[nodiscard]] std::vector<DestinationStatus> status() const;
     /// Writes every destination's current offset to another directory. Returns the lowest offset in each topic. Any thread.
     [[nodiscard]] Result<std::map<uint32_t, uint64_t>> copy_offsets(const std::string& directory) const;
+    /// To the server of `forward.to`; null without one.
+    [[nodiscard]] DirectSender* direct_sender() const { return direct_sender_.get(); }
+    /// Whether that server rejects the buffered samples because its disk is full. Any thread.
+    [[nodiscard]] bool is_server_disk_full() const;
 
   private:
     class Destination;
     explicit Forwarder(Parts parts);
     const Parts parts_;
     std::vector<std::unique_ptr<Destination>> destinations_;
+    const Destination* server_samples_ = nullptr;
+    std::unique_ptr<DirectSender> direct_sender_;
 };
 
 }  // namespace belfry::forward

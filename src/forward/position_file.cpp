@@ -1,6 +1,7 @@
 #include "forward/position_file.h"
 
 #include "base/bytes.h"
+#include "base/disk_reserve.h"
 #include "base/hash.h"
 
 namespace belfry::forward {
@@ -26,7 +27,12 @@ Status PositionFile::save(uint64_t offset) {
     std::string bytes(MAGIC);
     put_le(bytes, offset);
     put_le(bytes, crc32c(bytes));
-    return write_file_atomically(files_, path_, bytes);
+    Status replaced = write_file_atomically(files_, path_, bytes);
+    if (replaced.ok() || !reports_no_space(replaced.error().message) || !files_.exists(path_)) return replaced;
+    // Overwriting needs no space, and a write within one sector is atomic.
+    const auto file = TRY(files_.open(path_, OpenMode::write));
+    TRY(write_all(*file, bytes, 0));
+    return file->sync_data();
 }
 
 }  // namespace belfry::forward

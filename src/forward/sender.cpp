@@ -177,6 +177,13 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
     return out;
 }
 
+bool Sender::send_once(const std::string& message) {
+    const auto fields = headers({}, {});
+    if (!fields.ok()) return false;
+    const Result<PostAnswer> answer = post_(*fields, codec::compress(form_of(config_).coding, message));
+    return answer.ok() && judge_for(config_, *answer) == Verdict::taken;
+}
+
 Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, const std::string& response) {
     if (resend_ == Resend::certainly) {
         set_trouble("");

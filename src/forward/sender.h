@@ -60,6 +60,8 @@ class Sender {
                                uint64_t items,
                                std::string_view tenant = {},
                                std::string_view key = {});
+    /// A single attempt, which is not counted. True if the destination has accepted it.
+    [[nodiscard]] bool send_once(const std::string& message);
     /// For the following requests.
     void set_resend(Resend resend);
     [[nodiscard]] Resend resend() const { return resend_; }

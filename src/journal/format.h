@@ -22,6 +22,7 @@ namespace belfry::journal {
 //       archives refuse the directory. Its table has each partition's start offset, without names. It is deleted at a
 //       shutdown that leaves no archives.
 //   spare-N                    a retired segment kept for reuse
+//   spare-reserve              preallocated; becomes the open segment when the disk is full
 //   spare-inventory            the segments and archives that must exist (journal/inventory.h)
 //   clean                      "the open segment's .idx is true": written at shutdown, removed at start
 //       u32 magic "BFCN" | u32 crc32c of the rest | u64 sequence | u32 term of its last block | u32 0

@@ -30,7 +30,8 @@ struct LogEntry {
     uint32_t flags = 0;         // the caller's, low 16 bits; or one of the above
     uint32_t term = 0;          // in which it was ordered; 0: `Log::term`
     int64_t time_ms = 0;
-    std::string_view body;  // borrowed until append returns
+    std::string_view body;         // borrowed until append returns
+    bool may_use_reserve = false;  // see `LogReserve`
 };
 
 /// Where an appended block went.
@@ -130,6 +131,13 @@ struct LogSize {
     int64_t oldest_ms = 0;         // time of the oldest block kept; 0 when empty
 };
 
+/// Space that the log has preallocated for a completely full disk. An append starts to use it only if all its entries may.
+struct LogReserve {
+    uint64_t bytes = 0;
+    uint64_t left_bytes = 0;
+    bool is_in_use = false;  // until a new reserve can be allocated
+};
+
 /// A range of the log that could not be read back at open: kept on disk, never served.
 struct Quarantine {
     std::string file;
@@ -195,6 +203,7 @@ class Log {
     [[nodiscard]] virtual bool failed() const = 0;
     /// Of the disk that the log fills.
     [[nodiscard]] virtual Result<DiskSpace> space() const = 0;
+    [[nodiscard]] virtual LogReserve reserve() const { return {}; }
     [[nodiscard]] virtual uint64_t block_bytes_max() const = 0;
     /// What the opening found.
     [[nodiscard]] virtual const std::vector<Quarantine>& damaged() const = 0;

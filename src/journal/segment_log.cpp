@@ -173,9 +173,11 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
         const uint64_t sequence = sequence_of(name, ".seg");
         if (sequence > 0) sequences.push_back(sequence);
         newest = std::max({newest, sequence, config.shared() ? 0 : sequence_of(name, ".seg.bad")});
+        if (name == RESERVE_FILE && adopt_reserve()) continue;
         const bool is_spare = name.starts_with("spare-") && !name.starts_with(SEGMENT_INVENTORY);
         if (is_spare || name.ends_with(".tmp") || is_orphan_map(name, names)) TRY(files.remove(path(name)));
     }
+    allocate_reserve();
     bool clean = false;
     if (const auto mark = read_file(files, path(CLEAN_FILE), 4096); mark.ok()) {
         clean = (mark->size() == CLEAN_BYTES || mark->size() == CLEAN_BYTES_WITHOUT_TERM) &&
@@ -268,6 +270,7 @@ Status SegmentLog::Impl::recover(RecoveryReport& report) {
 
 Status SegmentLog::Impl::shut_down() {
     if (unsynced && config.sync_policy != SyncPolicy::never) TRY(sync_now());
+    if (is_using_reserve()) return {};  // the next startup needs the rest of it, and scans the segment
     Segment& open = open_segment();
     TRY(open.file->truncate(write_at));
     TRY(open.file->sync_data());
@@ -290,7 +293,7 @@ Status SegmentLog::Impl::shut_down() {
 // ---------------------------------------------------------------------------------------------------- segments
 
 /// The new segment is whole on disk, under its name, before the first block goes into it.
-Status SegmentLog::Impl::begin_segment() {
+Status SegmentLog::Impl::begin_segment(bool from_reserve) {
     auto segment = std::make_shared<Segment>();
     SegmentHeader& header = segment->header;
     header.sequence = segments.empty() ? 1 : segments.back()->header.sequence + 1;
@@ -304,7 +307,11 @@ Status SegmentLog::Impl::begin_segment() {
     const std::string bytes = header.encode();
     segment->path = path(Segment::file_name(header.sequence));
     std::string from = segment->path + ".tmp";
-    if (!spares.empty()) {
+    if (from_reserve) {
+        from = path(RESERVE_FILE);
+        has_reserve = false;
+        segment->file = TRY(files.open(from, OpenMode::write));
+    } else if (!spares.empty()) {
         from = spares.back();
         segment->file = TRY(files.open(from, OpenMode::write));
         spares.pop_back();
@@ -367,7 +374,8 @@ Status SegmentLog::Impl::save_inventory() {
 /// write may be as long as the one that is gone.
 Status SegmentLog::Impl::shorten_to(uint64_t bytes) {
     Segment& open = open_segment();
-    if (open.allocated_bytes > bytes) {
+    const bool is_zeroed = is_using_reserve() && zero_from(bytes).ok();
+    if (!is_zeroed && open.allocated_bytes > bytes) {
         TRY(open.file->truncate(bytes).context("{}", open.path));
         open.allocated_bytes = bytes;
     }
@@ -444,7 +452,13 @@ Result<std::vector<LogPosition>> SegmentLog::Impl::append(std::span<const LogEnt
         headers[i].body_bytes = static_cast<uint32_t>(e.body.size());
         total += headers[i].total_bytes();
     }
-    TRY(make_room(total));
+    if (const Status room = make_room(total); !room.ok()) {
+        const bool uses_reserve = room.error().code == Code::try_again && has_reserve && loose.empty() && !remains &&
+                                  std::ranges::all_of(entries, &LogEntry::may_use_reserve);
+        if (!uses_reserve) return room.error();
+        TRY(roll_into_reserve());
+        TRY(make_room(total));
+    }
     Segment& open = open_segment();
 
     std::map<PartitionId, uint64_t> next;  // offsets as they will be if all goes well
@@ -691,7 +705,7 @@ Status SegmentLog::forget_below(uint64_t index) {
 Status SegmentLog::end_part() {
     Impl& m = *impl_;
     if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
-    if (m.write_at == m.open_segment().header.header_bytes || !m.loose.empty()) return {};
+    if (m.write_at == m.open_segment().header.header_bytes || !m.loose.empty() || m.is_using_reserve()) return {};
     return m.roll(false);
 }
 
@@ -709,6 +723,7 @@ Status SegmentLog::tick() {
         now_ms - m.last_sync_ms >= m.config.sync_interval_ms)
         TRY(m.sync_now());
     if (!m.spares.empty() && now_ms - m.last_full_roll_ms >= m.config.spare_keep_ms) m.drop_spares();
+    m.allocate_reserve();
     return {};
 }
 

@@ -28,6 +28,7 @@ struct JournalConfig {
     /// What the opening finds from this index on is not committed: it stays unseen and may be cut off. Who copies a log
     /// knows how far it is agreed on; on one node all that is found counts.
     uint64_t committed_below = UINT64_MAX;
+    uint64_t reserve_bytes = 0;  // see `LogReserve`; limited to one segment
     /// Several nodes have the same blocks. So what is damaged here is not passed over: this copy has to be made anew.
     [[nodiscard]] bool shared() const { return committed_below != UINT64_MAX; }
 };
@@ -96,6 +97,7 @@ class SegmentLog final : public Log {
     std::optional<int64_t> next_tick_ms() const override;
     bool failed() const override;
     Result<DiskSpace> space() const override;
+    LogReserve reserve() const override;
     uint64_t block_bytes_max() const override;
     const std::vector<Quarantine>& damaged() const override { return recovery_.quarantined; }
     [[nodiscard]] const RecoveryReport& recovery() const { return recovery_; }

@@ -37,6 +37,7 @@ struct SegmentLog::Impl {
     int64_t last_full_roll_ms = 0;
     std::vector<std::string> spares;
     uint64_t spare_number = 0;
+    bool has_reserve = false;  // RESERVE_FILE is allocated
     std::string scratch;
 
     std::atomic<uint32_t> term{0};
@@ -60,7 +61,7 @@ struct SegmentLog::Impl {
     Status load_map(Segment& segment, BlockMap::Entries entries);
     /// Writes the map of a file that no longer changes, so that its entries can leave memory. A failure is only logged.
     void store_map(Segment& segment);
-    Status begin_segment();
+    Status begin_segment(bool from_reserve = false);
     Status roll(bool full);
     /// Lists `segments` and `archives` (journal/inventory.h).
     Status save_inventory();
@@ -72,6 +73,21 @@ struct SegmentLog::Impl {
     Status make_room(uint64_t bytes);
     void drop_spares();
     Status shut_down();
+
+    // segment_log_reserve.cpp, on the appending thread
+    static constexpr std::string_view RESERVE_FILE = "spare-reserve";
+    [[nodiscard]] uint64_t reserve_bytes() const { return std::min(config.reserve_bytes, config.segment_bytes); }
+    /// The open segment is the former reserve, and there is no new one yet.
+    [[nodiscard]] bool is_using_reserve() const {
+        return !has_reserve && segments.back()->allocated_bytes == reserve_bytes();
+    }
+    /// Does nothing while space is short.
+    void allocate_reserve();
+    /// False if the file of an earlier run has another size.
+    [[nodiscard]] bool adopt_reserve();
+    Status roll_into_reserve();
+    /// Erases the end of the open segment without freeing its blocks.
+    Status zero_from(uint64_t position);
 
     // segment_log_read.cpp, under the lock
     /// Calls `visit` for the files that reads use, oldest first, until it returns false.

@@ -273,8 +273,9 @@ void Compactor::expire(const Topic& topic, uint32_t number) {
 // already full, compaction may use half of what is left, because it may be the only way to free space.
 Result<uint64_t> Compactor::room_for(PartitionKey key) {
     const DiskSpace disk = TRY(files_.space(directory_));
-    const auto by_ratio = static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - disk_full_ratio_));
-    const uint64_t spare = disk.free_bytes - std::min(disk.free_bytes, std::max(by_ratio, disk_reserve_bytes_));
+    const uint64_t required = queue::required_free_bytes(
+        {.disk_full_ratio = disk_full_ratio_, .disk_reserve_bytes = disk_reserve_bytes_}, disk);
+    const uint64_t spare = disk.free_bytes - std::min(disk.free_bytes, required);
     const uint64_t room = spare == 0 ? disk.free_bytes / 2 : spare - std::min(disk_reserve_bytes_, spare / 2);
     if (const auto known = backoffs_.find(key); known != backoffs_.end()) {
         const Backoff& backoff = known->second;

@@ -35,11 +35,15 @@ Keys<QueueConfig> queue_keys() {
         duration_key("queue.topic_retention", {MINUTE, 1000 * YEAR}, &QueueConfig::topic_retention_ms,
                      "Has no effect: kafka.retention sets the retention of user topics."),
         ratio_key("queue.disk_low_ratio", {0, 1}, &QueueConfig::disk_low_ratio,
-                  "Disk usage above which the WAL retains only the records that stores still need."),
+                  "Disk usage above which the WAL retains only the records that stores still need. The default applies "
+                  "only below 10 GiB of free space."),
         ratio_key("queue.disk_full_ratio", {0, 1}, &QueueConfig::disk_full_ratio,
-                  "Disk usage above which writes get 503."),
+                  "Disk usage above which writes get 503. The default applies only below 2 GiB of free space."),
         bytes_key("queue.disk_reserve_bytes", {0, 1024 * GIB}, &QueueConfig::disk_reserve_bytes,
                   "Free disk space below which writes get 503."),
+        bytes_key("queue.disk_preallocate_bytes", {0, 16 * GIB}, &QueueConfig::disk_preallocate_bytes,
+                  "WAL space preallocated for host metrics and alarms on a completely full disk, up to "
+                  "journal.segment_bytes. Half as much again is kept for deletions."),
         bytes_key("queue.trim_bytes", {64 * KIB, 16 * GIB}, &QueueConfig::trim_bytes,
                   "The active WAL segment is dropped when it is larger than this and no longer needed."),
         duration_key("queue.housekeeping", {10, HOUR}, &QueueConfig::housekeeping_ms,

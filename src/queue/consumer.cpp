@@ -212,6 +212,10 @@ QueueStatus Queue::snapshot() const {
     out.read_from_log_total = m.log_reads;
     out.refused_total = m.refused;
     out.disk_guard = m.disk_guard;
+    constexpr uint64_t RECORD_BYTES = 16 << 10;  // more than a usual batch of host metrics or alarm transitions
+    out.reserve_left_bytes = m.reserve.left_bytes;
+    out.rejects_monitoring = m.disk_guard == DiskGuard::full && !m.fits_reserve(RECORD_BYTES, Admission::monitoring);
+    out.rejects_metadata = m.disk_guard == DiskGuard::full && !m.fits_reserve(RECORD_BYTES, Admission::metadata);
     out.disk = m.disk;
     for (const TopicState& topic : m.topics) {
         for (const uint32_t place : topic.places) {

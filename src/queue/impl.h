@@ -149,6 +149,7 @@ struct Queue::Impl {
     uint64_t log_reads = 0;
     DiskGuard disk_guard = DiskGuard::ok;
     DiskSpace disk;
+    journal::LogReserve reserve;  // appends count against it while free space is short
     uint64_t log_used_bytes = 0;
     uint64_t log_held_bytes = 0;  // of these: retired, but a shared log keeps them for a node that copies it
     uint64_t log_allocated_bytes = 0;
@@ -232,6 +233,8 @@ struct Queue::Impl {
     void housekeep();
     void check_disk();
     void measure_log();
+    /// Whether a full disk still admits such an append. Under the lock, on any thread.
+    [[nodiscard]] bool fits_reserve(uint64_t bytes, Admission admission) const;
     [[nodiscard]] ProducerLimit find_producer_limit() const;  // under the lock
     enum class Cheap { count, are_asked, all_are_asked };
     /// Does anybody need this part of the log, or a retention keep it? `newer_bytes`: it has so many, with those behind it.

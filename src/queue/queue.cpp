@@ -13,7 +13,6 @@ namespace {
 constexpr char PARTITION_MARK = '/';
 constexpr std::string_view GROUPS_PARTITION = "/groups";  // no topic's
 constexpr uint32_t NO_TOPIC = UINT32_MAX;
-constexpr uint64_t METADATA_RESERVE_DIVISOR = 4;  // metadata leaves a quarter of disk_reserve_bytes free
 constexpr uint64_t DISK_CHECK_DIVISOR = 16;  // the disk is checked after this fraction of its free space was written
 
 std::pair<std::string_view, uint32_t> topic_and_number(std::string_view partition) {
@@ -340,12 +339,9 @@ Status Queue::Impl::check_global(uint64_t more_bytes, Admission admission) const
     if (failed) return make_error(Code::unavailable, "the WAL has failed; restart to recover");
     if (follows)
         return make_error(Code::unavailable, "this node is not the leader: retry, or send writes to the leader");
-    const bool uses_reserve =
-        admission == Admission::cleanup ||
-        (admission == Admission::metadata && disk.free_bytes >= config.disk_reserve_bytes / METADATA_RESERVE_DIVISOR);
-    if (disk_guard == DiskGuard::full && !uses_reserve) {
+    if (disk_guard == DiskGuard::full && !fits_reserve(more_bytes, admission)) {
         refused_disk.add();
-        return make_error(Code::try_again, "the disk is full ({} bytes free): free space or shorten retention",
+        return make_error(Code::try_again, "{} ({} bytes free): free space or shorten retention", DISK_FULL_ERROR,
                           disk.free_bytes);
     }
     if (log_used_bytes > config.log_bytes_max) {
@@ -400,6 +396,7 @@ Ticket Queue::Impl::take(PendingRecord record) {
     group->records.push_back(std::move(record));
     pending_bytes += bytes;
     ++pending_records;
+    reserve.left_bytes -= std::min(reserve.left_bytes, bytes);
     return ticket;
 }
 
@@ -576,11 +573,13 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
     std::vector<journal::LogEntry> entries;
     entries.reserve(group.records.size());
     for (const PendingRecord& p : group.records)
-        entries.push_back({.partition = partitions[p.place].id,  // they only grow, and on this thread
-                           .record_count = p.record.record_count,
-                           .term = shared == nullptr ? 0 : static_cast<uint32_t>(group.epoch),
-                           .time_ms = p.time_ms,
-                           .body = p.record.payload});
+        entries.push_back(
+            {.partition = partitions[p.place].id,  // they only grow, and on this thread
+             .record_count = p.record.record_count,
+             .term = shared == nullptr ? 0 : static_cast<uint32_t>(group.epoch),
+             .time_ms = p.time_ms,
+             .body = p.record.payload,
+             .may_use_reserve = p.record.admission != Admission::normal && p.record.admission != Admission::producer});
     const int64_t start_ns = clock.monotonic_ns();
     auto appended = log->append(entries);
     Status committed;
@@ -591,6 +590,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
     if (!committed.ok()) {
         for (size_t i = 0; shared != nullptr && appended.ok() && i < appended->size(); ++i)
             if ((*appended)[i].index < shared->kept_below()) group.offsets.push_back((*appended)[i].offset);
+        check_disk();
         fail_pending(group, committed.error());
         return;
     }
@@ -600,6 +600,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
     append_records.add(group.records.size());
     append_bytes.add(group.bytes);
     unchecked_bytes += group.bytes;
+    if (!reserve.is_in_use && log->reserve().is_in_use) check_disk();  // before other writes consume it
 
     std::vector<std::pair<uint32_t, std::shared_ptr<Record>>> records;  // with their places
     records.reserve(group.records.size());

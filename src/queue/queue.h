@@ -40,7 +40,13 @@ struct QueueConfig {
     int64_t housekeeping_ms = 1'000;
     /// In a cluster, segments that a lagging replica or the next leader needs stay this long, up to `retention_bytes`.
     int64_t catch_up_ms = 3'600'000;
+    uint64_t disk_preallocate_bytes = 4ULL << 20;  // the WAL's `journal::LogReserve`
 };
+
+/// With less free space than this, a disk is full. The default ratio is capped in bytes.
+[[nodiscard]] uint64_t required_free_bytes(const QueueConfig& config, const DiskSpace& disk);
+/// Starts the error of an append that a full disk rejects. Agents look for it in their server's response.
+inline constexpr std::string_view DISK_FULL_ERROR = "the disk is full";
 
 /// A record as consumers see it. `decoded` is what the producer built anyway (see `Append`); null after a replay.
 struct Record {
@@ -62,9 +68,10 @@ using RecordPtr = std::shared_ptr<const Record>;
 /// Which limits can reject an append.
 enum class Admission {
     normal,
-    producer,  // also rejected at a `ProducerLimit`
-    metadata,  // may use most of the disk reserve, so that consumers can commit on a full disk
-    cleanup,   // may use all of the disk reserve, because deleting data or shortening its retention frees space
+    producer,    // also rejected at a `ProducerLimit`
+    metadata,    // may use most of the disk reserve, so that consumers can commit on a full disk
+    cleanup,     // may use all of the disk reserve, because deleting data or shortening its retention frees space
+    monitoring,  // may use a smaller part of the disk reserve than metadata, so that alarms have data on a full disk
 };
 
 struct Append {
@@ -265,6 +272,9 @@ struct QueueStatus {
     std::vector<TopicStatus> topics;
     std::vector<ConsumerStatus> consumers;
     std::vector<journal::Quarantine> quarantined;
+    uint64_t reserve_left_bytes = 0;  // of the preallocated reserve
+    bool rejects_monitoring = false;  // these two: the disk is full, and their share of the reserve is nearly used up
+    bool rejects_metadata = false;
 };
 
 /// The queue at the centre: topics over one log, group commit, an in-memory ring, consumers, retention, back-pressure.

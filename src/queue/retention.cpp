@@ -17,29 +17,56 @@ uint64_t bytes_of(const std::vector<LogPart>& parts) {
     return out;
 }
 
-/// With less free space than this, the disk is full.
-uint64_t required_free_bytes(const auto& config, const auto& disk) {
-    const auto by_ratio = static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - config.disk_full_ratio));
-    return std::max(by_ratio, config.disk_reserve_bytes);
+// A share of a large disk is far more than flushes and compactions need.
+constexpr uint64_t FULL_FREE_BYTES_MAX = 2ULL << 30;
+constexpr uint64_t LOW_FREE_BYTES_MAX = 10ULL << 30;
+
+uint64_t free_bytes_at(const DiskSpace& disk, double used_ratio) {
+    return static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - used_ratio));
+}
+
+DiskGuard guard_of(const QueueConfig& config, const DiskSpace& disk) {
+    const uint64_t required_bytes = required_free_bytes(config, disk);
+    const double used = disk.used_ratio();
+    if (disk.free_bytes < required_bytes || (used >= config.disk_full_ratio && disk.free_bytes == required_bytes))
+        return DiskGuard::full;
+    const bool is_capped = config.disk_low_ratio == QueueConfig().disk_low_ratio &&
+                           disk.free_bytes >= std::max(LOW_FREE_BYTES_MAX, 3 * required_bytes);
+    return used >= config.disk_low_ratio && !is_capped ? DiskGuard::low : DiskGuard::ok;
 }
 
 }  // namespace
+
+uint64_t required_free_bytes(const QueueConfig& config, const DiskSpace& disk) {
+    const uint64_t cap = config.disk_full_ratio == QueueConfig().disk_full_ratio ? FULL_FREE_BYTES_MAX : UINT64_MAX;
+    return std::max(std::min(free_bytes_at(disk, config.disk_full_ratio), cap), config.disk_reserve_bytes);
+}
+
+// Each class leaves a part of the free space, and then of the preallocated reserve, to the more important ones.
+bool Queue::Impl::fits_reserve(uint64_t bytes, Admission admission) const {
+    const auto leaves = [&](uint64_t free_bytes, uint64_t preallocated_bytes) {
+        return (!reserve.is_in_use && disk.free_bytes >= free_bytes) || reserve.left_bytes > preallocated_bytes + bytes;
+    };
+    if (admission == Admission::monitoring) return leaves(config.disk_reserve_bytes / 2, reserve.bytes / 4);
+    if (admission == Admission::metadata) return leaves(config.disk_reserve_bytes / 4, reserve.bytes / 32);
+    return admission == Admission::cleanup;
+}
 
 void Queue::Impl::check_disk() {
     unchecked_bytes = 0;
     const auto space = log->space();
     if (!space.ok()) return;  // counted nowhere: the next append says more
-    const double used = space->used_ratio();
-    DiskGuard guard = DiskGuard::ok;
-    if (used >= config.disk_full_ratio || space->free_bytes < config.disk_reserve_bytes)
-        guard = DiskGuard::full;
-    else if (used >= config.disk_low_ratio)
-        guard = DiskGuard::low;
+    journal::LogReserve current = log->reserve();
+    const DiskGuard guard = current.is_in_use ? DiskGuard::full : guard_of(config, *space);
     DiskGuard before = DiskGuard::ok;
     {
         const std::lock_guard lock(mutex);
         before = std::exchange(disk_guard, guard);
         disk = *space;
+        // The WAL grows into free space first, so the same budget has to limit that growth.
+        if (before == DiskGuard::full && disk.free_bytes < config.disk_reserve_bytes / 2)
+            current.left_bytes = std::min(current.left_bytes, reserve.left_bytes);
+        reserve = current;
     }
     if (before == guard) return;
     if (guard == DiskGuard::full)
@@ -178,11 +205,12 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
                     renew = renew || end > groups_begin;
         }
     }
-    Status done;
     if (renew && follows) return;  // the leader writes them anew
-    if (end_last) done = log->end_part();
-    if (done.ok() && renew) done = renew_groups();
+    // A full disk cannot start a new segment, but deleting the older ones frees space.
+    const Status ended = end_last ? log->end_part() : Status();
+    Status done = !renew ? Status() : ended.ok() ? renew_groups() : ended;
     if (done.ok()) done = log->forget_below(below);
+    if (done.ok()) done = ended;
     if (!done.ok()) log_warn("queue", "retention failed; retrying later", {{"error", done.error().message}});
     if (shared == nullptr) return;
     std::vector<LogPart> held = below > 0 ? log->parts() : std::vector<LogPart>();

@@ -240,9 +240,9 @@ def test_a_node_catches_up_on_a_disk_that_is_over_half_full():
         wait("it is healthy", lambda: status_of(third)[1].startswith("All accepted data is stored"))
 
 
-def test_startup_on_a_full_disk_names_the_cause():
+def test_startup_on_a_full_disk_without_a_reserve_names_the_cause():
     with tempfile.TemporaryDirectory() as disk, mounted("-t", "tmpfs", "-o", "size=512m", "tmpfs", disk):
-        with Server(env=QUIET, data=f"{disk}/data") as server:
+        with Server("--set", "queue.disk_preallocate_bytes=0", env=QUIET, data=f"{disk}/data") as server:
             write(server, "before")
             server.stop()
             subprocess.run(["dd", "if=/dev/zero", f"of={disk}/filler", "bs=1M"], capture_output=True)

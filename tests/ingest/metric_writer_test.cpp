@@ -645,3 +645,15 @@ TEST_CASE("validation gives the same rows with and without cached series") {
         CHECK(rows(warm) == rows(cold));
     }
 }
+
+TEST_CASE("no series limit rejects self metrics") {
+    for (const MetricConfig& limit :
+         {MetricConfig{.max_series = 1}, MetricConfig{.max_series_per_tenant = 1},
+          MetricConfig{.max_series_per_metric = 1}, MetricConfig{.max_values_per_label = 1}}) {
+        Bench b(limit);
+        for (const char* reason : {"too_old", "series_limit"})
+            b.add(Labels::from({{"__name__", "belfry_ingest_refused_total"}, {"reason", reason}}), 1);
+        CHECK(b.writer->write(b.batch, "prometheus_write").value().rejected_samples == 1);
+        CHECK(b.writer->write(b.batch, "self").value().accepted_samples == 2);
+    }
+}

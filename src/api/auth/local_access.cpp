@@ -1,5 +1,7 @@
 #include "api/auth/local_access.h"
 
+#include "base/disk_reserve.h"
+#include "base/file.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "catalog/secret.h"
@@ -11,9 +13,10 @@ namespace belfry::api {
 namespace {
 
 constexpr size_t FILE_BYTES_MAX = 4096;
+constexpr std::string_view LOCAL_ACCESS_FILE = "server.json";
 
 std::string file_of(const std::string& data_dir) {
-    return data_dir + "/server.json";
+    return fmt::format("{}/{}", data_dir, LOCAL_ACCESS_FILE);
 }
 
 Status write_private(const std::string& path, const std::string& text) {
@@ -32,6 +35,9 @@ Status write_private(const std::string& path, const std::string& text) {
 LocalAccess::LocalAccess() : key_("bf_l_" + catalog::random_text(catalog::SECRET_LETTERS)) {}
 
 LocalAccess::~LocalAccess() {
+    if (!path_.empty() && is_disk_exhausted(path_) &&
+        DiskReserve(parent_dir(path_)).recycle(LOCAL_ACCESS_FILE, path_).ok())
+        return;
     if (!path_.empty() && unlink(path_.c_str()) != 0 && errno != ENOENT) {
         log_warn("api", "could not remove a file", {{"path", path_}, {"error", errno_error("remove", errno).message}});
     }
@@ -42,8 +48,13 @@ Status LocalAccess::write(const std::string& data_dir, const std::string& url) {
     json.begin_object().field("url", url).field("key", key_).field("pid", static_cast<int64_t>(getpid())).end_object();
     const std::string path = file_of(data_dir);
     const std::string fresh = path + ".new";
-    if (auto done = write_private(fresh, json.text() + "\n"); !done.ok()) return done;
-    if (rename(fresh.c_str(), path.c_str()) != 0) return errno_error(fmt::format("rename {}", fresh), errno);
+    const std::string text = json.text() + "\n";
+    if (Status done = write_private(fresh, text); !done.ok()) {
+        unlink(fresh.c_str());
+        if (!DiskReserve(data_dir).replace(LOCAL_ACCESS_FILE, path, text).ok()) return done;
+    } else if (rename(fresh.c_str(), path.c_str()) != 0) {
+        return errno_error(fmt::format("rename {}", fresh), errno);
+    }
     path_ = path;
     return {};
 }

@@ -84,7 +84,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     const bool is_sharded = shared.config.shards.is_enabled();
     if (is_sharded) TRY(all.open<ReceiverComponent>(shared, data_path, Receivers::stateless));
     TRY(all.open_at_leader<ReceiverComponent>(shared, data_path, is_sharded ? Receivers::stateful : Receivers::all));
-    auto& collectors = *TRY(all.open<CollectorComponent>(shared, metrics));
+    auto& collectors = *TRY(all.open<CollectorComponent>(shared, metrics, &forwarding));
     auto& capture = *TRY(all.open<CaptureComponent>(shared, metrics, traces));
     auto& sources = *TRY(all.open<LogSourceComponent>(shared, wal, logs));
     auto& scraping = *TRY(all.open_at_leader<ScrapeComponent>(shared, metrics, catalog, files));

@@ -1,5 +1,7 @@
 #include "app/components/collectors.h"
 
+#include "app/components/forwarding.h"
+
 namespace belfry::app {
 namespace {
 
@@ -13,14 +15,16 @@ uint64_t received_samples(const ingest::Receivers& receivers) {
 }  // namespace
 
 Status CollectorComponent::open() {
+    const auto sink = [this](std::string_view id) {
+        return forwarding_ == nullptr ? metrics_.sink(id) : forwarding_->with_bypass(metrics_.sink(id), id == "host");
+    };
     auto config = shared_.config.host;
     // machines of a cluster may have the same host name, its nodes have not
     if (shared_.cluster != nullptr && config.instance.empty()) config.instance = shared_.server.node;
-    host_.emplace(shared_.clock, config, metrics_.sink("host"),
-                  shared_.receivers.add("host", "This host", "this machine"),
+    host_.emplace(shared_.clock, config, sink("host"), shared_.receivers.add("host", "This host", "this machine"),
                   [this] { return received_samples(shared_.receivers); });
     host_facts_.emplace(host_->live());
-    self_.emplace(shared_.clock, shared_.config.self, shared_.server.node, metrics_.sink("self"),
+    self_.emplace(shared_.clock, shared_.config.self, shared_.server.node, sink("self"),
                   shared_.receivers.add("self", "Belfry itself", "this process"));
     return {};
 }

@@ -10,10 +10,13 @@
 
 namespace belfry::app {
 
+class ForwardComponent;
+
 /// What Belfry reads by itself: this host, and its own counters.
 class CollectorComponent final : public Component {
   public:
-    CollectorComponent(Shared& shared, datapath::Metrics& metrics) : shared_(shared), metrics_(metrics) {}
+    CollectorComponent(Shared& shared, datapath::Metrics& metrics, const ForwardComponent* forwarding = nullptr)
+        : shared_(shared), metrics_(metrics), forwarding_(forwarding) {}
 
     [[nodiscard]] const api::HostSource& host() const { return *host_facts_; }
 
@@ -24,6 +27,7 @@ class CollectorComponent final : public Component {
   private:
     Shared& shared_;
     datapath::Metrics& metrics_;
+    const ForwardComponent* const forwarding_;
     std::optional<ingest::host::HostCollector> host_;
     std::optional<HostFacts> host_facts_;
     std::optional<ingest::self::SelfCollector> self_;

@@ -3,9 +3,11 @@
 #include "app/components/cluster.h"
 #include "app/keep_rules.h"
 #include "base/corruption.h"
+#include "base/log.h"
 #include "cluster/forwarding/retry_dedup.h"
 #include "cluster/replicated_log.h"
 #include "datapath/missing_data.h"
+#include "datapath/spare_files.h"
 #include "ingest/logs/recent_requests.h"
 #include "journal/inventory.h"
 #include "journal/segment_log.h"
@@ -29,6 +31,7 @@ Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
     } else {
         journal::JournalConfig journal = shared_.config.journal;
         journal.directory = shared_.data.wal();
+        journal.reserve_bytes = config.disk_preallocate_bytes;
         // Only a directory that a server has used has the topics' marker; a restored backup does not.
         if (!datapath::has_essential_file(shared_.files, shared_.data, datapath::entry::WAL) &&
             shared_.files.exists(shared_.data.created_marker(datapath::entry::TOPICS)))
@@ -50,7 +53,13 @@ Status DataPathComponent::open() {
     return {};
 }
 
+void DataPathComponent::every_minute() {
+    const Status allocated = datapath::allocate_spare_files(shared_.data, shared_.config.queue.disk_preallocate_bytes);
+    if (!allocated.ok()) log_warn("app", "cannot allocate the disk reserve", {{"error", allocated.error().message}});
+}
+
 Status DataPathComponent::listen() {
+    every_minute();
     path_->wal().start_retention();
     const int64_t scrub_poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
     for (datapath::StoreComponent* store : path_->stores()) {

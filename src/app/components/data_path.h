@@ -21,6 +21,7 @@ class DataPathComponent final : public Component {
     /// Starts retention: all consumers have registered their positions by now.
     [[nodiscard]] Status listen() override;
     void start() override;
+    void every_minute() override;
     [[nodiscard]] std::vector<TopicReader> readers() override;
     void add_status(api::StatusFacts& out) const override { path_->add_status(out); }
     [[nodiscard]] Status copy_to(const SnapshotRequest& request) override;

@@ -15,16 +15,20 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
         !d.retries_every_rejection &&
         (d.rejection_status == 413 || forward::judge(d.rejection_status) == forward::Verdict::dropped);
     if (d.rejection_status != 0 && !is_discarding)
-        return {{true, fmt::format("Forwarding is blocked: the destination of \"{}\" responds with HTTP {}. Data is "
-                                   "buffered and retried.",
-                                   title, d.rejection_status)}};
+        return {{true,
+                 fmt::format("Forwarding is blocked: the destination of \"{}\" responds with HTTP {}. Data is "
+                             "buffered and retried.",
+                             title, d.rejection_status),
+                 model::HealthCheck::forwarding, d.consumer}};
     if (!d.has_recent_loss) return std::nullopt;
     if (is_discarding)
-        return {
-            {true, fmt::format("Forwarded data is being discarded: the destination of \"{}\" responds with HTTP {}.",
-                               title, d.rejection_status)}};
+        return {{true,
+                 fmt::format("Forwarded data is being discarded: the destination of \"{}\" responds with HTTP {}.",
+                             title, d.rejection_status),
+                 model::HealthCheck::data_loss, d.consumer}};
     return {{d.records_given_up > 0 && !d.trouble.empty(),
-             fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title)}};
+             fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title),
+             model::HealthCheck::data_loss, d.consumer}};
 }
 
 Status validate_destinations(const cluster::ConfigFiles& replicated) {
@@ -82,6 +86,22 @@ Status ForwardComponent::open() {
     return {};
 }
 
+ingest::MetricSink ForwardComponent::with_bypass(ingest::MetricSink buffer, bool is_host) const {
+    if (!shared_.leadership.alone() || forwarder_->direct_sender() == nullptr) return buffer;
+    return [this, is_host, buffer = std::move(buffer)](const ingest::WireBatch& batch) -> Result<ingest::WriteOutcome> {
+        Result<ingest::WriteOutcome> buffered = buffer(batch);
+        // A server with a full disk stores only host metrics, and the buffered ones wait behind a rejected request.
+        const bool bypasses = forwarder_->is_server_disk_full() ? is_host : !buffered.ok();
+        if (!bypasses) return buffered;
+        std::vector<forward::DirectSender::Row> rows;
+        for (size_t row = 0; row < batch.series.size(); ++row)
+            for (size_t i = batch.samples_begin(row); i < batch.series[row].samples_end; ++i)
+                rows.push_back({model::LabelsView(batch.series[row].wire), batch.samples[i]});
+        if (!forwarder_->direct_sender()->send(rows) || buffered.ok()) return buffered;
+        return ingest::WriteOutcome{.accepted_samples = rows.size()};
+    };
+}
+
 void ForwardComponent::add_status(api::StatusFacts& out) const {
     for (const forward::DestinationStatus& d : forwarder_->status()) {
         std::string text = d.trouble.empty() ? "" : fmt::format("{}: {}", d.url, d.trouble);
@@ -92,8 +112,9 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
             if (consumer.id != d.consumer) continue;
             consumer.error = text;
             if (auto problem = problem_of(d, consumer.title)) out.problems.push_back(*std::move(problem));
-            if (out.disk.guard == api::DiskGuard::full && consumer.position < consumer.end)
-                out.problems.push_back({true, std::string(BUFFER_IS_KEPT)});
+            if (out.disk.guard == api::DiskGuard::full && consumer.position < consumer.end && !d.trouble.empty())
+                out.problems.push_back(
+                    {true, std::string(BUFFER_IS_KEPT), model::HealthCheck::disk, "forwarding buffer"});
         }
     }
 }

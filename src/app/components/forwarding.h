@@ -18,6 +18,9 @@ class ForwardComponent final : public Component {
     /// On every node, so that a later error in the file does not keep it from taking over as the leader.
     static void remember_destinations(Shared& shared);
 
+    /// For a collector of canonical labels on an agent: sends its samples from memory while either side's disk is full.
+    [[nodiscard]] ingest::MetricSink with_bypass(ingest::MetricSink buffer, bool is_host) const;
+
     [[nodiscard]] Status open() override;
     void start() override { forwarder_->start(); }
     void add_status(api::StatusFacts& out) const override;

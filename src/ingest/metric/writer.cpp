@@ -30,6 +30,14 @@ int32_t day_of(int64_t now_ms) {
     return static_cast<int32_t>(now_ms >= 0 ? now_ms / DAY_MS : (now_ms - DAY_MS + 1) / DAY_MS);
 }
 
+constexpr std::string_view SELF_RECEIVER = "self";
+
+/// Belfry's own collectors, on which the built-in alarms depend.
+queue::Admission admission_of(std::string_view receiver) {
+    constexpr std::string_view COLLECTORS[] = {SELF_RECEIVER, "host", "fleet", "uptime", "agent"};
+    return std::ranges::count(COLLECTORS, receiver) > 0 ? queue::Admission::monitoring : queue::Admission::normal;
+}
+
 class CanonicalDecoder final : public LabelDecoder {
   public:
     uint32_t protocol_id() const override { return 0; }
@@ -369,7 +377,9 @@ void add_rows(Tables& t,
         if (place == NONE) {
             const model::LabelsView labels(fresh.canonical);
             const uint32_t known = t.find_metric(labels);
-            if (const auto over = over_limit(t, limits, labels, known, t.find_tenant(labels.tenant()))) {
+            // Self metrics report the rejections, so no limit applies to them.
+            if (const auto over = over_limit(t, limits, labels, known, t.find_tenant(labels.tenant()));
+                over && receiver != SELF_RECEIVER) {
                 row.refused = true;
                 t.cardinality.refused(labels.tenant(), labels, over->label, over->key, receiver, now_ms);
                 if (known != NONE) {
@@ -522,6 +532,7 @@ Result<queue::Ticket> MetricWriter::append_rows(const WireBatch& batch,
     auto record = std::make_shared<model::MetricBatch>();
     queue::Append append;
     append.topic = static_cast<uint32_t>(queue::Topic::metrics);
+    append.admission = admission_of(receiver);
     const auto send = [&]() -> Result<queue::Ticket> {
         if (record->ids.empty() && record->series.empty() && record->metadata.empty() && record->exemplars.empty())
             return queue::Ticket();

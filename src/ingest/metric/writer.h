@@ -86,7 +86,7 @@ class MetricWriter {
     MetricWriter(Clock& clock, queue::Queue& queue, Dictionary& dictionary, MetricConfig config);
 
     /// An error means that nothing of the batch was taken: `try_again` and `unavailable` (503), `invalid` (400).
-    /// `receiver`: its id, for the counts of who makes new series.
+    /// `receiver`: its id, for the counts of who makes new series. Belfry's own collectors may use the disk reserve.
     [[nodiscard]] Result<WriteOutcome> write(const WireBatch& batch, std::string_view receiver = {});
 
     /// The checks of `write` that need no dictionary, for a batch that another node stores. Series limits are not among them.

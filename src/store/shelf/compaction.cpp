@@ -35,13 +35,23 @@ Status Compaction::take(const std::vector<FileEntry>& files) {
     }
     if (added.empty()) return {};
     reserved_bytes_ += bytes;
-    const uint64_t needed_bytes = all_reserved_bytes += bytes;
-    if (const uint64_t free_bytes = TRY(host_.folder.free_bytes()); free_bytes < needed_bytes)
+    const uint64_t needed_bytes = (all_reserved_bytes += bytes) + host_.keep_free_bytes;
+    const uint64_t free_bytes = TRY(host_.folder.free_bytes());
+    if (free_bytes < needed_bytes && host_.is_optimistic)
+        free_bytes_min_ = free_bytes / 4;
+    else if (free_bytes < needed_bytes)
         return make_error(Code::try_again, "not enough disk space: compaction needs {} KiB, and {} KiB are free",
                           needed_bytes >> 10, free_bytes >> 10);
     for (const std::string& name : added)
         TRY(host_.verify(name));
     return {};
+}
+
+Status Compaction::checkpoint() const {
+    if (free_bytes_min_ > 0 && TRY(host_.folder.free_bytes()) < free_bytes_min_)
+        return make_error(Code::try_again, "not enough disk space: rewriting the remaining data needs up to {} KiB",
+                          reserved_bytes_ >> 10);
+    return host_.checkpoint();
 }
 
 uint64_t Compaction::new_seq(uint64_t count) {

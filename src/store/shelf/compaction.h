@@ -24,6 +24,9 @@ class Compaction {
         std::function<Status()> checkpoint;
         /// Verifies and repairs a file. An error: it cannot be an input.
         std::function<Status(const std::string& name)> verify;
+        uint64_t keep_free_bytes = 0;
+        /// It deletes data from a full disk, so it starts without space for all its inputs, and fails if the output does not fit.
+        bool is_optimistic = false;
     };
     explicit Compaction(Host host);
     ~Compaction();
@@ -37,7 +40,7 @@ class Compaction {
     /// For reading the inputs: corrupt blocks are skipped and recorded as lost.
     [[nodiscard]] const ReadContext& reading() const { return reading_; }
     /// Call it between blocks, without holding a lock. Lets a flush go first, and fails at shutdown.
-    [[nodiscard]] Status checkpoint() const { return host_.checkpoint(); }
+    [[nodiscard]] Status checkpoint() const;
     /// The first of `count` sequence numbers for outputs.
     [[nodiscard]] uint64_t new_seq(uint64_t count = 1);
     /// A finished output.
@@ -58,6 +61,7 @@ class Compaction {
     std::vector<uint64_t> seqs_;
     std::map<std::string, std::string> skipped_;
     uint64_t reserved_bytes_ = 0;
+    uint64_t free_bytes_min_ = 0;  // where an optimistic compaction gives up
 };
 
 }  // namespace belfry::store

@@ -1,5 +1,6 @@
 #include "store/shelf/folder.h"
 
+#include "base/disk_reserve.h"
 #include "base/file_copy.h"
 #include "base/log.h"
 
@@ -22,7 +23,11 @@ Result<std::optional<std::string>> Folder::read_manifest() const {
 }
 
 Status Folder::write_manifest(std::string_view bytes) const {
-    return write_file_atomically(files_, path(Manifest::NAME), bytes);
+    Status written = write_file_atomically(files_, path(Manifest::NAME), bytes);
+    if (written || !reports_no_space(written.error().message)) return written;
+    // Retention can delete files only after the manifest has stopped listing them.
+    const std::string store = directory().substr(directory().rfind('/') + 1);
+    return DiskReserve(parent_dir(directory())).replace(store, path(Manifest::NAME), bytes) ? Status() : written;
 }
 
 Status Folder::check_size(const FileEntry& entry) const {

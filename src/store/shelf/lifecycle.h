@@ -74,6 +74,10 @@ class Lifecycle : public Api {
     /// Not under flush_mutex_ or write_mutex_.
     Status open_deferred(int64_t from_ms) const final { return deferred_.open_from(from_ms); }
     void use_clock_for_retention() final { uses_clock_for_retention_ = true; }
+    void set_disk_pressure(uint64_t reserve_bytes, bool is_full) final {
+        disk_reserve_bytes_ = reserve_bytes;
+        is_disk_full_ = is_full;
+    }
     Status remove_parts_before(int64_t time_ms) final {
         const std::lock_guard compaction_lock(compaction_mutex_);
         const std::lock_guard flush_lock(flush_mutex_);
@@ -199,11 +203,14 @@ class Lifecycle : public Api {
     std::atomic<uint64_t> next_seq_{0};
     std::atomic<uint64_t> frozen_bytes_{0};
     std::atomic<bool> uses_clock_for_retention_{false};
+    std::atomic<uint64_t> disk_reserve_bytes_{0};
+    std::atomic<bool> is_disk_full_{false};
 
     // under compaction_mutex_
     int64_t last_compaction_ms_;
     int64_t last_checkpoint_ms_ = 0;
     int64_t verified_until_ms_ = 0;
+    bool is_routine_ = false;  // the running compaction is not meant to delete data
 
     // under flush_mutex_
     int64_t last_flush_ms_;
@@ -243,7 +250,12 @@ Status Lifecycle<Api, View, Head>::maintain() {
         return {};
     };
     const auto prefetch = [&] { return deferred_.open_from(INT64_MIN, PREFETCH_FILES); };
-    const auto compact_due = [&] { return compact_flushed(false); };
+    const auto compact_due = [&] {
+        is_routine_ = !retention_needs_compaction(shelf_.view()->manifest.files, cycle_.retention, kept_now_ms());
+        Status done = compact_flushed(false);
+        is_routine_ = false;
+        return done;
+    };
     const auto rewrite_due = [&] { return rewrite(false); };
     const auto drop_expired = [&] {
         const std::lock_guard flush_lock(flush_mutex_);
@@ -259,7 +271,7 @@ Status Lifecycle<Api, View, Head>::maintain() {
 
 template <typename Api, typename View, typename Head>
 int64_t Lifecycle<Api, View, Head>::kept_now_ms() const {
-    if (uses_clock_for_retention_) return clock_.settled_ms();
+    if (uses_clock_for_retention_ || is_disk_full_) return clock_.settled_ms();
     const std::shared_ptr<const View> seen = shelf_.view();
     int64_t newest_ms = INT64_MIN;
     for (const auto& head : seen->epochs)
@@ -397,7 +409,8 @@ Status Lifecycle<Api, View, Head>::replace_files(std::string_view work,
         if (TRY(verify_and_repair(name))) return {};
         return make_error(Code::damaged, "{} is corrupt and was quarantined", name);
     };
-    Compaction job({shelf_, next_seq_, [this] { return checkpoint(); }, verify});
+    Compaction job({shelf_, next_seq_, [this] { return checkpoint(); }, verify,
+                    is_routine_ ? disk_reserve_bytes_.load() : 0, is_disk_full_ && !is_routine_});
     const int64_t start_ns = clock_.monotonic_ns();
     shelf_.crash_point(fmt::format("{}.begin", work));
     housekeeping_.show("compact " + cycle_.folder.holds, 0);

@@ -97,6 +97,9 @@ class Store {
     [[nodiscard]] virtual Status open_deferred(int64_t from_ms) const = 0;
     /// For a store that gets only a share of the new data, or none: retention counts back from the clock, not from its newest item.
     virtual void use_clock_for_retention() = 0;
+    /// Routine compaction leaves `reserve_bytes` free. A full disk admits no new items, so retention then counts back from the
+    /// clock, and a rewrite that deletes data needs space only for its output.
+    virtual void set_disk_pressure(uint64_t /*reserve_bytes*/, bool /*is_full*/) {}
     /// Deletes the compacted files that end before this time, regardless of the retention.
     [[nodiscard]] virtual Status remove_parts_before(int64_t time_ms) = 0;
 

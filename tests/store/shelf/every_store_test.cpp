@@ -654,3 +654,40 @@ TEST_CASE("the size limit also deletes the older files of the newest day") {
         CHECK(std::count_if(files.begin(), files.end(), [](const auto& f) { return is_in_span(f.kind); }) == 1);
     });
 }
+
+TEST_CASE("retention counts back from the clock while a full disk admits no new items") {
+    for_every_store([](const SubjectRow& row) {
+        const TempDir dir;
+        ManualClock clock(NOW_MS);
+        const auto subject = row.make(1);
+        const auto store = open_store(*subject, clock, {.directory = dir.path(), .keep_ms = 30 * DAY_MS});
+        write(*subject, clock, 4);
+        subject->replay(*store);
+        REQUIRE(store->compact().ok());
+        clock.advance_ms(40 * DAY_MS);
+        REQUIRE(store->maintain().ok());
+        CHECK(store->store_status().files_past_retention == 0);
+        store->set_disk_pressure(1ULL << 60, true);
+        REQUIRE(store->maintain().ok());
+        CHECK(store->store_status().files_past_retention > 0);
+    });
+}
+
+TEST_CASE("routine compaction leaves the disk reserve free") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    tests::MetricSubject subject(1);
+    const auto store = open_store(subject, clock, {.directory = dir.path()});
+    write(subject, clock, 4);
+    subject.replay(*store);
+    clock.advance_ms(DAY_MS);
+    store->set_disk_pressure(1ULL << 60, false);
+    const Status blocked = store->maintain();
+    REQUIRE_FALSE(blocked.ok());
+    CHECK(blocked.error().message.find("not enough disk space") != std::string::npos);
+    clock.advance_ms(MINUTE_MS);
+    store->set_disk_pressure(0, false);
+    CHECK(store->maintain().ok());
+    CHECK(store->store_status().troubles.empty());
+    subject.check(*store);
+}
