@@ -1,6 +1,7 @@
 #include "app/app.h"
 
 #include "api/query_warnings.h"
+#include "api/request_fields.h"
 #include "app/components/all.h"
 #include "app/components/cluster.h"
 #include "app/components/known_time.h"
@@ -91,7 +92,8 @@ struct App::Running {
                   .receivers = receivers,
                   .server = server,
                   .leadership = leadership,
-                  .cluster = cluster ? &*cluster : nullptr};
+                  .cluster = cluster ? &*cluster : nullptr,
+                  };
     ComponentList components;
     FrontDoorComponent* front_door = nullptr;
     std::atomic<bool> stopping{false};
@@ -148,6 +150,7 @@ Status App::Running::open() {
     front_door = TRY(open_all(components, shared, router, clock));
     components.add_routes(router);
     api::add_query_warnings(router);
+    api::check_request_fields(router);
     if (!leadership.alone()) components.follow();  // it was opened for its routes, and so that mistakes show at once
     Status listens;
     components.for_each([&](Component& component) {

@@ -194,22 +194,23 @@ def test_a_subscriber_gets_committed_records_and_its_group_goes_on_where_it_was(
             check(client.status == 404, f"HTTP {client.status}")
 
 
-def test_http_stores_a_record_as_it_was_sent_or_rejects_it():
+def test_http_stores_a_record_as_it_was_sent_or_says_what_it_ignored():
     with Server(env=QUIET) as server, ThreadPoolExecutor(4) as writers:
+        for empty in {"order": 7, "paid": True}, {"value_base64": 5}:
+            ask(server, "POST", "topics/a/records", empty, 400)
         for record in (
-            {"order": 7, "paid": True},
             {"value": "a", "topic": "b"},
             {"records": [{"value": "a"}], "key": "b"},
-            {"value": "a", "value_base64": "Yg=="},
-            {"value_base64": 5},
+            {"value": "b", "value_base64": "YQ=="},
             {"value": "a", "time_ms": "1700000000000"},
             {"value": "a", "partition": 0.5},
             {"value": "a", "headers": "b"},
             {"value": "a", "headers": [{"key": "b", "value": "c"}]},
         ):
-            ask(server, "POST", "topics/a/records", record, 400)
+            check(ask(server, "POST", "topics/lenient/records", record)["warnings"], record)
+        server.request("POST", ROOT + "topics/lenient/records", '{"value": "b", "value": "a"}')
+        check(values(server, "lenient") == ["a"] * 8, values(server, "lenient"))
         post = lambda body: server.request("POST", ROOT + "topics/a/records", body)[0]
-        check(post('{"value": "a", "value": "b"}') == 400, "a duplicate field")
         exact = '{"z": 12345678901234567.89, "a": 340282366920938463463374607431768211455}'
         check(post('{"value": %s}\n{"value": "\\ud83d\\udd14\\n"}' % exact) == 200, "one record per line")
         check(values(server, "a") == [exact, "\U0001f514\n"], f"stored: {values(server, 'a')}")
@@ -252,18 +253,19 @@ def test_the_newest_records_are_counted_without_markers_and_aborted_records():
         check(newest(limit=2, committed="false") == ["aborted", "open"], "with uncommitted records")
 
 
-def test_requests_with_fields_that_would_be_ignored_are_rejected():
+def test_ignored_fields_are_warnings_unless_the_request_would_do_harm():
     with Server(env=QUIET) as server:
-        for fields in {"config": {"retention.ms": "-1"}}, {"settings": "retention.ms=-1"}, {"partitions": "4"}:
-            ask(server, "POST", "topics", {"name": "a", **fields}, 400)
-        twice = server.request("POST", ROOT + "topics", b'{"name": "a", "partitions": 4, "partitions": 1}')
-        check(twice[0] == 400 and b"duplicate field" in twice[1], f"a duplicate field: {twice}")
+        for field, value in ("description", "x"), ("settings", "retention.ms=-1"), ("partitions", "4"):
+            made = ask(server, "POST", "topics", {"name": field, field: value})
+            check(field in made["warnings"][0], made)
+        twice = server.request("POST", ROOT + "topics", b'{"name": "b", "partitions": 4, "partitions": 1}')
+        check(twice[0] == 200 and "duplicate field" in twice[2]["warning"], f"a duplicate field: {twice}")
         ask(server, "POST", "topics", {"name": "a", "partitions": 2, "settings": None})
-        for body in {"timeout_ms": "900"}, {"timeout": 900}, {"on_open": True}:
-            ask(server, "POST", "transactions/t", body, 400)
+        for field, value in ("timeout_ms", "900"), ("timeout", 900), ("on_open", True):
+            check(field in ask(server, "POST", f"transactions/{field}", {field: value})["warnings"][0], field)
         epoch = f"?epoch={ask(server, 'POST', 'transactions/t', {})['epoch']}"
         position = {"topic": "a", "partition": 1, "offset": 1}
-        for body in position, {"positions": [{**position, "partition": "1"}]}:
+        for body in position, {"positions": [{**position, "partition": "one"}]}:
             ask(server, "POST", "groups/g/positions", body, 400)
             ask(server, "POST", "transactions/t/positions" + epoch, {"group": "g", **body}, 400)
         ask(server, "POST", "transactions/t/topics/a" + epoch, [{"partition": 0}, {"partition": 1}])

@@ -1,5 +1,6 @@
 // API keys.
 #include "api/belfry/routes.h"
+#include "api/request_fields.h"
 #include "base/json.h"
 #include "catalog/key_permissions.h"
 #include "http/permission.h"
@@ -52,6 +53,17 @@ Result<std::vector<std::string>> read_permissions(const JsonView& names, catalog
     return std::vector<std::string>(out.begin(), out.end());
 }
 
+Result<std::string> tenant_of_key(const JsonView& field, const http::Request& request) {
+    const std::string& own = request.identity.tenant;
+    if (field.is_null()) return own;
+    const std::string tenant = field.as_string().value_or("");
+    if (tenant.empty()) return make_error(Code::invalid, "tenant must be the name of a tenant");
+    if (tenant != own && (request.identity.tenant_bound || !request.header("x-scope-orgid").empty()))
+        return make_error(Code::invalid, "tenant does not match {}, which X-Scope-OrgID or the credential selects",
+                          own);
+    return tenant;
+}
+
 http::Response create(const BelfryParts& parts, const http::Request& request) {
     auto body = JsonView::parse(request.body);
     if (!body.ok() || !body->is_object())
@@ -64,19 +76,24 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
         return http::error_response(make_error(Code::invalid, "expires_ms must be a Unix timestamp in milliseconds"));
     const auto permissions = read_permissions(body->get("permissions"), *scope);
     if (!permissions.ok()) return http::error_response(permissions.error());
+    const Result<std::string> tenant = tenant_of_key(body->get("tenant"), request);
+    if (!tenant.ok()) return http::error_response(tenant.error());
     auto made = catalog::create_key_with(parts.changes,
                                          {.name = body->string_or("name", ""),
-                                          .tenant = request.identity.tenant,
+                                          .tenant = *tenant,
                                           .scope = *scope,
                                           .expires_ms = expires.as_int(),
                                           .by = request.identity.user},
                                          *permissions);
     if (!made.ok()) return http::error_response(made.error());
     JsonWriter json;
-    json.begin_object().field("id", made->id).field("key", made->text).end_object();
+    json.begin_object().field("id", made->id).field("key", made->text).field("tenant", *tenant).end_object();
+    Warnings warnings;
+    if (*scope == catalog::Scope::admin && !body->get("tenant").is_null())
+        (void)warnings.add("an admin key has access to all tenants; tenant is only its default");
     http::Response response = http::json_response(json.take());
     response.set_header("Cache-Control", "no-store");
-    return response;
+    return with_field_warnings(std::move(response), warnings);
 }
 
 http::Response revoke(const BelfryParts& parts, const http::Request& request) {

@@ -69,6 +69,10 @@ http::Response create(const IdentityParts& parts, const http::Request& request, 
     if (!json.ok() || !json->get("application_credential").is_object())
         return identity_error(400, "the body must be {\"application_credential\":{\"name\":\"...\"}}");
     const JsonView body = json->get("application_credential");
+    if (body.get("access_rules").size() > 0)
+        return identity_error(400, "access_rules is not supported; restrict the credential with roles");
+    if (body.string_or("project_id", caller.grant->project) != caller.grant->project)
+        return identity_error(400, "project_id must be the project of the token");
     Credential made{.id = catalog::random_hex_id(),
                     .user_id = user_id,
                     .name = body.string_or("name", ""),

@@ -121,6 +121,20 @@ Result<Account> change(const JsonView& body, const http::Request& request, Ident
     return account;
 }
 
+/// Ignoring one of these would leave a user with access that the request meant to remove.
+Status check_access_fields(const JsonView& body) {
+    const auto has = [&](std::string_view name) { return !body.get(name).is_null(); };
+    if (has("enabled") && !body.get("enabled").is_bool())
+        return make_error(Code::invalid, "enabled must be true or false");
+    for (const char* name : {"project", "role"})
+        if (has(name) && !body.get(name).is_string()) return make_error(Code::invalid, "{} must be a string", name);
+    if ((has("role") || has("roles")) && body.string_or("project", "").empty())
+        return make_error(Code::invalid, "a user needs a project for role or roles");
+    if (has("role") && has("roles") && body.get("roles").dump() != "[" + body.get("role").dump() + "]")
+        return make_error(Code::invalid, "role and roles contradict each other");
+    return {};
+}
+
 using Act = Result<Account> (*)(const JsonView&, const http::Request&, IdentityService&);
 
 auto with_body(Act act) {
@@ -130,6 +144,8 @@ auto with_body(Act act) {
             return http::error_response(
                 make_error(Code::invalid, "the body must be {{\"name\",\"project\",\"roles\":[],\"password\"}}"));
         }
+        if (const Status checked = check_access_fields(*body); !checked.ok())
+            return http::error_response(checked.error());
         const auto account = act(*body, request, parts.service);
         return account.ok() ? user_answer(*account) : http::error_response(account.error());
     };

@@ -1,6 +1,7 @@
 // Who reads topics, and how far behind he is; transactions that are open.
 #include "api/queue/queue_api.h"
 #include "base/json.h"
+#include "base/number.h"
 #include "http/access.h"
 #include "kafka/group_admin.h"
 #include "kafka/record_reader.h"
@@ -186,9 +187,11 @@ Result<kafka::Broker::Offsets> read_positions(const QueueApiParts& parts,
         const JsonView at = positions.at(i);
         const std::string name = at.string_or("topic", "");
         const kafka::TopicPtr topic = parts.broker.find(request.identity.tenant, name);
-        if (!at.get("partition").is_null() && !at.get("partition").as_int())
-            return make_error(Code::invalid, "position {}: partition must be an integer", i);
-        const int64_t partition = at.int_or("partition", 0);
+        const JsonView given = at.get("partition");
+        const std::optional<int64_t> number =
+            given.is_null() || given.as_double() == 0.0 ? 0 : parse_int(given.as_string().value_or(given.dump()));
+        if (!number) return make_error(Code::invalid, "position {}: partition must be an integer", i);
+        const int64_t partition = *number;
         const int64_t offset = at.int_or("offset", -1);
         if (!topic || partition < 0 || static_cast<uint64_t>(partition) >= topic->partitions.size())
             return make_error(Code::not_found, "{} has no partition {}", name, partition);

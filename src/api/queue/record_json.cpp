@@ -1,5 +1,6 @@
 #include "api/queue/record_json.h"
 
+#include "api/request_fields.h"
 #include "base/base64.h"
 #include "base/json.h"
 #include "base/number.h"
@@ -80,101 +81,122 @@ Status check_type(const JsonField& field, const RawJson& value) {
     return {};
 }
 
-/// Rejects the fields that would otherwise be dropped. `hint` follows the error for an unknown field.
-Status check_fields(const Members& fields, std::initializer_list<JsonField> known, std::string_view hint = "") {
-    for (auto field = fields.begin(); field != fields.end(); ++field) {
-        const auto* const found = std::ranges::find(known, field->first, &JsonField::name);
-        if (found == known.end()) return make_error(Code::invalid, "unknown field \"{}\"{}", field->first, hint);
-        if (std::ranges::find(fields.begin(), field, field->first, &Members::value_type::first) != field)
-            return make_error(Code::invalid, "duplicate field \"{}\"", field->first);
-        TRY(check_type(*found, field->second));
+/// The fields that take effect. The others are warnings, because released clients send them.
+Members usable_fields(Members fields, std::initializer_list<JsonField> known, Warnings& warnings) {
+    Members out;
+    for (auto& field : fields) {
+        const auto* const found = std::ranges::find(known, field.first, &JsonField::name);
+        if (found == known.end()) {
+            warn_of_unknown_field(field.first, warnings);
+            continue;
+        }
+        if (std::erase_if(out, [&](const auto& earlier) { return earlier.first == field.first; }) > 0)
+            (void)warnings.add(fmt::format("duplicate field \"{}\": the last one is used", field.first));
+        if (const Status typed = check_type(*found, field.second); typed.ok())
+            out.push_back(std::move(field));
+        else
+            (void)warnings.add(typed.error().message + ", and is ignored");
     }
-    return {};
+    return out;
 }
 
-Result<std::optional<std::string>> bytes_of(const Members& fields, const std::string& name) {
+Result<std::optional<std::string>> bytes_of(const Members& fields, const std::string& name, Warnings& warnings) {
     const RawJson plain = field_of(fields, name);
     const RawJson coded = field_of(fields, name + "_base64");
     if (coded.kind == Kind::null) return plain.bytes();
-    if (plain.kind != Kind::null) return make_error(Code::invalid, "{0} and {0}_base64 are mutually exclusive", name);
-    auto out = coded.kind == Kind::text ? decode_base64(query::unescape_json(coded.text)) : std::nullopt;
+    if (plain.kind != Kind::null) (void)warnings.add(fmt::format("{0}_base64 overrides {0}", name));
+    auto out = decode_base64(query::unescape_json(coded.text));
     if (!out) return make_error(Code::invalid, "{}_base64 is not valid base64", name);
     return out;
 }
 
-/// Of a field that `check_fields` has checked.
+/// Of a field that `usable_fields` has checked.
 std::optional<int64_t> integer_of(const Members& fields, std::string_view name) {
     const RawJson json = field_of(fields, name);
     return json.kind == Kind::null ? std::nullopt : parse_int(json.text);
 }
 
 /// {"trace": "a"}, or as in responses: [{"name": "trace", "value": "a"}].
-Status read_headers(const RawJson& json, NewRecord& out) {
+Status read_headers(const RawJson& json, NewRecord& out, Warnings& warnings) {
     if (json.kind == Kind::null) return {};
-    const auto invalid = [] {
-        return make_error(Code::invalid, "headers must be an object, or an array of objects with name and value");
-    };
-    if (json.kind != Kind::object && json.kind != Kind::array) return invalid();
+    constexpr const char* MALFORMED =
+        "headers are ignored unless they are an object, or an array of objects with name and value";
+    if (json.kind != Kind::object && json.kind != Kind::array) {
+        (void)warnings.add(MALFORMED);
+        return {};
+    }
     for (const auto& [name, header] : members_of(json)) {
         if (json.kind == Kind::object) {
             out.headers.emplace_back(name, header.bytes());
             continue;
         }
-        if (header.kind != Kind::object) return invalid();
-        const Members fields = members_of(header);
-        TRY(check_fields(fields, {{"name"}, {"value"}, {"value_base64"}}).context("headers"));
+        const Members fields = usable_fields(header.kind == Kind::object ? members_of(header) : Members(),
+                                             {{"name"}, {"value"}, {"value_base64", FieldType::string}}, warnings);
         const RawJson own_name = field_of(fields, "name");
-        if (own_name.kind != Kind::text) return invalid();
-        std::optional<std::string> value = TRY(bytes_of(fields, "value"));
+        if (own_name.kind != Kind::text) {
+            (void)warnings.add(MALFORMED);
+            continue;
+        }
+        std::optional<std::string> value = TRY(bytes_of(fields, "value", warnings));
         out.headers.emplace_back(query::unescape_json(own_name.text), std::move(value));
     }
     return {};
 }
 
-Result<NewRecord> read_record(const RawJson& json, int64_t now_ms) {
+Result<NewRecord> read_record(const RawJson& json, int64_t now_ms, Warnings& warnings) {
     if (json.kind != Kind::object)
         return make_error(Code::invalid, "a record must be an object with key, value and headers");
-    const Members fields = members_of(json);
+    Members given = members_of(json);
+    const size_t given_count = given.size();
     // A fetched record can be produced again as it is. It gets a new offset.
-    TRY(check_fields(fields,
-                     {{"key"},
-                      {"key_base64"},
-                      {"value"},
-                      {"value_base64"},
-                      {"headers"},
-                      {"partition", FieldType::integer},
-                      {"time_ms", FieldType::integer},
-                      {"offset"}},
-                     VALUE_HINT));
+    const Members fields = usable_fields(std::move(given),
+                                         {{"key"},
+                                          {"key_base64", FieldType::string},
+                                          {"value"},
+                                          {"value_base64", FieldType::string},
+                                          {"headers"},
+                                          {"partition", FieldType::integer},
+                                          {"time_ms", FieldType::integer},
+                                          {"offset"}},
+                                         warnings);
     NewRecord out;
-    out.key = TRY(bytes_of(fields, "key"));
-    out.value = TRY(bytes_of(fields, "value"));
+    out.key = TRY(bytes_of(fields, "key", warnings));
+    out.value = TRY(bytes_of(fields, "value", warnings));
     out.time_ms = integer_of(fields, "time_ms").value_or(now_ms);
     const std::optional<int64_t> partition = integer_of(fields, "partition");
     if (partition) {
         if (*partition < 0) return make_error(Code::invalid, "partition must not be negative");
         out.partition = static_cast<uint32_t>(std::min<int64_t>(*partition, UINT32_MAX));
     }
-    TRY(read_headers(field_of(fields, "headers"), out));
+    TRY(read_headers(field_of(fields, "headers"), out, warnings));
+    if (fields.size() < given_count && !out.key && !out.value && out.headers.empty())
+        return make_error(Code::invalid, "the record would be empty without its unknown or invalid fields{}",
+                          VALUE_HINT);
     return out;
 }
 
 /// The content of {"records": ..}, or else the body itself.
-Result<RawJson> records_in(const RawJson& body) {
+RawJson records_in(const RawJson& body, Warnings& warnings) {
     if (body.kind != Kind::object) return body;
     const Members fields = members_of(body);
     const RawJson records = field_of(fields, "records");
     if (records.kind == Kind::null) return body;
-    TRY(check_fields(fields, {{"records"}, {"next"}, {"truncated"}}, VALUE_HINT));
-    return records;
+    return field_of(usable_fields(fields, {{"records"}, {"next"}, {"truncated"}}, warnings), "records");
 }
 
 }  // namespace
 
 Result<JsonView> parse_body(std::string_view body, std::initializer_list<JsonField> fields) {
+    Warnings unused;
+    return parse_body(body, fields, unused);
+}
+
+Result<JsonView> parse_body(std::string_view body, std::initializer_list<JsonField> fields, Warnings& warnings) {
     const RawJson json = TRY(parse_raw(body));
-    if (json.kind != Kind::object) return make_error(Code::invalid, "the body must be a JSON object");
-    TRY(check_fields(members_of(json), fields));
+    if (json.kind == Kind::object)
+        (void)usable_fields(members_of(json), fields, warnings);
+    else
+        (void)warnings.add("the body is not a JSON object, and is ignored");
     return JsonView::parse(body);
 }
 
@@ -195,16 +217,21 @@ void write_record(JsonWriter& json, uint32_t partition, const kafka::BatchRecord
 }
 
 Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t now_ms) {
+    Warnings unused;
+    return read_records_json(body, now_ms, unused);
+}
+
+Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t now_ms, Warnings& warnings) {
     std::vector<NewRecord> out;
     const Result<RawJson> whole = parse_raw(body);
     if (whole.ok()) {
-        const RawJson list = TRY(records_in(*whole));
+        const RawJson list = records_in(*whole, warnings);
         if (list.kind != Kind::array) {
-            out.push_back(TRY(read_record(list, now_ms)));
+            out.push_back(TRY(read_record(list, now_ms, warnings)));
             return out;
         }
         for (const auto& [unnamed, record] : members_of(list))
-            out.push_back(TRY(read_record(record, now_ms).context("record {}", out.size())));
+            out.push_back(TRY(read_record(record, now_ms, warnings).context("record {}", out.size())));
         return out;
     }
     for (size_t line = 1; !body.empty(); ++line) {
@@ -212,7 +239,8 @@ Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t 
         const std::string_view text = body.substr(0, end);
         body.remove_prefix(std::min(end + 1, body.size()));
         if (text.find_first_not_of(" \t\r") == std::string_view::npos) continue;
-        out.push_back(TRY(read_record(TRY(parse_raw(text).context("line {}", line)), now_ms).context("line {}", line)));
+        out.push_back(
+            TRY(read_record(TRY(parse_raw(text).context("line {}", line)), now_ms, warnings).context("line {}", line)));
     }
     return out;
 }

@@ -25,8 +25,10 @@ struct JsonField {
     std::string_view name;
     FieldType type = FieldType::any;
 };
-/// Rejects an unknown or duplicate field, or one of another type, which would otherwise leave a default in effect. Null means
-/// absent.
+/// An unknown or duplicate field, or one of another type, is a warning. Null means absent.
+[[nodiscard]] Result<JsonView> parse_body(std::string_view body,
+                                          std::initializer_list<JsonField> fields,
+                                          Warnings& warnings);
 [[nodiscard]] Result<JsonView> parse_body(std::string_view body, std::initializer_list<JsonField> fields);
 
 /// As programs and the page read it; bytes that are no text in base64.
@@ -43,6 +45,9 @@ void write_record(JsonWriter& json,
 
 /// A list of records, an object with such a list, or a record a line.
 [[nodiscard]] Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t now_ms);
+[[nodiscard]] Result<std::vector<NewRecord>> read_records_json(std::string_view body,
+                                                               int64_t now_ms,
+                                                               Warnings& warnings);
 
 /// Records of one partition, which count together.
 struct RecordBatch {

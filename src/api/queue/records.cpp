@@ -1,5 +1,6 @@
 #include "api/queue/queue_api.h"
 #include "api/queue/record_json.h"
+#include "api/request_fields.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "kafka/group_admin.h"
@@ -145,12 +146,15 @@ Result<http::Response> read(const QueueApiParts& parts, const http::Request& req
 
 /// A topic that is not there is made, as for Kafka's clients.
 Result<http::Response> write(const QueueApiParts& parts, const http::Request& request) {
-    const std::vector<NewRecord> records = TRY(read_records_json(request.body, parts.broker.clock().now_ms()));
+    Warnings warnings;
+    const std::vector<NewRecord> records =
+        TRY(read_records_json(request.body, parts.broker.clock().now_ms(), warnings));
     const kafka::TopicPtr topic =
         TRY(parts.broker.config().makes_topics
                 ? parts.partition_quota.find_or_make(request.identity.tenant, request.path_params.at("topic"))
                 : topic_of(parts, request));
-    return write_batches(TRY(make_batches(records, *topic, parts.broker)), *topic, parts.broker);
+    const std::vector<RecordBatch> batches = TRY(make_batches(records, *topic, parts.broker));
+    return with_field_warnings(TRY(write_batches(batches, *topic, parts.broker)), warnings);
 }
 
 Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request& request) {

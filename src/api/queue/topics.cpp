@@ -1,5 +1,6 @@
 #include "api/queue/queue_api.h"
 #include "api/queue/record_json.h"
+#include "api/request_fields.h"
 #include "base/json.h"
 #include "kafka/topic_settings.h"
 
@@ -48,9 +49,10 @@ std::map<std::string, std::string, std::less<>> settings_from(const JsonView& js
 }
 
 Result<http::Response> make(const QueueApiParts& parts, const http::Request& request) {
-    const JsonView json = TRY(
-        parse_body(request.body,
-                   {{"name", FieldType::string}, {"partitions", FieldType::integer}, {"settings", FieldType::object}}));
+    Warnings warnings;
+    const JsonView json = TRY(parse_body(
+        request.body,
+        {{"name", FieldType::string}, {"partitions", FieldType::integer}, {"settings", FieldType::object}}, warnings));
     const int64_t partitions = json.int_or("partitions", parts.broker.config().partitions);
     if (partitions < 1 || partitions > UINT32_MAX) return make_error(Code::invalid, "partitions must be at least 1");
     const kafka::TopicPtr made =
@@ -60,7 +62,7 @@ Result<http::Response> make(const QueueApiParts& parts, const http::Request& req
                                               .settings = settings_from(json.get("settings"))}));
     JsonWriter out;
     write_topic(out, *made, parts.broker.config());
-    return http::json_response(out.take());
+    return with_field_warnings(http::json_response(out.take()), warnings);
 }
 
 Result<http::Response> remove(const QueueApiParts& parts, const http::Request& request) {

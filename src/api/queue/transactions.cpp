@@ -1,6 +1,7 @@
 // Transactions for programs without a Kafka library: opened, filled, kept open, committed or cancelled.
 #include "api/queue/queue_api.h"
 #include "api/queue/record_json.h"
+#include "api/request_fields.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "http/deferred.h"
@@ -62,8 +63,10 @@ Transactions::Begun try_open(const QueueApiParts& parts,
 }
 
 Result<http::Response> open(const QueueApiParts& parts, const http::Request& request) {
-    const JsonView json = TRY(parse_body(request.body.empty() ? "{}" : request.body,
-                                         {{"on_open", FieldType::string}, {"timeout_ms", FieldType::integer}}));
+    Warnings warnings;
+    const JsonView json =
+        TRY(parse_body(request.body.empty() ? "{}" : request.body,
+                       {{"on_open", FieldType::string}, {"timeout_ms", FieldType::integer}}, warnings));
     const kafka::TransactionKey key{request.identity.tenant, request.path_params.at("id")};
     const std::string on_open = json.string_or("on_open", "queue");
     if (on_open != "queue" && on_open != "commit" && on_open != "cancel" && on_open != "error")
@@ -90,13 +93,15 @@ Result<http::Response> open(const QueueApiParts& parts, const http::Request& req
     TRY(status_of(begun.fault));
     JsonWriter out;
     out.begin_object().field("id", key.id).field("epoch", begun.epoch).field("timeout_ms", timeout_ms).end_object();
-    return http::json_response(out.take());
+    return with_field_warnings(http::json_response(out.take()), warnings);
 }
 
 Result<http::Response> write(const QueueApiParts& parts, const http::Request& request) {
     const Transactions::Producer producer = TRY(producer_of(parts, request));
     const kafka::TopicPtr topic = TRY(topic_of(parts, request));
-    const std::vector<NewRecord> records = TRY(read_records_json(request.body, parts.broker.clock().now_ms()));
+    Warnings warnings;
+    const std::vector<NewRecord> records =
+        TRY(read_records_json(request.body, parts.broker.clock().now_ms(), warnings));
     const TransactionInfo info = parts.broker.transaction(producer.key).value_or(TransactionInfo());
     const std::vector<RecordBatch> batches =
         TRY(make_batches(records, *topic, parts.broker, {producer.id, producer.epoch}, info.partitions));
@@ -106,7 +111,7 @@ Result<http::Response> write(const QueueApiParts& parts, const http::Request& re
     TRY(status_of(parts.transactions.add_partitions(producer, partitions)));
     const Transactions::Writing writing = parts.transactions.begin_write(producer, partitions);
     TRY(status_of(writing.fault()));
-    return write_batches(batches, *topic, parts.broker);
+    return with_field_warnings(TRY(write_batches(batches, *topic, parts.broker)), warnings);
 }
 
 /// The last one under that name, whether open or ended.
