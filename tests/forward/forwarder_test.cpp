@@ -340,7 +340,7 @@ remote_write:
     CHECK(got->warnings ==
           std::vector<std::string>{
               "line 12: capacity of queue_config is not supported",
-              "line 10: tls_config needs both a certificate and its key; no client certificate is sent"});
+              "line 11: tls_config needs both a certificate and its key; no client certificate is sent"});
     CHECK(got->list[2].proxy.url == "http://p");
 }
 
