@@ -1,5 +1,6 @@
 #include "app/agent_checks.h"
 
+#include "app/configuration/file_report.h"
 #include "app/node_name.h"
 #include "base/file.h"
 #include "base/text.h"
@@ -26,6 +27,14 @@ Result<std::vector<std::string>> check_files(const AgentConfig& config) {
 Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
                                                 Clock& clock,
                                                 std::vector<std::string>& warnings) {
+    FileReport unused;
+    return load_checks(config, clock, warnings, unused);
+}
+
+Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
+                                                Clock& clock,
+                                                std::vector<std::string>& warnings,
+                                                FileReport& report) {
     const CheckContext context{.clock = clock,
                                .hostname = config.hostname.empty() ? node_name() : config.hostname,
                                .period_ms = config.interval_ms,
@@ -35,7 +44,10 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
     for (const std::string& path : TRY(check_files(config))) {
         const std::string text = TRY(read_text(path, FILE_BYTES_MAX).context("checks"));
         Result<CheckFile> file = parse_checks(text, path, context);
+        report.startup_settings += path + text;
+        const auto warnings_before = std::ssize(warnings);
         if (!file.ok()) {
+            report.require(path, file.error(), "Its checks are skipped at startup.");
             warnings.push_back(file.error().message + "; all checks in this file are skipped");
             continue;
         }
@@ -48,6 +60,7 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
             else
                 warnings.push_back(check.error().message + "; the check is skipped");
         }
+        report.warn(path, {warnings.begin() + warnings_before, warnings.end()});
     }
     if (config.system_metrics) system.clear();  // all of them
     if (config.system_metrics || !system.empty())

@@ -93,7 +93,7 @@ struct App::Running {
                   .server = server,
                   .leadership = leadership,
                   .cluster = cluster ? &*cluster : nullptr,
-                  };
+                  .config_file = loaded.file};
     ComponentList components;
     FrontDoorComponent* front_door = nullptr;
     std::atomic<bool> stopping{false};

@@ -119,7 +119,11 @@ Result<std::string> ClusterStart::secret(bool may_make) const {
         TRY(Status(made).context("generate the cluster secret"));
         log_info("cluster", "generated a new cluster secret; copy the file to the other nodes", {{"file", path}});
     }
-    std::string out = TRY(read_file(parts_.files, path, SECRET_BYTES_MAX).context("cluster.secret_file"));
+    return read_secret_file(parts_.files, path);
+}
+
+Result<std::string> read_secret_file(FileSystem& files, const std::string& path) {
+    std::string out = TRY(read_file(files, path, SECRET_BYTES_MAX).context("cluster.secret_file"));
     while (!out.empty() && (out.back() == '\n' || out.back() == '\r' || out.back() == ' '))
         out.pop_back();
     if (out.size() < http::SecretTls::SECRET_BYTES_MIN)

@@ -108,4 +108,7 @@ class ClusterStart {
     const Parts parts_;
 };
 
+/// The content of cluster.secret_file.
+[[nodiscard]] Result<std::string> read_secret_file(FileSystem& files, const std::string& path);
+
 }  // namespace belfry::cluster

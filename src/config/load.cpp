@@ -109,6 +109,7 @@ void settle(Config& config) {
 
 Result<Loaded> load(const LoadOptions& options) {
     Loaded loaded;
+    loaded.file = options.file;
     if (!options.file.empty()) {
         if (auto done = apply_file(loaded, options.file); !done.ok()) return done.error();
         for (const std::string& path : drop_ins(options.file)) {

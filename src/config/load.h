@@ -16,7 +16,8 @@ using Overrides = std::vector<std::pair<std::string, std::string>>;
 struct Loaded {
     Config config;
     std::vector<std::pair<std::string, std::string>>
-        sources;  // key name -> source, only what was set; the last one wins
+        sources;            // key name -> source, only what was set; the last one wins
+    std::string file = {};  // empty without one
 };
 
 struct LoadOptions {

@@ -373,6 +373,9 @@ Result<Destinations> parse_destinations(std::string_view yaml, const std::string
         const YamlNode* list = document.find(section);
         if (list == nullptr || list->is_null()) continue;
         if (!list->is_sequence()) return at(*list, fmt::format("{} must be a list", section));
+        out.fingerprint += fmt::format("{}\n{}", section, print_yaml(*list, {}));
+        for (const auto& [name, value] : out.external_labels)
+            out.fingerprint += fmt::format("{}={}\n", name, value);
         for (size_t i = 0; i < list->size(); ++i) {
             Result<DestinationConfig> one = EntryReader(section, directory, out.warnings).read(list->at(i));
             if (one.ok())

@@ -71,6 +71,7 @@ struct Destinations {
     std::vector<DestinationConfig> list;
     std::vector<std::pair<std::string, std::string>> external_labels;  // of `global`
     std::vector<std::string> warnings;                                 // `line 7: ...`
+    std::string fingerprint = {};                                      // of the settings that concern forwarding
 };
 
 /// What a Prometheus configuration says about sending on; other sections are passed over. The file was written for

@@ -10,6 +10,7 @@
 
 #include <memory>
 #include <string_view>
+#include <system_error>
 
 namespace belfry::http {
 
@@ -29,6 +30,8 @@ using Bio = std::unique_ptr<BIO, Freed<BIO_free_all>>;
     const unsigned long code = ERR_get_error();
     ERR_clear_error();
     const char* reason = code == 0 ? nullptr : ERR_reason_error_string(code);
+    if (ERR_GET_LIB(code) == ERR_LIB_SYS)
+        return make_error(Code::invalid, "{}: {}", what, std::generic_category().message(ERR_GET_REASON(code)));
     return make_error(Code::invalid, "{}: {}", what, reason == nullptr ? "no reason given" : reason);
 }
 

@@ -14,6 +14,11 @@ int version_of(int short_version) {
     }
 }
 
+/// OpenSSL would otherwise prompt on the terminal for an encrypted key.
+int no_passphrase(char*, int, int, void*) {
+    return 0;
+}
+
 Bio memory(const std::string& text) {
     return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
@@ -51,7 +56,7 @@ Status show_certificate(SSL_CTX* context, const TlsOptions& options) {
     }
     if (!options.key_text.empty()) {
         const Bio bio = memory(options.key_text);
-        const PrivateKey key(PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, nullptr));
+        const PrivateKey key(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_passphrase, nullptr));
         if (!key || SSL_CTX_use_PrivateKey(context, key.get()) != 1) return tls_error("key");
     } else if (!options.key_file.empty()) {
         if (SSL_CTX_use_PrivateKey_file(context, options.key_file.c_str(), SSL_FILETYPE_PEM) != 1)
@@ -67,6 +72,7 @@ Result<std::shared_ptr<ssl_ctx_st>> TlsClient::context(int64_t monotonic_ms) {
     if (context_ && monotonic_ms - made_ms_ < REREAD_MS) return context_;
     std::shared_ptr<ssl_ctx_st> made(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
     if (!made) return tls_error("TLS");
+    SSL_CTX_set_default_passwd_cb(made.get(), no_passphrase);
     SSL_CTX_set_min_proto_version(made.get(), version_of(options_.min_version));
     if (options_.max_version != 0) SSL_CTX_set_max_proto_version(made.get(), version_of(options_.max_version));
     SSL_CTX_set_verify(made.get(), options_.skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);

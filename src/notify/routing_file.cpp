@@ -70,17 +70,35 @@ Result<std::vector<TextFile>> read_templates(std::string_view yaml,
     return out;
 }
 
+Result<LoadedRouting> load_routing_file(const std::string& path, const NotifyConfig& config) {
+    const size_t slash = path.rfind('/');
+    LoadedRouting out;
+    RoutingSource& source = out.source;
+    source.directory = slash == std::string::npos ? "." : slash == 0 ? "/" : path.substr(0, slash);
+    source.yaml = TRY(read_text(path, FILE_BYTES_MAX));
+    source.templates = TRY(read_templates(source.yaml, source.directory, nullptr, out.missing_templates));
+    out.routing = TRY(parse_routing(source, config));
+    return out;
+}
+
 Result<catalog::Document> RoutingFile::read(std::vector<std::string>& warnings) const {
-    const size_t slash = parts_.path.rfind('/');
-    RoutingSource source;
-    source.directory = slash == std::string::npos ? "." : slash == 0 ? "/" : parts_.path.substr(0, slash);
-    source.yaml = TRY(read_text(parts_.path, FILE_BYTES_MAX));
-    std::vector<std::string> missing;  // as in Alertmanager: such files may come later
-    source.templates = TRY(read_templates(source.yaml, source.directory, nullptr, missing));
-    const RoutingPtr routing = TRY(parse_routing(source, parts_.engine.config()));
-    TRY(parts_.engine.catalog_view().check_receivers(TENANT, *routing));
-    warnings = routing->warnings;
-    return routing_document(TENANT, source);
+    const LoadedRouting loaded = TRY(load_routing_file(parts_.path, parts_.engine.config()));
+    TRY(parts_.engine.catalog_view().check_receivers(TENANT, *loaded.routing));
+    warnings = loaded.routing->warnings;
+    return routing_document(TENANT, loaded.source);
+}
+
+Status RoutingFile::apply(const Result<catalog::Document>& document) {
+    Status done = document.ok() ? save(*document) : Status(document.error());
+    seen_ = done.ok() ? document->json : done.error().message;  // so a failed save is retried
+    const std::lock_guard lock(status_mutex_);
+    last_load_ = done;
+    return done;
+}
+
+Status RoutingFile::last_load() const {
+    const std::lock_guard lock(status_mutex_);
+    return last_load_;
 }
 
 Status RoutingFile::save(const catalog::Document& document) {
@@ -97,24 +115,21 @@ Status RoutingFile::load() {
     const std::lock_guard lock(mutex_);
     std::vector<std::string> warnings;
     const auto document = read(warnings);
-    seen_ = document.ok() ? document->json : document.error().message;
     log_warnings(parts_.path, warnings);
-    if (!document.ok()) return Status(document.error()).context("{}", parts_.path);
-    return save(*document);
+    return apply(document).context("{}", parts_.path);
 }
 
 void RoutingFile::load_if_changed() {
     const std::lock_guard lock(mutex_);
     std::vector<std::string> warnings;
     const auto document = read(warnings);
-    std::string now = document.ok() ? document->json : document.error().message;
+    const std::string now = document.ok() ? document->json : document.error().message;
     if (now == seen_) return;
     log_warnings(parts_.path, warnings);
-    const Status done = document.ok() ? save(*document) : Status(document.error());
+    const Status done = apply(document);
     if (!done.ok())
         log_error("notify", "invalid routing configuration; keeping the previous one",
                   {{"file", parts_.path}, {"error", done.error().message}});
-    seen_ = std::move(now);
 }
 
 }  // namespace belfry::notify

@@ -57,6 +57,8 @@ ONE_SERVER = {
     "shards_logs_test": "starts sharded servers itself",
     "shards_outputs_test": "starts clusters itself",
     "shards_thresholds_test": "starts clusters itself",
+    "configuration_test": "each node reports its own files",
+    "egress_test": "starts agents, and counts the connections of one process",
     "s3_test": "kills and backs up one process",
     "released_test": "asks the program, not a server",
     "proxy_test": "a server recognizes a proxy by its process; here that is three_nodes.py",

@@ -39,6 +39,7 @@ struct Transition {
     AlertState to = AlertState::inactive;
     int64_t at_ms = 0;  // the time of the evaluation
     Alert alert;        // as it is after the change
+    Pairs external_labels = {};
 };
 
 /// Called after the samples of the same evaluation are durable, in the order of evaluation within a group; on the

@@ -31,12 +31,14 @@ bool is_outage(const Error& error) {
     return error.code == Code::try_again || error.code == Code::unavailable;
 }
 
-Pairs parse_pairs(const std::vector<std::string>& texts) {
+Pairs parse_pairs(const std::vector<std::string>& texts, const Pairs& defaults) {
     Pairs out;
     for (const std::string& text : texts) {
         const size_t at = text.find('=');
         if (at != std::string::npos) out.emplace_back(text.substr(0, at), text.substr(at + 1));
     }
+    for (const auto& pair : defaults)
+        if (std::ranges::count(out, pair.first, &Pairs::value_type::first) == 0) out.push_back(pair);
     std::sort(out.begin(), out.end());
     return out;
 }
@@ -83,7 +85,7 @@ GroupRun::GroupRun(const RuleParts& parts, std::shared_ptr<const RuleGroup> grou
     : parts_(parts),
       group_(std::move(group)),
       interval_ms_(group_->interval_ms > 0 ? group_->interval_ms : parts.config.interval_ms),
-      external_labels_(parse_pairs(parts.config.external_labels)),
+      external_labels_(parse_pairs(parts.config.external_labels, group_->defaults.external_labels)),
       started_ms_(parts.clock.now_ms()),
       gauges_(std::make_unique<Gauges>(group_->key())) {
     for (const auto& rule : group_->rules) {
@@ -144,7 +146,8 @@ Result<promql::QueryResult> GroupRun::with_context(
     }
     if (stopped_.load()) context.cancel();
     promql::QueryOptions options;
-    options.default_step_ms = parts_.config.interval_ms;
+    options.default_step_ms =
+        group_->defaults.interval_ms > 0 ? group_->defaults.interval_ms : parts_.config.interval_ms;
     auto result = run(options, context);
     const std::lock_guard lock(view_mutex_);
     context_ = nullptr;
@@ -230,7 +233,8 @@ Transition GroupRun::transition_of(const RuleRun& run, AlertState from, int64_t 
             .from = from,
             .to = to,
             .at_ms = at_ms,
-            .alert = std::move(alert)};
+            .alert = std::move(alert),
+            .external_labels = group_->defaults.external_labels};
 }
 
 void GroupRun::tell(const RuleRun& run, int64_t at_ms, std::vector<std::pair<AlertState, Alert>>& changed) {

@@ -36,6 +36,14 @@ struct Rule {
     std::vector<std::shared_ptr<const templates::Template>> annotation_templates;
 };
 
+/// What the `global` section of prometheus.yml sets for rules.
+struct RuleDefaults {
+    int64_t interval_ms = 0;  // 0: as configured
+    int64_t query_offset_ms = 0;
+    Pairs external_labels = {};  // added to alarms that lack them, but not to stored series
+    friend bool operator==(const RuleDefaults&, const RuleDefaults&) = default;
+};
+
 /// Rules that are evaluated one after the other, at one time.
 struct RuleGroup {
     std::string file;
@@ -46,6 +54,7 @@ struct RuleGroup {
     std::optional<int64_t> query_offset_ms;
     std::vector<std::shared_ptr<const Rule>> rules;
     std::string content;  // of all that matters, for "has it changed"
+    RuleDefaults defaults = {};
 
     [[nodiscard]] std::string key() const { return file + ";" + name; }
 };

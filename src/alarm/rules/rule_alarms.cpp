@@ -3,6 +3,8 @@
 #include "alarm/rules/rule.h"
 #include "base/ascii.h"
 
+#include <algorithm>
+
 namespace belfry::alarm {
 namespace {
 
@@ -57,6 +59,9 @@ model::Alarm RuleAlarms::alarm_of(const Transition& t) const {
     out.severity = severity_of_label(t.alert.labels.get("severity"));
     for (const model::Label& label : t.alert.labels.view())
         out.labels.emplace_back(std::string(label.name), std::string(label.value));
+    for (const auto& label : t.external_labels)
+        if (t.alert.labels.get(label.first).empty())
+            out.labels.insert(std::ranges::lower_bound(out.labels, label), label);
     out.annotations = t.alert.annotations;
     out.link = find_text(t.alert.annotations, "runbook_url");
     const bool firing = t.to == AlertState::firing;

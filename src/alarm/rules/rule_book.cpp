@@ -1,19 +1,23 @@
 #include "alarm/rules/rule_book.h"
 
+#include "alarm/rules/rule_alarms.h"
 #include "alarm/rules/stats.h"
+#include "base/file_signature.h"
 #include "base/log.h"
 
-#include <sys/stat.h>
+#include <algorithm>
 
 namespace belfry::alarm {
 RuleBook::RuleBook(RuleParts parts,
                    Schedule& schedule,
                    std::function<std::vector<std::string>()> more_files,
-                   ReadElsewhere read_elsewhere)
+                   ReadElsewhere read_elsewhere,
+                   std::function<RuleDefaults()> global)
     : parts_(std::move(parts)),
       schedule_(schedule),
       more_files_(std::move(more_files)),
-      read_elsewhere_(std::move(read_elsewhere)) {}
+      read_elsewhere_(std::move(read_elsewhere)),
+      global_(std::move(global)) {}
 
 RuleBook::~RuleBook() {
     for (const auto& [key, run] : runs_)
@@ -21,12 +25,16 @@ RuleBook::~RuleBook() {
 }
 
 std::vector<std::string> RuleBook::files() const {
-    std::vector<std::string> out;
     std::vector<std::string> patterns = parts_.config.files;
     if (more_files_) {
         const std::vector<std::string> more = more_files_();
         patterns.insert(patterns.end(), more.begin(), more.end());
     }
+    return rule_paths(patterns);
+}
+
+std::vector<std::string> rule_paths(const std::vector<std::string>& patterns) {
+    std::vector<std::string> out;
     for (const std::string& pattern : patterns) {
         if (pattern.starts_with(LOKI_PATH)) {
             out.push_back(pattern);
@@ -48,15 +56,48 @@ Result<std::string> RuleBook::read(const std::string& path) const {
     return text;
 }
 
-std::string RuleBook::signature(const std::vector<std::string>& files) const {
-    std::string out;
-    for (const std::string& file : files) {
-        struct stat s {};
-        const bool there = ::stat(file.c_str(), &s) == 0;
-        out += fmt::format("{}\n{} {} {} {}\n", file, there ? s.st_ino : 0, s.st_size, s.st_mtim.tv_sec,
-                           s.st_mtim.tv_nsec);
+RuleDefaults rule_defaults(const RulesConfig& config, RuleDefaults global) {
+    if (global.interval_ms == 0 || config.interval_ms != RulesConfig().interval_ms)
+        global.interval_ms = config.interval_ms;
+    if (config.query_offset_ms != 0) global.query_offset_ms = config.query_offset_ms;
+    std::erase_if(global.external_labels,
+                  [](const auto& label) { return label.first.empty() || label.second.empty(); });
+    std::ranges::sort(global.external_labels);
+    return global;
+}
+
+RuleDefaults RuleBook::defaults() const {
+    return rule_defaults(parts_.config, global_ ? global_() : RuleDefaults());
+}
+
+std::vector<RuleGroup> read_rule_files(const RulesConfig& config,
+                                       const std::function<Result<std::string>(const std::string& path)>& read,
+                                       LoadView& view) {
+    std::vector<RuleGroup> groups;
+    size_t rules = 0;
+    for (const std::string& path : view.files) {
+        const Result<std::string> text = read(path);
+        if (!text.ok()) {
+            view.rejections.emplace_back(path, text.error().message);
+            continue;
+        }
+        RuleFile file = parse_rule_file(
+            *text, path,
+            {.file_bytes_max = config.file_bytes_max, .rules_max = config.rules_max, .rules_before = rules},
+            path.starts_with(LOKI_PATH) ? catalog::AlarmLanguage::logql : catalog::AlarmLanguage::promql);
+        view.warnings.insert(view.warnings.end(), file.warnings.begin(), file.warnings.end());
+        if (!file.errors.empty()) {
+            for (const std::string& error : file.errors)
+                view.rejections.emplace_back(path, error);
+            continue;
+        }
+        rules += file.rule_count();
+        std::move(file.groups.begin(), file.groups.end(), std::back_inserter(groups));
     }
-    return out;
+    for (const auto& [path, error] : view.rejections)
+        view.errors.push_back(error);
+    view.ok = view.errors.empty();
+    return groups;
 }
 
 Status RuleBook::load() {
@@ -65,36 +106,25 @@ Status RuleBook::load() {
     LoadView view;
     view.at_ms = parts_.clock.now_ms();
     view.files = files();
-    signature_ = signature(view.files);
-    std::vector<RuleGroup> groups;
+    signature_ = signature_of_files(view.files);
+    defaults_ = defaults();
+    std::vector<RuleGroup> groups = read_rule_files(
+        parts_.config, [this](const std::string& path) { return read(path); }, view);
     size_t rules = 0;
-    for (const std::string& path : view.files) {
-        const Result<std::string> text = read(path);
-        if (!text.ok()) {
-            view.errors.push_back(text.error().message);
-            continue;
-        }
-        RuleFile file = parse_rule_file(
-            *text, path,
-            {.file_bytes_max = parts_.config.file_bytes_max,
-             .rules_max = parts_.config.rules_max,
-             .rules_before = rules},
-            path.starts_with(LOKI_PATH) ? catalog::AlarmLanguage::logql : catalog::AlarmLanguage::promql);
-        view.warnings.insert(view.warnings.end(), file.warnings.begin(), file.warnings.end());
-        if (!file.errors.empty()) {
-            view.errors.insert(view.errors.end(), file.errors.begin(), file.errors.end());
-            continue;
-        }
-        rules += file.rule_count();
-        std::move(file.groups.begin(), file.groups.end(), std::back_inserter(groups));
+    for (RuleGroup& group : groups) {
+        rules += group.rules.size();
+        if (group.file.starts_with(LOKI_PATH)) continue;
+        group.defaults = defaults_;
+        if (group.interval_ms == 0) group.interval_ms = defaults_.interval_ms;
+        if (!group.query_offset_ms) group.query_offset_ms = defaults_.query_offset_ms;
     }
-    view.ok = view.errors.empty();
     for (const std::string& warning : view.warnings)
         log_warn("alarm", "suspicious rule", {{"what", warning}});
     for (const std::string& error : view.errors)
         log_error("alarm", "invalid rule file", {{"error", error}});
     const bool take = view.ok || !loaded_;
     loaded_ = true;
+    view.keeps_previous = !take;
     if (!view.ok) reload_failures.add();
     if (take) replace(std::move(groups));
     if (view.ok) restores_ = false;
@@ -110,7 +140,7 @@ Status RuleBook::load() {
 void RuleBook::load_if_changed() {
     {
         const std::lock_guard one(load_mutex_);
-        if (!loaded_ || signature(files()) == signature_) return;
+        if (!loaded_ || (signature_of_files(files()) == signature_ && defaults() == defaults_)) return;
     }
     (void)load();  // logged and shown there
 }
@@ -125,7 +155,8 @@ void RuleBook::replace(std::vector<RuleGroup> groups) {
     for (RuleGroup& group : groups) {
         const std::string key = group.key();
         const auto known = before.find(key);
-        if (known != before.end() && known->second->group().content == group.content) {
+        if (known != before.end() && known->second->group().content == group.content &&
+            known->second->group().defaults == group.defaults) {
             now.emplace(key, known->second);
             before.erase(known);
             continue;
@@ -157,6 +188,11 @@ LoadView RuleBook::last_load() const {
     return last_load_;
 }
 
+bool RuleBook::is_valid() const {
+    const std::lock_guard lock(mutex_);
+    return last_load_.ok;
+}
+
 void RuleBook::refresh_texts(model::Alarm& alarm) const {
     const size_t rule_at = alarm.definition_id.rfind(';');
     if (rule_at == std::string::npos) return;
@@ -168,10 +204,14 @@ void RuleBook::refresh_texts(model::Alarm& alarm) const {
     }
     if (!group) return;
     const auto same_labels = [&](const Alert& alert) {
-        auto own = alarm.labels.begin();
+        // Its other labels are external ones, which are not part of the ID.
         for (const model::Label& label : alert.labels.view())
-            if (own == alarm.labels.end() || label.name != own->first || label.value != (own++)->second) return false;
-        return own == alarm.labels.end();
+            if (std::ranges::none_of(alarm.labels, [&](const auto& own) {
+                    return own.first == label.name && own.second == label.value;
+                }))
+                return false;
+        return alarm.id ==
+               stable_uuid({alarm.tenant, group->group->file, group->group->name, alarm.name, alert.labels.bytes()});
     };
     for (const RuleView& rule : group->rules) {
         if (!rule.rule->alerting || rule.rule->name != alarm.name) continue;

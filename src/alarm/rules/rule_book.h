@@ -20,10 +20,20 @@ struct LoadView {
     std::vector<std::string> files;
     std::vector<std::string> errors;  // the rules before stay in force
     std::vector<std::string> warnings;
+    std::vector<std::pair<std::string, std::string>> rejections = {};  // `errors`, each after its file
+    bool keeps_previous = false;                                       // no file of this load is in effect
 };
 
 /// What paths begin with that are no files: groups in LogQL, which Loki's API keeps.
 inline constexpr std::string_view LOKI_PATH = "loki:";
+
+/// The files that the patterns name, sorted and unique.
+[[nodiscard]] std::vector<std::string> rule_paths(const std::vector<std::string>& patterns);
+/// The groups of the valid ones among `view.files`. Errors and warnings go to `view`.
+[[nodiscard]] std::vector<RuleGroup> read_rule_files(
+    const RulesConfig& config, const std::function<Result<std::string>(const std::string& path)>& read, LoadView& view);
+/// `global`, except where `config` differs from its own defaults.
+[[nodiscard]] RuleDefaults rule_defaults(const RulesConfig& config, RuleDefaults global);
 
 /// All rule groups: reads their files, gives them to the schedule, takes changed files over while it runs. Any thread
 /// may call everything.
@@ -36,7 +46,8 @@ class RuleBook {
     RuleBook(RuleParts parts,
              Schedule& schedule,
              std::function<std::vector<std::string>()> more_files,
-             ReadElsewhere read_elsewhere = {});
+             ReadElsewhere read_elsewhere = {},
+             std::function<RuleDefaults()> global = {});
     ~RuleBook();
     RuleBook(const RuleBook&) = delete;
     RuleBook& operator=(const RuleBook&) = delete;
@@ -47,6 +58,7 @@ class RuleBook {
     /// `load` when a file came, went or was written since the last time.
     void load_if_changed();
     [[nodiscard]] LoadView last_load() const;
+    [[nodiscard]] bool is_valid() const;
 
     /// Gives a firing alarm of a rule the annotations and value of the last evaluation.
     void refresh_texts(model::Alarm& alarm) const;
@@ -56,16 +68,18 @@ class RuleBook {
   private:
     [[nodiscard]] std::vector<std::string> files() const;
     [[nodiscard]] Result<std::string> read(const std::string& path) const;
-    [[nodiscard]] std::string signature(const std::vector<std::string>& files) const;
+    [[nodiscard]] RuleDefaults defaults() const;
     void replace(std::vector<RuleGroup> groups);
 
     const RuleParts parts_;
     Schedule& schedule_;  // outlives this
     const std::function<std::vector<std::string>()> more_files_;
     const ReadElsewhere read_elsewhere_;
+    const std::function<RuleDefaults()> global_;
 
-    std::mutex load_mutex_;  // one load at a time; guards signature_ and loaded_
+    std::mutex load_mutex_;  // one load at a time; guards signature_, defaults_ and loaded_
     std::string signature_;
+    RuleDefaults defaults_;
     bool loaded_ = false;
     bool restores_ = true;  // until all files were valid once, a new group may have alerts from before the restart
 

@@ -9,6 +9,7 @@
 #include "query/metric_source.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 namespace belfry::api {
@@ -22,6 +23,8 @@ class BulkApi {
         BulkConfig config;
         model::Labels external_labels;
         int64_t lookback_ms = 300'000;  // of federation
+        /// Replaces `external_labels` in federation and remote read. May be empty.
+        std::function<model::Labels()> prometheus_labels = {};
     };
 
     /// All outlive this; `router` must not outlive it, nor answers under way.
@@ -31,6 +34,9 @@ class BulkApi {
     void add_routes(http::Router& router);
 
   private:
+    [[nodiscard]] model::Labels prometheus_labels() const {
+        return options_.prometheus_labels ? options_.prometheus_labels() : options_.external_labels;
+    }
     using Answer = Result<http::Response>;
 
     // remote_read.cpp

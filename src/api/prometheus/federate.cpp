@@ -83,7 +83,7 @@ BulkApi::Answer BulkApi::federate(const http::Request& request) const {
     const auto context = shared_context(request);
     auto rows = TRY(SelectedRows::select(source_, selectors, range, *context));
     const ExpositionChoice choice = choose_exposition(request.header("accept"));
-    auto answer = std::make_shared<Federation>(std::move(rows), choice, options_.external_labels, range, context);
+    auto answer = std::make_shared<Federation>(std::move(rows), choice, prometheus_labels(), range, context);
     return http::long_response(choice.content_type(), [answer](std::string& out) { return (*answer)(out); });
 }
 

@@ -113,9 +113,10 @@ class ChunkStream {
 
 /// Without those that the external labels fulfil: stored series do not have them.
 model::Matchers BulkApi::own_matchers(const model::Matchers& matchers) const {
+    const model::Labels external = prometheus_labels();
     model::Matchers out;
     for (const model::Matcher& matcher : matchers) {
-        const std::string_view own = options_.external_labels.get(matcher.name());
+        const std::string_view own = external.get(matcher.name());
         const bool fulfilled = matcher.op() == model::Matcher::Op::equal && !own.empty() && matcher.value() == own;
         if (!fulfilled) out.push_back(matcher);
     }
@@ -134,7 +135,7 @@ BulkApi::Answer BulkApi::remote_read(const http::Request& request) const {
 BulkApi::Answer BulkApi::read_streamed(const http::Request& request, ReadRequest read) const {
     auto stream = std::make_shared<ChunkStream>(ChunkStream::Parts{.source = source_,
                                                                    .queries = std::move(read.queries),
-                                                                   .external = options_.external_labels,
+                                                                   .external = prometheus_labels(),
                                                                    .context = shared_context(request)});
     return http::long_response("application/x-streamed-protobuf; proto=prometheus.ChunkedReadResponse",
                                [stream](std::string& out) { return (*stream)(out); });
@@ -142,6 +143,7 @@ BulkApi::Answer BulkApi::read_streamed(const http::Request& request, ReadRequest
 
 /// One snappy block can only be made whole, so this form has limits of its own.
 BulkApi::Answer BulkApi::read_whole(const http::Request& request, const ReadRequest& read) const {
+    const model::Labels external = prometheus_labels();
     const auto context = shared_context(request);
     std::string response;
     std::string result;
@@ -164,7 +166,7 @@ BulkApi::Answer BulkApi::read_whole(const http::Request& request, const ReadRequ
                                   "the response has more than {} samples (bulk.whole_samples_max): narrow the query, "
                                   "or accept STREAMED_XOR_CHUNKS",
                                   options_.config.whole_samples_max);
-            codec::append_prometheus_labels(one, 1, labels_out(set->series()[i].labels, options_.external_labels));
+            codec::append_prometheus_labels(one, 1, labels_out(set->series()[i].labels, external));
             for (size_t k = 0; k < samples.size(); ++k) {
                 if (!samples.histograms.empty() && samples.histograms[k])
                     codec::append_prometheus_histogram(one, 4, samples.times_ms[k], *samples.histograms[k]);

@@ -2,13 +2,9 @@
 
 #include "api/auth/exposure.h"
 #include "api/prometheus/bulk_api.h"
-#include "app/agent_checks.h"
+#include "app/configuration/referenced_files.h"
 #include "app/keep_rules.h"
-#include "app/transform_specs.h"
 #include "base/duration.h"
-#include "forward/destination_config.h"
-#include "http/static_files.h"
-#include "http/tls_server.h"
 #include "http/url_parts.h"
 #include "ingest/files/find.h"
 #include "ingest/scrape/config.h"
@@ -75,21 +71,21 @@ Status check_listeners(const config::Config& config, std::vector<std::string>& w
     return {};
 }
 
-Status check_tls(const config::ServerConfig& config) {
-    if (config.tls_certificate.empty() && !config.tls_key.empty())
-        return make_error(Code::invalid, "server.tls_key requires server.tls_certificate");
-    if (config.tls_certificate.empty() || config.tls_certificate == "self-signed") return {};
-    TRY(http::TlsServer::open({.certificate = config.tls_certificate, .key = config.tls_key}, system_clock())
-            .context("server.tls_certificate"));
-    return {};
-}
-
-Status check_scraping(const ingest::scrape::ScraperConfig& config, std::vector<std::string>& warnings) {
-    if (!config.targets.empty()) TRY(ingest::scrape::plain_job(config).context("scrape.targets"));
-    if (config.config_file.empty()) return {};
-    const ingest::scrape::ScrapeFile file = TRY(ingest::scrape::load_scrape_config(config.config_file));
-    add(warnings, config.config_file + ": ", file.warnings);
-    return {};
+/// Reports the errors of all files, one per line.
+Status check_referenced_files(const config::Config& config, std::vector<std::string>& warnings) {
+    std::string errors;
+    for (const ReferencedFile& file : referenced_files(config, "")) {
+        for (const FileReport report = file.load(config); const FileFinding& finding : report.findings) {
+            std::string message = finding.message();
+            if (!finding.is_error()) {
+                warnings.push_back(std::move(message));
+                continue;
+            }
+            if (!message.starts_with(file.key)) message = fmt::format("{}: {}", file.key, message);
+            if (errors.find(message) == std::string::npos) errors += (errors.empty() ? "" : "\nbelfry: ") + message;
+        }
+    }
+    return errors.empty() ? Status() : Status(make_error(Code::invalid, "{}", errors));
 }
 
 /// Files expire at `server.retention`, so a rule with a longer `keep` does not preserve its data.
@@ -119,8 +115,10 @@ std::vector<std::string> retention_warnings(const config::Config& config) {
 
 Status check_startable(const config::Config& config, std::vector<std::string>& warnings) {
     TRY(check_listeners(config, warnings));
-    TRY(check_tls(config.server));
-    TRY(check_scraping(config.scrape, warnings));
+    if (config.server.tls_certificate.empty() && !config.server.tls_key.empty())
+        return make_error(Code::invalid, "server.tls_key requires server.tls_certificate");
+    if (!config.scrape.targets.empty()) TRY(ingest::scrape::plain_job(config.scrape).context("scrape.targets"));
+    if (!config.forward.to.empty()) TRY(http::parse_url(config.forward.to).context("forward.to"));
     TRY(with_keep_rules(config.metric_store));
     add(warnings, "", retention_warnings(config));
     TRY(ingest::SpanRules::make(config.span_rules));
@@ -128,17 +126,9 @@ Status check_startable(const config::Config& config, std::vector<std::string>& w
     TRY(api::parse_external_labels(config.bulk.external_labels));
     if (!config.identity.keystone_url.empty())
         TRY(http::parse_url(config.identity.keystone_url).context("identity.keystone_url"));
-    if (!config.forward.file.empty()) {
-        const forward::Destinations read = TRY(forward::load_destinations(real_file_system(), config.forward.file));
-        add(warnings, config.forward.file + ": ", read.warnings);
-    }
-    TRY(read_transform_files(config.transform));
-    TRY(load_checks(config.agent, system_clock(), warnings));
     TRY(ingest::syslog::read_zone(config.syslog.time_zone).context("syslog.time_zone"));
     TRY(ingest::files::read_patterns(config.files));
-    if (!config.server.web_dir.empty())
-        TRY(http::StaticFiles::directory(config.server.web_dir).context("server.web_dir"));
-    return {};
+    return check_referenced_files(config, warnings);
 }
 
 }  // namespace belfry::app

@@ -14,11 +14,11 @@ Outcome check_config_command(const config::CommandLine& line) {
         config::load({.file = line.config_file, .environment = config::process_environment(), .flags = line.overrides});
     if (!loaded.ok()) return {.status = 1, .err = "belfry: " + loaded.error().message + "\n"};
     std::vector<std::string> found;
-    if (Status startable = check_startable(loaded->config, found); !startable.ok())
-        return {.status = 1, .err = "belfry: " + startable.error().message + "\n"};
+    const Status startable = check_startable(loaded->config, found);
     std::string warnings;
     for (const std::string& warning : found)
         warnings += "belfry: " + warning + "\n";
+    if (!startable.ok()) return {.status = 1, .err = "belfry: " + startable.error().message + "\n" + warnings};
     const auto differences = config::differences(*loaded);
     if (line.json) {
         JsonWriter json;

@@ -11,6 +11,7 @@
 #include "app/components/checks.h"
 #include "app/components/cluster.h"
 #include "app/components/config_files.h"
+#include "app/components/configuration.h"
 #include "app/components/data_path.h"
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
@@ -72,7 +73,8 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
-    auto& rules = *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule));
+    auto& rules =
+        *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule, &files));
     auto& query_alarms = *TRY(
         all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications, schedule, keeper));
     auto& anomalies = *TRY(all.open_at_leader<AnomalyComponent>(shared, metrics, catalog, queries, traces, schedule));
@@ -121,6 +123,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open_at_leader<AgentComponent>(shared, AgentComponent::Uses{wal, forwarding, capture, pxl}));
 
     // the status page and housekeeping of all
+    TRY(all.open<ConfigurationComponent>(shared));
     TRY(all.open<IntegrityComponent>(shared));
     TRY(all.open<HealthComponent>(shared, all, HealthComponent::Uses{catalog, alarms, queries}));
     TRY(all.open<OwnPagesComponent>(shared, all, OwnPagesComponent::Uses{catalog, identity, collectors}));

@@ -2,6 +2,7 @@
 
 #include "api/alertmanager/alertmanager_api.h"
 #include "api/belfry/notification_routes.h"
+#include "app/configuration/file_report.h"
 #include "app/exposure.h"
 #include "base/log.h"
 
@@ -88,6 +89,18 @@ void NotifyComponent::start() {
 Status NotifyComponent::reload() {
     // before `start`, which reads the file, the catalog may not have applied what the last run saved of it
     return routing_file_ && shared_.readiness.reasons().empty() ? routing_file_->load() : Status();
+}
+
+void NotifyComponent::add_status(api::StatusFacts& out) const {
+    if (const Status loaded = routing_file_ ? routing_file_->last_load() : Status(); !loaded.ok()) {
+        const std::string& path = shared_.config.notify.routing_file;
+        const bool has_routes = engine_->catalog_view().routing(model::DEFAULT_TENANT)->has_route;
+        const bool is_replicated = has_routes && shared_.cluster != nullptr && !shared_.files.exists(path);
+        add_file_problem(
+            {is_replicated ? FileFinding::Kind::ignored : FileFinding::Kind::rejected, path, loaded.error().message,
+             has_routes ? "The routing saved earlier stays in effect." : "No routes are in effect."},
+            out.problems);
+    }
 }
 
 void NotifyComponent::every_minute() {

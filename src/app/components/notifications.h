@@ -37,6 +37,7 @@ class NotifyComponent final : public Component {
     void start() override;
     [[nodiscard]] std::vector<TopicReader> readers() override { return {{*consumer_, false}}; }
     [[nodiscard]] Status reload() override;
+    void add_status(api::StatusFacts& out) const override;
     void every_minute() override;
     [[nodiscard]] Status copy_to(const SnapshotRequest& request) override;
     void stop() override;

@@ -3,7 +3,9 @@
 #include "api/belfry/cardinality.h"
 #include "api/loki/deletions.h"
 #include "api/loki/loki_api.h"
+#include "app/configuration/prometheus_file.h"
 #include "base/number.h"
+#include "model/external_labels.h"
 #include "shard/metric_source.h"
 
 namespace belfry::app {
@@ -45,9 +47,18 @@ Status QueryComponent::open() {
                                     .flags = std::move(flags),
                                     .exemplars = exemplars_});
     model::Labels external = TRY(api::parse_external_labels(config.bulk.external_labels));
-    bulk_ = std::make_unique<api::BulkApi>(
-        *source_, *admin_, shared_.clock,
-        api::BulkApi::Options{.limits = config.query, .config = config.bulk, .external_labels = std::move(external)});
+    const auto with_global = [external, file = std::make_shared<PrometheusFile>(config.scrape.config_file)] {
+        const ingest::scrape::TextPairs pairs = file->current().external_labels;
+        std::vector<model::Label> global;
+        for (const auto& [name, value] : pairs)
+            if (!name.empty() && !value.empty()) global.push_back({name, value});
+        return model::with_external(external.view(), model::Labels::from(std::move(global)).view());
+    };
+    bulk_ = std::make_unique<api::BulkApi>(*source_, *admin_, shared_.clock,
+                                           api::BulkApi::Options{.limits = config.query,
+                                                                 .config = config.bulk,
+                                                                 .external_labels = std::move(external),
+                                                                 .prometheus_labels = with_global});
     return {};
 }
 

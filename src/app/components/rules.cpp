@@ -1,35 +1,17 @@
 #include "app/components/rules.h"
 
 #include "api/prometheus/rules.h"
+#include "app/configuration/file_report.h"
 #include "app/rule_sink.h"
 #include "base/log.h"
-#include "base/yaml.h"
 #include "cluster/startup.h"
+
+#include <algorithm>
 
 namespace belfry::app {
 namespace {
 
-constexpr size_t CONFIG_BYTES_MAX = 16 << 20;
 constexpr int64_t SWEEP_TURNS = 30;  // between two looks for alarms that are to go
-
-/// `rule_files` of the scrape configuration, which may be a whole Prometheus configuration; paths begin at its
-/// directory.
-std::vector<std::string> rule_files_of(const std::string& config_file) {
-    std::vector<std::string> out;
-    if (config_file.empty()) return out;
-    const Result<std::string> text = alarm::read_text_file(config_file, CONFIG_BYTES_MAX);
-    if (!text.ok()) return out;  // scraping tells
-    const Result<YamlNode> document = parse_yaml_document(*text);
-    const YamlNode* files = document.ok() ? document->find("rule_files") : nullptr;
-    if (!files || !files->is_sequence()) return out;
-    const size_t slash = config_file.rfind('/');
-    const std::string directory = slash == std::string::npos ? "" : config_file.substr(0, slash + 1);
-    for (size_t i = 0; i < files->size(); ++i) {
-        const std::string& path = files->at(i).text();
-        if (!path.empty()) out.push_back(path[0] == '/' ? path : directory + path);
-    }
-    return out;
-}
 
 /// Ids of all alerting rules; nothing when files could not be read, for then nobody knows.
 std::optional<std::set<std::string>> rule_definitions(const alarm::RuleBook& rules) {
@@ -48,6 +30,9 @@ Status RuleComponent::open() {
     if (!shared_.leadership.alone())
         files_ = std::make_unique<SharedFiles>("rule_file", shared_.cluster->file.node, catalog_.catalog(),
                                                catalog_.changes());
+    const std::string& own_path = shared_.config.scrape.config_file;
+    const std::string path_in_use = config_files_ ? config_files_->path("scrape.config_file", own_path) : own_path;
+    prometheus_.emplace(path_in_use);
     loki_ = std::make_unique<api::LokiRules>(catalog_.catalog(), catalog_.changes(), shared_.config.rules);
     alarms_ = std::make_unique<alarm::RuleAlarms>(schedule_.add_outbox("rules"), shared_.clock,
                                                   shared_.config.query_alarms.forget_ms);
@@ -68,8 +53,9 @@ Status RuleComponent::open() {
             .took_over = shared_.leadership.took_over(),
             .gaps = shared_.data_gaps.get()},
         schedule_.schedule(),
-        [this] {
-            std::vector<std::string> more = rule_files_of(shared_.config.scrape.config_file);
+        [this, is_own = path_in_use == own_path] {
+            // The rule files of another node's prometheus.yml are replicated under their own paths.
+            std::vector<std::string> more = is_own ? prometheus_->current().rule_files : std::vector<std::string>();
             if (std::string demo = shared_.data.demo_rules(); shared_.files.exists(demo))
                 more.push_back(std::move(demo));
             if (files_)
@@ -82,6 +68,10 @@ Status RuleComponent::open() {
         [this](const std::string& path) {
             Result<std::string> text = loki_->read(path);
             return text.ok() || !files_ ? text : files_->read(path);
+        },
+        [this] {
+            const ingest::scrape::ScrapeFile file = prometheus_->current();
+            return alarm::RuleDefaults{file.evaluation_interval_ms, file.rule_query_offset_ms, file.external_labels};
         });
     (void)book_->load();  // what is wrong is logged and shown on the page; the rest runs
     notifications_.take_texts_from(model::AlarmSource::rule,
@@ -92,6 +82,19 @@ Status RuleComponent::open() {
         alarms_->sweep(rule_definitions(*book_));
     });
     return {};
+}
+
+void RuleComponent::add_status(api::StatusFacts& out) const {
+    if (book_->is_valid()) return;
+    const alarm::LoadView load = book_->last_load();
+    for (const auto& [path, error] : load.rejections)
+        add_file_problem(
+            {.path = path,
+             .cause = error,
+             .consequence = load.keeps_previous
+                                ? "The rules loaded earlier stay in effect, and changes to other rule files wait."
+                                : "Its rules are not evaluated."},
+            out.problems);
 }
 
 void RuleComponent::share_files() {
@@ -118,7 +121,7 @@ std::optional<catalog::AlarmDefinition> RuleComponent::definition_of(const model
                 const bool added =
                     label.first == "alertname" || std::any_of(rule->labels.begin(), rule->labels.end(),
                                                               [&](const auto& l) { return l.first == label.first; });
-                if (added) out.labels.push_back(label);
+                if (added || std::ranges::count(group.defaults.external_labels, label) > 0) out.labels.push_back(label);
             }
             return out;
         }

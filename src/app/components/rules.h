@@ -6,8 +6,10 @@
 #include "app/component.h"
 #include "app/components/alarm_schedule.h"
 #include "app/components/catalog.h"
+#include "app/components/config_files.h"
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
+#include "app/configuration/prometheus_file.h"
 #include "app/periodic.h"
 #include "app/shared_files.h"
 #include "datapath/metrics.h"
@@ -25,13 +27,15 @@ class RuleComponent final : public Component {
                   CatalogComponent& catalog,
                   QueryComponent& queries,
                   NotifyComponent& notifications,
-                  AlarmScheduleComponent& schedule)
+                  AlarmScheduleComponent& schedule,
+                  ConfigFileComponent* config_files = nullptr)
         : shared_(shared),
           metrics_(metrics),
           catalog_(catalog),
           queries_(queries),
           notifications_(notifications),
-          schedule_(schedule) {}
+          schedule_(schedule),
+          config_files_(config_files) {}
 
     void load_if_changed() { book_->load_if_changed(); }
     /// The rule that decides an alarm, as a definition of its own would say it. Any thread.
@@ -41,6 +45,7 @@ class RuleComponent final : public Component {
     void add_routes(http::Router& router) override;
     [[nodiscard]] Status listen() override;
     void start() override;
+    void add_status(api::StatusFacts& out) const override;
     [[nodiscard]] Status reload() override { return book_->load(); }
     void add_status(api::StatusFacts& out) const override;
     void stop() override { watch_.reset(); }
@@ -54,6 +59,8 @@ class RuleComponent final : public Component {
     QueryComponent& queries_;
     NotifyComponent& notifications_;
     AlarmScheduleComponent& schedule_;
+    ConfigFileComponent* const config_files_;
+    std::optional<PrometheusFile> prometheus_;
     std::unique_ptr<SharedFiles> files_;  // of a cluster
     std::unique_ptr<api::LokiRules> loki_;
     std::unique_ptr<alarm::RuleAlarms> alarms_;

@@ -1,5 +1,6 @@
 #include "app/components/scraping.h"
 
+#include "app/configuration/file_report.h"
 #include "app/listening_exporters.h"
 #include "base/log.h"
 
@@ -42,6 +43,17 @@ void ScrapeComponent::add_routes(http::Router& router) {
 void ScrapeComponent::start() {
     jobs_->sync();
     manager_->start();
+}
+
+void ScrapeComponent::add_status(api::StatusFacts& out) const {
+    const std::string error = manager_->last_error();
+    if (error.empty()) return;
+    const std::string& path = manager_->config().config_file;
+    add_file_problem({.path = path.empty() ? "scrape.targets" : path,
+                      .cause = error,
+                      .consequence = manager_->config_text().empty() ? "Its targets are not scraped."
+                                                                     : "Scraping continues with the previous version."},
+                     out.problems);
 }
 
 // What is scraped already, and Belfry's own ports, are not offered.

@@ -25,6 +25,7 @@ class ScrapeComponent final : public Component {
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
     void start() override;
+    void add_status(api::StatusFacts& out) const override;
     [[nodiscard]] Status reload() override { return manager_->reload(); }
     void every_second() override { jobs_->sync(); }
     void stop() override { manager_->stop(); }

@@ -37,14 +37,16 @@ struct Defaults {
 
 struct Reader {
     std::string directory;
-    ScrapeFile out;
+    ScrapeFile& out;
     Defaults defaults;
     std::set<std::string> names;
 
+    [[nodiscard]] Status read_document(std::string_view text);
+    [[nodiscard]] std::vector<std::string> read_paths(YamlFields& fields, std::string_view key);
     [[nodiscard]] Status read_global(const YamlNode& node);
     [[nodiscard]] Status read_jobs(const YamlNode& node);
     [[nodiscard]] Status read_job(const YamlNode& node);
-    [[nodiscard]] Status read_more_files(const YamlNode& patterns);
+    [[nodiscard]] Status read_more_files();
     void read_discoveries(const YamlNode& node, YamlFields& fields, JobConfig& job);
     void read_kubernetes(const YamlNode& list, JobConfig& job);
     void read_common(YamlFields& fields, Defaults& values);
@@ -115,7 +117,7 @@ void read_static(YamlFields& fields, JobConfig& job) {
 bool is_secret(std::string_view key) {
     for (const char* secret :
          {"password", "credentials", "bearer_token", "secrets", "client_secret", "secret_key", "key", "api_url",
-          "token", "application_credential_secret", "consumer_secret", "proxy_connect_header"})
+          "token", "application_credential_secret", "consumer_secret", "proxy_connect_header", "proxy_url"})
         if (key == secret) return true;
     return false;
 }
@@ -135,7 +137,8 @@ void Reader::read_common(YamlFields& fields, Defaults& values) {
     fields.flag("always_scrape_classic_histograms", values.classic_histograms);
     fields.flag("scrape_classic_histograms", values.classic_histograms);  // its name until 3.0
     bool extra = true;
-    fields.flag("extra_scrape_metrics", extra);  // always written
+    if (fields.flag("extra_scrape_metrics", extra) && !extra)
+        out.warnings.push_back(fmt::format("line {}: extra_scrape_metrics cannot be disabled", fields.line()));
     std::string scheme;
     if (fields.text("metric_name_validation_scheme", scheme) && scheme != "utf8")
         out.warnings.push_back(
@@ -158,9 +161,8 @@ Status Reader::read_global(const YamlNode& node) {
     YamlFields fields(node, "global section");
     fields.duration_ms("scrape_interval", defaults.interval_ms);
     const bool with_timeout = fields.duration_ms("scrape_timeout", defaults.timeout_ms);
-    int64_t unused = 0;
-    fields.duration_ms("evaluation_interval", unused);
-    fields.duration_ms("rule_query_offset", unused);
+    fields.duration_ms("evaluation_interval", out.evaluation_interval_ms);
+    fields.duration_ms("rule_query_offset", out.rule_query_offset_ms);
     warn_unused(fields, "query_log_file", "");
     read_common(fields, defaults);
     fields.texts("external_labels", out.external_labels);
@@ -310,10 +312,9 @@ Status Reader::read_jobs(const YamlNode& node) {
     return {};
 }
 
-Status Reader::read_more_files(const YamlNode& patterns) {
-    for (size_t i = 0; i < patterns.size(); i++) {
+Status Reader::read_more_files() {
+    for (const std::string& pattern : out.includes) {
         glob_t found{};
-        const std::string pattern = join_path(directory, patterns.at(i).text());
         const int status = ::glob(pattern.c_str(), 0, nullptr, &found);
         std::vector<std::string> paths(found.gl_pathv, found.gl_pathv + (status == 0 ? found.gl_pathc : 0));
         ::globfree(&found);
@@ -331,27 +332,59 @@ Status Reader::read_more_files(const YamlNode& patterns) {
     return {};
 }
 
-Result<ScrapeFile> read_scrape_config(std::string_view text, const std::string& directory) {
+std::vector<std::string> Reader::read_paths(YamlFields& fields, std::string_view key) {
+    std::vector<std::string> paths;
+    const YamlNode* list = fields.take(key);
+    if (list == nullptr) return paths;
+    if (!list->is_sequence())
+        out.warnings.push_back(fmt::format("line {}: {} must be a list; it is ignored", list->line(), key));
+    for (size_t i = 0; i < list->size(); i++)
+        if (!list->at(i).text().empty()) paths.push_back(list->at(i).text());
+    return paths;
+}
+
+Status Reader::read_document(std::string_view text) {
     const YamlNode root = TRY(parse_yaml_document(text));
-    Reader reader{.directory = directory, .out = {}, .defaults = {}, .names = {}};
     YamlFields fields(root, "configuration");
-    if (const YamlNode* global = fields.take("global")) fields.check(reader.read_global(*global), global->line());
+    out.rule_files = read_paths(fields, "rule_files");
+    for (const std::string& pattern : read_paths(fields, "scrape_config_files"))
+        out.includes.push_back(join_path(directory, pattern));
+    if (const YamlNode* global = fields.take("global")) fields.check(read_global(*global), global->line());
     const YamlNode* jobs = fields.take("scrape_configs");
-    if (jobs != nullptr && !fields.failed()) fields.check(reader.read_jobs(*jobs), jobs->line());
-    const YamlNode* files = fields.take("scrape_config_files");
-    if (files != nullptr && !fields.failed()) fields.check(reader.read_more_files(*files), files->line());
-    (void)fields.take("rule_files");  // the rules take them from here
-    for (const char* key : {"alerting", "storage", "remote_write", "remote_read", "tracing", "otlp", "runtime"})
-        reader.warn_unused(fields, key, ": only scrape settings are read from this file");
-    if (Status status = fields.finish(&reader.out.warnings); !status.ok()) return status.error();
-    reader.out.shown = hide_url_passwords(print_yaml(root, is_secret));
-    return std::move(reader.out);
+    if (jobs != nullptr && !fields.failed()) fields.check(read_jobs(*jobs), jobs->line());
+    if (!out.includes.empty() && !fields.failed())
+        fields.check(read_more_files(), root.find("scrape_config_files")->line());
+    warn_unused(fields, "alerting", ": Belfry routes alerts itself (alarms.routing_file), without relabeling");
+    for (const char* key : {"storage", "remote_read", "tracing", "otlp", "runtime"})
+        warn_unused(fields, key, "");
+    for (const char* key : {"remote_write", "belfry_traces", "belfry_logs"})
+        if (const YamlNode* node = fields.take(key))
+            out.warnings.push_back(fmt::format("line {}: {}{}", node->line(), key, NEEDS_FORWARD_FILE));
+    TRY(fields.finish(&out.warnings));
+    out.shown = hide_url_passwords(print_yaml(root, is_secret));
+    return {};
+}
+
+Result<ScrapeFile> read_scrape_config(std::string_view text, const std::string& directory) {
+    ScrapeFile file;
+    Reader reader{.directory = directory, .out = file, .defaults = {}, .names = {}};
+    TRY(reader.read_document(text));
+    return file;
+}
+
+Status load_scrape_config(const std::string& path, ScrapeFile& out) {
+    const std::string text = TRY(read_text(path, CONFIG_BYTES_MAX));
+    Reader reader{.directory = parent_dir(path), .out = out, .defaults = {}, .names = {}};
+    Status read = reader.read_document(text).context("{}", path);
+    // Not normalized, because a rule file's path is part of its alarms' IDs.
+    for (std::string& file : out.rule_files)
+        if (!file.starts_with('/')) file.insert(0, path.substr(0, path.rfind('/') + 1));
+    return read;
 }
 
 Result<ScrapeFile> load_scrape_config(const std::string& path) {
-    const std::string text = TRY(read_text(path, CONFIG_BYTES_MAX));
-    Result<ScrapeFile> file = read_scrape_config(text, parent_dir(path));
-    if (!file.ok()) return std::move(file).error().context("{}", path);
+    ScrapeFile file;
+    TRY(load_scrape_config(path, file));
     return file;
 }
 

@@ -104,13 +104,22 @@ struct JobConfig {
 struct ScrapeFile {
     TextPairs external_labels;
     std::vector<std::shared_ptr<const JobConfig>> jobs;
-    std::vector<std::string> warnings;  // what stands in the file and is not used here
-    std::string shown;                  // the file as YAML, secrets left out
+    std::vector<std::string> warnings;   // what stands in the file and is not used here
+    std::string shown;                   // the file as YAML, secrets left out
+    int64_t evaluation_interval_ms = 0;  // 0: not set
+    int64_t rule_query_offset_ms = 0;
+    std::vector<std::string> rule_files = {};  // paths and patterns
+    std::vector<std::string> includes = {};    // the patterns of scrape_config_files
 };
+
+/// Ends the warning about a forwarding section.
+inline constexpr std::string_view NEEDS_FORWARD_FILE = " takes effect only if forward.file names this file";
 
 /// `directory` is where relative paths begin. Errors name the line.
 [[nodiscard]] Result<ScrapeFile> read_scrape_config(std::string_view text, const std::string& directory);
 [[nodiscard]] Result<ScrapeFile> load_scrape_config(const std::string& path);
+/// After an error, `out` has what was read before it, including `rule_files` and `includes`.
+[[nodiscard]] Status load_scrape_config(const std::string& path, ScrapeFile& out);
 /// The job of `ScraperConfig::targets`.
 [[nodiscard]] Result<std::shared_ptr<const JobConfig>> plain_job(const ScraperConfig& config);
 

@@ -32,7 +32,7 @@ void set_label(TargetGroup& group, const std::string& name, const std::string& v
 std::string file_signature(const std::string& path) {
     struct stat info {};
     if (path.empty() || ::stat(path.c_str(), &info) != 0) return "";
-    return fmt::format("{} {} {}.{}", info.st_ino, info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
+    return fmt::format("{} {} {}.{}", info.st_ino, info.st_size, info.st_ctim.tv_sec, info.st_ctim.tv_nsec);
 }
 
 std::vector<Discovery> discoveries_of(const JobConfig& job, kubernetes::Informers& informers) {

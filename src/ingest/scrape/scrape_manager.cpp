@@ -1,5 +1,6 @@
 #include "ingest/scrape/scrape_manager.h"
 
+#include "base/file_signature.h"
 #include "base/log.h"
 #include "ingest/scrape/discovery.h"
 #include "ingest/scrape/monitor_watch.h"
@@ -61,15 +62,11 @@ void ScrapeManager::add_turn(const std::shared_ptr<Target>& target, int64_t from
 Status ScrapeManager::reload() {
     const std::lock_guard one(reload_mutex_);
     ScrapeFile file;
-    const std::string signature = file_signature(parts_.config.config_file);
-    Status read;
-    if (!parts_.config.config_file.empty()) {
-        Result<ScrapeFile> loaded = load_scrape_config(parts_.config.config_file);
-        if (loaded.ok())
-            file = std::move(loaded).value();
-        else
-            read = std::move(loaded).error();
-    }
+    const std::string own_signature = signature_of_files({parts_.config.config_file});
+    const std::string known_includes = signature_of_files(includes_);
+    Status read = parts_.config.config_file.empty() ? Status() : load_scrape_config(parts_.config.config_file, file);
+    const std::string signature =
+        own_signature + (file.includes == includes_ ? known_includes : signature_of_files(file.includes));
     if (read.ok() && !parts_.config.targets.empty()) {
         Result<std::shared_ptr<const JobConfig>> job = plain_job(parts_.config);
         if (job.ok())
@@ -81,11 +78,13 @@ Status ScrapeManager::reload() {
     {
         const std::lock_guard lock(mutex_);
         file_signature_ = signature;
+        includes_ = file.includes;
         last_error_ = read.ok() ? "" : read.error().message;
     }
     if (!read.ok()) return read;
     for (const std::string& warning : file.warnings)
-        log_warn("scrape", "setting ignored", {{"file", parts_.config.config_file}, {"what", warning}});
+        if (!warning.ends_with(NEEDS_FORWARD_FILE))
+            log_warn("scrape", "setting ignored", {{"file", parts_.config.config_file}, {"what", warning}});
     {
         const std::lock_guard lock(mutex_);
         file_ = std::move(file);
@@ -376,11 +375,10 @@ void ScrapeManager::run_looks() {
 
 // What changed on disk or is due to be asked again.
 void ScrapeManager::look() {
-    const std::string signature = file_signature(parts_.config.config_file);
     bool changed = false;
     {
-        const std::lock_guard lock(mutex_);
-        changed = signature != file_signature_;
+        const std::lock_guard one(reload_mutex_);  // the signature and the includes change only under it
+        changed = signature_of_files({parts_.config.config_file}) + signature_of_files(includes_) != file_signature_;
     }
     if (changed) {
         if (Status status = reload(); !status.ok())

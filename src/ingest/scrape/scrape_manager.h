@@ -143,6 +143,7 @@ class ScrapeManager {
     bool stopping_ = false;
     ScrapeFile file_;
     std::string file_signature_;
+    std::vector<std::string> includes_;  // of the last load, also if it failed
     std::string last_error_;
     std::thread turn_thread_;
     std::thread look_thread_;

@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "kafka/client/properties.h"
 
 #include <future>
 #include <thread>
@@ -67,6 +68,11 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
 }
 
 }  // namespace
+
+Status check_properties(const std::string& path) {
+    const std::unique_ptr<rd_kafka_conf_t, void (*)(rd_kafka_conf_t*)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
+    return read_properties(*conf, path);
+}
 
 // librdkafka can wait forever for a partition of a deleted topic, so a client that does not close in time is abandoned.
 void ClientCloser::operator()(rd_kafka_t* client) const {
