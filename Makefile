@@ -12,6 +12,7 @@ include config/build/clients.mk
 include config/build/tests.mk
 include config/build/sanitizers.mk
 include config/build/lint.mk
+include config/build/docs.mk
 include config/build/benchmarks.mk
 include config/package/package.mk
 
