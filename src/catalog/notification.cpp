@@ -11,10 +11,23 @@ constexpr int64_t OWN_NAMES = 2;  // of member `names`: matchers see an alert's 
 
 }  // namespace
 
+void remember_name(NotificationMethod& method, const NotificationMethod& before) {
+    method.former_names = before.former_names;
+    method.former_names.push_back(before.name);
+    std::erase(method.former_names, method.name);
+}
+
 Document to_document(const NotificationMethod& m) {
     JsonWriter json;
     json.begin_object().field("type", m.type).field("address", m.address).field("period_s", m.period_s);
     write_pairs(json, "options", m.options);
+    if (!m.format.empty()) json.field("format", m.format);
+    if (!m.former_names.empty()) {
+        json.key("former_names").begin_array();
+        for (const std::string& name : m.former_names)
+            json.string(name);
+        json.end_array();
+    }
     json.end_object();
     return {.kind = std::string(NOTIFICATION_METHOD),
             .id = m.id,
@@ -36,6 +49,10 @@ Result<NotificationMethod> read_notification_method(const Document& document) {
                            .options = read_pairs(json.get("options")),
                            .created_ms = document.created_ms,
                            .updated_ms = document.updated_ms};
+    out.format = json.string_or("format", "");
+    const JsonView names = json.get("former_names");
+    for (size_t i = 0; i < names.size(); ++i)
+        out.former_names.push_back(names.at(i).as_string().value_or(""));
     if (out.type.empty()) return make_error(Code::corrupt, "notification method {} without a type", document.id);
     return out;
 }

@@ -22,7 +22,12 @@ struct NotificationMethod {
     model::Dimensions options;  // of its type: "template", "user", "subject", ...; never shown whole: may hold secrets
     int64_t created_ms = 0;
     int64_t updated_ms = 0;
+    std::string format = {};  // "message" or "monasca"; empty if it was stored without one (notify::uses_message)
+    std::vector<std::string> former_names = {};  // routes that use one of them still reach this receiver
 };
+
+/// Records the name of `before` if `method`, its next version, has another one.
+void remember_name(NotificationMethod& method, const NotificationMethod& before);
 
 [[nodiscard]] Document to_document(const NotificationMethod& method);
 [[nodiscard]] Result<NotificationMethod> read_notification_method(const Document& document);

@@ -17,6 +17,7 @@ struct ServerConfig {
                                                 "127.0.0.1:35000", "127.0.0.1:5000/identity", "127.0.0.1:8070/monasca",
                                                 "127.0.0.1:8126",  "127.0.0.1:2000"};
     std::vector<std::string> proxy_listen;     // addresses for proxies: nobody there counts as this machine
+    std::string public_url;                    // the base of links; "" = derived from `listen`
     std::string tls_certificate;               // PEM file; "self-signed": made in the data directory; "" = no TLS
     std::string tls_key;                       // PEM file; "" = the key stands in tls_certificate
     std::string ca_file;                       // whom outgoing TLS trusts; "" = the machine's CAs

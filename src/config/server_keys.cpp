@@ -13,6 +13,9 @@ Keys<ServerConfig> server_keys() {
         text_key(
             "server.listen", "host:port", Shown::yes, &ServerConfig::listen,
             "Main listen address for the web UI, the APIs and all HTTP ingestion protocols; port 0 picks a free port."),
+        text_key("server.public_url", "URL", Shown::yes, &ServerConfig::public_url,
+                 "URL at which users reach Belfry, for links in notifications and rule templates; empty derives it "
+                 "from the listen address, http.hosts and the host name."),
         list_key("server.aliases", "host:port/prefix", &ServerConfig::aliases,
                  "Additional listen addresses, each with a path prefix that is tried first, such as "
                  "\"127.0.0.1:9090/prometheus\". A port that is in use only logs a warning."),

@@ -46,24 +46,13 @@ catalog::Document routing_document(std::string_view tenant, std::string_view yam
     return routing_document(tenant, RoutingSource{.yaml = std::string(yaml), .templates = {}, .directory = {}});
 }
 
-std::string shown_yaml(const std::string& yaml) {
-    constexpr std::string_view WORDS[] = {"password", "secret",  "token",      "credentials",
-                                          "_key",     "api_url", "webhook_url"};
-    const auto is_secret = [&](std::string_view key) {
-        return key == "url" || std::any_of(std::begin(WORDS), std::end(WORDS), [&](std::string_view word) {
-                   return key.ends_with(word) || (word == "token" && key.ends_with("token_id"));
-               });
-    };
-    const auto document = parse_yaml_document(yaml);
-    if (!document.ok()) return yaml;
-    const auto has_secret = [&](const auto& self, const YamlNode& node) -> bool {
-        for (const auto& [key, value] : node.items())
-            if ((is_secret(key.text()) && !value.text().empty()) || self(self, value)) return true;
-        for (size_t i = 0; node.is_sequence() && i < node.size(); ++i)
-            if (self(self, node.at(i))) return true;
-        return false;
-    };
-    return has_secret(has_secret, *document) ? print_yaml(*document, is_secret) : yaml;  // comments stay where they can
+const std::vector<std::string>& actions_of(const catalog::AlarmDefinition& definition, model::AlarmState state) {
+    switch (state) {
+        case model::AlarmState::ok: return definition.ok_actions;
+        case model::AlarmState::undetermined: return definition.undetermined_actions;
+        case model::AlarmState::alarm: break;
+    }
+    return definition.alarm_actions;
 }
 
 template <typename T, typename Read>
@@ -116,7 +105,20 @@ MethodPtr CatalogView::method_by_name(std::string_view tenant, std::string_view 
     for (const auto documents = catalog_.snapshot()->documents(catalog::NOTIFICATION_METHOD);
          const auto& [id, document] : *documents)
         if (document->tenant == tenant && document->name == name) return method(tenant, id);
-    return nullptr;
+    MethodPtr renamed;
+    for (const MethodPtr& one : methods(tenant))
+        if (std::ranges::count(one->method.former_names, name) > 0 &&
+            (!renamed || renamed->method.updated_ms < one->method.updated_ms))
+            renamed = one;
+    return renamed;
+}
+
+std::vector<MethodPtr> CatalogView::methods(std::string_view tenant) {
+    std::vector<MethodPtr> out;
+    for (const auto documents = catalog_.snapshot()->documents(catalog::NOTIFICATION_METHOD);
+         const auto& [id, document] : *documents)
+        if (MethodPtr one = document->tenant == tenant ? method(tenant, id) : nullptr) out.push_back(std::move(one));
+    return out;
 }
 
 std::optional<std::vector<MethodPtr>> CatalogView::receiver(std::string_view tenant, std::string_view name) {

@@ -5,6 +5,7 @@
 #include "catalog/notification.h"
 #include "notify/method.h"
 #include "notify/route.h"
+#include "notify/routing_secrets.h"
 
 #include <memory>
 #include <mutex>
@@ -23,6 +24,9 @@ class CatalogView {
 
     /// Null when there is none of this tenant, or when it cannot be used.
     [[nodiscard]] MethodPtr method(std::string_view tenant, std::string_view id);
+    /// The tenant's usable receivers, without those that its routing configuration defines.
+    [[nodiscard]] std::vector<MethodPtr> methods(std::string_view tenant);
+    /// By its name, or else by a former name.
     [[nodiscard]] MethodPtr method_by_name(std::string_view tenant, std::string_view name);
     /// Who a route's receiver is: the settings that the routing has for it, else the method of that name; nobody when
     /// it is listed with its name alone. Nothing: there is no such receiver.
@@ -76,7 +80,8 @@ class CatalogView {
 [[nodiscard]] RoutingSource routing_source(const catalog::Document& document);
 [[nodiscard]] catalog::Document routing_document(std::string_view tenant, const RoutingSource& source);
 [[nodiscard]] catalog::Document routing_document(std::string_view tenant, std::string_view yaml);
-/// The YAML as it may be shown: with <secret> in place of passwords, keys and addresses that hold one.
-[[nodiscard]] std::string shown_yaml(const std::string& yaml);
+/// The IDs of the receivers that a definition notifies of this state.
+[[nodiscard]] const std::vector<std::string>& actions_of(const catalog::AlarmDefinition& definition,
+                                                         model::AlarmState state);
 
 }  // namespace belfry::notify

@@ -90,7 +90,7 @@ Keys<NotifyConfig> notify_keys() {
         text_key("notify.smtp_scope", "text", Shown::yes, &NotifyConfig::smtp_scope,
                  "OAuth 2.0 scope, such as https://outlook.office365.com/.default."),
         text_key("notify.external_url", "URL", Shown::yes, &NotifyConfig::external_url,
-                 "External URL of Belfry for links in notifications; empty uses the main listen address."),
+                 "Older name of server.public_url; overrides it in notifications."),
         duration_key("notify.resolve_timeout", {SECOND, 30 * DAY}, &NotifyConfig::resolve_timeout_ms,
                      "An external alert without an end time is resolved this long after it was last received."),
         count_key("notify.outside_alarms_max", "alarms", {1, 10'000'000}, &NotifyConfig::outside_alarms_max,

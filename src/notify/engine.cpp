@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "catalog/alarm_log.h"
+#include "notify/message.h"
 #include "notify/net_line.h"
 #include "notify/stats.h"
 
@@ -17,15 +18,6 @@ constexpr size_t STORE_AT = 4'000;  // unsaved outcomes are stored before their 
 
 std::string pair_of(std::string_view subject, std::string_view method_id) {
     return std::string(subject) + '|' + std::string(method_id);
-}
-
-const std::vector<std::string>& actions_of(const catalog::AlarmDefinition& definition, model::AlarmState state) {
-    switch (state) {
-        case model::AlarmState::ok: return definition.ok_actions;
-        case model::AlarmState::undetermined: return definition.undetermined_actions;
-        case model::AlarmState::alarm: break;
-    }
-    return definition.alarm_actions;
 }
 
 bool is_unresolved(const model::Alarm& alarm) {
@@ -46,9 +38,8 @@ Engine::Engine(Parts parts, Networks networks, std::shared_ptr<Store> store)
       repeats_(view_, parts_.find_alarm, parts_.config),
       hushed_(view_, inhibition_, parts_.find_alarm, parts_.config),
       resends_(view_, parts_.find_alarm, parts_.config) {
-    if (!parts_.config.external_url.empty()) parts_.external_url = parts_.config.external_url;
-    while (parts_.external_url.ends_with('/'))
-        parts_.external_url.pop_back();
+    if (const std::string& own = parts_.config.external_url; !own.empty())
+        parts_.external_url = own.substr(0, own.find_last_not_of('/') + 1);
     if (!parts_.make_line)
         parts_.make_line = [this] { return std::make_unique<NetLine>(parts_.clock, networks_, cancel_fd_); };
     outbox_ = std::make_unique<Outbox>(Outbox::Parts{
@@ -487,6 +478,7 @@ Engine::TestResult Engine::test(const catalog::NotificationMethod& method) {
     alarm.reason = "This is a test";
     alarm.state_updated_ms = alarm.created_ms = alarm.updated_ms = event.at_ms;
     alarm.labels = {{"test", "true"}};
+    alarm.annotations = {{std::string(TEST_ANNOTATION), "true"}};
     // Where an alarm opens something, "over" alone shows nothing. An Alertmanager would not notify its receivers of an
     // alert that is over at once: it is left to end by itself.
     std::vector<model::AlarmState> states = {model::AlarmState::ok};
@@ -507,7 +499,7 @@ Engine::TestResult Engine::test(const catalog::NotificationMethod& method) {
                                     .method = prepared,
                                     .notice = notice,
                                     .config = config,
-                                    .external_url = parts_.external_url,
+                                    .external_url = external_url(),
                                     .lasting = lasting_});
         if (!out.outcome.ok) break;
     }

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "catalog/catalog.h"
 #include "model/alarm.h"
+#include "model/public_url.h"
 #include "notify/catalog_view.h"
 #include "notify/groups.h"
 #include "notify/hushed.h"
@@ -37,8 +38,8 @@ class Engine {
         Clock& clock;
         const catalog::Catalog& catalog;
         NotifyConfig config;
-        std::string path;          // of the store
-        std::string external_url;  // when notify.external_url is empty
+        std::string path;               // of the store
+        model::PublicUrl external_url;  // when notify.external_url is empty
         /// Every alarm of a tenant, and one; as they are now. May be empty.
         Inhibition::Alarms alarms = {};
         FindAlarm find_alarm = {};
@@ -95,7 +96,7 @@ class Engine {
     }
     [[nodiscard]] CatalogView& catalog_view() { return view_; }
     [[nodiscard]] const NotifyConfig& config() const { return parts_.config; }
-    [[nodiscard]] const std::string& external_url() const { return parts_.external_url; }
+    [[nodiscard]] const std::string& external_url() const { return parts_.external_url.text(); }
     [[nodiscard]] Status trim();
     /// Takes what was sent by a method that is gone out of the delivery log.
     [[nodiscard]] Status forget_deliveries(std::string_view method_id);

@@ -78,9 +78,22 @@ std::string fingerprint(const model::Dimensions& texts) {
     return fmt::format("{:016x}", hash64(bytes));
 }
 
+std::string_view health_check_of(const model::Alarm& alarm) {
+    const bool is_built_in = alarm.source == model::AlarmSource::query && alarm.name.starts_with("Belfry");
+    return is_built_in ? value_of(alarm.labels, "check") : std::string_view();
+}
+
+std::string page_url(std::string_view public_url, std::string_view path, std::string_view tenant) {
+    std::string out = fmt::format("{}{}", public_url, path);
+    if (tenant == "default" || out.find("?tenant=") != std::string::npos || out.find("&tenant=") != std::string::npos)
+        return out;
+    const size_t fragment = std::min(out.find('#'), out.size());
+    return out.insert(fragment, fmt::format("{}tenant={}", out.find('?') < fragment ? '&' : '?', tenant));
+}
+
 std::string link_of(const model::Alarm& alarm, std::string_view external_url) {
     if (alarm.source == model::AlarmSource::outside && !alarm.link.empty()) return alarm.link;
-    return fmt::format("{}/alarms/{}", external_url, alarm.id);
+    return page_url(external_url, "/alarms/" + alarm.id, alarm.tenant);
 }
 
 }  // namespace belfry::notify

@@ -54,6 +54,10 @@ using RefreshTexts = std::function<void(model::Alarm& alarm)>;
 [[nodiscard]] int64_t started_ms(const model::Alarm& alarm);
 /// Sixteen hex digits of some texts: what a receiver knows a group again by. Of an alarm's labels: fingerprint_of.
 [[nodiscard]] std::string fingerprint(const model::Dimensions& texts);
+/// The `check` label of a built-in alarm about Belfry's own health; empty for other alarms.
+[[nodiscard]] std::string_view health_check_of(const model::Alarm& alarm);
+/// The URL of a path in the web UI that opens in the given tenant.
+[[nodiscard]] std::string page_url(std::string_view public_url, std::string_view path, std::string_view tenant);
 /// Where a person looks at it.
 [[nodiscard]] std::string link_of(const model::Alarm& alarm, std::string_view external_url);
 

@@ -397,7 +397,7 @@ Outcome Outbox::attempt(const Delivery& delivery, Line& line) const {
                  .method = *method,
                  .notice = *delivery.notice,
                  .config = parts_.config,
-                 .external_url = parts_.external_url,
+                 .external_url = parts_.external_url.text(),
                  .lasting = parts_.lasting});
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "model/public_url.h"
 #include "notify/delivery.h"
 #include "notify/moment.h"
 #include "notify/sender.h"
@@ -33,7 +34,7 @@ class Outbox {
         const NotifyConfig& config;
         std::function<MethodPtr(std::string_view tenant, std::string_view id)> method;  // null: there is none any more
         MakeLine make_line;
-        std::string external_url;
+        model::PublicUrl external_url;
         bool threads = true;                  // false: `run` does the work, for tests
         std::function<void()> wake;           // something waits with a time
         std::function<bool()> may_send = {};  // Engine::Parts::may_send

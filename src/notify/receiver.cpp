@@ -63,6 +63,29 @@ Status check_global(const YamlNode& global) {
     return {};
 }
 
+std::vector<const YamlNode*> secret_keys(const YamlNode& document) {
+    std::vector<const YamlNode*> out;
+    const ReceiverContext context{
+        .global = document.find("global"), .library = nullptr, .read_file = {}, .secret_keys = &out};
+    if (context.global != nullptr)
+        for (const auto& [key, value] : context.global->items())
+            if (std::ranges::count(GLOBAL_KEYS, key.text()) == 0) out.push_back(&key);
+    const YamlNode* receivers = document.find("receivers");
+    for (size_t i = 0; receivers != nullptr && i < receivers->size(); ++i)
+        for (const auto& [key, list] : receivers->at(i).items()) {
+            const ReceiverKind* kind = find_receiver_kind(key.text());
+            if (kind == nullptr && key.text() != "name" && key.text() != "labels") out.push_back(&key);
+            for (size_t k = 0; kind != nullptr && k < list.size(); ++k) {
+                ReceiverSettings settings(list.at(k), kind->list, context);
+                catalog::NotificationMethod method;
+                (void)settings.node("send_resolved");
+                kind->read(settings, method);
+                (void)settings.finish();
+            }
+        }
+    return out;
+}
+
 Result<Receiver> read_receiver(const YamlNode& node,
                                const ReceiverContext& context,
                                const NotifyConfig& config,

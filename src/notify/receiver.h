@@ -14,6 +14,7 @@ namespace belfry::notify {
 struct Receiver {
     std::string name;
     std::vector<MethodPtr> methods;  // one for each of its settings; their ids begin with RECEIVER_ID
+    std::string skipped = {};        // why an integration was skipped; empty if none was
 };
 
 /// Of ids of methods that a file describes, and the catalog does not have: `receiver:<name>:<number>`.
@@ -24,6 +25,8 @@ inline constexpr std::string_view RECEIVER_ID = "receiver:";
                                              const ReceiverContext& context,
                                              const NotifyConfig& config,
                                              std::vector<std::string>& warnings);
+/// The keys in a routing configuration whose values are secret or unknown. Valid as long as `document`.
+[[nodiscard]] std::vector<const YamlNode*> secret_keys(const YamlNode& document);
 /// The keys of section `global`.
 [[nodiscard]] Status check_global(const YamlNode& global);
 

@@ -58,7 +58,13 @@ std::string ReceiverSettings::read_named(const YamlNode& path) {
     return content.ok() ? std::string(trim_blanks(*content)) : std::string();
 }
 
+void ReceiverSettings::hide(std::string_view key) const {
+    for (const auto& [name, value] : node_.items())
+        if (context_.secret_keys != nullptr && name.text() == key) context_.secret_keys->push_back(&name);
+}
+
 std::string ReceiverSettings::secret(std::string_view key, std::string_view global_key) {
+    hide(key);
     const std::string file_key = std::string(key) + "_file";
     const YamlNode* own_file = node(file_key);
     if (own_file && node(key)) fail(*own_file, fmt::format("at most one of {} and {} may be set", key, file_key));
@@ -77,7 +83,7 @@ bool ReceiverSettings::flag(std::string_view key, bool fallback, std::string_vie
 }
 
 std::string ReceiverSettings::define(const YamlNode& at, std::string_view source, bool html) {
-    if (source.find("{{") == std::string_view::npos) return constant(source);
+    if (context_.secret_keys != nullptr || source.find("{{") == std::string_view::npos) return constant(source);
     if (auto tried = try_text(source, context_.library); !tried.ok()) {
         fail(at, tried.error().message);
         return constant("");

@@ -20,6 +20,7 @@ struct ReceiverContext {
     /// The text of a file that a setting names (slack_api_url_file). Empty where the settings come from afar: then such
     /// keys are refused.
     std::function<Result<std::string>(const std::string& path)> read_file;
+    std::vector<const YamlNode*>* secret_keys = nullptr;  // if set, collects the keys whose values must not be shown
 };
 
 /// An entry of a list like `slack_configs` while it is read. Every question marks its key as known; the first error
@@ -64,6 +65,7 @@ class ReceiverSettings {
   private:
     [[nodiscard]] const YamlNode* find(std::string_view key, std::string_view global_key);
     std::string define(const YamlNode& at, std::string_view source, bool html);
+    void hide(std::string_view key) const;
     std::string read_named(const YamlNode& path);
 
     const YamlNode& node_;  // outlives this

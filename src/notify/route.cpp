@@ -300,6 +300,15 @@ std::vector<const Route*> Routing::find(const AlarmNames& names) const {
     return out;
 }
 
+std::vector<std::string> Routing::unusable_receivers() const {
+    std::vector<std::string> out;
+    for (const auto& [name, receiver] : receivers)
+        if (receiver.methods.empty() && !receiver.skipped.empty() &&
+            std::ranges::count(used, name, &std::pair<std::string, int>::first) > 0)
+            out.push_back(fmt::format("receiver \"{}\" has no usable integration ({})", name, receiver.skipped));
+    return out;
+}
+
 const Route* Routing::by_id(std::string_view id) const {
     return has_route ? find_id(root, id) : nullptr;
 }

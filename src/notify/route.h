@@ -62,6 +62,8 @@ struct Routing {
     std::optional<int64_t> resolve_timeout_ms;
     std::vector<std::string> warnings;  // settings that change nothing in Belfry
 
+    /// A sentence for each routed receiver whose integrations were all skipped.
+    [[nodiscard]] std::vector<std::string> unusable_receivers() const;
     /// The routes that an alarm with these labels takes, in order.
     [[nodiscard]] std::vector<const Route*> find(const AlarmNames& names) const;
     [[nodiscard]] const Route* by_id(std::string_view id) const;

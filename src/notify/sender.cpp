@@ -229,7 +229,29 @@ std::string title_of(const Notice& notice) {
                        labels.empty() ? alarm.name : labels);
 }
 
+bool uses_message(const Telling& telling) {
+    const Method& method = telling.method;
+    if (method.texts.contains("template") || method.texts.contains("html")) return false;
+    if (!method.method.format.empty()) return method.method.format == "message";
+    // Its origin is unknown. Monasca's API can use a receiver only as an action of a definition in Monasca's language.
+    return telling.notice.group || telling.notice.events.front()->alarm.source != model::AlarmSource::threshold;
+}
+
+std::string title_of(const Telling& telling) {
+    return uses_message(telling) ? message_title(telling.notice) : title_of(telling.notice);
+}
+
+std::string link_of(const Telling& telling) {
+    return uses_message(telling) ? message_link(telling.notice, telling.external_url)
+                                 : link_of(telling.notice.events.front()->alarm, telling.external_url);
+}
+
 std::string plain_text(const Telling& telling, const TextStyle& style) {
+    if (uses_message(telling)) {
+        TextStyle own = style;
+        own.repeats_title |= !telling.method.texts.empty();  // a template has replaced the title
+        return message_text(telling.notice, telling.external_url, own);
+    }
     constexpr size_t LISTED_MAX = 50;
     const auto& events = telling.notice.events;
     const auto closing = [&](size_t listed) { return fmt::format("... and {} more", events.size() - listed); };

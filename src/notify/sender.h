@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "notify/lasting_memory.h"
 #include "notify/line.h"
+#include "notify/message.h"
 #include "notify/method.h"
 #include "notify/notice.h"
 #include "notify/notify_config.h"
@@ -67,7 +68,6 @@ struct Post {
 /// The text of the option's template; nothing when there is none, or when it fails (counted and logged).
 [[nodiscard]] std::optional<std::string> own_text(const Telling& telling, std::string_view option);
 /// The same, with every text of the alarms put through `escape` before the template sees it.
-using Escape = std::string (*)(std::string_view);
 [[nodiscard]] std::optional<std::string> own_text(const Telling& telling, std::string_view option, Escape escape);
 /// & < > as HTML, Slack and Telegram want them.
 [[nodiscard]] std::string escape_angles(std::string_view text);
@@ -77,11 +77,11 @@ using Escape = std::string (*)(std::string_view);
 [[nodiscard]] std::string group_json(const Telling& telling);
 /// `[ALARM] HIGH cpu high (web-1)`, of a group `[FIRING:3] ...`.
 [[nodiscard]] std::string title_of(const Notice& notice);
-/// How a receiver takes Belfry's own text.
-struct TextStyle {
-    size_t characters_max = SIZE_MAX;
-    Escape escape = nullptr;
-};
+/// Whether the receiver gets the message of notify/message.h instead of the Monasca-compatible format.
+[[nodiscard]] bool uses_message(const Telling& telling);
+/// The default title and link, in the receiver's format.
+[[nodiscard]] std::string title_of(const Telling& telling);
+[[nodiscard]] std::string link_of(const Telling& telling);
 /// Some lines an alarm: what, why, since when, where to look. Alarms that there is no room for are counted at the end.
 [[nodiscard]] std::string plain_text(const Telling& telling, const TextStyle& style = {});
 

@@ -39,7 +39,7 @@ Keys<RulesConfig> rules_keys() {
         list_key("rules.external_labels", "name=value", &RulesConfig::external_labels,
                  "The value of $externalLabels in templates."),
         text_key("rules.external_url", "URL", Shown::yes, &RulesConfig::external_url,
-                 "The value of $externalURL in templates; empty uses the main listen address."),
+                 "Older name of server.public_url; overrides it in rule templates."),
     };
 }
 

@@ -6,6 +6,7 @@
 #include "alarm/rules/schedule.h"
 #include "base/clock.h"
 #include "base/counter.h"
+#include "model/public_url.h"
 #include "query/log_source.h"
 #include "query/metric_source.h"
 
@@ -54,7 +55,7 @@ struct RuleParts {
     SampleSink write;
     TransitionSink changed;  // may be empty
     SettledSink settled;     // may be empty
-    std::string external_url;
+    model::PublicUrl external_url;
     const query::LogSource* lines = nullptr;  // for rules in LogQL
     bool took_over = false;                   // another node evaluated them until now: nothing was missed
     DataGaps* gaps = nullptr;                 // null without shards

@@ -12,6 +12,7 @@
 #include "alarm/rules/state_review.h"
 #include "alarm/rules/tri_state.h"
 #include "catalog/alarm_definition.h"
+#include "model/public_url.h"
 
 #include <atomic>
 #include <functional>
@@ -32,7 +33,7 @@ struct QueryParts {
     QueryAlarmConfig config;
     query::BudgetLimits limits;  // of each evaluation
     AlarmOutbox& outbox;
-    std::string external_url;
+    model::PublicUrl external_url;
     const query::TraceSource* traces = nullptr;  // for expressions in TraceQL
     const query::LogSource* lines = nullptr;     // for those in LogQL
     bool took_over = false;                      // another node evaluated them until now: nothing was missed

@@ -1,5 +1,6 @@
 // Notification methods. Secrets go in and never come out.
 #include "api/belfry/notification_routes.h"
+#include "base/ascii.h"
 #include "base/json.h"
 #include "catalog/alarm_log.h"
 #include "http/route_table.h"
@@ -36,7 +37,7 @@ void write_method(JsonWriter& json,
     for (const auto& [name, value] : notify::masked_options(method))
         json.field(name, value);
     json.end_object().field("created_ms", method.created_ms).field("updated_ms", method.updated_ms);
-    json.key("health").begin_object().field("pending", health.pending);
+    json.field("format", method.format).key("health").begin_object().field("pending", health.pending);
     write_time(json, "failing_since_ms", health.failing_since_ms);
     write_time(json, "last_ok_ms", health.last_ok_ms);
     json.field("last_error", health.last_error).end_object().end_object();
@@ -65,8 +66,8 @@ Result<NotificationMethod> read_body(const http::Request& request) {
     const JsonView json = TRY(JsonView::parse(request.body));
     if (!json.is_object()) return make_error(Code::invalid, "a notification receiver must be a JSON object");
     for (const std::string& key : json.keys()) {
-        constexpr std::array<std::string_view, 9> KNOWN = {"id",      "name",       "type",       "address", "period_s",
-                                                           "options", "created_ms", "updated_ms", "health"};
+        constexpr std::array<std::string_view, 10> KNOWN = {
+            "id", "name", "type", "address", "period_s", "options", "created_ms", "updated_ms", "health", "format"};
         if (std::find(KNOWN.begin(), KNOWN.end(), key) == KNOWN.end())
             return make_error(Code::invalid, "unknown notification receiver field: {}", key);
     }
@@ -82,6 +83,9 @@ Result<NotificationMethod> read_body(const http::Request& request) {
         if (!period) return make_error(Code::invalid, "period_s must be a whole number of seconds");
         out.period_s = *period;
     }
+    out.format = lower(json.string_or("format", ""));
+    if (!out.format.empty() && out.format != "message" && out.format != "monasca")
+        return make_error(Code::invalid, "format must be message or monasca");
     const JsonView options = json.get("options");
     if (!options.is_null() && !options.is_object())
         return make_error(Code::invalid, "options must be an object of strings");
@@ -141,6 +145,7 @@ http::Response create(const NotificationParts& parts, const http::Request& reque
     auto method = read_body(request);
     if (method.ok()) {
         method->id = catalog::random_uuid();
+        if (method->format.empty()) method->format = "message";
         if (Status whole = notify::keep_masked(*method, nullptr); !whole.ok())
             return http::error_response(whole.error());
         method = save(parts, request, *std::move(method));
@@ -154,6 +159,8 @@ http::Response update(const NotificationParts& parts, const http::Request& reque
     auto method = read_body(request);
     if (method.ok()) {
         method->id = before->id;
+        if (method->format.empty()) method->format = before->format;
+        catalog::remember_name(*method, *before);
         if (Status kept = notify::keep_masked(*method, &*before); !kept.ok()) return http::error_response(kept.error());
         method = save(parts, request, *std::move(method));
     }

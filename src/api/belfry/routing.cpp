@@ -25,11 +25,14 @@ http::Response show(const notify::RoutingSource& source,
     return http::json_response(json.take());
 }
 
-http::Response read(const NotificationParts& parts, const http::Request& request) {
-    const std::string& tenant = request.identity.tenant;
+notify::RoutingSource stored_routing(const NotificationParts& parts, const std::string& tenant) {
     const auto snapshot = parts.catalog.snapshot();
     const catalog::Document* document = snapshot->document(catalog::ROUTING, tenant, tenant);
-    const notify::RoutingSource source = document ? notify::routing_source(*document) : notify::RoutingSource();
+    return document ? notify::routing_source(*document) : notify::RoutingSource();
+}
+
+http::Response read(const NotificationParts& parts, const http::Request& request) {
+    const notify::RoutingSource source = stored_routing(parts, request.identity.tenant);
     return show(source, notify::parse_routing(source, parts.engine.config()), {});
 }
 
@@ -64,10 +67,17 @@ http::Response write(const NotificationParts& parts, const http::Request& reques
             config.routing_file));
     auto source = read_body(request);
     if (!source.ok()) return http::error_response(source.error());
+    const notify::RoutingSource stored = stored_routing(parts, tenant);
+    auto restored = notify::restore_secrets(source->yaml, stored.yaml);
+    if (!restored.ok()) return http::error_response(restored.error());
+    const bool edits_shown = *restored != source->yaml;
+    source->yaml = *std::move(restored);
     std::vector<std::string> missing, warnings;
     auto files = notify::read_templates(source->yaml, "", &config.template_files, missing);
     if (!files.ok()) return http::error_response(files.error());
     source->templates.insert(source->templates.begin(), files->begin(), files->end());
+    // Like secrets, uploaded templates are not part of what the client has read.
+    if (edits_shown && source->templates.empty()) source->templates = stored.templates;
     if (source->templates.empty())
         for (const std::string& pattern : missing)
             warnings.push_back(

@@ -169,6 +169,7 @@ struct ServerFacts {
     std::vector<Alias> aliases = {};
     int64_t start_ms = 0;
     std::vector<ConfigRow> config;
+    std::string public_url = {};  // the base of links, without a trailing slash; set with `address`
 };
 
 }  // namespace belfry::api

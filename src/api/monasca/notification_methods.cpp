@@ -82,7 +82,7 @@ AlarmApi::Answer AlarmApi::save_method(const http::Request& request, Notificatio
 AlarmApi::Answer AlarmApi::create_method(const http::Request& request) const {
     const auto body = read_body(request);
     if (!body) return bad_body(body.error());
-    NotificationMethod method{.id = catalog::random_uuid(), .tenant = request.identity.tenant};
+    NotificationMethod method{.id = catalog::random_uuid(), .tenant = request.identity.tenant, .format = "monasca"};
     for (const std::string_view member : {"name", "type", "address"})
         if (!body->has(member)) return bad_body(make_error(Code::invalid, "{} is missing", member));
     if (Status taken = take_members(*body, method); !taken.ok()) return bad_body(taken.error());
@@ -132,6 +132,7 @@ AlarmApi::Answer AlarmApi::change_method(const http::Request& request) const {
     NotificationMethod method = TRY(method_of(request));
     const NotificationMethod before = method;
     if (Status taken = take_members(*body, method); !taken.ok()) return bad_body(taken.error());
+    catalog::remember_name(method, before);
     // options are those of a type
     if (upper(method.type) != before.type) method.options.clear();
     // secrets are not seen here, so they cannot be entered again for another place

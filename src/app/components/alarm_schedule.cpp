@@ -17,9 +17,9 @@ alarm::AlarmOutbox& AlarmScheduleComponent::add_outbox(std::string origin) {
     return *outboxes_.back();
 }
 
-std::string AlarmScheduleComponent::external_url() const {
+model::PublicUrl AlarmScheduleComponent::external_url() const {
     const std::string& configured = shared_.config.rules.external_url;
-    return configured.empty() ? "http://" + shared_.config.server.listen : configured;
+    return configured.empty() ? model::PublicUrl(&shared_.server.public_url) : model::PublicUrl(configured);
 }
 
 void AlarmScheduleComponent::start() {

@@ -5,6 +5,7 @@
 #include "app/component.h"
 #include "app/components/alarms.h"
 #include "app/periodic.h"
+#include "model/public_url.h"
 
 #include <functional>
 #include <memory>
@@ -27,7 +28,7 @@ class AlarmScheduleComponent final : public Component {
     /// How an engine's alarms get into the log; flushed here.
     [[nodiscard]] alarm::AlarmOutbox& add_outbox(std::string origin);
     /// Where links in alarms lead.
-    [[nodiscard]] std::string external_url() const;
+    [[nodiscard]] model::PublicUrl external_url() const;
 
     void start() override;
     void stop() override;

@@ -3,11 +3,13 @@
 #include "api/deletion_slots.h"
 #include "app/exposure.h"
 #include "app/memory.h"
+#include "app/public_url.h"
 #include "app/tls.h"
 #include "app/web_files.h"
 #include "base/log.h"
 #include "cluster/startup.h"
 #include "http/grpc.h"
+#include "http/url_parts.h"
 #include "net/wildcard.h"
 
 namespace belfry::app {
@@ -83,7 +85,10 @@ Status FrontDoorComponent::listen() {
         router_, shared_.readiness,
         {.message_bytes_max = config.http.decoded_bytes_max, .ratio_max = config.http.decoded_ratio_max});
     http::add_own_metrics_route(router_);
-    http::Server::Parts parts{.config = config.http,
+    const std::string public_url = TRY(configured_public_url(config));
+    http_ = config.http;
+    if (const auto url = http::parse_url(public_url); url.ok()) http_.hosts.push_back(url->host);
+    http::Server::Parts parts{.config = http_,
                               .policy = access_policy(config),
                               .router = router_,
                               .authenticator = nodes_.authenticator(identity_.authenticator()),
@@ -99,6 +104,7 @@ Status FrontDoorComponent::listen() {
     server_ = TRY(http::Server::start(parts));
     const auto main_entrance = TRY(server_->open(TRY(parse_entrance("main", config.server.listen))));
     shared_.server.address = main_entrance->address.to_string();
+    shared_.server.public_url = public_url.empty() ? default_public_url(config, main_entrance->address) : public_url;
     // programs of this machine are known by the address they ask, and need no key there
     if (const net::Address& address = main_entrance->address; !address.is_loopback() && !net::is_wildcard(address))
         open_aliases({fmt::format("127.0.0.1:{}", address.port)}, "server.listen");

@@ -45,6 +45,7 @@ class FrontDoorComponent final : public Component {
     CatalogComponent& catalog_;
     IdentityComponent& identity_;
     NodesComponent& nodes_;
+    http::HttpConfig http_;  // with the host of the public URL
     std::unique_ptr<http::StaticFiles> files_;
     std::unique_ptr<http::TlsServer> tls_;  // null without server.tls_certificate
     std::unique_ptr<http::Server> server_;  // from `listen` on

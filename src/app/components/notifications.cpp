@@ -21,7 +21,7 @@ Status NotifyComponent::open() {
          .catalog = catalog_.catalog(),
          .config = config,
          .path = shared_.data.notifications(),
-         .external_url = "http://" + shared_.config.server.listen,
+         .external_url = model::PublicUrl(&shared_.server.public_url),
          .alarms = [this](std::string_view tenant) { return alarms_.store().alarms(tenant); },
          .find_alarm = [this](std::string_view tenant,
                               std::string_view id) { return alarms_.store().find(tenant, id); },

@@ -28,7 +28,7 @@ Outcome tell_discord(const Telling& telling) {
     const auto text = own_text(telling, "template");
     JsonWriter json;
     json.begin_object().key("embeds").begin_array().begin_object();
-    json.field("title", clip(title ? *title : escape_discord(title_of(notice)), EMBED_TITLE_CHARACTERS_MAX));
+    json.field("title", clip(title ? *title : escape_discord(title_of(telling)), EMBED_TITLE_CHARACTERS_MAX));
     json.field("description",
                text ? clip_lines(*text, EMBED_TEXT_CHARACTERS_MAX)
                     : plain_text(telling, {.characters_max = EMBED_TEXT_CHARACTERS_MAX, .escape = escape_discord}));

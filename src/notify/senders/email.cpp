@@ -163,8 +163,11 @@ Outcome tell_email(const Telling& telling) {
     const std::string_view from = telling.method.option("from");
     auto subject = own_text(telling, "subject");
     auto text = own_text(telling, "template");
-    if (!subject) subject = notice.group ? title_of(notice) : subject_of(notice.events.front()->alarm);
-    if (!text) text = notice.group ? plain_text(telling) : body_of(*notice.events.front(), telling.external_url);
+    const bool is_monasca = !notice.group && !uses_message(telling);
+    if (!subject) subject = !is_monasca ? title_of(telling) : subject_of(notice.events.front()->alarm);
+    if (!text)
+        text = !is_monasca ? plain_text(telling, {.repeats_title = true})
+                           : body_of(*notice.events.front(), telling.external_url);
     Mail mail{.from = from.empty() ? telling.config.smtp_from : std::string(from),
               .to = split_addresses(telling.method.method.address),
               .subject = *std::move(subject),

@@ -27,6 +27,16 @@ std::string code_block(std::string_view text) {
     return out.append(inner).append(FRAME);
 }
 
+/// Macros, links, mentions, images and tables of Jira's wiki markup.
+std::string escape_wiki(std::string_view text) {
+    std::string out;
+    for (const char c : text) {
+        if (std::string_view("{}[]!|*").find(c) != std::string_view::npos) out += '\\';
+        out += c == '\\' ? std::string("&#92;") : std::string(1, c);
+    }
+    return out;
+}
+
 struct Project {
     std::string base;  // path before /rest
     std::string key;
@@ -146,6 +156,9 @@ class Jira {
 
     std::string comment_text() const {
         if (auto own = own_text(telling_, "template")) return clip_lines(*own, TEXT_CHARACTERS_MAX);
+        if (uses_message(telling_))
+            return plain_text(telling_,
+                              {.characters_max = TEXT_CHARACTERS_MAX, .escape = escape_wiki, .repeats_title = true});
         if (telling_.notice.group)
             return code_block(plain_text(telling_, {.characters_max = TEXT_CHARACTERS_MAX - 100}));
         return code_block(monasca_json(*telling_.notice.events.front()));
@@ -153,7 +166,7 @@ class Jira {
 
     /// With the id, by which the issue is found again, whatever has to go.
     std::string summary_text(const std::string& id) const {
-        std::string out = own_text(telling_, "summary").value_or(title_of(telling_.notice));
+        std::string out = own_text(telling_, "summary").value_or(title_of(telling_));
         std::replace(out.begin(), out.end(), '\n', ' ');
         if (out.find(id) != std::string::npos && characters_of(out) <= SUMMARY_CHARACTERS_MAX) return out;
         const std::string closing = " for alarm " + id;

@@ -34,11 +34,11 @@ std::string ntfy_message(const Telling& telling) {
 Outcome tell_ntfy(const Telling& telling) {
     const Notice& notice = telling.notice;
     const Destination& to = telling.method.destination;
-    const std::string title = clip(own_text(telling, "title").value_or(title_of(notice)), NTFY_TITLE_CHARACTERS_MAX);
+    const std::string title = clip(own_text(telling, "title").value_or(title_of(telling)), NTFY_TITLE_CHARACTERS_MAX);
     const std::string target = fmt::format(
         "{}{}title={}&priority={}&tags={}&click={}", to.target, to.target.find('?') == std::string::npos ? '?' : '&',
         http::percent_encode(title), ntfy_priority(notice), is_firing(notice) ? "rotating_light" : "white_check_mark",
-        http::percent_encode(link_of(notice.events.front()->alarm, telling.external_url)));
+        http::percent_encode(link_of(telling)));
     const std::string_view token = telling.method.option("token");
     return judge(telling,
                  post(telling, {.url = to.url,

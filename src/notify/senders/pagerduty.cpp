@@ -33,7 +33,7 @@ std::string event_json(const Telling& telling) {
     const Notice& notice = telling.notice;
     const model::Alarm& alarm = notice.events.front()->alarm;
     const bool firing = is_firing(notice);
-    const std::string summary = clip(own_text(telling, "summary").value_or(title_of(notice)), SUMMARY_CHARACTERS_MAX);
+    const std::string summary = clip(own_text(telling, "summary").value_or(title_of(telling)), SUMMARY_CHARACTERS_MAX);
     model::Severity worst = model::Severity::low;
     for (const EventPtr& event : notice.events)
         worst = std::max(worst, event->alarm.severity);
@@ -49,8 +49,9 @@ std::string event_json(const Telling& telling) {
     json.field("severity", severity_of(worst)).field("timestamp", rfc3339(notice.events.front()->at_ms));
     json.field("component", clip(alarm.name, LABEL_CHARACTERS_MAX)).key("custom_details").begin_object();
     json.field("alarm_id", alarm.id).field("alarm_name", alarm.name).field("current", model::to_string(alarm.state));
-    json.field("message", notice.group ? plain_text(telling, {.characters_max = MESSAGE_CHARACTERS_MAX})
-                                       : clip_lines(alarm.reason, MESSAGE_CHARACTERS_MAX));
+    json.field("message", notice.group || uses_message(telling)
+                              ? plain_text(telling, {.characters_max = MESSAGE_CHARACTERS_MAX})
+                              : clip_lines(alarm.reason, MESSAGE_CHARACTERS_MAX));
     json.key("labels").begin_object();
     for (size_t i = 0; i < std::min(alarm.labels.size(), LABELS_MAX); ++i)
         json.field(clip(alarm.labels[i].first, LABEL_CHARACTERS_MAX),
@@ -58,7 +59,7 @@ std::string event_json(const Telling& telling) {
     if (alarm.labels.size() > LABELS_MAX)
         json.field("...", fmt::format("and {} more", alarm.labels.size() - LABELS_MAX));
     json.end_object().end_object().end_object();
-    json.key("links").begin_array().begin_object().field("href", link_of(alarm, telling.external_url));
+    json.key("links").begin_array().begin_object().field("href", link_of(telling));
     json.field("text", "Belfry").end_object().end_array().end_object();
     return json.take();
 }

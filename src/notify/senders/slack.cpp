@@ -52,10 +52,11 @@ Outcome tell_slack(const Telling& telling) {
     std::optional<std::string> text = own_text(telling, "template");
     if (text) {
         text = clip_lines(*text, TEXT_CHARACTERS_MAX);
-    } else if (telling.notice.group) {
-        text = "*" + escape_angles(clip(title_of(telling.notice), TITLE_CHARACTERS_MAX)) + "*\n";
-        text->append(plain_text(
-            telling, {.characters_max = OWN_TEXT_CHARACTERS_MAX - characters_of(*text), .escape = escape_angles}));
+    } else if (telling.notice.group || uses_message(telling)) {
+        text = "*" + escape_angles(clip(title_of(telling), TITLE_CHARACTERS_MAX)) + "*\n";
+        text->append(plain_text(telling, {.characters_max = OWN_TEXT_CHARACTERS_MAX - characters_of(*text),
+                                          .escape = escape_angles,
+                                          .escapes_urls = true}));
     } else {
         text =
             clip_lines(escape_angles(indented(monasca_json(*telling.notice.events.front()))), OWN_TEXT_CHARACTERS_MAX);

@@ -43,7 +43,8 @@ void write_fact(JsonWriter& json, std::string_view title, std::string_view value
 std::string text_of(const Telling& telling, const Room& room) {
     if (const auto own = own_text(telling, "template")) return clip_lines(*own, room.text_characters);
     const Notice& notice = telling.notice;
-    if (notice.group) return plain_text(telling, {.characters_max = room.text_characters, .escape = escape_markdown});
+    if (notice.group || uses_message(telling))
+        return plain_text(telling, {.characters_max = room.text_characters, .escape = escape_markdown});
     return escape_markdown(clip_lines(notice.events.front()->alarm.reason, room.text_characters));
 }
 
@@ -64,11 +65,11 @@ std::string card(const Telling& telling, const Room& room) {
     json.begin_object().field("type", "TextBlock").field("size", "Medium").field("weight", "Bolder");
     json.field("wrap", true).field("color", color);
     json.field("text", title ? clip(*title, TITLE_CHARACTERS_MAX)
-                             : escape_markdown(clip(title_of(notice), TITLE_CHARACTERS_MAX)));
+                             : escape_markdown(clip(title_of(telling), TITLE_CHARACTERS_MAX)));
     json.end_object();
     json.begin_object().field("type", "TextBlock").field("wrap", true).field("text", text_of(telling, room));
     json.end_object();
-    if (!notice.group) {
+    if (!notice.group && !uses_message(telling)) {
         json.begin_object().field("type", "FactSet").key("facts").begin_array();
         write_fact(json, "State", model::to_string(alarm.state));
         write_fact(json, "Severity", model::to_string(alarm.severity));
@@ -80,7 +81,7 @@ std::string card(const Telling& telling, const Room& room) {
         json.end_array().end_object();
     }
     json.end_array().key("actions").begin_array().begin_object().field("type", "Action.OpenUrl");
-    json.field("title", "Open in Belfry").field("url", link_of(alarm, telling.external_url)).end_object().end_array();
+    json.field("title", "Open in Belfry").field("url", link_of(telling)).end_object().end_array();
     json.end_object().end_object().end_array().end_object();
     return json.take();
 }

@@ -29,7 +29,7 @@ Text text_of(const Telling& telling) {
     const auto own = escape != nullptr ? own_text(telling, "template", escape) : own_text(telling, "template");
     if (own && characters_of(*own) <= TEXT_CHARACTERS_MAX) return {.text = *own, .parse_mode = mode};
     if (own) return {.text = clip_lines(*own_text(telling, "template"), TEXT_CHARACTERS_MAX), .parse_mode = {}};
-    std::string text = clip(title_of(telling.notice), TEXT_CHARACTERS_MAX / 4) + "\n";
+    std::string text = clip(title_of(telling), TEXT_CHARACTERS_MAX / 4) + "\n";
     text += plain_text(telling, {.characters_max = TEXT_CHARACTERS_MAX - characters_of(text)});
     return {.text = std::move(text), .parse_mode = {}};
 }

@@ -1,0 +1,275 @@
+#include "notify/message.h"
+
+#include "base/ascii.h"
+#include "notify/clip.h"
+#include "notify/reading.h"
+#include "templates/humanize.h"
+
+#include <algorithm>
+#include <set>
+
+namespace belfry::notify {
+namespace {
+
+constexpr size_t HEADLINE_CHARACTERS_MAX = 200;  // fits the title field of every service
+constexpr size_t FACT_CHARACTERS_MAX = 1'500;    // leaves room for the other facts
+constexpr size_t MESSAGE_ALARMS_MAX = 50;
+
+// The first of these that an alarm has leads its location, without the label's name.
+constexpr std::string_view ENTITY_LABELS[] = {"hostname",     "host",    "instance", "service",
+                                              "service_name", "monitor", "subject"};
+constexpr std::string_view NOISE_LABELS[] = {
+    "alarmname",         "alertname",          "severity",          "fstype",
+    "prometheus",        "prometheus_replica", "pod_template_hash", "controller_revision_hash",
+    "metrics_path",      "agent_id",           "monitor_id",        "otel_scope_name",
+    "otel_scope_version"};
+
+bool looks_like_uuid(std::string_view text) {
+    return text.size() == 36 && text[8] == '-' &&
+           text.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
+}
+
+/// The alarm's labels and the dimensions that all its metrics share.
+model::Dimensions location_labels(const model::Alarm& alarm) {
+    model::Dimensions out = alarm.labels;
+    if (!alarm.metrics.empty())
+        for (const auto& dimension : alarm.metrics.front().dimensions) {
+            const auto has_it = [&](const auto& metric) {
+                return value_of(metric.dimensions, dimension.first) == dimension.second;
+            };
+            if (value_of(out, dimension.first).empty() && std::ranges::all_of(alarm.metrics, has_it))
+                out.push_back(dimension);
+        }
+    const bool has_mountpoint = !value_of(out, "mountpoint").empty();
+    const std::string check(health_check_of(alarm));
+    std::erase_if(out, [&](const auto& label) {
+        const auto& [name, value] = label;
+        if (!check.empty() && (name == "check" || (name == "subject" && check != "receivers"))) return true;
+        return value.empty() || name.starts_with("__") || std::ranges::count(NOISE_LABELS, name) > 0 ||
+               (name == "device" && has_mountpoint) || (name == "job" && (value == "host" || value == "belfry"));
+    });
+    // An ID is shown only if nothing else identifies the source.
+    const auto is_id = [](const auto& label) { return looks_like_uuid(label.second); };
+    if (!std::ranges::all_of(out, is_id)) std::erase_if(out, is_id);
+    return out;
+}
+
+std::string location_of(const model::Alarm& alarm) {
+    const model::Dimensions labels = location_labels(alarm);
+    std::string entity;
+    for (const std::string_view name : ENTITY_LABELS)
+        if (entity.empty()) entity = value_of(labels, name);
+    std::string out = entity;
+    for (const auto& [name, value] : labels)
+        if (value != entity) out += fmt::format("{}{}={}", out.empty() ? "" : ", ", name, value);
+    return out;
+}
+
+std::string first_annotation(const model::Alarm& alarm, std::initializer_list<std::string_view> names) {
+    for (const std::string_view name : names) {
+        const std::string_view text = trim_blanks(value_of(alarm.annotations, name));
+        const bool is_unexpanded =
+            alarm.source == model::AlarmSource::threshold && text.find("{{") != std::string_view::npos;
+        if (!text.empty() && !is_unexpanded) return std::string(text);
+    }
+    return "";
+}
+
+/// Percent-encodes whatever would end a link or start markup.
+std::string markup_free_url(std::string_view url) {
+    std::string out;
+    const size_t path = url.find('/', url.find("//") + 2);
+    for (size_t i = 0; i < url.size(); ++i) {
+        const auto byte = static_cast<unsigned char>(url[i]);
+        const std::string_view markup = i < path ? "<>|\"`*\\{}()" : "<>|\"`*\\{}()[]";  // an IPv6 host has brackets
+        if (byte <= ' ' || markup.find(url[i]) != std::string_view::npos)
+            out += fmt::format("%{:02X}", byte);
+        else
+            out += url[i];
+    }
+    return out;
+}
+
+bool is_test_alarm(const model::Alarm& alarm) {
+    return alarm.source == model::AlarmSource::threshold && !value_of(alarm.annotations, TEST_ANNOTATION).empty();
+}
+
+std::string alarm_page_url(const model::Alarm& alarm, std::string_view public_url) {
+    std::string page = is_test_alarm(alarm) ? "/alarms/notifications" : first_annotation(alarm, {"page"});
+    if (!page.starts_with('/')) page = "/alarms/" + alarm.id;
+    return markup_free_url(page_url(public_url, page, alarm.tenant));
+}
+
+std::string readable_time(int64_t ms) {
+    const std::string text = rfc3339(ms);
+    return text.substr(0, 10) + " " + text.substr(11, 8) + " UTC";
+}
+
+class MessageWriter {
+  public:
+    explicit MessageWriter(const model::AlarmEvent& event)
+        : event_(event),
+          alarm_(event.alarm),
+          where_(location_of(alarm_)),
+          reading_(reading_of(alarm_)),
+          summary_(first_annotation(alarm_, {"summary", "message"})) {}
+
+    Message write(std::string_view public_url) {
+        if (is_test_alarm(alarm_)) {
+            set_headline("TEST", alarm_.name);
+            add("Details", alarm_.description);
+        } else if (alarm_.state == model::AlarmState::alarm) {
+            write_firing();
+        } else if (alarm_.state == model::AlarmState::ok) {
+            write_resolved();
+        } else {
+            set_headline("NO DATA", fmt::format("\"{}\" has no data{}", alarm_.name, located("for")));
+            add("Since", readable_time(alarm_.state_updated_ms));
+        }
+        if (alarm_.tenant != "default") add("Tenant", alarm_.tenant);
+        out_.link = alarm_page_url(alarm_, public_url);
+        return std::move(out_);
+    }
+
+  private:
+    void write_firing() {
+        const std::string value = reading_ && !reading_->value.empty() ? ": " + reading_->value : "";
+        set_headline("FIRING", summary_.empty() ? alarm_.name + located("on") + value : summary_);
+        const model::Dimensions labels = labels_of(alarm_);
+        const std::string_view severity = value_of(labels, "severity");
+        add("Alarm", severity.empty() ? alarm_.name : fmt::format("{} ({} severity)", alarm_.name, severity));
+        add("Where", where_);
+        add_value("Value");
+        add("Since", readable_time(started_ms(alarm_)));
+        const std::string what_to_do = first_annotation(alarm_, {"what_to_do"});
+        std::string details = first_annotation(alarm_, {"description"});
+        if (details.empty()) details = trim_blanks(alarm_.description);
+        if (details != summary_ && details != what_to_do) add("Details", details);
+        if (!reading_ && summary_.empty() && trim_blanks(alarm_.reason) != details) add("Reason", alarm_.reason);
+        add("What to do", what_to_do);
+        const std::string runbook = first_annotation(alarm_, {"runbook_url", "runbook"});
+        if (runbook.starts_with("http://") || runbook.starts_with("https://"))
+            out_.facts.push_back({.name = "Runbook", .text = markup_free_url(runbook), .is_url = true});
+        else
+            add("Runbook", runbook);
+    }
+
+    // The annotations describe the failure in the present tense, so a resolution has none of them.
+    void write_resolved() {
+        const bool has_fired = event_.old_state == model::AlarmState::alarm || alarm_.started_ms != 0;
+        set_headline(has_fired ? "RESOLVED" : "OK", fmt::format("\"{}\" is {} firing{}", alarm_.name,
+                                                                has_fired ? "no longer" : "not", located("for")));
+        if (alarm_.reason.starts_with("The alarm was removed") || alarm_.reason.starts_with("The alarm was deleted"))
+            set_headline("RESOLVED",
+                         fmt::format("\"{}\" was removed{}; no recovery was observed", alarm_.name, located("for")));
+        add_value("Value now");
+        if (!reading_ && alarm_.reason != summary_) add("Reason", alarm_.reason);
+        if (reading_ && alarm_.reason.starts_with("No data")) add("Reason", "Its series is no longer reported");
+        if (alarm_.started_ms != 0) add("Started", readable_time(alarm_.started_ms));
+        if (const int64_t seconds = (alarm_.state_updated_ms - started_ms(alarm_)) / 1000; seconds > 0)
+            add("Duration", templates::humanize_duration(static_cast<double>(seconds)));
+    }
+
+    void add_value(std::string_view name) {
+        if (!reading_) return;
+        const auto& [value, threshold] = *reading_;
+        if (!summary_.empty() && (value == "0" || value == "1")) return;  // a flag such as `up` adds nothing
+        add(name, threshold.empty() ? value : fmt::format("{} (threshold: {})", value, threshold));
+    }
+
+    void set_headline(std::string_view status, std::string text) {
+        std::ranges::replace_if(
+            text, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+        const std::string whole = fmt::format("[{}] {}", status, text);
+        out_.headline = clip(whole, HEADLINE_CHARACTERS_MAX);
+        if (out_.headline != whole) add("Summary", text);
+    }
+
+    void add(std::string_view name, std::string_view text) {
+        if (!text.empty()) out_.facts.push_back({.name = name, .text = clip(text, FACT_CHARACTERS_MAX)});
+    }
+
+    [[nodiscard]] std::string located(std::string_view preposition) const {
+        return where_.empty() ? "" : fmt::format(" {} {}", preposition, where_);
+    }
+
+    const model::AlarmEvent& event_;  // outlives this
+    const model::Alarm& alarm_;
+    const std::string where_;
+    const std::optional<Reading> reading_;
+    const std::string summary_;
+    Message out_;
+};
+
+std::vector<EventPtr> firing_first(const Notice& notice) {
+    std::vector<EventPtr> out = notice.events;
+    std::ranges::stable_partition(out, [](const EventPtr& event) { return is_firing(event->alarm); });
+    return out;
+}
+
+/// Clips the facts, so that the link remains.
+std::string render_message(const Message& message, const TextStyle& style) {
+    const auto escape = [&](const std::string& text, bool is_url = false) {
+        return style.escape != nullptr && (!is_url || style.escapes_urls) ? style.escape(text) : text;
+    };
+    std::string out = style.repeats_title ? escape(message.headline + '\n') : "";
+    for (const Message::Fact& fact : message.facts)
+        out += fmt::format("{}: {}{}", fact.name, escape(fact.text, fact.is_url), escape("\n"));
+    const std::string link = escape(message.link, true);
+    const size_t room = style.characters_max - std::min(style.characters_max / 2, characters_of(link) + 1);
+    if (characters_of(out) > room) out = clip_lines(out, room) + '\n';
+    return clip(out + link, style.characters_max);
+}
+
+}  // namespace
+
+Message message_of(const model::AlarmEvent& event, std::string_view public_url) {
+    return MessageWriter(event).write(public_url);
+}
+
+std::string message_title(const Notice& notice) {
+    if (notice.events.size() == 1) return message_of(*notice.events.front(), "").headline;
+    const bool any_firing = is_firing(notice);
+    size_t count = 0;
+    std::set<std::string_view> seen;
+    std::string names;
+    for (const EventPtr& event : notice.events) {
+        if (is_firing(event->alarm) != any_firing) continue;
+        ++count;
+        if (seen.insert(event->alarm.name).second) names += (names.empty() ? "" : ", ") + event->alarm.name;
+    }
+    const size_t resolved = notice.events.size() - count;
+    return clip(!any_firing    ? fmt::format("[RESOLVED:{}] No longer firing: {}", count, names)
+                : resolved > 0 ? fmt::format("[FIRING:{}, RESOLVED:{}] {}", count, resolved, names)
+                               : fmt::format("[FIRING:{}] {}", count, names),
+                HEADLINE_CHARACTERS_MAX);
+}
+
+std::string message_text(const Notice& notice, std::string_view public_url, const TextStyle& style) {
+    const std::vector<EventPtr> events = firing_first(notice);
+    if (events.size() == 1) return render_message(message_of(*events.front(), public_url), style);
+    const auto omitted = [&](size_t listed) { return fmt::format("\n\n... and {} more", events.size() - listed); };
+    TextStyle each = style;
+    each.repeats_title = true;
+    each.characters_max -= std::min(each.characters_max / 2, omitted(0).size());
+    std::set<std::string> said;
+    std::string out;
+    for (size_t i = 0; i < events.size(); ++i) {
+        Message message = message_of(*events[i], public_url);
+        std::erase_if(message.facts, [&](const Message::Fact& fact) {
+            const bool is_shared = fact.name == "What to do" || fact.name == "Runbook" || fact.name == "Details";
+            return is_shared && !said.insert(events[i]->alarm.name + fact.text).second;
+        });
+        const std::string block = (i == 0 ? "" : "\n\n") + render_message(message, each);
+        if (i == MESSAGE_ALARMS_MAX || characters_of(out) + characters_of(block) > each.characters_max)
+            return out + omitted(i);
+        out += block;
+    }
+    return out;
+}
+
+std::string message_link(const Notice& notice, std::string_view public_url) {
+    return alarm_page_url(firing_first(notice).front()->alarm, public_url);
+}
+
+}  // namespace belfry::notify
