@@ -146,4 +146,10 @@ Status check_tls_options(const TlsOptions& options) {
     return {};
 }
 
+Result<TlsOptions> read_tls_options(const YamlNode& map,
+                                    const std::string& directory,
+                                    std::vector<std::string>& warnings) {
+    return read_tls_config(map, directory, warnings);
+}
+
 }  // namespace belfry::http

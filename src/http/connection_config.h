@@ -27,5 +27,9 @@ inline constexpr std::array<std::string_view, 5> CONNECTION_KEYS = {"tls_config"
 [[nodiscard]] bool has_partial_key_pair(const TlsOptions& options);
 /// Loads the certificates and the key, as a connection does.
 [[nodiscard]] Status check_tls_options(const TlsOptions& options);
+/// Reads a `tls_config` map that has another name.
+[[nodiscard]] Result<TlsOptions> read_tls_options(const YamlNode& map,
+                                                  const std::string& directory,
+                                                  std::vector<std::string>& warnings);
 
 }  // namespace belfry::http

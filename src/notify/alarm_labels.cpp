@@ -64,6 +64,10 @@ std::string_view AlarmNames::value(std::string_view name) const {
 }
 
 bool AlarmNames::matches(const model::Matcher& matcher) const {
+    // A test for the presence of a label, such as tenant=~".+", means the label of a Prometheus alert and not Belfry's name.
+    const bool tests_presence = matcher.value().empty() || matcher.value() == ".+";
+    if (tests_presence && !has_monascas_severity(*alarm_) && (matcher.name() == "tenant" || matcher.name() == "state"))
+        return matcher.matches(value_of(labels_, matcher.name()));
     const std::string_view seen = value(matcher.name());
     const bool positive = matcher.op() == Op::equal || matcher.op() == Op::regex;
     // A mute names the alarm, whatever else its labels call so.

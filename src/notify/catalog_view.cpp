@@ -93,6 +93,13 @@ MethodPtr CatalogView::method(std::string_view tenant, std::string_view id) {
                 });
 }
 
+std::string CatalogView::routing_error(std::string_view tenant) {
+    (void)routing(tenant);
+    const std::lock_guard lock(mutex_);
+    const auto entry = routings_.entries.find(std::string(tenant));
+    return entry == routings_.entries.end() || entry->second.value.ok() ? "" : entry->second.value.error().message;
+}
+
 std::string CatalogView::method_error(std::string_view tenant, std::string_view id) {
     if (method(tenant, id)) return "";
     const std::lock_guard lock(mutex_);
@@ -127,6 +134,17 @@ std::optional<std::vector<MethodPtr>> CatalogView::receiver(std::string_view ten
     if (listed != now->receivers.end() && !listed->second.methods.empty()) return listed->second.methods;
     if (MethodPtr method = method_by_name(tenant, name)) return std::vector{std::move(method)};
     return listed != now->receivers.end() ? std::optional(std::vector<MethodPtr>()) : std::nullopt;
+}
+
+std::vector<MethodPtr> CatalogView::receivers_of(const model::Alarm& alarm, const AlarmNames& names) {
+    std::vector<MethodPtr> out;
+    if (const auto own = definition(alarm.tenant, alarm.definition_id))
+        for (const std::string& id : own->alarm_actions)
+            if (MethodPtr one = method(alarm.tenant, id)) out.push_back(std::move(one));
+    for (const RoutingPtr now = routing(alarm.tenant); const Route* route : now->find(names))
+        if (const auto routed = receiver(alarm.tenant, route->receiver))
+            out.insert(out.end(), routed->begin(), routed->end());
+    return out;
 }
 
 Status CatalogView::check_receivers(std::string_view tenant, const Routing& routing) {

@@ -31,12 +31,16 @@ class CatalogView {
     /// Who a route's receiver is: the settings that the routing has for it, else the method of that name; nobody when
     /// it is listed with its name alone. Nothing: there is no such receiver.
     [[nodiscard]] std::optional<std::vector<MethodPtr>> receiver(std::string_view tenant, std::string_view name);
+    /// The receivers that a firing alarm's actions and routes select.
+    [[nodiscard]] std::vector<MethodPtr> receivers_of(const model::Alarm& alarm, const AlarmNames& names);
     /// Why `method` gives null; "" when it does not.
     [[nodiscard]] std::string method_error(std::string_view tenant, std::string_view id);
     [[nodiscard]] std::shared_ptr<const catalog::AlarmDefinition> definition(std::string_view tenant,
                                                                              std::string_view id);
     /// Never null; empty when the tenant has none.
     [[nodiscard]] RoutingPtr routing(std::string_view tenant);
+    /// Why the stored configuration is not in effect; empty if it is.
+    [[nodiscard]] std::string routing_error(std::string_view tenant);
     using Silences = catalog::SharedMap<std::shared_ptr<const catalog::Silence>>;
     /// Of the tenant by id, expired ones too. Never null.
     [[nodiscard]] std::shared_ptr<const Silences> silences(std::string_view tenant);

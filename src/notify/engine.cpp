@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "catalog/alarm_log.h"
+#include "notify/failing_receivers.h"
 #include "notify/message.h"
 #include "notify/net_line.h"
 #include "notify/stats.h"
@@ -89,6 +90,10 @@ void Engine::start() {
         if (parts_.alarms)
             for (const auto& alarm : parts_.alarms(""))
                 if (is_unresolved(*alarm)) unresolved_.emplace(alarm->id, alarm);
+        for (const auto& [id, alarm] : unresolved_)
+            if (Fallback::covers(*alarm))
+                fallback_.note(std::make_shared<const model::AlarmEvent>(
+                    model::AlarmEvent{.id = id, .at_ms = alarm->state_updated_ms, .alarm = *alarm}));
         restore_resends();
         started_ = true;
         room_.notify_all();
@@ -226,6 +231,7 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
         repeats_.clear(alarm.id);
         hushed_.clear(alarm.id, place);
         groups_.forget(alarm.id);
+        fallback_.forget(alarm.id, event.at_ms);
         inhibition_.forget(alarm.tenant, alarm.id);
         resolve_removed(event, place.offset);
         return;
@@ -239,6 +245,7 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
     inhibition_.note(routing, alarm);
     repeats_.clear(alarm.id);
     hushed_.clear(alarm.id, place);
+    if (Fallback::covers(alarm)) fallback_.note(shared);
     if (is_unresolved(alarm))
         unresolved_[alarm.id] = {shared, &alarm};
     else
@@ -336,7 +343,9 @@ void Engine::tell_groups(const Moment& now) {
     const auto is_waiting = [&](std::string_view group, const std::string& method_id) {
         return outbox_->is_waiting(pair_of(group, method_id));
     };
-    for (GroupNotice& group : groups_.due(now, is_waiting)) {
+    std::vector<GroupNotice> due = groups_.due(now, is_waiting);
+    std::ranges::move(fallback_.due(now.wall_ms), std::back_inserter(due));
+    for (GroupNotice& group : due) {
         DeliveryPtr d = make_delivery(std::move(group.notice), *group.method, group.tenant);
         d->status = group.status;
         d->detail = std::move(group.detail);
@@ -503,6 +512,7 @@ Engine::TestResult Engine::test(const catalog::NotificationMethod& method) {
                                     .lasting = lasting_});
         if (!out.outcome.ok) break;
     }
+    if (out.outcome.ok) FailingReceivers(lasting_).remove(method.tenant, method.id);
     out.took_ms = parts_.clock.monotonic_ms() - start_ms;
     return out;
 }

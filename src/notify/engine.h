@@ -5,6 +5,8 @@
 #include "model/alarm.h"
 #include "model/public_url.h"
 #include "notify/catalog_view.h"
+#include "notify/delivery_checks.h"
+#include "notify/fallback.h"
 #include "notify/groups.h"
 #include "notify/hushed.h"
 #include "notify/inhibit.h"
@@ -83,6 +85,8 @@ class Engine {
 
     [[nodiscard]] Result<std::vector<DeliveryRow>> deliveries(const DeliveryQuery& query) { return store_->log(query); }
     [[nodiscard]] MethodHealth health(const std::string& method_id) const { return outbox_->health(method_id); }
+    /// After `start`; one thread at a time.
+    [[nodiscard]] std::vector<Finding> check_health() { return checks_.run(Moment::of(parts_.clock)); }
     [[nodiscard]] std::vector<GroupView> groups(std::string_view tenant);
     /// Why an alarm sends nothing now: ids of silences, of alarms that inhibit it.
     struct Quiet {
@@ -133,6 +137,7 @@ class Engine {
     CatalogView view_;
     int cancel_fd_ = -1;
     LastingMemory lasting_;
+    DeliveryChecks checks_{parts_.catalog, view_, lasting_, parts_.alarms};
     std::unique_ptr<Outbox> outbox_;
 
     std::mutex flush_mutex_;    // one flush at a time
@@ -148,6 +153,7 @@ class Engine {
     Repeats repeats_;
     Hushed hushed_;
     Resends resends_;
+    Fallback fallback_{view_, lasting_};
     std::unordered_map<std::string, int64_t> ringing_;  // alarms in the eyes of receivers, and since when
     std::unordered_map<std::string, std::shared_ptr<const model::Alarm>> unresolved_;  // firing alarms of definitions
     std::unordered_set<std::string> told_;  // by Store::told_key, of records that are applied a second time

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "codec/alarm_record.h"
 #include "notify/stats.h"
+#include "templates/format.h"
 
 namespace belfry::notify {
 namespace {
@@ -17,6 +18,36 @@ std::string key_of(std::string_view tenant, const Route& route, const model::Dim
         append_json_string(out, value);
     }
     return out + "}";
+}
+
+std::string alertmanager_key_of(const Route& route, const model::Dimensions& labels) {
+    std::string out;
+    for (const auto& [name, value] : labels)
+        out += fmt::format("{}{}={}", out.empty() ? "" : ", ", name, templates::quote(value));
+    return fmt::format("{}:{{{}}}", route.alertmanager_key, out);
+}
+
+/// In Alertmanager's order: by job, by instance, by the number of labels, then by their values. Of two alerts, the one that
+/// lacks the job or instance is last, and the one that lacks another label is first.
+void sort_alerts(std::vector<EventPtr>& events) {
+    if (events.size() < 2) return;
+    std::vector<std::pair<model::Dimensions, EventPtr>> sorted;
+    sorted.reserve(events.size());
+    for (const EventPtr& event : events)
+        sorted.emplace_back(labels_of(event->alarm), event);
+    const auto rank = [](const model::Dimensions& labels) {
+        const std::string_view job = value_of(labels, "job"), instance = value_of(labels, "instance");
+        return std::tuple(job.empty(), job, instance.empty(), instance, labels.size());
+    };
+    const auto label_before = [](const auto& a, const auto& b) {
+        return std::tie(b.first, a.second) < std::tie(a.first, b.second);
+    };
+    std::ranges::sort(sorted, [&](const auto& a, const auto& b) {
+        const auto left = rank(a.first), right = rank(b.first);
+        return left != right ? left < right : std::ranges::lexicographical_compare(a.first, b.first, label_before);
+    });
+    for (size_t i = 0; i < events.size(); ++i)
+        events[i] = std::move(sorted[i].second);
 }
 
 }  // namespace
@@ -77,6 +108,7 @@ bool Groups::add(const EventPtr& event, uint64_t offset, const Moment& now) {
                                             .receiver = route->receiver,
                                             .labels = std::move(own)})
                         .first;
+            found->second.alertmanager_key = alertmanager_key_of(*route, found->second.labels);
             // A replay of the write-ahead log must produce the same keys.
             found->second.sequence = offset == Delivery::NO_OFFSET ? now.wall_ms : event->at_ms;
             schedule(key, found->second, now_ms + route->group_wait_ms);
@@ -181,8 +213,10 @@ std::vector<GroupNotice> Groups::tell(
     }
     if (firing.size() + over.size() > config_.group_alarms_max)
         group_alarms_left_out.add(firing.size() + over.size() - config_.group_alarms_max);
-    const auto facts = std::make_shared<const GroupFacts>(
-        GroupFacts{.key = std::string(own_key), .labels = group.labels, .route_labels = route->labels});
+    const auto facts = std::make_shared<const GroupFacts>(GroupFacts{.key = std::string(own_key),
+                                                                     .labels = group.labels,
+                                                                     .route_labels = route->labels,
+                                                                     .alertmanager_key = group.alertmanager_key});
     ++group.sequence;
     std::vector<GroupNotice> out;
     for (const MethodPtr& method : *methods) {
@@ -191,6 +225,7 @@ std::vector<GroupNotice> Groups::tell(
         notice->events = firing;
         if (method->sends_resolved()) notice->events.insert(notice->events.end(), over.begin(), over.end());
         if (notice->events.empty()) continue;
+        sort_alerts(notice->events);
         notice->key = fmt::format("{}-{}", fingerprint({{"group", key}}), group.sequence);
         notice->group = facts;
         notice->repeat = repeat || group.failed.erase(method->method.id) > 0;
@@ -263,7 +298,8 @@ void Groups::ended(
                     .emplace(key, Group{.tenant = tenant,
                                         .route = route->id,
                                         .receiver = route->receiver,
-                                        .labels = notice.group->labels})
+                                        .labels = notice.group->labels,
+                                        .alertmanager_key = notice.group->alertmanager_key})
                     .first;
         found->second.sequence = now.wall_ms;
         schedule(key, found->second, now.steady_ms + route->group_interval_ms);
@@ -299,6 +335,7 @@ void Groups::restore(const std::vector<StateRow>& rows, const Moment& now) {
                  .route = json->string_or("route", ""),
                  .receiver = json->string_or("receiver", ""),
                  .labels = codec::read_dimensions(json->get("labels")),
+                 .alertmanager_key = json->string_or("alertmanager_key", ""),
                  .last_told_ms = std::nullopt,
                  .sequence = json->int_or("sequence", 0)};
         if (const int64_t told_ms = json->int_or("last_told_ms", 0); told_ms > 0)
@@ -339,7 +376,7 @@ void Groups::take(StoreBatch& batch, const Moment& now, bool all) {
             json.begin_object().field("tenant", group.tenant).field("route", group.route);
             json.field("receiver", group.receiver).key("labels");
             codec::write_dimensions(json, group.labels);
-            json.field("next_ms", now.to_wall(group.next_ms));
+            json.field("alertmanager_key", group.alertmanager_key).field("next_ms", now.to_wall(group.next_ms));
             json.field("last_told_ms", group.last_told_ms ? now.to_wall(*group.last_told_ms) : 0);
             json.field("sequence", group.sequence).key("told").begin_array();
             for (const std::string& id : group.told)

@@ -81,6 +81,7 @@ class Groups {
     struct Group {
         std::string tenant, route, receiver;
         model::Dimensions labels;
+        std::string alertmanager_key;            // see GroupFacts
         std::map<std::string, EventPtr> alarms;  // by id
         std::set<std::string> told;              // ids that receivers know as firing
         std::set<std::string> failed;            // methods of the receiver that must be sent to again

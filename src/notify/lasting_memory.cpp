@@ -21,6 +21,14 @@ void LastingMemory::keep(const std::string& key, std::string value) {
     dirty_.insert(key);
 }
 
+model::Dimensions LastingMemory::with_prefix(const std::string& prefix) const {
+    const std::lock_guard lock(mutex_);
+    model::Dimensions out;
+    for (auto at = values_.lower_bound(prefix); at != values_.end() && at->first.starts_with(prefix); ++at)
+        out.emplace_back(*at);
+    return out;
+}
+
 void LastingMemory::restore(const std::vector<StateRow>& rows) {
     const std::lock_guard lock(mutex_);
     for (const StateRow& row : rows)

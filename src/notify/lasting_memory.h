@@ -19,6 +19,8 @@ class LastingMemory {
     /// "" when it is not known.
     [[nodiscard]] std::string recall(const std::string& key) const;
     void keep(const std::string& key, std::string value);  // "" forgets
+    /// The keys that begin with `prefix`, and their values.
+    [[nodiscard]] model::Dimensions with_prefix(const std::string& prefix) const;
 
     void restore(const std::vector<StateRow>& rows);
     void take(StoreBatch& batch);

@@ -13,6 +13,8 @@ namespace belfry::notify {
 class Line {
   public:
     virtual ~Line() = default;
+    /// The TLS and proxy settings of the requests that follow.
+    virtual void configure(const http::ConnectionOptions& /*options*/) {}
     /// Any status is an answer. Connections are kept between requests to the same server.
     [[nodiscard]] virtual Result<http::FetchResponse> fetch(const http::Url& url,
                                                             const http::FetchRequest& request) = 0;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "http/fetch.h"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -20,6 +22,7 @@ struct MailServer {
     int64_t timeout_ms = 300'000;         // of each answer (RFC 5321, 4.5.3.2)
     int64_t data_timeout_ms = 600'000;    // of the answer to the whole mail
     int64_t test_timeout_ms = INT64_MAX;  // of all together, when somebody waits for them
+    http::TlsOptions tls = {};            // its CA overrides `ca_file`
 };
 
 struct Mail {

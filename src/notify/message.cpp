@@ -269,7 +269,7 @@ std::string message_text(const Notice& notice, std::string_view public_url, cons
 }
 
 std::string message_link(const Notice& notice, std::string_view public_url) {
-    return alarm_page_url(firing_first(notice).front()->alarm, public_url);
+    return alarm_page_url(leading_event(notice).alarm, public_url);
 }
 
 }  // namespace belfry::notify

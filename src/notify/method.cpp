@@ -8,7 +8,8 @@
 namespace belfry::notify {
 namespace {
 
-constexpr std::array<const char*, 7> TEXTS = {"template", "subject", "summary", "title", "html", "payload", "target"};
+constexpr std::array<const char*, 9> TEXTS = {"template", "subject", "summary", "title",          "html",
+                                              "payload",  "target",  "to",      "fields_template"};
 
 std::string or_else(std::string_view value, const std::string& other) {
     return value.empty() ? other : std::string(value);
@@ -34,7 +35,8 @@ Result<MailServer> mail_server_of(const Method& method, const NotifyConfig& conf
     out.password = own || !method.option("user").empty() ? std::string(method.option("password"))
                                                          : or_else(method.option("password"), config.smtp_password);
     out.ca_file = config.smtp_ca_file;
-    out.hello = config.smtp_hello;
+    out.tls = method.connection.tls;
+    out.hello = or_else(method.option("hello"), config.smtp_hello);
     out.connect_timeout_ms = std::min(config.timeout_ms, config.smtp_timeout_ms);
     out.timeout_ms = config.smtp_timeout_ms;
     out.data_timeout_ms = config.smtp_data_timeout_ms;
@@ -78,9 +80,15 @@ std::string_view Method::option(std::string_view name) const {
 
 Result<MethodPtr> prepare_method(const catalog::NotificationMethod& method,
                                  const NotifyConfig& config,
-                                 const std::shared_ptr<const templates::Template>& library) {
+                                 const std::shared_ptr<const templates::Template>& library,
+                                 const http::ConnectionOptions& connection) {
     auto out = std::make_shared<Method>();
     out->method = method;
+    out->connection = connection;
+    // A proxy resolves names itself, which would bypass these lists.
+    const bool is_restricted = !config.allow_networks.empty() || !config.deny_networks.empty();
+    if (is_restricted && connection.proxy.environment == http::ProxyEnvironment::automatic)
+        out->connection.proxy.environment = http::ProxyEnvironment::ignored;
     for (const char* name : TEXTS) {
         const std::string_view source = out->option(name);
         if (source.empty()) continue;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "catalog/notification.h"
+#include "http/fetch.h"
 #include "notify/destination.h"
 #include "notify/mail.h"
 #include "notify/notify_config.h"
@@ -30,8 +31,9 @@ struct Method {
     catalog::NotificationMethod method;
     Destination destination;                // of types that speak HTTP; of EMAIL where tokens come from
     std::vector<Destination> destinations;  // of ALERTMANAGER: all
-    MailServer mail_server;                 // of EMAIL
-    OAuth oauth;                            // of EMAIL
+    http::ConnectionOptions connection;
+    MailServer mail_server;                                                                // of EMAIL
+    OAuth oauth;                                                                           // of EMAIL
     std::map<std::string, std::shared_ptr<const templates::Template>, std::less<>> texts;  // by option
     std::string host;        // whose queue it stands in: "host:port"
     int64_t timeout_ms = 0;  // of one attempt
@@ -47,6 +49,7 @@ using MethodPtr = std::shared_ptr<const Method>;
 /// `library`: what its texts may call (notify/text.h).
 [[nodiscard]] Result<MethodPtr> prepare_method(const catalog::NotificationMethod& method,
                                                const NotifyConfig& config,
-                                               const std::shared_ptr<const templates::Template>& library = nullptr);
+                                               const std::shared_ptr<const templates::Template>& library = nullptr,
+                                               const http::ConnectionOptions& connection = {});
 
 }  // namespace belfry::notify

@@ -4,12 +4,17 @@
 
 namespace belfry::notify {
 
+void NetLine::configure(const http::ConnectionOptions& options) {
+    if (options == options_) return;
+    options_ = options;
+    connection_.reset();
+}
+
 Result<http::FetchResponse> NetLine::fetch(const http::Url& url, const http::FetchRequest& request) {
     const bool same = connection_ && connection_->url().scheme == url.scheme && connection_->url().host == url.host &&
                       connection_->url().port == url.port;
     if (!same) {
-        auto tls = url.scheme == "https" ? std::make_shared<http::TlsClient>(http::TlsOptions{}) : nullptr;
-        connection_ = std::make_unique<http::FetchConnection>(clock_, url, std::move(tls), cancel_fd_);
+        connection_ = std::make_unique<http::FetchConnection>(clock_, url, options_, cancel_fd_);
         connection_->admit([this](const sockaddr_storage& address) { return networks_.check(address); });
     }
     return connection_->send(request);

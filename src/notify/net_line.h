@@ -14,6 +14,7 @@ class NetLine final : public Line {
     /// `networks` outlives this. As soon as `cancel_fd` can be read, what waits gives up.
     NetLine(Clock& clock, const Networks& networks, int cancel_fd)
         : clock_(clock), networks_(networks), cancel_fd_(cancel_fd) {}
+    void configure(const http::ConnectionOptions& options) override;
     [[nodiscard]] Result<http::FetchResponse> fetch(const http::Url& url, const http::FetchRequest& request) override;
     [[nodiscard]] Result<std::vector<Refusal>> mail(const MailServer& server, const Mail& mail) override;
 
@@ -21,6 +22,7 @@ class NetLine final : public Line {
     Clock& clock_;              // outlives this
     const Networks& networks_;  // outlives this
     const int cancel_fd_;
+    http::ConnectionOptions options_;
     std::unique_ptr<http::FetchConnection> connection_;
 };
 

@@ -51,6 +51,12 @@ bool is_firing(const Notice& notice) {
                        [](const EventPtr& event) { return is_firing(event->alarm); });
 }
 
+const model::AlarmEvent& leading_event(const Notice& notice) {
+    for (const EventPtr& event : notice.events)
+        if (is_firing(event->alarm)) return *event;
+    return *notice.events.front();
+}
+
 std::string rfc3339(int64_t ms) {
     const auto seconds = static_cast<std::time_t>(ms >= 0 ? ms / 1000 : (ms - 999) / 1000);
     const int64_t rest = ms - static_cast<int64_t>(seconds) * 1000;

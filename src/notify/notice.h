@@ -19,6 +19,8 @@ struct GroupFacts {
     std::string key;  // stable: the route and the labels
     model::Dimensions labels;
     model::Dimensions route_labels = {};  // of the route; values may be templates
+    /// What Alertmanager calls this group. Empty if an earlier version created it: its open incidents keep their keys.
+    std::string alertmanager_key = {};
 };
 
 /// One message to one method.
@@ -48,6 +50,8 @@ using RefreshTexts = std::function<void(model::Alarm& alarm)>;
     return alarm.state != model::AlarmState::ok;
 }
 [[nodiscard]] bool is_firing(const Notice& notice);
+/// The alarm that stands for the notice: its first firing one, or else its first.
+[[nodiscard]] const model::AlarmEvent& leading_event(const Notice& notice);
 /// 2026-11-22T21:20:33.125Z
 [[nodiscard]] std::string rfc3339(int64_t ms);
 /// When it began to fire, also after it is resolved.

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/log.h"
+#include "notify/failing_receivers.h"
 #include "notify/stats.h"
 
 #include <pthread.h>
@@ -13,6 +14,9 @@ constexpr int64_t IDLE_MS = 10'000;     // a connection without work is given up
 constexpr int64_t SETTLE_MS = 1'000;    // what takes longer is stored
 constexpr int64_t NOT_MINE_MS = 100;    // until it is known who leads
 constexpr size_t HEALTH_MAX = 100'000;  // methods
+// A receiver counts as failing after this many attempts of one delivery, or this long without a success.
+constexpr uint32_t FAILING_ATTEMPTS = 3;
+constexpr int64_t FAILING_MS = 300'000;
 LogLimiter failure_log;
 
 }  // namespace
@@ -319,10 +323,18 @@ void Outbox::note_health(const Delivery& delivery, const Outcome& outcome) {
     if (outcome.ok) {
         health->second.last_ok_ms = now_ms;
         health->second.failing_since_ms = 0;
+        FailingReceivers(parts_.lasting).remove(delivery.tenant, delivery.method_id);
         return;
     }
     health->second.last_error = outcome.detail;
     if (health->second.failing_since_ms == 0) health->second.failing_since_ms = now_ms;
+    const uint32_t attempts = delivery.attempts + 1;
+    const bool is_lost = outcome.final || attempts == parts_.config.attempts_max;
+    const bool is_throttled = outcome.code == 429;
+    if (is_lost || (attempts >= FAILING_ATTEMPTS && !is_throttled) ||
+        now_ms - health->second.failing_since_ms >= FAILING_MS)
+        if (const MethodPtr method = parts_.method(delivery.tenant, delivery.method_id))
+            FailingReceivers(parts_.lasting).add(delivery.tenant, *method, outcome.detail);
 }
 
 void Outbox::hold(Lane& lane, const Outcome& outcome) {

@@ -54,12 +54,15 @@ Error at_line(const YamlNode& node, const std::string& what) {
 
 }  // namespace
 
-Status check_global(const YamlNode& global) {
+Status check_global(const YamlNode& global, std::vector<std::string>* warnings) {
     if (global.is_null()) return {};
     if (!global.is_map()) return at_line(global, "global must be a map");
-    for (const auto& [key, value] : global.items())
-        if (std::find(std::begin(GLOBAL_KEYS), std::end(GLOBAL_KEYS), key.text()) == std::end(GLOBAL_KEYS))
-            return at_line(key, fmt::format("unknown key {} in global", key.text()));
+    for (const auto& [key, value] : global.items()) {
+        if (std::ranges::count(GLOBAL_KEYS, key.text()) > 0) continue;
+        Error unknown = at_line(key, fmt::format("unknown key {} in global", key.text()));
+        if (warnings == nullptr) return unknown;
+        warnings->push_back(unknown.message + "; it is ignored");
+    }
     return {};
 }
 
@@ -102,6 +105,11 @@ Result<Receiver> read_receiver(const YamlNode& node,
     for (const auto& [key, list] : node.items()) {
         if (key.text() == "name" || key.text() == "labels" || list.is_null()) continue;
         const ReceiverKind* kind = find_receiver_kind(key.text());
+        if (!kind && !context.directory.empty()) {
+            out.skipped = fmt::format("line {}: {} is skipped: unknown integration", key.line(), key.text());
+            warnings.push_back(out.skipped);
+            continue;
+        }
         if (!kind) return at_line(key, fmt::format("unknown key {} in receiver {}", key.text(), out.name));
         if (!list.is_sequence()) return at_line(list, key.text() + " must be a list");
         for (size_t i = 0; i < list.size(); ++i) {
@@ -113,8 +121,13 @@ Result<Receiver> read_receiver(const YamlNode& node,
                 method.options.emplace_back("send_resolved", "false");
             kind->read(settings, method);
             TRY(settings.finish());
-            warnings.insert(warnings.end(), settings.warnings().begin(), settings.warnings().end());
-            auto prepared = prepare_method(method, config, context.library);
+            for (const std::string& warning : settings.warnings())  // those about `global` recur
+                if (std::ranges::count(warnings, warning) == 0) warnings.push_back(warning);
+            if (!settings.skipped().empty()) {
+                out.skipped = settings.skipped();
+                continue;
+            }
+            auto prepared = prepare_method(method, config, context.library, settings.connection());
             if (!prepared.ok()) return at_line(list.at(i), fmt::format("{}: {}", kind->list, prepared.error().message));
             out.methods.push_back(*std::move(prepared));
         }

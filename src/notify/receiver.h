@@ -27,7 +27,7 @@ inline constexpr std::string_view RECEIVER_ID = "receiver:";
                                              std::vector<std::string>& warnings);
 /// The keys in a routing configuration whose values are secret or unknown. Valid as long as `document`.
 [[nodiscard]] std::vector<const YamlNode*> secret_keys(const YamlNode& document);
-/// The keys of section `global`.
-[[nodiscard]] Status check_global(const YamlNode& global);
+/// The keys of section `global`. Unknown ones are errors without `warnings`.
+[[nodiscard]] Status check_global(const YamlNode& global, std::vector<std::string>* warnings = nullptr);
 
 }  // namespace belfry::notify

@@ -5,6 +5,8 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "base/number.h"
+#include "notify/destination.h"
+#include "notify/notice.h"
 
 namespace belfry::notify {
 namespace {
@@ -33,13 +35,33 @@ std::string slashed(std::string address) {
     return address;
 }
 
+void read_timeout(Settings& s, NotificationMethod& method) {
+    const YamlNode* timeout = s.node("timeout");
+    const auto ms = timeout ? parse_duration_ms(timeout->text()) : 0;
+    if (!ms) s.warn(*timeout, "timeout is ignored: it must be a duration like 10s");
+    if (ms > 0) option(method, "timeout", timeout->text());
+}
+
+void read_limits(Settings& s, NotificationMethod& method) {
+    read_timeout(s, method);
+    const YamlNode* alerts = s.node("max_alerts");
+    if (!alerts) return;
+    if (!parse_uint(alerts->text())) s.warn(*alerts, "max_alerts is ignored: it must be a whole number");
+    option(method, "max_alerts", alerts->text());
+}
+
+/// A template that prints an expression.
+std::string printed(const Settings& s, const std::string& expression) {
+    return s.body("{{ " + expression + " }}");
+}
+
 // ------------------------------------------------------------------ programs
 
 /// Alertmanager's webhook, as an expression.
 std::string whole_message(std::string_view version) {
     Settings::Members members = {{"version", Settings::constant(version)},
                                  {"groupKey", "$.GroupKey"},
-                                 {"truncatedAlerts", "0"},
+                                 {"truncatedAlerts", "$.TruncatedAlerts"},
                                  {"notification_reason", "$.NotificationReason"}};
     for (const auto& [name, field] : {std::pair{"receiver", "$.Receiver"},
                                       {"status", "$.Status"},
@@ -60,9 +82,9 @@ void read_webhook(Settings& s, NotificationMethod& method) {
     // The server's part says in whose queue it waits, so it is the same for all.
     const size_t path = url.find('/', url.find("://") == std::string::npos ? 0 : url.find("://") + 3);
     method.address = url.substr(0, path);
-    if (method.address.find("{{") != std::string::npos && s.node("url"))
-        s.fail(*s.node("url"), "only the path of a URL can be a template, not the host");
-    if (url.find("{{") == std::string::npos)
+    if (method.address.find("{{") != std::string::npos)
+        s.skip("only the path of a URL can be a template, not the host");
+    else if (url.find("{{") == std::string::npos)
         method.address = url;
     else
         option(method, "target", url.substr(path));
@@ -70,7 +92,7 @@ void read_webhook(Settings& s, NotificationMethod& method) {
     const YamlNode* payload = s.node("payload");
     const std::string message = payload ? s.tree(*payload) : whole_message("4");
     option(method, "payload", s.body(fmt::format("{{{{ toJson {} }}}}", message)));
-    s.unused({"max_alerts", "timeout"});
+    read_limits(s, method);
 }
 
 void read_incident_io(Settings& s, NotificationMethod& method) {
@@ -81,7 +103,7 @@ void read_incident_io(Settings& s, NotificationMethod& method) {
         option(method, "authorization", "Bearer " + token);
     s.read_http(method);
     option(method, "payload", s.body(fmt::format("{{{{ toJson {} }}}}", whole_message("1"))));
-    s.unused({"max_alerts", "timeout"});
+    read_limits(s, method);
 }
 
 // ------------------------------------------------------------------ chats
@@ -124,7 +146,9 @@ void read_slack(Settings& s, NotificationMethod& method) {
         {"attachments", "(list " + attachment + ")"},
     });
     option(method, "payload", s.json_body(message));
-    s.unused({"short_fields", "timeout", "update_message"});
+    read_timeout(s, method);
+    (void)s.node("short_fields");
+    s.unused({"update_message"});
 }
 
 void read_discord(Settings& s, NotificationMethod& method) {
@@ -198,7 +222,8 @@ void read_rocketchat(Settings& s, NotificationMethod& method) {
                                          {"emoji", s.expanded("emoji", usual("rocketchat.default.emoji"))},
                                          {"avatar", s.expanded("icon_url", usual("rocketchat.default.iconurl"))},
                                          {"attachments", "(list " + Settings::object(attachment) + ")"}})));
-    s.unused({"link_names", "short_fields"});
+    (void)s.node("short_fields");
+    s.unused({"link_names"});
 }
 
 void read_teams_connector(Settings& s, NotificationMethod& method) {
@@ -252,8 +277,8 @@ void read_telegram(Settings& s, NotificationMethod& method) {
     const std::string mode = s.text("parse_mode", "", "HTML");
     const std::string message = usual("telegram.default.message");
     const std::string thread = s.text("message_thread_id");
-    const std::string text = mode == "HTML" ? fmt::format("(cut 4096 {})", s.expanded_html("message", message))
-                                            : s.expanded("message", message, 4096);
+    const std::string text =
+        mode == "HTML" ? s.expanded_html("message", message, 4096) : s.expanded("message", message, 4096);
     option(method, "payload",
            s.json_body(
                Settings::object({{"chat_id", parse_int(chat) ? chat : Settings::constant(chat)},
@@ -268,7 +293,8 @@ void read_webex(Settings& s, NotificationMethod& method) {
     method.type = "WEBEX";
     method.address = s.text("api_url", "webex_api_url", "https://webexapis.com/v1/messages");
     s.read_http(method);
-    s.need(method.options.empty() ? "" : "set", "http_config.authorization");
+    const auto is_setting = [](const auto& one) { return one.first != "follow_redirects"; };
+    s.need(std::ranges::any_of(method.options, is_setting) ? "set" : "", "http_config.authorization");
     option(method, "payload",
            s.json_body(Settings::object({{"markdown", s.expanded("message", usual("webex.default.message"), 7'400)},
                                          {"roomId", s.expanded("room_id")}})));
@@ -290,33 +316,33 @@ void read_pagerduty(Settings& s, NotificationMethod& method) {
                                             {"resolved", "$.Alerts.Resolved"},
                                             {"num_firing", "(print (len $.Alerts.Firing))"},
                                             {"num_resolved", "(print (len $.Alerts.Resolved))"}});
-    if (own_details) details = s.tree(*own_details);
+    if (own_details) details = fmt::format("(merge {} {})", details, s.tree(*own_details));
+    read_timeout(s, method);
     const std::string client = s.expanded("client", usual("pagerduty.default.client"));
     const std::string client_url = s.expanded("client_url", usual("pagerduty.default.clientURL"));
-    const std::string description =
-        s.expanded("description", usual("pagerduty.default.description"), older ? 1024 : 1000);
+    const std::string description = s.expanded("description", usual("pagerduty.default.description"), 1024);
     const std::string action = by_state("trigger", "resolve");
     if (older) {
         option(method, "payload",
-               s.json_body(Settings::object({{"service_key", Settings::constant(service_key)},
+               s.json_body(Settings::object({{"service_key", s.templated(service_key)},
                                              {"event_type", action},
                                              {"incident_key", "$.GroupHash"},
                                              {"description", description},
                                              {"client", client},
                                              {"client_url", client_url},
                                              {"details", details}})));
-        s.unused({"severity", "source", "component", "group", "class", "images", "links", "timeout"});
+        s.unused({"severity", "source", "component", "group", "class", "images", "links"});
         return;
     }
     const std::string event = Settings::object({{"summary", description},
                                                 {"source", s.node("source") ? s.expanded("source") : client},
-                                                {"severity", s.expanded("severity", "error")},
+                                                {"severity", fmt::format("(or {} \"error\")", s.expanded("severity"))},
                                                 {"class", s.expanded("class")},
                                                 {"component", s.expanded("component")},
                                                 {"group", s.expanded("group")},
                                                 {"custom_details", details}});
     option(method, "payload",
-           s.json_body(Settings::object({{"routing_key", Settings::constant(routing_key)},
+           s.json_body(Settings::object({{"routing_key", s.templated(routing_key)},
                                          {"event_action", action},
                                          {"dedup_key", "$.GroupHash"},
                                          {"client", client},
@@ -324,7 +350,6 @@ void read_pagerduty(Settings& s, NotificationMethod& method) {
                                          {"payload", event},
                                          {"images", s.list("images", {"href", "src", "alt"})},
                                          {"links", s.list("links", {"href", "text"})}})));
-    s.unused({"timeout"});
 }
 
 void read_opsgenie(Settings& s, NotificationMethod& method) {
@@ -334,22 +359,25 @@ void read_opsgenie(Settings& s, NotificationMethod& method) {
     s.need(key, "api_key (or opsgenie_api_key in global)");
     s.read_http(method);
     option(method, "authorization", "GenieKey " + key);
+    const auto server = parse_destination(method.address);
+    const std::string path = server.ok() ? slashed(server->target.substr(0, server->target.find('?'))) : "/";
     option(method, "target",
-           "/v2/alerts{{ if eq .Status \"resolved\" }}/{{ .GroupHash }}/close?identifierType=alias{{ end }}");
+           slashed(path.substr(0, path.rfind("/v2/"))) +
+               "v2/alerts{{ if eq .Status \"resolved\" }}/{{ .GroupHash }}/close?identifierType=alias{{ end }}");
     const YamlNode *details = s.node("details"), *responders = s.node("responders");
     const std::string source = s.expanded("source", usual("opsgenie.default.source"));
-    const std::string alert =
-        Settings::object({{"alias", "$.GroupHash"},
-                          {"message", s.expanded("message", usual("opsgenie.default.message"), 130)},
-                          {"description", s.expanded("description", usual("opsgenie.default.description"), 15'000)},
-                          {"details", details ? s.tree(*details) : "$.CommonLabels"},
-                          {"source", source},
-                          {"responders", responders ? s.tree(*responders) : "(list)"},
-                          {"tags", fmt::format("(words {})", s.expanded("tags"))},
-                          {"note", s.expanded("note")},
-                          {"priority", s.expanded("priority")},
-                          {"entity", s.expanded("entity")},
-                          {"actions", fmt::format("(words {})", s.expanded("actions"))}});
+    const std::string alert = Settings::object(
+        {{"alias", "$.GroupHash"},
+         {"message", s.expanded("message", usual("opsgenie.default.message"), 130)},
+         {"description", s.expanded("description", usual("opsgenie.default.description"), 15'000)},
+         {"details", details ? fmt::format("(merge $.CommonLabels {})", s.strings(*details)) : "$.CommonLabels"},
+         {"source", source},
+         {"responders", responders ? fmt::format("(opsgenieResponders {})", s.tree(*responders)) : "(list)"},
+         {"tags", fmt::format("(words {})", s.expanded("tags"))},
+         {"note", s.expanded("note")},
+         {"priority", s.expanded("priority")},
+         {"entity", s.expanded("entity")},
+         {"actions", fmt::format("(words {})", s.expanded("actions"))}});
     option(method, "payload",
            s.json_body(fmt::format("(or (and {} {}) {})", IS_FIRING, alert, Settings::object({{"source", source}}))));
     s.unused({"update_alerts"});
@@ -379,10 +407,8 @@ void read_victorops(Settings& s, NotificationMethod& method) {
         {"entity_display_name", s.expanded("entity_display_name", usual("victorops.default.entity_display_name"))},
         {"state_message", s.expanded("state_message", usual("victorops.default.state_message"), 20'480)},
         {"monitoring_tool", s.expanded("monitoring_tool", usual("victorops.default.monitoring_tool"))}};
-    if (fields)
-        for (const auto& [name, value] : fields->items())
-            members.emplace_back(name.text(), s.tree(value));
-    option(method, "payload", s.json_body(Settings::object(members)));
+    const std::string custom = fields ? s.strings(*fields) : "(dict)";
+    option(method, "payload", s.json_body(fmt::format("(merge {} {})", Settings::object(members), custom)));
 }
 
 void read_pushover(Settings& s, NotificationMethod& method) {
@@ -399,12 +425,12 @@ void read_pushover(Settings& s, NotificationMethod& method) {
         if (!ms && s.node(key)) s.fail(*s.node(key), fmt::format("{} must be a duration like 1m", key));
         return Settings::constant(std::to_string(ms.value_or(0) / 1000));
     };
+    const int64_t ttl_s = s.node("ttl") ? parse_duration_ms(s.node("ttl")->text()).value_or(0) / 1000 : 0;
     const std::pair<std::string_view, std::string> fields[] = {
         {"token", Settings::constant(token)},
         {"user", Settings::constant(user)},
         {"title", s.expanded("title", usual("pushover.default.title"), 250)},
-        {"message", html ? fmt::format("(cut 1024 {})", s.expanded_html("message", message))
-                         : s.expanded("message", message, 1024)},
+        {"message", html ? s.expanded_html("message", message, 1024) : s.expanded("message", message, 1024)},
         {"html", html ? "\"1\"" : "\"\""},
         {"monospace", monospace ? "\"1\"" : "\"\""},
         {"url", s.expanded("url", usual("pushover.default.url"), 512)},
@@ -413,13 +439,14 @@ void read_pushover(Settings& s, NotificationMethod& method) {
         {"sound", s.expanded("sound")},
         {"priority", s.expanded("priority", "{{ if eq .Status \"firing\" }}2{{ else }}0{{ end }}")},
         {"retry", seconds("retry", "1m")},
-        {"expire", seconds("expire", "1h")}};
+        {"expire", seconds("expire", "1h")},
+        {"ttl", Settings::constant(ttl_s > 0 ? std::to_string(ttl_s) : "")}};
     std::string form;
     for (const auto& [name, value] : fields)
         form += fmt::format("{{{{ with {} }}}}{}={{{{ urlquery . }}}}&{{{{ end }}}}", value, name);
     option(method, "payload", s.body(form));
     option(method, "content_type", "application/x-www-form-urlencoded");
-    s.unused({"ttl"});
+    if (ttl_s <= 0) s.unused({"ttl"});
 }
 
 // ------------------------------------------------------------------ those with a sender of Belfry's own
@@ -428,8 +455,7 @@ void read_email(Settings& s, NotificationMethod& method) {
     method.type = "EMAIL";
     method.address = s.text("to");
     s.need(method.address, "to");
-    if (method.address.find("{{") != std::string::npos && s.node("to"))
-        s.fail(*s.node("to"), "an email address cannot be a template: create a route and a receiver for each address");
+    if (method.address.find("{{") != std::string::npos) option(method, "to", method.address);
     option(method, "from", s.text("from", "smtp_from"));
     const std::string server = s.text("smarthost", "smtp_smarthost");
     option(method, "server", server);
@@ -438,7 +464,12 @@ void read_email(Settings& s, NotificationMethod& method) {
     const bool tls = s.flag("force_implicit_tls", server.ends_with(":465"), "smtp_force_implicit_tls");
     const bool needs_tls = s.flag("require_tls", true, "smtp_require_tls");
     if (!server.empty()) option(method, "security", tls ? "tls" : needs_tls ? "starttls" : "none");
-    std::string subject = usual("email.default.subject");
+    // Belfry's own alarms get its message as plain text, unless the configuration has its own wording.
+    const auto unless_own = [&](std::string_view own, std::string_view name) {
+        if (!s.has_default_texts()) return usual(name);
+        return R"({{ with belfryMessage "title" "" 0 }})" + std::string(own) + "{{ else }}" + usual(name) + "{{ end }}";
+    };
+    std::string subject = unless_own("{{ . }}", "email.default.subject");
     if (const YamlNode* headers = s.node("headers"))
         for (const auto& [name, value] : headers->items()) {
             const std::string header = lower(name.text());
@@ -446,16 +477,16 @@ void read_email(Settings& s, NotificationMethod& method) {
                 subject = value.text();
             else if (header == "from")
                 option(method, "from", value.text());
-            else if (header != "to")
-                s.fail(name,
-                       fmt::format("header {} is not supported; only Subject and From are supported", name.text()));
+            else if (header != "to" || value.text() != method.address)
+                s.warn(name, fmt::format("header {} is ignored; only Subject and From are supported", name.text()));
         }
     option(method, "subject", subject);
-    option(method, "template", s.text("text"));
-    option(method, "html", s.text("html", "", usual("email.default.html")));
-    s.unused({"hello", "auth_identity", "auth_secret", "auth_secret_file", "threading"});
-    if (const YamlNode* tls_config = s.node("tls_config"); tls_config && tls_config->size() > 0)
-        s.fail(*tls_config, "tls_config is not supported; use notify.smtp_ca_file");
+    option(method, "template", s.text("text", "", s.has_default_texts() ? R"({{ belfryMessage "all" "" 0 }})" : ""));
+    option(method, "html", s.text("html", "", unless_own("", "email.default.html")));
+    if (const YamlNode* hello = s.find("hello", "smtp_hello"))
+        option(method, "hello", hello->text().substr(0, hello->text().find_first_of(" \r\n")));
+    s.unused({"auth_identity", "auth_secret", "auth_secret_file", "threading"});
+    s.read_mail_tls();
 }
 
 void read_jira(Settings& s, NotificationMethod& method) {
@@ -469,7 +500,10 @@ void read_jira(Settings& s, NotificationMethod& method) {
     NotificationMethod http;
     s.read_http(http);
     for (auto& [name, value] : http.options) {
-        if (name != "authorization") continue;
+        if (name != "authorization") {
+            option(method, name, value);
+            continue;
+        }
         const bool basic = value.starts_with("Basic ");
         const std::string plain = basic ? decode_base64(std::string_view(value).substr(6)).value_or("") : "";
         const size_t colon = plain.find(':');
@@ -482,16 +516,24 @@ void read_jira(Settings& s, NotificationMethod& method) {
         const YamlNode* text = description->is_map() ? description->find("template") : description;
         option(method, "template", text ? text->text() : "");
     }
-    s.unused({"api_type", "summary", "labels", "priority", "resolve_transition", "wont_fix_resolution",
-              "reopen_duration", "fields"});
+    s.tolerate_templates();
+    if (const YamlNode* summary = s.node("summary"))
+        if (const YamlNode* text = summary->is_map() ? summary->find("template") : summary)
+            option(method, "summary", printed(s, s.templated(text->text())));
+    if (const YamlNode* resolve = s.node("resolve_transition")) option(method, "resolve", resolve->text());
+    const auto tree = [&](std::string_view key) { return s.node(key) ? s.tree(*s.node(key)) : "(dict)"; };
+    const std::string own =
+        Settings::object({{"labels", tree("labels")}, {"priority", Settings::object({{"name", tree("priority")}})}});
+    option(method, "fields_template", s.json_body(fmt::format("(merge (compact {}) {})", own, tree("fields"))));
+    s.unused({"api_type", "wont_fix_resolution", "reopen_duration"});
 }
 
 void refuse_sns(Settings& s, NotificationMethod&) {
-    s.need("", "AWS request signing, which Belfry does not support: use a forwarding webhook");
+    s.skip("AWS SNS is not supported; use a forwarding webhook");
 }
 
 void refuse_wechat(Settings& s, NotificationMethod&) {
-    s.need("", "tokens that rotate every two hours, which Belfry does not support: use a forwarding webhook");
+    s.skip("WeChat is not supported; use a forwarding webhook");
 }
 
 constexpr ReceiverKind KINDS[] = {{"discord_configs", read_discord},

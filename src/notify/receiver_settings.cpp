@@ -2,7 +2,9 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "http/connection_config.h"
 #include "notify/text.h"
+#include "notify/text_library.h"
 #include "templates/format.h"
 
 namespace belfry::notify {
@@ -11,6 +13,30 @@ namespace {
 bool is_secret_stand_in(const std::string& text) {
     return text == "<secret>";
 }
+
+/// Default templates, by the end of their name, and the part of Belfry's message that replaces them. The first match wins.
+struct DefaultText {
+    std::string_view name, part, markup;
+};
+constexpr DefaultText DEFAULT_TEXTS[] = {{"slack.default.title", "title", "html"},
+                                         {"slack.default.fallback", "title", "html"},
+                                         {"slack.default.text", "text", "html"},
+                                         {"pagerduty.default.description", "title", ""},
+                                         {"opsgenie.default.message", "title", ""},
+                                         {"opsgenie.default.description", "all", ""},
+                                         {"discord.default.message", "text", "markdown"},
+                                         {"webex.default.message", "all", "markdown"},
+                                         {"telegram.default.message", "all", ""},
+                                         {"msteamsv2.default.title", "title", "markdown"},
+                                         {".title", "title", ""},
+                                         {".summary", "title", ""},
+                                         {".fallback", "title", ""},
+                                         {".entity_display_name", "title", ""},
+                                         {".text", "text", "markdown"},
+                                         {"message", "text", ""},
+                                         {".titlelink", "link", ""},
+                                         {".clientURL", "link", ""},
+                                         {".url", "link", ""}};
 
 }  // namespace
 
@@ -21,6 +47,15 @@ ReceiverSettings::ReceiverSettings(const YamlNode& node, std::string_view kind, 
 
 void ReceiverSettings::fail(const YamlNode& at, std::string_view what) {
     if (error_.ok()) error_ = make_error(Code::invalid, "line {}: {}", at.line(), what);
+}
+
+void ReceiverSettings::warn(const YamlNode& at, std::string_view what) {
+    warnings_.push_back(fmt::format("line {}: {}", at.line(), what));
+}
+
+void ReceiverSettings::skip(std::string_view why) {
+    warn(node_, fmt::format("{} is skipped: {}", kind_, why));
+    skipped_ = warnings_.back();
 }
 
 void ReceiverSettings::need(const std::string& value, std::string_view what) {
@@ -85,7 +120,10 @@ bool ReceiverSettings::flag(std::string_view key, bool fallback, std::string_vie
 std::string ReceiverSettings::define(const YamlNode& at, std::string_view source, bool html) {
     if (context_.secret_keys != nullptr || source.find("{{") == std::string_view::npos) return constant(source);
     if (auto tried = try_text(source, context_.library); !tried.ok()) {
-        fail(at, tried.error().message);
+        if (context_.directory.empty() && !tolerates_templates_)
+            fail(at, tried.error().message);
+        else
+            warn(at, "the template is ignored: " + tried.error().message);
         return constant("");
     }
     const std::string name = fmt::format("~{}", ++defined_);
@@ -97,16 +135,36 @@ std::string ReceiverSettings::constant(std::string_view text) {
     return templates::quote(text);
 }
 
-std::string ReceiverSettings::expanded(std::string_view key, std::string_view fallback, int characters_max) {
-    const YamlNode* own = node(key);
-    const std::string source = own ? text(key) : std::string(fallback);
-    const std::string expression = define(own ? *own : node_, source, false);
-    return characters_max == 0 ? expression : fmt::format("(cut {} {})", characters_max, expression);
+bool ReceiverSettings::has_default_texts() const {
+    constexpr std::string_view TEXT_KEYS[] = {"title",         "text", "message",      "description",
+                                              "state_message", "html", "message_text", "parse_mode"};
+    return context_.library == text_library() &&
+           std::ranges::none_of(TEXT_KEYS, [&](std::string_view key) { return node_.find(key) != nullptr; });
 }
 
-std::string ReceiverSettings::expanded_html(std::string_view key, std::string_view fallback) {
+std::string ReceiverSettings::text_or_default(std::string_view key,
+                                              std::string_view fallback,
+                                              int characters_max,
+                                              bool html) {
+    const size_t warnings = warnings_.size();
     const YamlNode* own = node(key);
-    return define(own ? *own : node_, own ? text(key) : std::string(fallback), true);
+    std::string out = own ? define(*own, text(key), html) : "";
+    if (!own || warnings_.size() > warnings) out = define(node_, fallback, html);
+    const std::string_view called = fallback.substr(0, fallback.rfind('"'));
+    const auto* usual =
+        std::ranges::find_if(DEFAULT_TEXTS, [&](const DefaultText& one) { return called.ends_with(one.name); });
+    if (!own && usual != std::end(DEFAULT_TEXTS) && has_default_texts())
+        out = fmt::format(R"((or (belfryMessage "{}" "{}" {}) {}))", usual->part, html ? "html" : usual->markup,
+                          characters_max, out);
+    return characters_max == 0 ? out : fmt::format("(cut {} {})", characters_max, out);
+}
+
+std::string ReceiverSettings::expanded(std::string_view key, std::string_view fallback, int characters_max) {
+    return text_or_default(key, fallback, characters_max, false);
+}
+
+std::string ReceiverSettings::expanded_html(std::string_view key, std::string_view fallback, int characters_max) {
+    return text_or_default(key, fallback, characters_max, true);
 }
 
 std::string ReceiverSettings::object(const Members& members) {
@@ -135,6 +193,16 @@ std::string ReceiverSettings::tree(const YamlNode& value) {
     return fmt::format("(structured {})", define(value, value.text(), false));
 }
 
+std::string ReceiverSettings::strings(const YamlNode& map) {
+    Members members;
+    for (const auto& [key, value] : map.items())
+        members.emplace_back(key.text(), value.is_map() ? strings(value)
+                                         : value.is_scalar() && key.text() != "short"
+                                             ? define(value, value.text(), false)
+                                             : tree(value));
+    return object(members);
+}
+
 std::string ReceiverSettings::list(std::string_view key, const std::vector<std::string_view>& fields) {
     const YamlNode* entries = node(key);
     if (!entries) return "(list)";
@@ -147,9 +215,12 @@ std::string ReceiverSettings::list(std::string_view key, const std::vector<std::
         const YamlNode& entry = entries->at(i);
         if (!entry.is_map()) fail(entry, fmt::format("an entry of {} must be a map", key));
         for (const auto& [name, value] : entry.items())
-            if (std::find(fields.begin(), fields.end(), name.text()) == fields.end())
-                fail(name, fmt::format("unknown key {} in {}", name.text(), key));
-        out += " " + tree(entry);
+            if (std::find(fields.begin(), fields.end(), name.text()) == fields.end()) unknown(name, key);
+        const bool has_short = std::ranges::count(fields, "short") > 0;
+        const YamlNode* is_short = has_short ? node("short_fields") : nullptr;
+        out += is_short && is_short->as_bool() == true
+                   ? fmt::format(" (merge (dict \"short\" true) {})", strings(entry))
+                   : " " + strings(entry);
     }
     return out + ")";
 }
@@ -162,20 +233,23 @@ void ReceiverSettings::unused(std::initializer_list<std::string_view> keys) {
 
 void ReceiverSettings::read_http(catalog::NotificationMethod& method) {
     const YamlNode* http = find("http_config", "http_config");
+    const YamlNode* follows = http ? http->find("follow_redirects") : nullptr;
+    if (!follows || follows->as_bool() != false) method.options.emplace_back("follow_redirects", "true");
     if (!http) return;
     ReceiverSettings own(*http, "http_config", context_);
     const auto authorize = [&](const std::string& value) { method.options.emplace_back("authorization", value); };
     if (const YamlNode* basic = own.node("basic_auth")) {
         ReceiverSettings user(*basic, "basic_auth", context_);
-        const std::string name = user.text("username"), password = user.secret("password");
+        const std::string name = user.node("username_file") ? user.secret("username") : user.text("username");
+        const std::string password = user.secret("password");
         authorize("Basic " + encode_base64(name + ":" + password));
-        if (Status done = user.finish(); !done.ok() && own.error_.ok()) own.error_ = done;
+        own.finish_nested(user);
     }
     if (const YamlNode* authorization = own.node("authorization")) {
         ReceiverSettings given(*authorization, "authorization", context_);
         const std::string type = given.text("type", "", "Bearer");
         authorize(type + " " + given.secret("credentials"));
-        if (Status done = given.finish(); !done.ok() && own.error_.ok()) own.error_ = done;
+        own.finish_nested(given);
     }
     if (const std::string token = own.secret("bearer_token"); !token.empty()) authorize("Bearer " + token);
     if (const YamlNode* headers = own.node("http_headers"))
@@ -187,17 +261,38 @@ void ReceiverSettings::read_http(catalog::NotificationMethod& method) {
                                                                              ? own.read_named(list->at(i))
                                                                              : list->at(i).text());
             }
-    (void)own.flag("follow_redirects", true);  // a redirect is a failure that says where it points
-    (void)own.flag("enable_http2", true);
-    (void)own.node("no_proxy");
-    for (const char* key : {"proxy_url", "proxy_connect_header", "oauth2"})
-        if (const YamlNode* there = own.node(key))
-            own.fail(*there, fmt::format("http_config: {} is not supported", key));
-    if (own.flag("proxy_from_environment", false))
-        own.fail(*own.node("proxy_from_environment"), "http_config: proxy_from_environment is not supported");
-    if (const YamlNode* tls = own.node("tls_config"); tls && tls->size() > 0)
-        own.fail(*tls, "http_config: tls_config is not supported; certificates are verified against the system CAs");
-    if (Status done = own.finish(); !done.ok() && error_.ok()) error_ = done;
+    (void)own.flag("follow_redirects", true);
+    (void)own.flag("enable_http2", true);  // it only permits HTTP/2
+    for (const std::string_view key : http::CONNECTION_KEYS)
+        (void)own.node(key);
+    use_connection(*http, http::read_connection_options(*http, context_.directory, warnings_));
+    if (own.node("oauth2")) skip("oauth2 in http_config is not supported");
+    finish_nested(own);
+}
+
+void ReceiverSettings::read_mail_tls() {
+    const YamlNode* tls = find("tls_config", "smtp_tls_config");
+    if (!tls) return;
+    const auto read = http::read_tls_options(*tls, context_.directory, warnings_);
+    use_connection(*tls, read.ok() ? Result<http::ConnectionOptions>(http::ConnectionOptions{.tls = *read, .proxy = {}})
+                                   : read.error());
+}
+
+void ReceiverSettings::use_connection(const YamlNode& map, Result<http::ConnectionOptions> read) {
+    if (!read.ok()) {
+        warnings_.push_back(read.error().message + "; the TLS and proxy settings are ignored");
+        return;
+    }
+    connection_ = *std::move(read);
+    http::TlsOptions& tls = connection_.tls;
+    for (std::string* file : {&tls.ca_file, &tls.certificate_file, &tls.key_file})
+        if (context_.directory.empty() && !std::exchange(*file, "").empty())
+            warn(
+                map,
+                "a file in tls_config is ignored: files are allowed only in alarms.routing_file; use ca, cert and key");
+    if (context_.secret_keys != nullptr) return;
+    if (const Status usable = http::check_tls_options(tls); !usable.ok())
+        warn(map, "tls_config: " + usable.error().message);
 }
 
 std::string ReceiverSettings::body(std::string_view text) const {
@@ -208,12 +303,25 @@ std::string ReceiverSettings::json_body(const std::string& expression) const {
     return body(fmt::format("{{{{ toJson (compact {}) }}}}", expression));
 }
 
-Status ReceiverSettings::finish() const {
-    if (!error_.ok()) return error_;
+void ReceiverSettings::unknown(const YamlNode& key, std::string_view where) {
+    if (context_.secret_keys != nullptr) context_.secret_keys->push_back(&key);
+    if (!skipped_.empty()) return;
+    const std::string what = fmt::format("unknown key {} in {}", key.text(), where);
+    if (context_.directory.empty())
+        fail(key, what);
+    else
+        warn(key, what + "; it is ignored");
+}
+
+void ReceiverSettings::finish_nested(ReceiverSettings& nested) {
+    if (Status done = nested.finish(); error_.ok()) error_ = std::move(done);
+    warnings_.insert(warnings_.end(), nested.warnings_.begin(), nested.warnings_.end());
+}
+
+Status ReceiverSettings::finish() {
     for (const auto& [key, value] : node_.items())
-        if (std::find(known_.begin(), known_.end(), key.text()) == known_.end())
-            return make_error(Code::invalid, "line {}: unknown key {} in {}", key.line(), key.text(), kind_);
-    return {};
+        if (std::find(known_.begin(), known_.end(), key.text()) == known_.end()) unknown(key, kind_);
+    return error_;
 }
 
 }  // namespace belfry::notify

@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "base/yaml.h"
 #include "catalog/notification.h"
+#include "http/fetch.h"
 #include "templates/template.h"
 
 #include <functional>
@@ -20,6 +21,9 @@ struct ReceiverContext {
     /// The text of a file that a setting names (slack_api_url_file). Empty where the settings come from afar: then such
     /// keys are refused.
     std::function<Result<std::string>(const std::string& path)> read_file;
+    /// Of the routing file. Nobody is there to read an error when a file is loaded, so what Alertmanager may accept yields a
+    /// warning. Empty for the API, which rejects unknown keys and broken templates.
+    std::string directory = {};
     std::vector<const YamlNode*>* secret_keys = nullptr;  // if set, collects the keys whose values must not be shown
 };
 
@@ -39,9 +43,15 @@ class ReceiverSettings {
 
     /// The expression of a text that is a template, cut to so many characters (0: whole). `fallback` is a template, too.
     std::string expanded(std::string_view key, std::string_view fallback = "", int characters_max = 0);
-    std::string expanded_html(std::string_view key, std::string_view fallback);
+    std::string expanded_html(std::string_view key, std::string_view fallback, int characters_max = 0);
     /// Of a value of any shape, its texts expanded.
     std::string tree(const YamlNode& value);
+    /// Of a map whose values are strings, even if they look like numbers.
+    std::string strings(const YamlNode& map);
+    /// The expression of a template that was read from this entry, such as a secret.
+    std::string templated(std::string_view source) { return define(node_, source, false); }
+    /// Whether the configuration leaves the wording to Belfry: no template files, and no text of its own in this entry.
+    [[nodiscard]] bool has_default_texts() const;
     /// Of a list of maps: of each the named texts.
     std::string list(std::string_view key, const std::vector<std::string_view>& fields);
     static std::string constant(std::string_view text);
@@ -50,6 +60,14 @@ class ReceiverSettings {
 
     /// http_config: credentials and headers become options of the method.
     void read_http(catalog::NotificationMethod& method);
+    void read_mail_tls();
+    [[nodiscard]] const http::ConnectionOptions& connection() const { return connection_; }
+    void warn(const YamlNode& at, std::string_view what);
+    /// The entry cannot work in Belfry. The rest of the configuration stays in effect.
+    void skip(std::string_view why);
+    [[nodiscard]] const std::string& skipped() const { return skipped_; }
+    /// From here on, a broken template is only a warning: stored configurations may have any value in the keys that follow.
+    void tolerate_templates() { tolerates_templates_ = true; }
     /// Known keys that change nothing here; named in `warnings` when they stand there.
     void unused(std::initializer_list<std::string_view> keys);
     void fail(const YamlNode& at, std::string_view what);
@@ -59,12 +77,18 @@ class ReceiverSettings {
     [[nodiscard]] std::string json_body(const std::string& expression) const;
     [[nodiscard]] std::string body(std::string_view text) const;
     /// `invalid` with the line: what was wrong, or a key that nobody asked for.
-    [[nodiscard]] Status finish() const;
+    [[nodiscard]] Status finish();
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
-  private:
     [[nodiscard]] const YamlNode* find(std::string_view key, std::string_view global_key);
+
+  private:
+    /// Takes over the error and the warnings of a nested map.
+    void finish_nested(ReceiverSettings& nested);
+    std::string text_or_default(std::string_view key, std::string_view fallback, int characters_max, bool html);
     std::string define(const YamlNode& at, std::string_view source, bool html);
+    void unknown(const YamlNode& key, std::string_view where);
+    void use_connection(const YamlNode& map, Result<http::ConnectionOptions> read);
     void hide(std::string_view key) const;
     std::string read_named(const YamlNode& path);
 
@@ -74,6 +98,9 @@ class ReceiverSettings {
     std::vector<std::string> known_;
     std::vector<std::string> warnings_;
     std::string definitions_;
+    http::ConnectionOptions connection_;
+    std::string skipped_;
+    bool tolerates_templates_ = false;
     int defined_ = 0;
     Status error_;
 };

@@ -84,6 +84,22 @@ Status read_matchers(const YamlNode& map, const std::string& prefix, model::Matc
     return {};
 }
 
+/// Alertmanager sorts the matchers and anchors those of `match_re`, which follow those of `match`.
+std::string alertmanager_matchers(const YamlNode& route, model::Matchers matchers) {
+    const auto count = [&](std::string_view key) { return route.find(key) ? route.find(key)->size() : 0; };
+    for (size_t i = count("match"); i < count("match") + count("match_re"); ++i)
+        if (auto anchored =
+                model::Matcher::make(matchers[i].op(), matchers[i].name(), "^(?:" + matchers[i].value() + ")$");
+            anchored.ok())
+            matchers[i] = *std::move(anchored);
+    std::ranges::sort(matchers, {},
+                      [](const model::Matcher& one) { return std::tuple(one.name(), one.value(), one.op()); });
+    std::string out;
+    for (const model::Matcher& matcher : matchers)
+        out += (out.empty() ? "" : ",") + matcher.to_string();
+    return "{" + out + "}";
+}
+
 /// A route is known again by the matchers on the way to it; a second one with the same gets a number.
 void name_routes(Route& route, std::string id) {
     route.id = std::move(id);
@@ -120,13 +136,17 @@ class RoutingReader {
                 out->warnings.push_back(fmt::format("line {}: {} has no effect in Belfry", there->line(), key));
         const YamlNode* global = document.find("global");
         if (global && !global->is_null()) {
-            TRY(check_global(*global));
+            TRY(check_global(*global, source_.directory.empty() ? nullptr : &out->warnings));
+            for (const char* key : {"smtp_auth_identity", "smtp_auth_secret", "smtp_auth_secret_file"})
+                if (const YamlNode* there = global->find(key))
+                    out->warnings.push_back(fmt::format("line {}: {} has no effect in Belfry", there->line(), key));
             int64_t resolve_ms = 0;
             TRY(read_duration(*global, "resolve_timeout", true, true, resolve_ms));
             if (resolve_ms > 0) out->resolve_timeout_ms = resolve_ms;
         }
         auto library = TRY(read_text_files(source_.templates));
-        ReceiverContext context{.global = global, .library = std::move(library), .read_file = {}};
+        ReceiverContext context{
+            .global = global, .library = std::move(library), .read_file = {}, .directory = source_.directory};
         if (!source_.directory.empty())
             context.read_file = [this](const std::string& path) { return read_beside(source_.directory, path); };
         for (const char* key : {"time_intervals", "mute_time_intervals"})
@@ -247,6 +267,7 @@ class RoutingReader {
                 return at_line(*node.find("group_by"), "group_by must be either ... alone or a list of labels");
         }
         TRY(read_matchers(node, "", out.matchers));
+        out.alertmanager_key = (root ? "" : parent.alertmanager_key + "/") + alertmanager_matchers(node, out.matchers);
         if (root && !out.matchers.empty()) return at_line(node, "the root route cannot have matchers");
         TRY(read_duration(node, "group_wait", false, !source_.older, out.group_wait_ms));
         TRY(read_duration(node, "group_interval", true, !source_.older, out.group_interval_ms));

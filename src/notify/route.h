@@ -20,7 +20,8 @@ namespace belfry::notify {
 
 /// A node of the tree of routes, with what it inherits.
 struct Route {
-    std::string id;  // stable while the tree is: the matchers from the root on
+    std::string id;                // stable while the tree is: the matchers from the root on
+    std::string alertmanager_key;  // the same in Alertmanager's spelling, which is not unique
     model::Matchers matchers;
     std::string receiver;  // the name of a notification method; "" notifies nobody
     std::vector<std::string> group_by;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "base/utf8.h"
+#include "http/redirect.h"
 #include "notify/clip.h"
 #include "notify/method_check.h"
 #include "notify/stats.h"
@@ -152,6 +153,7 @@ Result<http::FetchResponse> post(const Telling& telling, const Post& what) {
                                .body_bytes_max = telling.config.answer_bytes_max,
                                .may_grow = {},
                                .receive = {}};
+    const size_t public_headers = request.headers.size();
     const std::string& of_address = telling.method.destination.authorization;
     if (!what.authorization.empty())
         request.headers.emplace_back("Authorization", std::string(what.authorization));
@@ -159,7 +161,24 @@ Result<http::FetchResponse> post(const Telling& telling, const Post& what) {
         request.headers.emplace_back("Authorization", of_address);
     for (const auto& header : what.headers)
         request.headers.push_back(header);
-    return telling.line.fetch(what.url, request);
+    constexpr std::string_view HEADER = "header:";
+    for (const auto& [name, value] : telling.method.method.options)
+        if (name.starts_with(HEADER)) request.headers.emplace_back(name.substr(HEADER.size()), value);
+    telling.line.configure(telling.method.connection);
+    auto answer = telling.line.fetch(what.url, request);
+    if (telling.method.option("follow_redirects") != "true") return answer;
+    // Other redirects would turn the request into a GET without the notification.
+    http::Url url = what.url;
+    for (int count = 0; answer.ok() && (answer->status == 307 || answer->status == 308); ++count) {
+        if (count == http::REDIRECTS_MAX) return make_error(Code::unavailable, "more than {} redirects", count);
+        auto [next, target] = TRY(http::resolve_redirect(url, request.target, answer->header("location")));
+        if (url.scheme == "https" && next.scheme != "https") break;
+        if (next.authority() != url.authority()) request.headers.resize(public_headers);
+        url = std::move(next);
+        request.target = std::move(target);
+        answer = telling.line.fetch(url, request);
+    }
+    return answer;
 }
 
 Outcome judge(const Telling& telling, const Result<http::FetchResponse>& answer) {
@@ -205,7 +224,10 @@ std::optional<std::string> own_text(const Telling& telling, std::string_view opt
     const auto found = telling.method.texts.find(option);
     if (found == telling.method.texts.end()) return std::nullopt;
     auto text = expand_text(*found->second, telling.notice,
-                            {.receiver = telling.method.method.name, .external_url = telling.external_url});
+                            {.receiver = telling.method.method.name,
+                             .external_url = telling.external_url,
+                             .alerts_max = parse_uint(telling.method.option("max_alerts")).value_or(0),
+                             .is_alertmanager_receiver = telling.method.texts.contains("payload")});
     if (text.ok()) return *std::move(text);
     template_failures.add();
     if (uint64_t held = 0; template_log.allow(&held))
@@ -215,7 +237,7 @@ std::optional<std::string> own_text(const Telling& telling, std::string_view opt
 }
 
 std::string title_of(const Notice& notice) {
-    const model::Alarm& alarm = notice.events.front()->alarm;
+    const model::Alarm& alarm = leading_event(notice).alarm;
     if (!notice.group) {
         return fmt::format("[{}] {} {}", model::to_string(alarm.state), model::to_string(alarm.severity), alarm.name);
     }

@@ -153,13 +153,15 @@ Status SmtpClient::connect() {
 
 Status SmtpClient::start_tls() {
     allow(server_.timeout_ms, "notify.smtp_timeout");
-    http::TlsClient tls({.ca_file = server_.ca_file});
+    http::TlsOptions options = server_.tls;
+    if (options.ca_file.empty()) options.ca_file = server_.ca_file;
+    http::TlsClient tls(std::move(options));
     context_ = TRY(tls.context(clock_.monotonic_ms()));
     ERR_clear_error();
     ssl_ = SSL_new(context_.get());
     SSL_set_fd(ssl_, fd_);
     std::array<uint8_t, 16> bytes{};
-    const char* host = server_.host.c_str();
+    const char* host = (server_.tls.server_name.empty() ? server_.host : server_.tls.server_name).c_str();
     if (::inet_pton(AF_INET, host, bytes.data()) == 1 || ::inet_pton(AF_INET6, host, bytes.data()) == 1) {
         X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host);
     } else {

@@ -41,8 +41,10 @@ Result<std::shared_ptr<const Notice>> read_notice(const std::string& text, const
     out->repeat = json.bool_or("repeat", false);
     out->at_ms = json.int_or("at_ms", 0);
     if (json.has("group"))
-        out->group = std::make_shared<const GroupFacts>(
-            GroupFacts{.key = json.string_or("group", ""), .labels = codec::read_dimensions(json.get("labels"))});
+        out->group =
+            std::make_shared<const GroupFacts>(GroupFacts{.key = json.string_or("group", ""),
+                                                          .labels = codec::read_dimensions(json.get("labels")),
+                                                          .alertmanager_key = json.string_or("alertmanager_key", "")});
     for (model::AlarmEvent& event : batch.events)
         out->events.push_back(std::make_shared<const model::AlarmEvent>(std::move(event)));
     return std::shared_ptr<const Notice>(std::move(out));

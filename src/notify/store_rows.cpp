@@ -20,6 +20,7 @@ std::string notice_json(const Notice& notice) {
     if (notice.group) {
         json.field("group", notice.group->key).key("labels");
         codec::write_dimensions(json, notice.group->labels);
+        if (!notice.group->alertmanager_key.empty()) json.field("alertmanager_key", notice.group->alertmanager_key);
     }
     json.end_object();
     return json.take();
@@ -44,7 +45,7 @@ struct Progress {
 };
 
 Cells delivery_cells(const Delivery& d, const Progress& progress) {
-    const model::AlarmEvent& event = *d.notice->events.front();
+    const model::AlarmEvent& event = leading_event(*d.notice);
     return {d.id,
             sql_offset(d.offset),
             d.at_ms,

@@ -1,7 +1,10 @@
 #include "notify/text.h"
 
+#include "notify/message.h"
+#include "notify/sender.h"
 #include "notify/text_functions.h"
 #include "notify/text_library.h"
+#include "s3/digest.h"
 #include "templates/format.h"
 
 namespace belfry::notify {
@@ -100,21 +103,28 @@ std::string_view reason_of(const Notice& notice, bool firing) {
     return firing ? "new alerts in group" : "all alerts resolved";
 }
 
-Value data_of(const Notice& notice, const TextContext& context) {
+Value data_of(const Notice& whole, const TextContext& context) {
+    Notice notice = whole;
+    if (context.alerts_max > 0 && notice.events.size() > context.alerts_max) notice.events.resize(context.alerts_max);
     List alerts, firing, resolved;
     for (const EventPtr& event : notice.events) {
         Value alert = record(alert_fields(event->alarm, context), alarm_fields(*event, context));
         (is_firing(event->alarm) ? firing : resolved).push_back(alert);
         alerts.push_back(std::move(alert));
     }
-    const bool rings = !firing.empty();
-    const model::AlarmEvent& first = *notice.events.front();
+    const bool rings = is_firing(whole);
+    const model::AlarmEvent& first = leading_event(notice);
     Fields beside = alarm_fields(first, context);
     beside.merge(alert_fields(first.alarm, context));
     beside.emplace("Firing", Value(std::move(firing)));
     beside.emplace("Resolved", Value(std::move(resolved)));
-    beside.emplace("GroupKey", Value(notice.group ? notice.group->key : first.alarm.id));
-    beside.emplace("GroupHash", Value(fingerprint({{"group", notice.group ? notice.group->key : first.alarm.id}})));
+    const bool is_shared = context.is_alertmanager_receiver && notice.group && !notice.group->alertmanager_key.empty();
+    const std::string& key = is_shared      ? notice.group->alertmanager_key
+                             : notice.group ? notice.group->key
+                                            : first.alarm.id;
+    beside.emplace("GroupKey", Value(key));
+    beside.emplace("GroupHash", Value(is_shared ? s3::sha256_hex(key) : fingerprint({{"group", key}})));
+    beside.emplace("TruncatedAlerts", Value(static_cast<int64_t>(whole.events.size() - notice.events.size())));
     beside.emplace("Repeat", Value(notice.repeat));
     Fields out;
     out.emplace("Receiver", Value(context.receiver));
@@ -129,14 +139,44 @@ Value data_of(const Notice& notice, const TextContext& context) {
     return record(std::move(out), std::move(beside));
 }
 
+std::string escape_common_markdown(std::string_view text) {
+    std::string out;
+    for (const char c : text) {
+        if (std::string_view("\\*_~`|[<@").find(c) != std::string_view::npos) out += '\\';
+        if (c == '\n') out += "  ";  // a hard line break
+        out += c;
+    }
+    return out;
+}
+
+std::string message_part(const Notice& notice, std::string_view public_url, const MessagePart& wanted) {
+    // Alerts from rule files and other systems look as they do in Alertmanager.
+    for (const EventPtr& event : notice.events)
+        if (event->alarm.source == model::AlarmSource::rule || event->alarm.source == model::AlarmSource::outside)
+            return "";
+    if (wanted.part == "link") return message_link(notice, public_url);
+    const Escape escape = wanted.markup == "html"       ? escape_angles
+                          : wanted.markup == "markdown" ? escape_common_markdown
+                                                        : nullptr;
+    if (wanted.part == "title") return escape != nullptr ? escape(message_title(notice)) : message_title(notice);
+    return message_text(notice, public_url,
+                        {.characters_max = wanted.characters_max,
+                         .escape = escape,
+                         .escapes_urls = wanted.markup == "html",
+                         .repeats_title = wanted.part == "all"});
+}
+
 /// Runs a text; a label of the route is a text, too, which may ask for others.
 class Expansion {
   public:
-    Expansion(const Notice& notice, Value data) : notice_(notice), data_(std::move(data)) {}
+    Expansion(const Notice& notice, const TextContext& context)
+        : notice_(notice), public_url_(context.external_url), data_(data_of(notice, context)) {}
 
     Result<std::string> run(const templates::Template& text) {
         const auto label = [this, &text](std::string_view name) { return route_label(name, text.library()); };
-        return text.run(data_, text_functions({.now_ms = notice_.at_ms, .route_label = label}), LIMITS);
+        const auto message = [this](const MessagePart& part) { return message_part(notice_, public_url_, part); };
+        return text.run(data_, text_functions({.now_ms = notice_.at_ms, .route_label = label, .message = message}),
+                        LIMITS);
     }
 
   private:
@@ -152,6 +192,7 @@ class Expansion {
     }
 
     const Notice& notice_;
+    const std::string_view public_url_;
     const Value data_;
     int depth_ = 0;
 };
@@ -197,7 +238,7 @@ Result<templates::Template> try_text(std::string_view source, std::shared_ptr<co
 }
 
 Result<std::string> expand_text(const templates::Template& text, const Notice& notice, const TextContext& context) {
-    return Expansion(notice, data_of(notice, context)).run(text);
+    return Expansion(notice, context).run(text);
 }
 
 }  // namespace belfry::notify

@@ -24,6 +24,8 @@ namespace belfry::notify {
 struct TextContext {
     std::string_view receiver;
     std::string_view external_url;
+    size_t alerts_max = 0;                  // 0: all
+    bool is_alertmanager_receiver = false;  // GroupKey and GroupHash are then Alertmanager's
 };
 [[nodiscard]] Result<std::string> expand_text(const templates::Template& text,
                                               const Notice& notice,

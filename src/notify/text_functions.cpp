@@ -162,6 +162,36 @@ Result<Value> structured(Args args) {
     return json.ok() ? templates::from_json(*json) : Value(text);
 }
 
+/// The entries of all maps; later ones win.
+Result<Value> merged(Args args) {
+    Map out{.missing = Map::Missing::nothing, .entries = {}};
+    for (const Value& one : args)
+        if (const Map* map = one.map())
+            for (const auto& [name, value] : map->entries)
+                out.entries.insert_or_assign(name, value);
+    return Value(std::move(out));
+}
+
+/// Drops empty responders, and splits one of type `teams` at its commas.
+Result<Value> opsgenie_responders(Args args) {
+    List out;
+    for (const Value& given : args[0].list() ? *args[0].list() : List()) {
+        const Value responder = compact(given);
+        if (!responder.map() || is_empty(responder)) continue;
+        auto fields = responder.map()->entries;
+        if (templates::to_text(fields["type"]) != "teams") {
+            out.push_back(responder);
+        } else if (fields["name"].text()) {
+            const Value teams = TRY(words({&fields["name"], 1}));
+            for (const Value& team : *teams.list()) {
+                const Value one[] = {Value("name"), team, Value("type"), Value("team")};
+                out.push_back(TRY(dictionary(one)));
+            }
+        }
+    }
+    return Value(std::move(out));
+}
+
 Functions pure_functions() {
     Functions out;
     templates::add_text_functions(out);
@@ -192,6 +222,8 @@ Functions pure_functions() {
     out["cut"] = {2, 2, cut};
     out["compact"] = {1, 1, [](Args args) -> Result<Value> { return compact(args[0]); }};
     out["structured"] = {1, 1, structured};
+    out["merge"] = {1, -1, merged};
+    out["opsgenieResponders"] = {1, 1, opsgenie_responders};
     out["words"] = {1, 1, words};
     return out;
 }
@@ -208,6 +240,15 @@ Functions text_functions(const TextMoment& moment) {
                             return make_error(Code::invalid, "needs a time, not a {}", args[0].type_name());
                         return Value(templates::Duration{now_ns - args[0].time()->ns});
                     }};
+    out["belfryMessage"] = {
+        3, 3, [message = moment.message](Args args) -> Result<Value> {
+            const int64_t* limit = args[2].integer();
+            if (!message) return Value("");
+            return Value(
+                message({.part = templates::to_text(args[0]),
+                         .markup = templates::to_text(args[1]),
+                         .characters_max = limit != nullptr && *limit > 0 ? static_cast<size_t>(*limit) : SIZE_MAX}));
+        }};
     out["routeLabels"] = {1, 1, [label = moment.route_label](Args args) -> Result<Value> {
                               const std::string name = TRY(text_of(args[0]));
                               return label ? Value(TRY(label(name))) : Value("");

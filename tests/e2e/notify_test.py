@@ -513,7 +513,7 @@ def test_mails_go_over_starttls_with_a_login():
             check(len(to) == 2, to)
             subject = str(email.header.make_header(email.header.decode_header(message["Subject"])))
             check(subject == "OK: \u00fcber Test of mail", subject)
-            check("this is a test" in message.get_payload(decode=True).decode(), message.get_payload(decode=True))
+            check("This is a test" in message.get_payload(decode=True).decode(), message.get_payload(decode=True))
             # what is sent back masked is kept
             method["options"]["subject"] = "changed"
             call(s, "PUT", f"{API}notification-methods/{method['id']}", method)

@@ -1,7 +1,9 @@
 // Any text as a routing and as matchers: read without a crash; what is read can be asked.
 #include "notify/alarm_labels.h"
 #include "notify/matchers.h"
+#include "notify/reading.h"
 #include "notify/route.h"
+#include "notify/routing_secrets.h"
 
 using namespace belfry;
 
@@ -25,5 +27,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t count) {
             (void)(*routing)->muted_by(*route, 1'767'225'600'000);
         }
     }
+    const std::string yaml(text);
+    (void)notify::restore_secrets(notify::shown_yaml(yaml), yaml);
+    alarm.reason = yaml;
+    alarm.value = 1;
+    (void)notify::reading_of(alarm);
     return 0;
 }

@@ -146,7 +146,7 @@ TEST_CASE("the other services are told as their documents say") {
               .get("embeds")
               .at(0)
               .string_or("title", "")
-              .starts_with("[FIRING:1] cpu high"));
+              .starts_with("[FIRING] cpu high on web-1"));
     CHECK(body_of(to("http://teams/flow")).get("attachments").at(0).get("content").string_or("type", "") ==
           "AdaptiveCard");
     CHECK(body_of(to("http://telegram/bot1:a/sendMessage")).int_or("chat_id", 0) == -5);
@@ -184,11 +184,8 @@ TEST_CASE("what is wrong with a receiver is told with its line") {
           "line 10: line 1: unknown field .Nope");
     CHECK(error_of(with("  slack_configs:\n  - api_url: http://h/\n    title: '{{ template \"mine\" . }}'\n")) ==
           "line 10: line 1: template \"mine\" is not defined");
-    CHECK(error_of(with("  webhook_configs: [{url: 'http://h/', http_config: {proxy_url: 'http://p'}}]\n"))
-              .find("proxy_url is not supported") != std::string::npos);
     CHECK(error_of(with("  slack_configs: [{api_url_file: /etc/slack}]\n")).find("alarms.routing_file") !=
           std::string::npos);
-    CHECK(error_of(with("  sns_configs: [{topic_arn: x}]\n")).find("AWS") != std::string::npos);
     CHECK(error_of("global: {smtp_host: x}\n") == "line 1: unknown key smtp_host in global");
 }
 
@@ -205,4 +202,52 @@ TEST_CASE("templates of the file's own may be called, and redefine those that co
     CHECK(notify::parse_routing({.yaml = source.yaml, .templates = broken.templates, .directory = {}}, config)
               .error()
               .message.starts_with("a.tmpl: line 2"));
+}
+
+TEST_CASE("unsupported settings in a file are warnings, and the rest is in effect") {
+    const std::string yaml = "global: {newer: x}\n" +
+                             with(
+                                 "  sns_configs: [{topic_arn: x}]\n- name: chat\n  newer_configs: [{}]\n"
+                                 "  slack_configs: [{api_url: 'http://h/', colour: red, title: '{{ .Nope }}'}]\n"
+                                 "  webhook_configs: [{url: 'http://h/', http_config: {oauth2: {client_id: a}}}]\n");
+    const auto routing = notify::parse_routing({.yaml = yaml, .templates = {}, .directory = "/etc"}, {});
+    REQUIRE(routing.ok());
+    CHECK((*routing)->warnings.size() == 6);
+    CHECK((*routing)->receivers.at("chat").methods.size() == 1);
+    REQUIRE((*routing)->unusable_receivers().size() == 1);
+    CHECK((*routing)->unusable_receivers()[0].find("AWS SNS") != std::string::npos);
+}
+
+TEST_CASE("a configuration from the API cannot use the server's TLS keys") {
+    const auto routing = notify::parse_routing(
+        with("  webhook_configs: [{url: 'https://h/', http_config: {tls_config: {cert_file: c, key_file: k}}}]\n"));
+    REQUIRE(routing.ok());
+    CHECK((*routing)->receivers.at("team").methods.at(0)->connection.tls == http::TlsOptions());
+    CHECK((*routing)->warnings.size() == 1);
+}
+
+TEST_CASE("a redirect keeps the body, and the credentials only on the same server") {
+    NotifyFixture f;
+    f.routing(with("  webhook_configs: [{url: 'http://h/a', http_config: {bearer_token: t}}]\n"));
+    f.network.answers = {{307, {{"location", "/a/"}}, ""}, {308, {{"location", "http://other/"}}, ""}, {200, {}, ""}};
+    f.ring();
+    f.pass(0);
+    REQUIRE(f.network.seen.size() == 3);
+    CHECK(notify::value_of(f.network.seen[1].headers, "Authorization") == "Bearer t");
+    CHECK(notify::value_of(f.network.seen[2].headers, "Authorization").empty());
+    CHECK(f.network.seen[2].body == f.network.seen[0].body);
+}
+
+TEST_CASE("an incident keeps its key across a restart") {
+    NotifyFixture f;
+    f.routing(with("  pagerduty_configs: [{routing_key: k}]\n"));
+    f.ring();
+    f.pass(0);
+    f.open();
+    f.calm();
+    f.pass(60'000);
+    REQUIRE(f.network.seen.size() == 2);
+    CHECK(body_of(f.network.seen[0]).string_or("dedup_key", "").size() == 64);
+    CHECK(body_of(f.network.seen[0]).string_or("dedup_key", "") ==
+          body_of(f.network.seen[1]).string_or("dedup_key", ""));
 }

@@ -102,9 +102,15 @@ http::Response list(const AlertmanagerParts& parts, const http::Request& request
 }
 
 Result<http::Response> save_one(const AlertmanagerParts& parts, const http::Request& request) {
-    const Silence saved = TRY(put(parts, request));
+    const auto saved = put(parts, request);
     JsonWriter json;
-    json.begin_object().field("silenceID", saved.id).end_object();
+    if (!saved.ok()) {
+        // Alertmanager's clients decode these two errors as a JSON string.
+        http::Response out = http::error_response(saved.error());
+        if (out.status == 400 || out.status == 404) out.body = json.string(saved.error().message).take();
+        return out;
+    }
+    json.begin_object().field("silenceID", saved->id).end_object();
     return http::json_response(json.take());
 }
 

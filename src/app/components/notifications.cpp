@@ -80,6 +80,7 @@ void NotifyComponent::start() {
         if (const int64_t watch_ms = shared_.config.rules.watch_ms; watch_ms > 0)
             routing_watch_.emplace("routing-watch", watch_ms, [this] { routing_file_->load_if_changed(); });
     }
+    every_second();  // a status without the findings would resolve their alarms
     outside_watch_.emplace("outside-alarms", OUTSIDE_TICK_MS, [this] {
         if (Status done = outside_->end_overdue(); !done.ok())
             log_warn("app", "cannot resolve expired external alerts; will retry", {{"error", done.error().message}});
@@ -89,6 +90,12 @@ void NotifyComponent::start() {
 Status NotifyComponent::reload() {
     // before `start`, which reads the file, the catalog may not have applied what the last run saved of it
     return routing_file_ && shared_.readiness.reasons().empty() ? routing_file_->load() : Status();
+}
+
+void NotifyComponent::every_second() {
+    std::vector<notify::Finding> findings = engine_->check_health();
+    const std::lock_guard lock(findings_mutex_);
+    findings_ = std::move(findings);
 }
 
 void NotifyComponent::add_status(api::StatusFacts& out) const {
@@ -101,6 +108,13 @@ void NotifyComponent::add_status(api::StatusFacts& out) const {
              has_routes ? "The routing saved earlier stays in effect." : "No routes are in effect."},
             out.problems);
     }
+    const std::lock_guard lock(findings_mutex_);
+    for (const notify::Finding& one : findings_)
+        out.problems.push_back({.is_error = one.is_error,
+                                .sentence = one.sentence,
+                                .check = one.check,
+                                .subject = one.subject,
+                                .tenant = one.tenant});
 }
 
 void NotifyComponent::every_minute() {

@@ -12,7 +12,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <vector>
 
 namespace belfry::app {
 
@@ -38,6 +40,7 @@ class NotifyComponent final : public Component {
     [[nodiscard]] std::vector<TopicReader> readers() override { return {{*consumer_, false}}; }
     [[nodiscard]] Status reload() override;
     void add_status(api::StatusFacts& out) const override;
+    void every_second() override;
     void every_minute() override;
     [[nodiscard]] Status copy_to(const SnapshotRequest& request) override;
     void stop() override;
@@ -58,6 +61,8 @@ class NotifyComponent final : public Component {
     std::unique_ptr<notify::RoutingFile> routing_file_;  // null without alarms.routing_file
     std::optional<Periodic> outside_watch_;
     std::optional<Periodic> routing_watch_;
+    mutable std::mutex findings_mutex_;  // guards findings_
+    std::vector<notify::Finding> findings_;
 };
 
 }  // namespace belfry::app

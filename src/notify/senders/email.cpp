@@ -163,18 +163,21 @@ Outcome tell_email(const Telling& telling) {
     const std::string_view from = telling.method.option("from");
     auto subject = own_text(telling, "subject");
     auto text = own_text(telling, "template");
+    if (text && text->empty() && telling.method.texts.contains("html")) text.reset();
     const bool is_monasca = !notice.group && !uses_message(telling);
     if (!subject) subject = !is_monasca ? title_of(telling) : subject_of(notice.events.front()->alarm);
     if (!text)
         text = !is_monasca ? plain_text(telling, {.repeats_title = true})
                            : body_of(*notice.events.front(), telling.external_url);
     Mail mail{.from = from.empty() ? telling.config.smtp_from : std::string(from),
-              .to = split_addresses(telling.method.method.address),
+              .to = split_addresses(telling.method.texts.contains("to") ? own_text(telling, "to").value_or("")
+                                                                        : telling.method.method.address),
               .subject = *std::move(subject),
               .text = *std::move(text),
               .html = own_text(telling, "html").value_or(""),
               .id = notice.key,
               .at_ms = notice.at_ms};
+    if (mail.to.empty()) return {.ok = false, .detail = "the template of `to` gives no address", .final = true};
     const int64_t now_ms = telling.clock.monotonic_ms();
     std::string refused_before;
     std::erase_if(mail.to, [&](const std::string& to) {

@@ -80,10 +80,12 @@ class Jira {
             return out;
         }
         if (closed_ && is_firing(telling_.notice)) {
-            out = reopen();
+            out = transition(telling_.method.option("reopen"));
             if (!out.ok) return out;
         }
-        return comment();
+        const std::string_view resolve = telling_.method.option("resolve");
+        if (!closed_ && !is_firing(telling_.notice) && !resolve.empty()) out = transition(resolve);
+        return out.ok ? comment() : out;
     }
 
   private:
@@ -174,7 +176,8 @@ class Jira {
     }
 
     Outcome create(const std::string& id) {
-        const auto more = JsonView::parse(telling_.method.option("fields"));
+        const auto more = JsonView::parse(
+            own_text(telling_, "fields_template").value_or(std::string(telling_.method.option("fields"))));
         const auto is_own = [&](std::string_view name) { return !more.ok() || !more->has(name); };
         const std::string_view type = telling_.method.option("issue_type");
         JsonWriter json;
@@ -200,12 +203,12 @@ class Jira {
         return out;
     }
 
-    Outcome reopen() {
+    /// Without a name, the one that reopens the issue.
+    Outcome transition(std::string_view option) {
         const std::string path = issue_path(issue_) + "/transitions";
         JsonView answer;
         Outcome out = ask("GET", path, "", &answer);
         if (!out.ok) return out;
-        const std::string_view option = telling_.method.option("reopen");
         const std::string wanted = option.empty() ? "reopen" : lower(option);
         const JsonView transitions = answer.get("transitions");
         for (size_t i = 0; i < transitions.size(); ++i) {
@@ -216,7 +219,7 @@ class Jira {
             json.field("id", transitions.at(i).string_or("id", "")).end_object().end_object();
             return ask("POST", path, json.text(), nullptr);
         }
-        return out;  // it cannot be opened again; the comment tells
+        return out;  // there is no such transition; the comment tells
     }
 
     Outcome comment() {

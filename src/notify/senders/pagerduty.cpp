@@ -31,7 +31,7 @@ std::string source_of(const model::Alarm& alarm) {
 
 std::string event_json(const Telling& telling) {
     const Notice& notice = telling.notice;
-    const model::Alarm& alarm = notice.events.front()->alarm;
+    const model::Alarm& alarm = leading_event(notice).alarm;
     const bool firing = is_firing(notice);
     const std::string summary = clip(own_text(telling, "summary").value_or(title_of(telling)), SUMMARY_CHARACTERS_MAX);
     model::Severity worst = model::Severity::low;

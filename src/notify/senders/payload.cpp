@@ -10,17 +10,12 @@ Outcome tell_payload(const Telling& telling) {
     if (!body)
         return {.ok = false, .code = 0, .detail = "the receiver's template failed; see the server log", .final = true};
     const std::string target = own_text(telling, "target").value_or(method.destination.target);
-    std::vector<std::pair<std::string, std::string>> headers;
-    constexpr std::string_view HEADER = "header:";
-    for (const auto& [name, value] : method.method.options)
-        if (name.starts_with(HEADER)) headers.emplace_back(name.substr(HEADER.size()), value);
     const std::string_view content_type = method.option("content_type");
     const auto answer = post(telling, {.url = method.destination.url,
                                        .target = target,
                                        .body = *body,
                                        .content_type = content_type.empty() ? "application/json" : content_type,
-                                       .authorization = method.option("authorization"),
-                                       .headers = std::move(headers)});
+                                       .authorization = method.option("authorization")});
     Outcome out = judge(telling, answer);
     if (!out.ok || !answer->body.starts_with('{')) return out;
     // Slack, Telegram and Rocket.Chat say 200 to what they refuse.

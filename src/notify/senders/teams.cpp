@@ -50,7 +50,7 @@ std::string text_of(const Telling& telling, const Room& room) {
 
 std::string card(const Telling& telling, const Room& room) {
     const Notice& notice = telling.notice;
-    const model::Alarm& alarm = notice.events.front()->alarm;
+    const model::Alarm& alarm = leading_event(notice).alarm;
     const char* color = !is_firing(notice)                               ? "Good"
                         : alarm.state == model::AlarmState::undetermined ? "Warning"
                                                                          : "Attention";

@@ -68,6 +68,7 @@ export interface Delivery {
 export interface Routing {
   yaml: string;
   from_file?: boolean;
+  warnings?: string[];
   error: null | string | { message: string; line?: number | null };
 }
 

@@ -3,10 +3,13 @@
 const MARK =
   '# Written by "Send all alarms here". Once it is edited by hand, that button no longer changes it.\n';
 
+/** With Alertmanager's defaults, a second failure of the same kind would wait for five minutes. */
+const TIMING = '  group_wait: 10s\n  group_interval: 30s\n';
+
 /** Sends every alarm to each of these receivers. */
 export const defaultRouteYaml = (receivers: readonly string[]): string =>
   receivers.length
-    ? `${MARK}route:\n  receiver: ${JSON.stringify(receivers[0])}\n  group_by: [alertname]\n  routes:\n` +
+    ? `${MARK}route:\n  receiver: ${JSON.stringify(receivers[0])}\n  group_by: [alertname]\n${TIMING}  routes:\n` +
       receivers
         .map((name) => `    - receiver: ${JSON.stringify(name)}\n      continue: true\n`)
         .join('')
@@ -19,7 +22,8 @@ export function defaultReceivers(yaml: string): string[] | null {
     const names = [...yaml.matchAll(/^ {4}- receiver: (".*")$/gm)].map(
       (m) => JSON.parse(m[1]!) as string,
     );
-    return defaultRouteYaml(names) === yaml ? names : null;
+    const own = defaultRouteYaml(names);
+    return own === yaml || own.replace(TIMING, '') === yaml ? names : null;
   } catch {
     return null;
   }

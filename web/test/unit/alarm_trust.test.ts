@@ -176,6 +176,9 @@ test('the filter service= also finds what OpenTelemetry stores as job', () => {
 test('"Send all alarms here" changes only a configuration that it wrote', () => {
   for (const names of [[], ['ops'], ['a: "b" #c', 'phone']])
     assert.deepEqual(defaultReceivers(defaultRouteYaml(names)), names);
+  const released = defaultRouteYaml(['ops']).replace(/ {2}group_(wait|interval): .*\n/g, '');
+  assert.notEqual(released, defaultRouteYaml(['ops']));
+  assert.deepEqual(defaultReceivers(released), ['ops']);
   assert.equal(defaultReceivers('route: {receiver: ops}'), null);
   assert.equal(defaultReceivers(defaultRouteYaml(['ops']) + 'inhibit_rules: []\n'), null);
 });

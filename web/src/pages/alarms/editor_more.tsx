@@ -101,6 +101,14 @@ export function TellPanel({
     )
       onBegin({ alarm_actions: [m[0]!.id], ok_actions: [m[0]!.id] });
   }, [m?.length, loaded]);
+  useEffect(() => {
+    // A deleted receiver has no row to uncheck, so saving the definition removes it.
+    if (!m) return;
+    for (const f of Object.values(FIELD)) {
+      const existing = d[f].filter((id) => m.some((x) => x.id === id));
+      if (existing.length < d[f].length) set({ [f]: existing });
+    }
+  }, [m]);
   useEffect(() => onTold(told), [told]);
   const flip = (state: keyof typeof FIELD, id: string): void => {
     const f = FIELD[state],

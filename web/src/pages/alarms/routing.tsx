@@ -58,6 +58,7 @@ function Yaml({ r }: { r: Routing }) {
   const [text, setText] = useState(r.yaml),
     [kept, setKept] = useState(r.yaml),
     [error, setError] = useState<Routing['error']>(r.error),
+    [warnings, setWarnings] = useState(r.warnings ?? []),
     [busy, setBusy] = useState(false),
     area = useRef<HTMLTextAreaElement>(null),
     may = mayEdit(session.value),
@@ -81,6 +82,7 @@ function Yaml({ r }: { r: Routing }) {
             text: text.trim() ? 'Routing configuration applied' : 'Routing configuration removed',
           });
           setKept(text);
+          setWarnings(x?.warnings ?? []);
           setBusy(false);
         }
       },
@@ -169,6 +171,12 @@ function Yaml({ r }: { r: Routing }) {
             )}
           </p>
         )}
+        {warnings.map((w) => (
+          <p key={w} class="stale-note" role="status">
+            <Glyph s="undet" />
+            <span class="break">{w}</span>
+          </p>
+        ))}
         {methods.length > 0 && (
           <div class="prow small">
             <span class="faint">Receivers</span>
