@@ -97,6 +97,11 @@ $(OUT)/bench-%_load: $(OUT)/tests/bench/%_load.o $(OBJECTS) $(OUT)/web.o | $(RDK
 $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
 	@$(LINK) -o $@ $^ $(LDLIBS)
 
+## bench-uptime: 5,000 uptime checks a minute on loopback, a fifth of which hang; about three minutes (ARGS="--hanging 1")
+.PHONY: bench-uptime
+bench-uptime: release
+	@BELFRY=build/release/belfry python3 tests/bench/uptime.py $(ARGS)
+
 ## bench-fleet: one server with 1,000 simulated agents, and the footprint of an agent
 .PHONY: bench-fleet
 bench-fleet: release

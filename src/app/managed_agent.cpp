@@ -33,7 +33,7 @@ Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& 
         log_warn("fleet", "script results are sent without encryption; use an https:// URL",
                  {{"server", url.authority()}});
     auto agent = std::make_unique<ManagedAgent>();
-    ingest::agent::MonitorRunner& monitors = agent->monitors_;
+    uptime::MonitorRunner& monitors = agent->monitors_;
     const fleet::AgentFacts facts{
         .id = fleet::agent_id_of(ingest::host::read_small_file(config.host.root + "/etc/machine-id"), name),
         .name = name,
@@ -44,7 +44,7 @@ Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& 
         .runs_monitors = config.agent.monitors};
     const auto describe = [&monitors, inner = options.describe](fleet::Heartbeat& heartbeat) {
         inner(heartbeat);
-        heartbeat.checks = monitors.results();
+        monitors.report(heartbeat);
     };
     const fleet::AgentClient::Parts parts{
         .clock = system_clock(),
@@ -53,7 +53,8 @@ Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& 
         .facts = facts,
         .describe = describe,
         .assign = [&monitors](const std::vector<fleet::Monitor>& all) { monitors.assign(all); },
-        .handler = options.handler};
+        .handler = options.handler,
+        .acknowledge = [&monitors](int64_t sequence) { monitors.acknowledge(sequence); }};
     agent->client_ = TRY(fleet::AgentClient::start(parts));
     return agent;
 }

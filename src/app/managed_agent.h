@@ -2,7 +2,7 @@
 
 #include "config/config.h"
 #include "fleet/agent_client.h"
-#include "ingest/agent/monitor_runner.h"
+#include "uptime/monitor_runner.h"
 
 #include <functional>
 #include <memory>
@@ -32,7 +32,7 @@ class ManagedAgent {
     [[nodiscard]] std::string problem() const { return client_->problem(); }
 
   private:
-    ingest::agent::MonitorRunner monitors_{system_clock()};
+    uptime::MonitorRunner monitors_{system_clock()};
     std::unique_ptr<fleet::AgentClient> client_;
 };
 

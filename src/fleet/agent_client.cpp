@@ -59,7 +59,8 @@ void AgentClient::send_heartbeats() {
         report(heartbeat_problem_, "heartbeat", sent.ok() ? "" : sent.error().message);
         if (sent.ok()) {
             backoff.succeeded();
-            pause_ms = interval_ms = *sent;
+            interval_ms = *sent;
+            pause_ms = std::exchange(has_backlog_, false) ? HEARTBEAT_MS_MIN : interval_ms;
         } else {
             connection.close();  // a load balancer or DNS may lead to another node
             // A longer pause would make a new leader mark this agent as silent.
@@ -87,6 +88,8 @@ Result<int64_t> AgentClient::send_heartbeat(http::FetchConnection& connection) {
     if (response.status != 200) return rejection_of(response);
     const JsonView json = TRY(JsonView::parse(response.body));
     is_registered_ = true;
+    if (parts_.acknowledge && !heartbeat.results.empty()) parts_.acknowledge(heartbeat.results.back().sequence);
+    has_backlog_ = heartbeat.results.size() == HEARTBEAT_RESULTS_MAX;
     if (parts_.facts.runs_monitors) {
         std::vector<Monitor> monitors;
         const JsonView list = json.get("monitors");

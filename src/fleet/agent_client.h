@@ -28,6 +28,8 @@ class AgentClient {
         /// Receives all monitors of this agent after each heartbeat, if `facts.runs_monitors` is set.
         std::function<void(const std::vector<Monitor>&)> assign;
         TaskHandler handler;  // used if `facts.runs_scripts` is set
+        /// Receives the sequence number of the last result that the server has accepted. May be null.
+        std::function<void(int64_t)> acknowledge = {};
     };
     [[nodiscard]] static Result<std::unique_ptr<AgentClient>> start(Parts parts);
     ~AgentClient();
@@ -59,6 +61,7 @@ class AgentClient {
     const EventFlag stopping_;
     const EventFlag has_output_;
     std::atomic<bool> is_registered_{false};
+    bool has_backlog_ = false;  // of results, after the last heartbeat; only its thread uses this
     mutable std::mutex mutex_;  // guards both below
     std::string heartbeat_problem_;
     std::string channel_problem_;

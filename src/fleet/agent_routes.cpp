@@ -11,8 +11,12 @@ namespace {
 
 struct AgentApi {
     Registry& registry;
-    const MonitorBook& monitors;
     std::function<Result<ServerPins>()> pins;
+};
+
+struct HeartbeatApi {
+    Registry& registry;
+    const MonitorBook& monitors;
 };
 
 http::Response open_channel(Hub* hub, const http::Request& request) {
@@ -25,15 +29,17 @@ http::Response open_channel(Hub* hub, const http::Request& request) {
     return http::accept_web_socket(request, hub->attach(request.identity.tenant, table::to_text(*id)));
 }
 
-Result<http::Response> post_heartbeat(const AgentApi& api, const http::Request& request) {
+Result<http::Response> post_heartbeat(const HeartbeatApi& api, const http::Request& request) {
     Heartbeat heartbeat = TRY(Heartbeat::parse(request.body));
-    const AgentFacts agent = heartbeat.agent;
-    TRY(api.registry.receive(request.identity.tenant, std::move(heartbeat), request.remote_address));
+    heartbeat.is_authenticated = http::has_credential(request.identity);
+    const AgentFacts& agent = heartbeat.agent;
+    TRY(api.registry.receive(request.identity.tenant, heartbeat, request.remote_address));
+    if (agent.runs_monitors) api.monitors.states().receive(request.identity.tenant, heartbeat);
     JsonWriter json;
     json.begin_object().field("heartbeat_ms", api.registry.config().heartbeat_ms()).key("monitors").begin_array();
     if (agent.runs_monitors && agent.name != SERVER_LOCATION)
         for (const Monitor& monitor : api.monitors.assigned_to(request.identity.tenant, agent.name))
-            monitor.write_assignment(json);
+            if (uptime::assignment_problem(monitor, heartbeat).empty()) monitor.write_assignment(json);
     return http::json_response(json.end_array().end_object().take());
 }
 
@@ -91,15 +97,25 @@ void add_agent_routes(http::Router& router,
                       Registry& registry,
                       const MonitorBook& monitors,
                       std::function<Result<ServerPins>()> pins) {
+    add_registry_routes(router, registry, std::move(pins));
+    add_heartbeat_route(router, registry, monitors);
+}
+
+void add_heartbeat_route(http::Router& router, Registry& registry, const MonitorBook& monitors) {
+    http::add_routes<HeartbeatApi>(router, {registry, monitors},
+                                   {{"POST", std::string(HEARTBEAT_PATH), http::Access::ingest, post_heartbeat}},
+                                   {.plain_body = true});
+}
+
+void add_registry_routes(http::Router& router, Registry& registry, std::function<Result<ServerPins>()> pins) {
     using http::Access;
     const std::string root(AGENTS_PATH);
     const http::RouteTable<AgentApi> rows = {
         {"GET", root, Access::read, get_agents, {.skips_query_queue = true}},
         {"GET", root + "/install", Access::read, get_install_text},
-        {"POST", std::string(HEARTBEAT_PATH), Access::ingest, post_heartbeat},
         {"DELETE", root + "/:id", Access::change, delete_agent},
     };
-    http::add_routes(router, AgentApi{registry, monitors, std::move(pins)}, rows, {.plain_body = true});
+    http::add_routes(router, AgentApi{registry, std::move(pins)}, rows, {.plain_body = true});
 }
 
 }  // namespace belfry::fleet

@@ -24,7 +24,24 @@ CheckResult read_check(const JsonView& json) {
             .up = json.get("up").as_bool(),
             .duration_us = reported_number(json, "duration_us"),
             .certificate_days = json.get("certificate_days").as_int(),
-            .error = shortened(json.string_or("error", ""), MESSAGE_BYTES_MAX)};
+            .error = shortened(json.string_or("error", ""), MESSAGE_BYTES_MAX),
+            .has_run = json.bool_or("has_run", true),
+            .certificate_expiry_ms = json.int_or("certificate_expiry_ms", 0),
+            .sequence = reported_number(json, "sequence")};
+}
+
+void write_checks(JsonWriter& json, const std::vector<CheckResult>& checks) {
+    json.begin_array();
+    for (const CheckResult& check : checks) {
+        json.begin_object().field("monitor", check.monitor).field("revision", check.revision);
+        json.field("age_ms", check.age_ms).field("duration_us", check.duration_us).field("error", check.error);
+        if (check.up) json.field("up", *check.up);
+        if (check.certificate_days) json.field("certificate_days", *check.certificate_days);
+        if (!check.has_run) json.field("has_run", false);
+        if (check.certificate_expiry_ms != 0) json.field("certificate_expiry_ms", check.certificate_expiry_ms);
+        json.field("sequence", check.sequence).end_object();
+    }
+    json.end_array();
 }
 
 }  // namespace
@@ -64,15 +81,9 @@ std::string Heartbeat::to_json() const {
     json.field("started_ms", started_ms).field("backlog_records", backlog_records);
     json.field("backlog_age_ms", backlog_age_ms).field("problem", problem);
     write_probes(json.key("probes"), probes);
-    json.key("checks").begin_array();
-    for (const CheckResult& check : checks) {
-        json.begin_object().field("monitor", check.monitor).field("revision", check.revision);
-        json.field("age_ms", check.age_ms).field("duration_us", check.duration_us).field("error", check.error);
-        if (check.up) json.field("up", *check.up);
-        if (check.certificate_days) json.field("certificate_days", *check.certificate_days);
-        json.end_object();
-    }
-    return json.end_array().end_object().take();
+    write_checks(json.key("checks"), checks);
+    write_checks(json.field("monitor_protocol", monitor_protocol).key("results"), results);
+    return json.end_object().take();
 }
 
 Result<Heartbeat> Heartbeat::parse(std::string_view body) {
@@ -95,6 +106,12 @@ Result<Heartbeat> Heartbeat::parse(std::string_view body) {
     }
     for (size_t i = 0; i < check_list.size(); ++i)
         out.checks.push_back(read_check(check_list.at(i)));
+    const JsonView result_list = json->get("results");
+    if (result_list.size() > HEARTBEAT_RESULTS_MAX)
+        return make_error(Code::invalid, "a heartbeat has at most {} results", HEARTBEAT_RESULTS_MAX);
+    for (size_t i = 0; i < result_list.size(); ++i)
+        out.results.push_back(read_check(result_list.at(i)));
+    out.monitor_protocol = json->int_or("monitor_protocol", 1);
     return out;
 }
 

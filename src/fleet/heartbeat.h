@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "uptime/check_result.h"
 
 #include <cstdint>
 #include <optional>
@@ -11,7 +12,8 @@
 namespace belfry::fleet {
 
 inline constexpr std::string_view HEARTBEAT_PATH = "/api/v1/belfry/agents/heartbeat";
-inline constexpr size_t MESSAGE_BYTES_MAX = 1024;  // of an error that an agent reports
+inline constexpr size_t MESSAGE_BYTES_MAX = 1024;       // of an error that an agent reports
+inline constexpr size_t HEARTBEAT_RESULTS_MAX = 2'000;  // a heartbeat with this many is followed by another at once
 
 /// What the registry stores about an agent.
 struct AgentFacts {
@@ -37,16 +39,7 @@ struct ProbeStatus {
 };
 void write_probes(JsonWriter& json, const std::vector<ProbeStatus>& probes);
 
-/// The latest check of an uptime monitor at one location.
-struct CheckResult {
-    std::string monitor;
-    int64_t revision = 0;
-    int64_t age_ms = 0;      // not a timestamp, because an agent's clock may be wrong
-    std::optional<bool> up;  // none: the check could not run, or its first failure is not confirmed yet
-    int64_t duration_us = 0;
-    std::optional<int64_t> certificate_days;
-    std::string error;
-};
+using uptime::CheckResult;
 
 /// An agent's periodic report. Unknown fields are ignored, so newer agents can add some.
 struct Heartbeat {
@@ -56,7 +49,10 @@ struct Heartbeat {
     int64_t backlog_age_ms = 0;
     std::string problem;  // why forwarding fails
     std::vector<ProbeStatus> probes;
-    std::vector<CheckResult> checks;
+    std::vector<CheckResult> checks;   // the latest result of each monitor
+    std::vector<CheckResult> results;  // those that the server has not acknowledged, in order
+    int64_t monitor_protocol = 1;      // see `uptime::MONITOR_PROTOCOL`
+    bool is_authenticated = false;     // set by the server
 
     [[nodiscard]] std::string to_json() const;
     [[nodiscard]] static Result<Heartbeat> parse(std::string_view body);

@@ -4,6 +4,7 @@ import gzip
 import http.server
 import os
 import re
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -74,6 +75,7 @@ def test_monitors_judge_the_final_response_and_only_an_echo_reply():
                 ("up", {"target": site + "/moved", "follow_redirects": False}),
                 ("down", {"target": site + "/loop"}),
                 ("up", {"target": site + "/download"}),
+                ("up", {"type": "ping", "target": "::1"}),
                 ("down", {"type": "ping", "target": "127.0.0.1", "timeout_ms": 200}),
             ],
         )
@@ -186,12 +188,19 @@ def test_the_generated_command_pins_every_node_of_a_self_signed_cluster():
 
 
 def test_an_agent_stops_its_monitors_when_its_key_is_revoked():
-    with Server(*FAST) as server, serving(Site) as port:
+    with Server(*FAST) as server, socket.create_server(("127.0.0.1", 0)) as target:
         key = new_key(server, "ingest")
+        url = f"http://127.0.0.1:{target.getsockname()[1]}"
+        monitor = {"name": "hanging", "type": "http", "target": url, "timeout_ms": 60_000, "locations": ["edge"]}
+        call(server, "POST", MONITORS, monitor, 201)
         with plain_agent(f"http://127.0.0.1:{server.port}", key, "edge", "--monitors") as agent:
-            expect_states(server, 20 * [("up", {"type": "tcp", "target": f"127.0.0.1:{port}", "locations": ["edge"]})])
-            call(server, "DELETE", "/api/v1/belfry/keys/" + key["id"], want=204)
-            until("the monitors' threads end", lambda: len(os.listdir(f"/proc/{agent.pid}/task")) < 20, 60)
+            target.settimeout(60)
+            with target.accept()[0] as connection:
+                call(server, "DELETE", "/api/v1/belfry/keys/" + key["id"], want=204)
+                connection.settimeout(45)  # less than the check's own timeout
+                while connection.recv(4096):
+                    pass
+            check(agent.poll() is None, "the agent exited instead of canceling its check")
 
 
 @in_namespace

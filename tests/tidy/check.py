@@ -23,6 +23,7 @@ ROOMS = [
     ["capture"],  # eBPF probes, protocol parsers and process metadata
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
+    ["uptime"],  # monitors, and the probes that the checks in ingest/agent share
     ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
     ["query/analysis"],  # computations over the results of TraceQL
     ["query/promql", "query/pxl", "query/logql", "query/traceql"],
@@ -42,6 +43,7 @@ ROOMS = [
 ]
 # (from, to) that the rows alone do not say, and why
 EXTRA = {
+    ("fleet", "uptime"): "heartbeats carry monitors and their results",
     ("http", "net"): "the front door stands on the loops' connections",
 }
 # (from, to) that the rows would allow but the house forbids

@@ -34,6 +34,7 @@
 #include "app/components/topic_journal.h"
 #include "app/components/trace_apis.h"
 #include "app/components/transforms.h"
+#include "app/components/uptime.h"
 
 namespace belfry::app {
 
@@ -119,7 +120,9 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open<LogPortComponent>(shared, logs));
 
     // the fleet: this server's agents, and this server as an agent
-    TRY(all.open_at_leader<FleetComponent>(shared, FleetComponent::Uses{metrics, catalog, alarms, pxl}));
+    auto& agents =
+        *TRY(all.open_at_leader<FleetComponent>(shared, FleetComponent::Uses{metrics, catalog, alarms, pxl}));
+    TRY(all.open_at_leader<UptimeComponent>(shared, UptimeComponent::Uses{metrics, logs, catalog, agents.registry()}));
     TRY(all.open_at_leader<AgentComponent>(shared, AgentComponent::Uses{wal, forwarding, capture, pxl}));
 
     // the status page and housekeeping of all

@@ -1,21 +1,18 @@
 #pragma once
 
-#include "alarm/desk/ready_made.h"
 #include "api/pixie/scheduler.h"
 #include "app/component.h"
 #include "app/components/pxl.h"
 #include "app/gauge_writer.h"
 #include "app/periodic.h"
-#include "fleet/monitor_book.h"
-#include "ingest/agent/monitor_runner.h"
+#include "fleet/registry.h"
 
 #include <list>
 #include <optional>
-#include <set>
 
 namespace belfry::app {
 
-/// The leader's part of the fleet: the agent registry, uptime monitors and scheduled scripts. It starts no thread until one of
+/// The leader's part of the fleet: the agent registry and scheduled scripts. It starts no thread until one of
 /// them exists.
 class FleetComponent final : public Component {
   public:
@@ -27,6 +24,8 @@ class FleetComponent final : public Component {
     };
     FleetComponent(Shared& shared, Uses uses);
 
+    [[nodiscard]] fleet::Registry& registry() { return registry_; }
+
     void add_routes(http::Router& router) override;
     void every_second() override;
     void stop() override;
@@ -34,18 +33,14 @@ class FleetComponent final : public Component {
   private:
     [[nodiscard]] bool has_documents(std::string_view kind) const;
     void tick();
-    [[nodiscard]] Status create_alarms();
     [[nodiscard]] Status publish();
 
     Shared& shared_;
     const Uses uses_;
     fleet::Registry registry_;
-    ingest::agent::MonitorRunner server_monitors_{system_clock()};
-    fleet::MonitorBook monitors_;
     pixie::Scheduler scheduler_;
-    // Only `tick` uses the next four.
+    // Only `tick` uses the next three.
     GaugeWriter gauges_;
-    std::set<std::pair<std::string, alarm::Watches>> tenants_with_alarms_;
     int64_t next_publish_ms_ = 0;  // monotonic
     bool is_failing_ = false;
     std::optional<Periodic> ticks_;

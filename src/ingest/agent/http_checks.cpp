@@ -1,24 +1,18 @@
 // Checks of what speaks HTTP: http_check, prometheus, cert_check.
-#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/hide_passwords.h"
-#include "base/text.h"
-#include "base/version.h"
-#include "codec/compress.h"
 #include "codec/exposition.h"
 #include "http/fetch.h"
-#include "http/redirect.h"
 #include "ingest/agent/check.h"
 #include "model/pattern.h"
+#include "uptime/http_probe.h"
 
 #include <algorithm>
-#include <map>
 
 namespace belfry::ingest::agent {
 namespace {
 
 constexpr uint64_t BODY_BYTES_MAX = 64ULL << 20;
-constexpr uint64_t CHECKED_BYTES_MAX = 4ULL << 20;
 constexpr int64_t DAY_MS = 86'400'000;
 
 struct Target {
@@ -29,79 +23,24 @@ struct Target {
 
 Result<Target> make_target(const Fields& fields, std::string_view name, http::TlsOptions tls) {
     const std::string text = TRY(fields.needed(name));
-    const size_t query = text.find('?');
-    auto url = http::parse_url(text.substr(0, query));
+    const auto url = uptime::parse_probe_url(text);
     if (!url.ok()) return fields.wrong(name, url.error().message);
-    Target out{.url = *url, .path = url->path.empty() ? "/" : url->path, .tls = nullptr};
-    // parse_url leaves out the last '/', which may mean something here
-    if (text.substr(0, query).ends_with('/') && !out.path.ends_with('/')) out.path += '/';
-    if (query != std::string::npos) out.path += text.substr(query);
-    // Percent-encodes spaces and UTF-8, and removes a fragment.
-    out.path = TRY(http::resolve_redirect(out.url, "/", "//" + out.url.authority() + out.path)).target;
+    Target out{.url = url->server, .path = url->target, .tls = nullptr};
     tls.adds_system_cas = true;  // an agent's CA file is for its server
     out.tls = std::make_shared<http::TlsClient>(std::move(tls));
     return out;
 }
 
-void add_default_header(http::FetchRequest& request, std::string_view name, std::string_view value) {
-    if (std::none_of(request.headers.begin(), request.headers.end(),
-                     [&](const auto& header) { return equals_ignoring_case(header.first, name); }))
-        request.headers.emplace_back(name, value);
-}
-
-/// The cookies that one origin has set during a chain of redirects. Their attributes are ignored.
-class RedirectCookies {
-  public:
-    void store(const http::FetchResponse& response) {
-        for (const auto& [name, value] : response.headers) {
-            if (name != "set-cookie") continue;
-            const std::string pair = value.substr(0, value.find_first_of(";\r\n"));
-            pairs_[pair.substr(0, pair.find('='))] = pair;
-        }
-    }
-    void add_to(http::FetchRequest& request) const {
-        std::string header;
-        for (const auto& [name, pair] : pairs_)
-            header.append(header.empty() ? "" : "; ").append(pair);
-        if (!header.empty()) add_default_header(request, "Cookie", header);
-    }
-
-  private:
-    std::map<std::string, std::string> pairs_;  // "name=value" by name
-};
-
-/// Patterns are UTF-8. Pages often declare a wrong charset, so the undecoded text counts too.
-bool text_matches(const model::Pattern& pattern, const std::string& text, std::string_view content_type) {
-    if (pattern.found_in(text)) return true;
-    const std::string type = plain_content_type(content_type);
-    const Result<std::string> decoded = decode_text(text, content_type_parameter(type, "charset"), OddBytes::keep);
-    return decoded.ok() && *decoded != text && pattern.found_in(*decoded);
-}
-
-/// Server-sent events, or the video of a network camera.
-bool is_endless(const http::FetchResponse& response) {
-    const std::string type = plain_content_type(response.header("content-type"));
-    return type.starts_with("text/event-stream") || type.starts_with("multipart/x-mixed-replace");
-}
-
-/// Object stores and CDNs serve precompressed pages even to clients that do not ask for them.
-bool body_matches(const model::Pattern& pattern, const http::FetchResponse& response) {
-    const auto coding = codec::coding_from_name(response.header("content-encoding")).value_or(codec::Coding::identity);
-    const std::string_view type = response.header("content-type");
-    if (coding == codec::Coding::identity) return text_matches(pattern, response.body, type);
-    const auto plain =
-        codec::decompress(coding, response.body, {.bytes_max = BODY_BYTES_MAX, .ratio_free_bytes = BODY_BYTES_MAX});
-    return text_matches(pattern, plain.ok() ? *plain : response.body, type);
-}
-
 class HttpCheck final : public Check {
   public:
     HttpCheck(Clock& clock, Target target, Dimensions dimensions)
-        : clock_(clock), target_(std::move(target)), dimensions_(std::move(dimensions)) {}
+        : probe{.url = {std::move(target.url), std::move(target.path)}, .tls = std::move(target.tls)},
+          clock_(clock),
+          dimensions_(std::move(dimensions)) {}
 
     Status run(Measurements& out) override {
         const int64_t start_ns = clock_.monotonic_ns();
-        const auto response = fetch();
+        const auto response = uptime::probe_http(clock_, probe);
         const double took_s = static_cast<double>(clock_.monotonic_ns() - start_ns) / 1e9;
         const int64_t now_ms = clock_.now_ms();
         std::string error;
@@ -109,72 +48,18 @@ class HttpCheck final : public Check {
             error = fmt::format("{} is down: {}", dimensions_["url"], response.error().message);
         else if (response->status >= 400)
             error = fmt::format("{} is down: status {}", dimensions_["url"], response->status);
-        else if (pattern && !body_matches(*pattern, *response))
+        else if (!response->body_matches)
             error = fmt::format("{} responded, but the body does not match match_pattern", dimensions_["url"]);
         if (response_time && response.ok()) out.push_back({"http_response_time", dimensions_, took_s, now_ms, {}});
         out.push_back({"http_status", dimensions_, error.empty() ? 0.0 : 1.0, now_ms, std::move(error)});
         return {};
     }
 
-    std::vector<std::pair<std::string, std::string>> headers;
-    std::optional<model::Pattern> pattern;
-    int64_t timeout_ms = 0;
+    uptime::HttpProbe probe;
     bool response_time = false;
-    bool follows_redirects = false;
 
   private:
-    /// Keeps the body only for `pattern`, and stops a download after `CHECKED_BYTES_MAX`.
-    Result<http::FetchResponse> exchange(const http::Url& server,
-                                         http::FetchRequest request,
-                                         int64_t deadline_ms) const {
-        http::FetchResponse seen;
-        uint64_t received_bytes = 0;
-        bool is_stream = false;
-        bool has_verdict = false;
-        request.timeout_ms = request.connect_timeout_ms = deadline_ms - clock_.monotonic_ms();
-        request.check_head = [&](const http::FetchResponse& head) {
-            seen = head;
-            is_stream = is_endless(head);
-            has_verdict = is_stream && !pattern;
-            return has_verdict ? Status(make_error(Code::unavailable, "the stream is not read")) : Status();
-        };
-        request.receive = [&](std::string_view part) {
-            if (pattern) seen.body += part;
-            received_bytes += part.size();
-            has_verdict = received_bytes >= (pattern && !is_stream ? BODY_BYTES_MAX : CHECKED_BYTES_MAX) ||
-                          (is_stream && pattern && pattern->found_in(seen.body));
-            return !has_verdict && clock_.monotonic_ms() < deadline_ms;
-        };
-        Result<http::FetchResponse> response = http::FetchConnection(clock_, server, target_.tls).send(request);
-        if (seen.status == 0) return response;
-        if (clock_.monotonic_ms() >= deadline_ms) return make_error(Code::timeout, "timed out reading the response");
-        if (response.ok() || has_verdict) return seen;
-        return response;
-    }
-
-    Result<http::FetchResponse> fetch() const {
-        const int64_t deadline_ms = clock_.monotonic_ms() + timeout_ms;
-        http::Redirect at{target_.url, target_.path};
-        std::map<std::string, RedirectCookies> cookies_by_origin;
-        for (int redirects = 0; redirects <= http::REDIRECTS_MAX; ++redirects) {
-            http::FetchRequest request{.target = at.target, .body_bytes_max = BODY_BYTES_MAX};
-            // The configured headers can hold credentials.
-            if (at.server.scheme == target_.url.scheme && at.server.authority() == target_.url.authority())
-                request.headers = headers;
-            add_default_header(request, "User-Agent", fmt::format("Belfry/{}", VERSION));
-            add_default_header(request, "Accept", "*/*");
-            RedirectCookies& cookies = cookies_by_origin[at.server.scheme + "://" + at.server.authority()];
-            cookies.add_to(request);
-            Result<http::FetchResponse> response = exchange(at.server, std::move(request), deadline_ms);
-            if (!response.ok() || !follows_redirects || !http::is_redirect(*response)) return response;
-            cookies.store(*response);
-            at = TRY(http::resolve_redirect(at.server, at.target, response->header("location")));
-        }
-        return make_error(Code::unavailable, "more than {} redirects", http::REDIRECTS_MAX);
-    }
-
     Clock& clock_;  // outlives this
-    const Target target_;
     Dimensions dimensions_;
 };
 
@@ -277,23 +162,23 @@ Result<std::unique_ptr<Check>> make_http_check(const Fields& fields) {
     const std::string url = hide_url_passwords(TRY(fields.needed("url")));
     auto out =
         std::make_unique<HttpCheck>(fields.context().clock, std::move(target), TRY(fields.dimensions({{"url", url}})));
-    out->timeout_ms = TRY(fields.timeout_ms("timeout", 10'000));
+    out->probe.timeout_ms = TRY(fields.timeout_ms("timeout", 10'000));
     out->response_time = TRY(fields.flag("collect_response_time", false));
-    out->follows_redirects = TRY(fields.flag("follow_redirects", false));
+    out->probe.follows_redirects = TRY(fields.flag("follow_redirects", false));
     for (auto& [name, value] : TRY(fields.map("headers"))) {
         if ((name + value).find_first_of("\r\n") != std::string::npos)
             return fields.wrong("headers", "must not contain line breaks");
-        out->headers.emplace_back(name, value);
+        out->probe.headers.emplace_back(name, value);
     }
     const std::string user = TRY(fields.text("username", ""));
     if (!user.empty())
-        out->headers.emplace_back("Authorization",
-                                  "Basic " + encode_base64(user + ":" + TRY(fields.text("password", ""))));
+        out->probe.headers.emplace_back("Authorization",
+                                        "Basic " + encode_base64(user + ":" + TRY(fields.text("password", ""))));
     const std::string pattern = TRY(fields.text("match_pattern", ""));
     if (!pattern.empty()) {
         auto made = model::Pattern::make("(?s)" + pattern);
         if (!made.ok()) return fields.wrong("match_pattern", made.error().message);
-        out->pattern = *std::move(made);
+        out->probe.pattern = *std::move(made);
     }
     return std::unique_ptr<Check>(std::move(out));
 }

@@ -1,6 +1,7 @@
 // Checks of what answers on the network: tcp_check, host_alive, ntp.
 #include "ingest/agent/check.h"
 #include "ingest/agent/tcp_probe.h"
+#include "uptime/ping_probe.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -32,30 +33,6 @@ class TcpCheck final : public Check {
     const bool response_time_;
 };
 
-/// The bytes of an echo request (RFC 792) with its checksum (RFC 1071), which counts for raw sockets.
-std::string echo_request(uint16_t number) {
-    std::string out = {8, 0, 0, 0, 'B', 'e'};
-    out += static_cast<char>(number >> 8);
-    out += static_cast<char>(number & 255);
-    uint32_t sum = 0;
-    for (size_t i = 0; i < out.size(); i += 2)
-        sum += static_cast<uint32_t>(static_cast<uint8_t>(out[i]) << 8 | static_cast<uint8_t>(out[i + 1]));
-    sum = (sum & 0xFFFF) + (sum >> 16);
-    sum = ~(sum + (sum >> 16)) & 0xFFFF;
-    out[2] = static_cast<char>(sum >> 8);
-    out[3] = static_cast<char>(sum & 255);
-    return out;
-}
-
-/// A raw socket receives every ICMP packet from the host, with its IP header. A datagram socket replaces the identifier.
-bool is_echo_reply(std::string_view packet, int socket_type, std::string_view request) {
-    constexpr size_t SEQUENCE_OFFSET = 6;
-    if (socket_type == SOCK_RAW && !packet.empty())
-        packet.remove_prefix(std::min(packet.size(), size_t{4} * (static_cast<uint8_t>(packet[0]) & 15U)));
-    return packet.size() >= request.size() && packet[0] == 0 &&
-           packet.substr(SEQUENCE_OFFSET, 2) == request.substr(SEQUENCE_OFFSET, 2);
-}
-
 class HostAlive final : public Check {
   public:
     enum class Test { ssh, tcp, ping };
@@ -65,7 +42,7 @@ class HostAlive final : public Check {
     Status run(Measurements& out) override {
         std::string error;
         if (test_ == Test::ping) {
-            const auto answer = ping();
+            const auto answer = uptime::probe_ping(clock_, probe_.host, probe_.timeout_ms);
             if (!answer.ok()) return answer.error();  // may not be asked: says nothing about the host
             error = *answer;
         } else {
@@ -81,31 +58,10 @@ class HostAlive final : public Check {
     }
 
   private:
-    /// What is wrong with the host, "" for nothing; an error when ICMP is not permitted to us.
-    Result<std::string> ping() {
-        // the first needs the group in net.ipv4.ping_group_range, the second CAP_NET_RAW
-        for (const int type : {SOCK_DGRAM, SOCK_RAW}) {
-            if (!may_use_icmp(type)) continue;
-            const std::string request = echo_request(++number_);
-            const auto is_reply = [&](std::string_view packet) { return is_echo_reply(packet, type, request); };
-            const auto answer = probe_datagram(clock_,
-                                               {.host = probe_.host,
-                                                .timeout_ms = probe_.timeout_ms,
-                                                .type = type,
-                                                .protocol = IPPROTO_ICMP,
-                                                .is_response = is_reply},
-                                               request);
-            return answer.ok() ? std::string() : answer.error().message;
-        }
-        return make_error(Code::unavailable,
-                          "ICMP is not permitted here: it needs CAP_NET_RAW or net.ipv4.ping_group_range");
-    }
-
     Clock& clock_;  // outlives this
     const TcpProbe probe_;
     const Test test_;
     const Dimensions dimensions_;
-    uint16_t number_ = 0;
 };
 
 class NtpCheck final : public Check {

@@ -1,12 +1,12 @@
-#include "ingest/agent/tcp_probe.h"
+#include "uptime/tcp_probe.h"
 
-#include "http/resolve.h"
+#include "base/fiber_poll.h"
 
 #include <netinet/in.h>
 #include <poll.h>
 #include <unistd.h>
 
-namespace belfry::ingest::agent {
+namespace belfry::uptime {
 namespace {
 
 struct Socket {
@@ -24,7 +24,7 @@ Status wait(Clock& clock, int fd, short events, int64_t deadline_ms) {
         const int64_t left_ms = deadline_ms - clock.monotonic_ms();
         if (left_ms <= 0) return make_error(Code::timeout, "timed out");
         pollfd waited{fd, events, 0};
-        const int ready = ::poll(&waited, 1, static_cast<int>(std::min<int64_t>(left_ms, 1 << 30)));
+        const int ready = fiber_poll(&waited, 1, static_cast<int>(std::min<int64_t>(left_ms, 1 << 30)));
         if (ready > 0) return {};
         if (ready < 0 && errno != EINTR) return errno_error("poll", errno);
     }
@@ -90,9 +90,19 @@ Result<DatagramAnswer> probe_datagram(Clock& clock, const DatagramProbe& probe, 
         return probe.protocol != IPPROTO_ICMP || a.address.ss_family == AF_INET;
     });
     if (to == addresses.end()) return make_error(Code::unavailable, "{} has no address", probe.host);
-    const Socket socket(to->address.ss_family, probe.type, probe.protocol);
+    DatagramProbe rest = probe;
+    rest.timeout_ms = deadline_ms - clock.monotonic_ms();
+    return probe_datagram_at(clock, *to, rest, bytes);
+}
+
+Result<DatagramAnswer> probe_datagram_at(Clock& clock,
+                                         const http::ResolvedAddress& to,
+                                         const DatagramProbe& probe,
+                                         const std::string& bytes) {
+    const int64_t deadline_ms = clock.monotonic_ms() + probe.timeout_ms;
+    const Socket socket(to.address.ss_family, probe.type, probe.protocol);
     if (socket.fd < 0) return errno_error("socket", errno);
-    TRY(connect(clock, socket.fd, *to, deadline_ms));  // others' datagrams are not seen
+    TRY(connect(clock, socket.fd, to, deadline_ms));  // others' datagrams are not seen
     DatagramAnswer out;
     out.sent_ns = clock.now_ns();
     if (::send(socket.fd, bytes.data(), bytes.size(), 0) != static_cast<ssize_t>(bytes.size()))
@@ -108,4 +118,4 @@ Result<DatagramAnswer> probe_datagram(Clock& clock, const DatagramProbe& probe, 
     return out;
 }
 
-}  // namespace belfry::ingest::agent
+}  // namespace belfry::uptime

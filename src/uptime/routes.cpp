@@ -1,10 +1,12 @@
+#include "uptime/routes.h"
+
 #include "base/number.h"
-#include "fleet/routes.h"
+#include "base/utf8.h"
 #include "http/route_table.h"
 
 #include <algorithm>
 
-namespace belfry::fleet {
+namespace belfry::uptime {
 namespace {
 
 struct MonitorApi {
@@ -23,7 +25,8 @@ void write_monitor(JsonWriter& json, const MonitorStatus& status, const http::Id
     json.field("state", monitor.enabled ? verdict_name(status.up) : "paused").field("reason", status.reason);
     // Whoever knows the URL can report for the job.
     if (!monitor.token.empty() && reader.role >= http::Role::editor) json.field("ping_path", "/ping/" + monitor.token);
-    if (status.ping.finished_ms != 0) json.field("last_ping_ms", status.ping.finished_ms);
+    if (monitor.cron && monitor.enabled) json.field("due_ms", ping_due_ms(monitor, status.ping, status.up == false));
+    if (!monitor.token.empty() && status.ping.finished_ms != 0) json.field("last_ping_ms", status.ping.finished_ms);
     json.key("locations").begin_array();
     for (const auto& [location, result, has_result] : status.locations) {
         json.begin_object()
@@ -34,6 +37,7 @@ void write_monitor(JsonWriter& json, const MonitorStatus& status, const http::Id
             json.field("checked_ms", now_ms - result.age_ms)
                 .field("duration_ms", static_cast<double>(result.duration_us) / 1e3);
         if (result.certificate_days) json.field("certificate_days", *result.certificate_days);
+        if (result.certificate_expiry_ms != 0) json.field("certificate_expiry_ms", result.certificate_expiry_ms);
         json.end_object();
     }
     json.end_array().end_object().end_object();
@@ -47,14 +51,11 @@ http::Response get_monitors(const MonitorApi& api, const http::Request& request)
     return http::json_response(json.end_array().end_object().take());
 }
 
-Result<http::Response> monitor_response(const MonitorApi& api, const http::Request& request, std::string_view id) {
-    for (const MonitorStatus& status : api.monitors.statuses(request.identity.tenant)) {
-        if (status.monitor.id != id) continue;
-        JsonWriter json;
-        write_monitor(json, status, request.identity, api.clock.now_ms());
-        return http::json_response(json.take());
-    }
-    return make_error(Code::not_found, "there is no monitor with the ID '{:.100}'", id);
+Result<http::Response> monitor_response(const MonitorApi& api, const http::Request& request, const std::string& id) {
+    const MonitorStatus status = TRY(api.monitors.states().status(request.identity.tenant, id));
+    JsonWriter json;
+    write_monitor(json, status, request.identity, api.clock.now_ms());
+    return http::json_response(json.take());
 }
 
 Result<http::Response> get_monitor(const MonitorApi& api, const http::Request& request) {
@@ -85,7 +86,8 @@ Result<http::Response> ping(const MonitorApi& api, const http::Request& request)
     if (signal != "start" && signal != "fail" && signal != "log" && exit_code.value_or(UINT64_MAX) > UINT8_MAX)
         return make_error(Code::invalid, "a ping URL may end with /start, /fail, /log or an exit code from 0 to 255");
     const PingKind kind = signal == "start" ? PingKind::start : exit_code == 0U ? PingKind::success : PingKind::failure;
-    TRY(api.monitors.ping(request.path_params.at("token"), signal == "log" ? PingKind::log : kind));
+    TRY(api.monitors.ping(request.path_params.at("token"), signal == "log" ? PingKind::log : kind,
+                          exit_code ? fmt::format("exit status {}", *exit_code) : ""));
     return http::Response{
         .content_type = "text/plain; charset=utf-8", .body = "OK", .headers = {{"Cache-Control", "no-store"}}};
 }
@@ -93,7 +95,11 @@ Result<http::Response> ping(const MonitorApi& api, const http::Request& request)
 /// The URL of Uptime Kuma's push monitors.
 Result<http::Response> push(const MonitorApi& api, const http::Request& request) {
     const bool is_up = request.query.get("status").value_or("up") == "up";
-    TRY(api.monitors.ping(request.path_params.at("token"), is_up ? PingKind::success : PingKind::failure));
+    std::string message = request.query.get("msg").value_or("");
+    std::replace_if(
+        message.begin(), message.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+    message.resize(utf8_prefix(message));
+    TRY(api.monitors.ping(request.path_params.at("token"), is_up ? PingKind::success : PingKind::failure, message));
     return http::Response{.body = R"({"ok":true})", .headers = {{"Cache-Control", "no-store"}}};
 }
 
@@ -117,4 +123,4 @@ void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock
     http::add_routes(router, MonitorApi{monitors, clock}, rows, {.plain_body = true});
 }
 
-}  // namespace belfry::fleet
+}  // namespace belfry::uptime
