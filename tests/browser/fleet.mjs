@@ -14,6 +14,7 @@ import { noSideways, path, picture, signIn, text, unspoken, until, watched } fro
 const HOSTILE = '<img src=x> "a\\b"',
   // The page reloads the history every 15 seconds, and the alarm is evaluated as often.
   HISTORY_WAIT_MS = 90_000,
+  RESULTS = '[aria-label="Result history"]',
   REJECTED = [/status of 400/];
 const EXPORT_SCRIPT = `import px
 df = px.GetAgentStatus()
@@ -231,6 +232,70 @@ export const journeys = [
       await shows(page, 'main', /No uptime monitors yet/);
     },
   ),
+  onServer(
+    'Fleet: a monitor sends secrets that survive an edit, and lists its failures after recovery',
+    async (page, { base, target }) => {
+      target.status = 404;
+      await page.goto(base + '/uptime?t=now-15m..now');
+      await button(page, 'New monitor').click();
+      await dialog(page).getByLabel('URL').fill(target.url);
+      await dialog(page).getByLabel('Interval').fill('1s');
+      await dialog(page).getByLabel('Retries').fill('100');
+      await dialog(page).locator('summary').click();
+      await dialog(page).getByLabel('Accepted statuses').fill('2xx, 401');
+      await page.getByRole('radio', { name: 'Basic' }).click();
+      await dialog(page).getByLabel('Username').fill('ann');
+      await dialog(page).getByLabel('Password').fill('s3cret');
+      await button(page, 'Add header').click();
+      await page.getByLabel('Header 1 name').fill('X-Token');
+      await page.getByLabel('Header 1 value').fill('t0ken');
+      await button(page, 'Create').click();
+      await shows(
+        page,
+        RESULTS,
+        /Failed\s+HTTP status 404, expected 200-299 or 401/,
+        HISTORY_WAIT_MS,
+      );
+
+      await button(page, 'Edit').click();
+      assert.equal(await dialog(page).getByLabel('Password').inputValue(), '');
+      await dialog(page).getByLabel('Accepted statuses').fill('404');
+      await picture(page, 'uptime-options');
+      await button(page, 'Save').click();
+      await shows(page, RESULTS, /OK/, HISTORY_WAIT_MS);
+      const { headers } = target.requests.at(-1);
+      assert.deepEqual(
+        [headers.authorization, headers['x-token']],
+        [`Basic ${btoa('ann:s3cret')}`, 't0ken'],
+      );
+      assert.doesNotMatch(await page.content(), /s3cret|t0ken/);
+      // The retries kept the monitor from going down, but its failures count.
+      await shows(page, '.drawer', /Availability\s+[1-9]\d?\.\d\d/, HISTORY_WAIT_MS);
+      await page.getByRole('radio', { name: 'Failures' }).click();
+      await shows(page, RESULTS, /^(?![^]*OK)[^]*status 404/);
+      await picture(page, 'uptime-results');
+      await link(page, 'Open in Logs').click();
+      await until('the Logs page', async () => !(await page.locator(RESULTS).count()));
+      await shows(page, 'main', /HTTP status 404/);
+    },
+  ),
+  onServer('Fleet: a monitor follows a cron schedule in a time zone', async (page, { base }) => {
+    await page.goto(base + '/uptime');
+    await button(page, 'New monitor').click();
+    await page.getByRole('radio', { name: 'Heartbeat' }).click();
+    await dialog(page).getByLabel('Name').fill('report');
+    await page.getByRole('radio', { name: 'Cron schedule' }).click();
+    await dialog(page).getByLabel('Cron expression').fill('30 25 * * mon-fri');
+    await dialog(page).getByLabel('Time zone').fill('Europe/Berlin');
+    await button(page, 'Create').click();
+    await shows(page, 'dialog [role=alert]', /hour must be from 0 to 23/);
+    await picture(page, 'uptime-cron');
+    await dialog(page).getByLabel('Cron expression').fill('30 2 * * mon-fri');
+    await button(page, 'Create').click();
+    await shows(page, '.drawer', /Europe\/Berlin[^]*Expected run[^]*30 2 \* \* mon-fri \/path/);
+    await fetch((await text(page, '.drawer pre')) + '/3');
+    await shows(page, RESULTS, /exit status 3/, HISTORY_WAIT_MS);
+  }),
   onServer(
     'Fleet: a schedule reports a compile error and exports to a destination with a secret header',
     async (page, { base, target }) => {

@@ -77,6 +77,15 @@ function monitorStatus(m, hostile) {
   };
 }
 
+const monitorResults = (hostile) =>
+  Array.from({ length: 8 }, (_, i) => ({
+    time_ms: Date.now() - i * MINUTE,
+    result: i === 2 ? 'failure' : 'success',
+    reason: i === 2 ? hostile('HTTP status 503', 1) : '',
+    location: hostile('edge-1', 0),
+    duration_ms: 42.5 + i,
+  }));
+
 function scheduleStatus(s, hostile) {
   const failing = !!s.destination,
     end = Math.floor((Date.now() - s.delay_ms) / MINUTE - (failing ? 6 : 0)) * MINUTE;
@@ -179,6 +188,13 @@ export function mockFleet(o, hostile, { ok, fail }) {
     if (path === '/api/v1/pxl/presets') {
       const description = 'Requests of each HTTP service, as metrics.';
       return ok({ presets: [{ name: 'http_metrics', description, alarm: false, script: PRESET }] });
+    }
+    if (/^\/api\/v1\/belfry\/monitors\/\w+\/results$/.test(path)) {
+      const only = params.get('result');
+      return ok({
+        results: monitorResults(hostile).filter((r) => !only || r.result === only),
+        truncated: false,
+      });
     }
     const route =
       /^\/api\/v1\/(?:belfry\/(agents|monitors)|pxl\/(schedules|destinations))(?:\/(.+))?$/.exec(

@@ -1,4 +1,5 @@
 // Uptime monitors.
+import type { Range } from '../lib/timespec.ts';
 import { ask, get } from './http.ts';
 
 export type MonitorType = 'http' | 'tcp' | 'ping' | 'certificate' | 'heartbeat';
@@ -17,7 +18,24 @@ export interface MonitorSettings {
   follow_redirects?: boolean;
   certificate_days?: number;
   locations?: string[];
+  retries?: number;
+  retry_interval_ms?: number;
+  accepted_statuses?: string[];
+  /** Header values, the password and the token are masked when read. */
+  headers?: Record<string, string>;
+  username?: string;
+  password?: string;
+  bearer_token?: string;
   grace_ms?: number;
+  schedule?: string;
+  time_zone?: string;
+}
+export interface MonitorResult {
+  time_ms: number;
+  result: 'success' | 'failure';
+  reason: string;
+  location?: string;
+  duration_ms?: number;
 }
 export interface LocationResult {
   name: string;
@@ -26,6 +44,7 @@ export interface LocationResult {
   checked_ms?: number;
   duration_ms?: number;
   certificate_days?: number;
+  certificate_expiry_ms?: number;
 }
 export interface Monitor extends MonitorSettings {
   id: string;
@@ -35,6 +54,8 @@ export interface Monitor extends MonitorSettings {
     /** Only editors and admins receive it. */
     ping_path?: string;
     last_ping_ms?: number;
+    /** The run of a cron schedule that is expected next. */
+    due_ms?: number;
     locations: LocationResult[];
   };
 }
@@ -49,3 +70,14 @@ export const saveMonitor = async (body: MonitorSettings, id?: string): Promise<M
 export async function deleteMonitor(id: string): Promise<void> {
   await ask(pathOf(id), { method: 'DELETE' });
 }
+export const listResults = (
+  id: string,
+  r: Range,
+  only: MonitorResult['result'] | '',
+  limit: number,
+  signal: AbortSignal,
+): Promise<{ results: MonitorResult[]; truncated: boolean }> =>
+  get(
+    `${pathOf(id)}/results?start=${Math.floor(r.fromMs)}&end=${Math.ceil(r.toMs)}&result=${only}&limit=${limit}`,
+    signal,
+  );

@@ -92,6 +92,9 @@ test('editing a monitor keeps its settings, and another type drops those that do
     },
     all: MonitorSettings[] = [
       http,
+      { ...http, retries: 0, accepted_statuses: ['200-299', '401'], bearer_token: '***' },
+      { ...http, username: 'u', password: '***', headers: { A: '***' }, retry_interval_ms: 2000 },
+      { ...common, type: 'heartbeat', schedule: '0 3 * * *', time_zone: 'Asia/Tokyo' },
       { ...check, type: 'certificate', certificate_days: 0, verify_tls: false },
       { ...common, type: 'heartbeat', grace_ms: 2000 },
     ];

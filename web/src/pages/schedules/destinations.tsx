@@ -12,6 +12,7 @@ import { Ask, Fld } from '../../parts/ask.tsx';
 import { Check } from '../../parts/check.tsx';
 import { Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { SecretHeaders, type Header } from '../../parts/secrets.tsx';
 import { useAsk } from '../../state/live.ts';
 
 type Dialog = { edit: Destination | null } | { remove: string };
@@ -163,61 +164,7 @@ function DestinationForm({
           Replace the stored headers{moved && ' (required when the URL changes)'}
         </Check>
       )}
-      {!keeps && <SecretHeaders headers={headers} onChange={setHeaders} />}
+      {!keeps && <SecretHeaders label="Secret headers" headers={headers} onChange={setHeaders} />}
     </Ask>
-  );
-}
-
-type Header = readonly [name: string, value: string];
-
-function SecretHeaders({
-  headers,
-  onChange,
-}: {
-  headers: readonly Header[];
-  onChange: (headers: Header[]) => void;
-}) {
-  const set = (i: number, header: Header): void =>
-    onChange(headers.map((old, j) => (j === i ? header : old)));
-  return (
-    <div class="fld" role="group" aria-label="Secret headers">
-      <span class="label">Secret headers</span>
-      {headers.map(([name, value], i) => (
-        <div class="pair" key={i}>
-          <input
-            class="inp"
-            aria-label={`Header ${i + 1} name`}
-            placeholder="Authorization"
-            autocomplete="off"
-            value={name}
-            onInput={(e) => set(i, [e.currentTarget.value.trim(), value])}
-          />
-          <input
-            class="inp"
-            type="password"
-            aria-label={`Header ${i + 1} value`}
-            placeholder="value"
-            autocomplete="new-password"
-            value={value}
-            onInput={(e) => set(i, [name, e.currentTarget.value])}
-          />
-          <button
-            type="button"
-            class="ctl sm ghost icon"
-            aria-label={`Remove header ${i + 1}`}
-            onClick={() => onChange(headers.filter((_, j) => j !== i))}
-          >
-            <Ico n="x" s />
-          </button>
-        </div>
-      ))}
-      <div class="prow">
-        <button type="button" class="ctl sm ghost" onClick={() => onChange([...headers, ['', '']])}>
-          <Ico n="add" s />
-          Add header
-        </button>
-        <span class="faint small">Values cannot be read after you save.</span>
-      </div>
-    </div>
   );
 }

@@ -5,7 +5,7 @@ import { messageOf } from '../../api/http.ts';
 import { mayChange, session } from '../../api/session.ts';
 import { deleteMonitor, saveMonitor, type LocationResult, type Monitor } from '../../api/uptime.ts';
 import { inert } from '../../lib/logs/line.ts';
-import { ago, durationText } from '../../lib/timespec.ts';
+import { ago, clock, durationText } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Copyable } from '../../parts/copyable.tsx';
@@ -15,7 +15,8 @@ import { Strip } from '../../parts/strip.tsx';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { BASE, href, setParams } from '../../state/url.ts';
-import { cronExample, draftOf, settingsOf, STATES, TYPE_NAMES } from './settings.ts';
+import { Results } from './results.tsx';
+import { AUTH_NAMES, cronExample, draftOf, settingsOf, STATES, TYPE_NAMES } from './settings.ts';
 
 export interface History {
   /** Empty without samples. */
@@ -39,11 +40,11 @@ export function MonitorDetails({
 }) {
   const [deleting, setDeleting] = useState(false),
     { status } = m,
+    draft = draftOf(m),
     heartbeat = m.type === 'heartbeat';
   const toggle = (): void =>
-    void saveMonitor({ ...settingsOf(draftOf(m)), enabled: !m.enabled }, m.id).then(
-      onChanged,
-      (e) => toast({ kind: 'error', text: 'The monitor could not be saved', detail: messageOf(e) }),
+    void saveMonitor({ ...settingsOf(draft), enabled: !m.enabled }, m.id).then(onChanged, (e) =>
+      toast({ kind: 'error', text: 'The monitor could not be saved', detail: messageOf(e) }),
     );
   return (
     <Details title={m.name}>
@@ -72,10 +73,16 @@ export function MonitorDetails({
           Type: TYPE_NAMES[m.type],
           Target: m.target,
           Keyword: m.keyword,
+          'Accepted statuses': draft.statuses,
+          Authentication: draft.auth !== 'none' && AUTH_NAMES[draft.auth],
+          Headers: Object.keys(m.headers ?? {}).join(', '),
           'TLS verification': m.verify_tls === false && 'Disabled',
           'Minimum validity': m.certificate_days && plural(m.certificate_days, 'day'),
-          [heartbeat ? 'Period' : 'Interval']: durationText(m.interval_ms),
+          [heartbeat ? 'Period' : 'Interval']: !m.schedule && durationText(m.interval_ms),
+          Schedule: m.schedule && `${m.schedule} (${m.time_zone})`,
+          'Expected run': status.due_ms && clock(status.due_ms, serverNow()),
           Timeout: m.timeout_ms && durationText(m.timeout_ms),
+          Retries: !heartbeat && String(draft.retries),
           'Grace period': m.grace_ms && durationText(m.grace_ms),
           'Last ping':
             heartbeat && (status.last_ping_ms ? ago(status.last_ping_ms, serverNow()) : 'Never'),
@@ -107,6 +114,7 @@ export function MonitorDetails({
           <ResponseTimes monitor={m.name} />
         </Section>
       )}
+      <Results id={m.id} />
       {deleting && (
         <Ask
           title="Delete this monitor?"
@@ -122,7 +130,7 @@ export function MonitorDetails({
         >
           <p class="dim break">
             {heartbeat ? 'The heartbeat URL of' : 'The check'} {inert(m.name)} stops working. Its
-            metrics are kept until their retention ends.
+            metrics and results are kept until their retention ends.
           </p>
         </Ask>
       )}
@@ -131,7 +139,8 @@ export function MonitorDetails({
 }
 
 function Location(r: LocationResult) {
-  const days = r.certificate_days,
+  const expiry = r.certificate_expiry_ms,
+    days = expiry ? Math.floor((expiry - serverNow()) / 86_400_000) : r.certificate_days,
     notes = [
       inert(r.reason),
       days !== undefined &&
@@ -159,7 +168,7 @@ function HeartbeatUrl({ monitor: m }: { monitor: Monitor }) {
           </span>
           <Copyable what="Heartbeat URL" text={url} />
           <span class="small dim">In a crontab, with the job’s exit code:</span>
-          <Copyable what="Crontab line" text={cronExample(url, m.interval_ms)} />
+          <Copyable what="Crontab line" text={cronExample(url, m.interval_ms, m.schedule)} />
           <span class="small faint">
             Append /start when the job begins, or /fail to report a failure.
           </span>

@@ -8,6 +8,7 @@ import { Check } from '../../parts/check.tsx';
 import { Duration, FormFields, NumberInput, useForm } from '../../parts/field.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { useAsk } from '../../state/live.ts';
+import { HeartbeatOptions, HttpOptions } from './options.tsx';
 import {
   defaultName,
   draftOf,
@@ -20,7 +21,7 @@ import {
 
 /** Label, placeholder and hint of the target field. */
 const TARGETS = {
-  http: ['URL', 'example.org/health', 'Down if the request fails or the status is 400 or higher.'],
+  http: ['URL', 'example.org/health', 'Down if the request fails or the status is not accepted.'],
   tcp: ['Host and port', 'db.example.org:5432', 'Down if the connection fails.'],
   ping: ['Host', 'gateway.example.org', 'Down if no ICMP reply arrives.'],
   certificate: [
@@ -46,7 +47,10 @@ export function MonitorForm({
     set = (change: Partial<Draft>): void => setDraft((old) => ({ ...old, ...change })),
     form = useForm(),
     settings = settingsOf(d),
-    complete = d.type === 'heartbeat' || (!!settings.target && d.locations.length > 0);
+    complete =
+      d.type === 'heartbeat'
+        ? settings.schedule !== ''
+        : !!settings.target && d.locations.length > 0;
   const input = (field: 'name' | 'target' | 'keyword', placeholder: string) => (
     <input
       class="inp"
@@ -58,7 +62,7 @@ export function MonitorForm({
       onInput={(e) => set({ [field]: e.currentTarget.value })}
     />
   );
-  const duration = (label: string, field: 'interval_ms' | 'timeout_ms' | 'period_ms') => (
+  const duration = (label: string, field: 'interval_ms' | 'timeout_ms' | 'retry_interval_ms') => (
     <Duration
       key={field}
       label={label}
@@ -99,26 +103,23 @@ export function MonitorForm({
           )}
         </Fld>
         {d.type === 'heartbeat' ? (
-          <>
-            <div class="fld-3">
-              {duration('Period', 'period_ms')}
-              <Duration
-                label="Grace period"
-                ms={d.grace_ms}
-                none="automatic"
-                onChange={(grace_ms) => set({ grace_ms })}
-              />
-            </div>
-            <p class="small faint">
-              The job requests a secret URL when it ends. The monitor is down if the job reports a
-              failure, or if no request arrives within the period plus the grace period.
-            </p>
-          </>
+          <HeartbeatOptions draft={d} set={set} />
         ) : (
           <>
-            <div class="fld-3">
+            <div class="fld-3 timing">
               {duration('Interval', 'interval_ms')}
               {duration('Timeout', 'timeout_ms')}
+              <Fld label="Retries">
+                <NumberInput
+                  label="Retries"
+                  class=""
+                  value={d.retries}
+                  least={0}
+                  whole
+                  onChange={(retries) => set({ retries: retries ?? 0 })}
+                />
+              </Fld>
+              {d.retries > 0 && duration('Retry after', 'retry_interval_ms')}
             </div>
             {d.type === 'http' && (
               <div class="step">
@@ -149,6 +150,7 @@ export function MonitorForm({
                 />
               </Fld>
             )}
+            {d.type === 'http' && <HttpOptions draft={d} set={set} />}
             <Locations chosen={d.locations} onChange={(locations) => set({ locations })} />
           </>
         )}

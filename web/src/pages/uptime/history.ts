@@ -10,11 +10,16 @@ const BUCKETS = 96;
 export const bucketMs = (rangeMs: number): number =>
   Math.max(2, Math.ceil(rangeMs / BUCKETS / SAMPLE_MS)) * SAMPLE_MS;
 
-/** The share of samples that were up. A monitor whose type was changed has several series. */
+/**
+ * The share of results that succeeded, or the share of time that the monitor was up if that is lower:
+ * a job that stays silent for a week is only one failed result.
+ */
 export function availabilityQuery(windowMs: number): string {
-  const total = (fn: string): string =>
-    `sum by (monitor) (${fn}_over_time(belfry_monitor_up[${Math.ceil(windowMs / 1000)}s]))`;
-  return `${total('sum')} / ${total('count')}`;
+  const total = (fn: string, series: string): string =>
+      `sum by (monitor) (${fn}_over_time(belfry_monitor_${series}[${Math.ceil(windowMs / 1000)}s]))`,
+    ofTime = `${total('sum', 'up')} / ${total('count', 'up')}`,
+    ofResults = `${total('sum', 'results{result="success"}')} / (${total('sum', 'results')} > 0)`;
+  return `min by (monitor) (${ofResults} or label_replace(${ofTime}, "of", "time", "", ""))`;
 }
 
 export const durationQuery = (monitor: string): string =>
