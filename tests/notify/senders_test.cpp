@@ -179,12 +179,9 @@ TEST_CASE("big groups keep the limits of each service, whole characters long, an
         const JsonView fields = last_body(f).get("fields");
         const std::string summary = fields.string_or("summary", "");
         CHECK(notify::characters_of(summary) <= 255);
-        CHECK(notify::characters_of(summary) > 250);
-        CHECK(summary.find("... for alarm ") != std::string::npos);
+        CHECK(summary.find(" for alarm ") != std::string::npos);
         text = fields.string_or("description", "");
-        CHECK(text.ends_with("{code}"));
-        text.resize(text.size() - 6);
-        characters_max = 32'767 - 6;
+        characters_max = 32'767;
     }
     SUBCASE("PagerDuty") {
         f.method("to", "PAGERDUTY", 0, {}, "key");

@@ -225,6 +225,8 @@ void require_receiver_tls(const std::string& path, const YamlNode& node, FileRep
 Status read_alertmanager_file(const Config& config, const std::string& path, FileReport& out) {
     const notify::LoadedRouting loaded = TRY(notify::load_routing_file(path, config.notify));
     out.warn(path, loaded.routing->warnings);
+    for (const std::string& sentence : loaded.routing->unusable_receivers())
+        out.findings.push_back({FileFinding::Kind::rejected, path, sentence});
     for (const std::string& pattern : loaded.missing_templates)
         out.findings.push_back({FileFinding::Kind::offline, path, pattern + " matches no template file"});
     for (const auto& [name, line] : loaded.routing->used)
