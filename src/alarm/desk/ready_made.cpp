@@ -50,11 +50,10 @@ catalog::AlarmDefinition to_definition(const ReadyMade& entry) {
     out.no_data = entry.no_data;
     out.interval_ms = entry.interval_ms;
     out.keep_firing_for_ms = entry.keep_firing_for_ms;
-    // The summary states the value in its unit, so the message needs no line for it.
-    for (const auto& [name, text] : {std::pair("page", entry.page),
-                                     {"summary", entry.summary},
-                                     {"unit", "none"},
-                                     {"what_to_do", entry.what_to_do}})
+    // The summary states the value. Only a ratio is worth repeating beside its threshold.
+    const std::string_view unit = entry.summary.find("humanizePercentage") != std::string_view::npos ? "ratio" : "none";
+    for (const auto& [name, text] :
+         {std::pair("page", entry.page), {"summary", entry.summary}, {"unit", unit}, {"what_to_do", entry.what_to_do}})
         if (!text.empty()) out.annotations.emplace_back(name, text);
     out.ready_made = true;
     return out;

@@ -27,6 +27,7 @@ bool blocks_alerting(const api::ProblemFacts& finding) {
 }
 
 bool blocks_samples(const api::ProblemFacts& finding) {
+    if (finding.check == HealthCheck::disk && finding.subject == "reserve") return true;
     return api::level_of(finding) >= alarm::HealthLevel::warning &&
            (finding.subject == "write-ahead log" || finding.subject == "metric_store");
 }
