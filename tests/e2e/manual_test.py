@@ -1,4 +1,4 @@
-"""Runs the shell examples of README.md and docs/*.md, one test per page.
+"""Runs the shell examples of README.md and all pages in docs/, one test per page.
 
 The `sh` blocks of a page run in order as one `bash -e` script, against a fresh server with default authentication.
 The working directory holds only that server's ./belfry-data. Default ports in the examples are replaced by the server's
@@ -21,6 +21,7 @@ from harness import BINARY, Failure, Server, check
 from ports import free_port
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+PROGRAM = os.path.abspath(os.environ.get("BELFRY_PROGRAM", BINARY))
 PAGE_TIMEOUT_S = 180
 MAIN_PORT = 2353
 # Default port -> the configuration key that opens it, and its path prefix.
@@ -112,7 +113,7 @@ def open_listeners(script):
 
 def install_commands(directory, failures):
     os.mkdir(directory)
-    os.symlink(os.path.abspath(os.environ.get("BELFRY_PROGRAM", BINARY)), os.path.join(directory, "belfry"))
+    os.symlink(PROGRAM, os.path.join(directory, "belfry"))
     with open(os.path.join(directory, "curl"), "w") as f:
         f.write(CURL.format(curl=shutil.which("curl"), failures=failures))
     os.chmod(f.name, 0o755)
@@ -191,9 +192,24 @@ def test_failing_examples_are_reported():
     check(not failure("false", "<!-- not run: fails -->"), "a marked block is skipped")
 
 
+def test_settings_in_the_guide_are_valid():
+    """Blocks that name a file in /etc are skipped, because check-config would open it."""
+    blocks = []
+    for page in glob.glob("docs/guide/*.md", root_dir=ROOT):
+        with open(os.path.join(ROOT, page), encoding="utf-8") as f:
+            blocks += [block for block in re.findall(r"(?s)```toml\n(.*?)```", f.read()) if '"/etc/' not in block]
+    check(blocks, "the guide has settings")
+    with tempfile.TemporaryDirectory(prefix="belfry-manual-") as top:
+        for block in blocks:
+            with open(os.path.join(top, "belfry.toml"), "w", encoding="utf-8") as f:
+                f.write(block)
+            result = subprocess.run([PROGRAM, "check-config", f.name], cwd=top, capture_output=True, text=True)
+            check(result.returncode == 0, block + result.stderr)
+
+
 def add_page_tests():
-    for page in ["README.md", *sorted(glob.glob("docs/*.md", root_dir=ROOT))]:
-        name = re.sub(r"\W", "_", os.path.basename(page).removesuffix(".md").lower())
+    for page in ["README.md", *sorted(glob.glob("docs/**/*.md", root_dir=ROOT, recursive=True))]:
+        name = re.sub(r"\W", "_", page.removeprefix("docs/").removesuffix(".md").lower())
         globals()[f"test_examples_of_{name}"] = functools.partial(run_page, page)
 
 
