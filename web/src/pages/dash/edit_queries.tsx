@@ -110,7 +110,7 @@ function QueryRow({
       class={'qrow' + (hidden ? ' off' : '')}
       role="group"
       aria-label={`Query ${letter}`}
-      onBlur={(e) => {
+      onFocusOut={(e) => {
         if (!e.currentTarget.contains(e.relatedTarget as Node | null)) run();
       }}
     >
