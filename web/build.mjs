@@ -8,6 +8,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { manualSources, renderManual } from './manual.mjs';
 
 const root = dirname(fileURLToPath(import.meta.url));
 const dist = join(root, 'dist');
@@ -16,6 +17,8 @@ const TYPES = {
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
+  '.png': 'image/png',
+  '.webp': 'image/webp',
 };
 const FLEET = /^src\/(pages\/(agents\/|uptime\/|schedules\/|add\/agent_install)|widgets\/fleet)/;
 // Page paths that answer with index.html come from the route table itself, so that a new page is one row there.
@@ -75,6 +78,7 @@ async function once() {
     entryPoints: { app: 'app.css' },
     entryNames: '[name].[hash]',
   });
+  const manualCss = await build({ ...common, entryPoints: ['manual.css'] });
   const theme = await build({
     ...common,
     entryPoints: { theme: 'src/theme_early.ts' },
@@ -114,16 +118,28 @@ async function once() {
 
   const named = (stem, ext) =>
     [...files.keys()].find((f) => new RegExp(`^assets/${stem}\\.[^.]+\\${ext}$`).test(f));
+  // The application loads none of the manual's files, so they count toward no size budget.
+  const manualAssets = new Map();
+  const addManualAsset = (name, bytes) => {
+    const file = 'assets/' + name.replace(/\.\w+$/, `.${hash(bytes)}$&`);
+    manualAssets.set(file, bytes);
+    return file;
+  };
   const links = {
+    'manual.css': addManualAsset('manual.css', manualCss.outputFiles[0].contents),
     'mark.svg': named('mark', '.svg'),
     'app.css': named('app', '.css'),
     'theme.js': named('theme', '.js'),
     'main.js': named('main', '.js'),
   };
-  let html = readFileSync(join(root, 'index.html'), 'utf8');
   // A base path is put in front of these links by the server: it replaces `="/assets/` with `="<base_path>/assets/`.
-  for (const [token, file] of Object.entries(links)) html = html.replace(`%${token}%`, '/' + file);
-  html = html.replace(
+  const template = (name) =>
+    readFileSync(join(root, name), 'utf8').replace(/%(\w+\.\w+)%/g, (_, file) => '/' + links[file]);
+  const manual = renderManual(
+    template('manual.html'),
+    (name, bytes) => '/' + addManualAsset(name, bytes),
+  );
+  const html = template('index.html').replace(
     '%icons%',
     readFileSync(join(root, 'icons.svg'), 'utf8').trim().replace(/\n/g, ''),
   );
@@ -143,7 +159,13 @@ async function once() {
   writeFileSync(join(dist, 'index.html'), html);
   for (const path of [...pagePaths(), ...deepPaths()])
     add(path, 'index.html', html, 'no-cache', 'identity');
-  for (const [file, bytes] of [...files].sort()) {
+  for (const page of manual) {
+    const file = page.urls[0].slice(1) + '.html.gz';
+    mkdirSync(dirname(join(dist, file)), { recursive: true });
+    writeFileSync(join(dist, file), gzipSync(page.html, { level: 9 }));
+    for (const url of page.urls) add(url, file, page.html, 'no-cache', 'gzip');
+  }
+  for (const [file, bytes] of [...files, ...manualAssets].sort()) {
     const packed = compress(bytes);
     const gz = packed.length < bytes.length;
     writeFileSync(join(dist, gz ? file + '.gz' : file), gz ? packed : bytes);
@@ -186,6 +208,9 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
           'index.html',
           'icons.svg',
           'mark.svg',
+          'manual.css',
+          'manual.html',
+          ...manualSources().map((f) => join('..', f)),
           ...readdirSync(join(root, 'src'), { recursive: true }).map((f) => join('src', f)),
         ].map((f) => statSync(join(root, f)).mtimeMs),
       );

@@ -181,6 +181,8 @@ $(OUT)/embedded.o: $(EMBEDDED) $(call record,$(OUT)/embedded.inputs,files: $(EMB
 # ------------------------------------------------------------------ web
 # Directories are included, because deleting a file changes only its directory.
 WEB_SRCS := $(shell find web -mindepth 1 \( -name node_modules -o -name dist \) -prune -o -print)
+# The embedded manual. The tree in which the upgrade test builds an old release has none.
+WEB_SRCS += $(foreach directory,$(wildcard docs/guide docs/reference docs/images),$(shell find $(directory)))
 WEB_STAMP := web/dist/manifest.txt
 .PHONY: web
 web: $(WEB_STAMP)

@@ -80,6 +80,14 @@ e2e: release test-deps $(PROXIES)
 browser-test: release web test-deps $(NODE_CLIENTS)
 	@mkdir -p build/pictures; BELFRY=build/release/belfry node tests/browser/run.mjs $(call report,5-browser)
 
+## screenshots: update docs/images from the browser tests; BELFRY=path skips the release build
+.PHONY: screenshots
+screenshots: web $(if $(BELFRY),,release test-deps)
+	@rm -rf build/screenshots
+	@PICTURES=build/screenshots BELFRY=$(or $(BELFRY),build/release/belfry) BELFRY_ARGS="--web-dir web/dist" \
+	  node tests/browser/run.mjs 'guide screenshots'
+	@cp build/screenshots/*.webp docs/images/
+
 ## torture: three nodes in network namespaces (as root) while nodes die, links are cut and disks fill up; S=seconds
 .PHONY: torture
 torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock.json

@@ -12,8 +12,10 @@ import { journeys as chain } from './chain.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
 import { journeys as fleet } from './fleet.mjs';
+import { journeys as guide } from './guide.mjs';
 import { journeys as live } from './live.mjs';
 import { journeys as logSearch } from './log_search.mjs';
+import { journeys as manual } from './manual.mjs';
 import { journeys as paging } from './paging.mjs';
 import { journeys as logs } from './logs.mjs';
 import { journeys as queue } from './queue.mjs';
@@ -44,6 +46,8 @@ const all = [
   ...logSearch,
   ...paging,
   ...sdkApp,
+  ...manual,
+  ...guide,
   ...live,
   ...fleet,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));

@@ -75,5 +75,13 @@ export async function startServer(args = []) {
       .trim()
       .split(/\s+/)
       .find((w) => w.includes('#t=')) ?? login;
-  return { base: new URL(login).origin, login, link, stop, real: true, said: () => said };
+  return {
+    base: new URL(login).origin,
+    data: dir,
+    login,
+    link,
+    stop,
+    real: true,
+    said: () => said,
+  };
 }

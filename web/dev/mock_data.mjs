@@ -405,6 +405,8 @@ export function evaluate(query, catalog) {
     if (!groups.has(key)) groups.set(key, { labels, seeds: [] });
     groups.get(key).seeds.push(hash(found.name + JSON.stringify(l)));
   }
+  if (q.includes('ts_of_last_over_time'))
+    return { rows: [...groups.values()].map(({ labels }) => ({ labels, value: (t) => t / 1000 })) };
   const count = /^\s*count/.test(q);
   return {
     rows: [...groups.values()].map((g) => ({

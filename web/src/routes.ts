@@ -7,6 +7,8 @@ export interface Page {
   path: string;
   title: string;
   icon: string;
+  /** The section of the manual that the help link opens: a path in docs/ without `.md`, and an optional anchor. */
+  help: string;
   /** Where it stands in the rail; groups are divided by hairlines, `low` is at the bottom. */
   group: 'top' | 'look' | 'low';
   /** The page that links to this one. This page then has no entry in the rail, which highlights that page instead. */
@@ -33,6 +35,7 @@ const HOUR: RangeSpec = { from: 'now-1h', to: 'now' };
 const TABLE = [
   {
     id: 'home',
+    help: 'guide/investigate#find-your-way-around',
     filters: /./,
     title: 'Home',
     icon: 'home',
@@ -45,6 +48,7 @@ const TABLE = [
   },
   {
     id: 'search',
+    help: 'guide/investigate#find-your-way-around',
     title: 'Search',
     icon: 'search',
     group: 'top',
@@ -54,6 +58,7 @@ const TABLE = [
   },
   {
     id: 'metrics',
+    help: 'guide/investigate#chart-a-metric',
     filters: /./,
     title: 'Metrics',
     icon: 'metrics',
@@ -66,6 +71,7 @@ const TABLE = [
   },
   {
     id: 'logs',
+    help: 'guide/investigate#search-logs',
     listsRecords: true,
     filters: /./,
     title: 'Logs',
@@ -78,6 +84,7 @@ const TABLE = [
   },
   {
     id: 'traces',
+    help: 'guide/investigate#search-traces',
     listsRecords: true,
     filters: /^\/traces$/,
     title: 'Traces',
@@ -91,6 +98,7 @@ const TABLE = [
   },
   {
     id: 'services',
+    help: 'guide/investigate#find-the-failing-service',
     filters: /^\/services$/,
     filterBy: ['service'],
     title: 'Services',
@@ -104,6 +112,7 @@ const TABLE = [
   },
   {
     id: 'calls',
+    help: 'guide/investigate#find-exceptions-and-slow-queries',
     filters: /./,
     filterBy: ['service'],
     title: 'Dependencies',
@@ -116,6 +125,7 @@ const TABLE = [
   },
   {
     id: 'hosts',
+    help: 'guide/hosts',
     filters: /./,
     title: 'Hosts',
     icon: 'hosts',
@@ -128,6 +138,7 @@ const TABLE = [
   },
   {
     id: 'agents',
+    help: 'guide/hosts#add-a-host',
     title: 'Agents',
     icon: 'hosts',
     group: 'look',
@@ -138,6 +149,7 @@ const TABLE = [
   },
   {
     id: 'uptime',
+    help: 'guide/hosts#check-a-website',
     title: 'Uptime',
     icon: 'uptime',
     group: 'look',
@@ -148,6 +160,7 @@ const TABLE = [
   },
   {
     id: 'alarms',
+    help: 'guide/notifications',
     filters: /^\/alarms(\/(?!definitions|notifications|new)[^/]*)?$/,
     title: 'Alarms',
     icon: 'alarms',
@@ -161,6 +174,7 @@ const TABLE = [
   },
   {
     id: 'dash',
+    help: 'guide/investigate#build-a-dashboard',
     filters: /^\/dash\/./,
     title: 'Dashboards',
     icon: 'dash',
@@ -173,6 +187,7 @@ const TABLE = [
   },
   {
     id: 'live',
+    help: 'guide/instrument#capture-traffic-with-ebpf',
     title: 'Live',
     icon: 'live',
     group: 'look',
@@ -184,6 +199,7 @@ const TABLE = [
   },
   {
     id: 'schedules',
+    help: 'reference/pxl-schedules',
     title: 'Schedules',
     icon: 'clock',
     group: 'look',
@@ -195,6 +211,7 @@ const TABLE = [
   },
   {
     id: 'targets',
+    help: 'guide/hosts#scrape-an-exporter',
     filters: /./,
     title: 'Targets',
     icon: 'link',
@@ -205,6 +222,7 @@ const TABLE = [
   },
   {
     id: 'queue',
+    help: 'guide/instrument#use-the-kafka-compatible-queue',
     title: 'Queue',
     icon: 'queue',
     group: 'look',
@@ -216,6 +234,7 @@ const TABLE = [
   },
   {
     id: 'rules',
+    help: 'guide/notifications#use-prometheus-rule-files',
     filters: /./,
     title: 'Rules',
     icon: 'code',
@@ -226,6 +245,7 @@ const TABLE = [
   },
   {
     id: 'cardinality',
+    help: 'guide/operate#control-cardinality',
     title: 'Cardinality',
     icon: 'filter',
     group: 'low',
@@ -235,6 +255,7 @@ const TABLE = [
   },
   {
     id: 'add',
+    help: 'guide/instrument',
     title: 'Add data',
     icon: 'add',
     group: 'low',
@@ -244,6 +265,7 @@ const TABLE = [
   },
   {
     id: 'status',
+    help: 'guide/operate#check-health',
     title: 'Status',
     icon: 'status',
     group: 'low',
@@ -253,6 +275,7 @@ const TABLE = [
   },
   {
     id: 'nodes',
+    help: 'guide/scale#create-a-cluster',
     title: 'Nodes',
     icon: 'nodes',
     group: 'low',
@@ -262,6 +285,7 @@ const TABLE = [
   },
   {
     id: 'settings',
+    help: 'guide/team',
     title: 'Settings',
     icon: 'settings',
     group: 'low',

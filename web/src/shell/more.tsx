@@ -5,7 +5,7 @@ import { PAGES } from '../routes.ts';
 import { dark, flipTheme } from '../state/theme.ts';
 import { frozenUrl, paused } from '../state/time.ts';
 import { copy } from '../state/toast.ts';
-import { href } from '../state/url.ts';
+import { helpUrl, href } from '../state/url.ts';
 import { frame } from '../state/live.ts';
 import { fmt } from '../lib/units.ts';
 import { floating } from '../state/floating.ts';
@@ -79,6 +79,10 @@ export function More({ onClose }: { onClose: () => void }) {
           <Ico n="help" />
           Keyboard shortcuts
         </button>
+        <a class="pi" href={helpUrl()} target="_blank" rel="noopener" onClick={onClose}>
+          <Ico n="book" />
+          Help for this page
+        </a>
       </div>
       {f && (
         <p class="pop-p">

@@ -14,7 +14,7 @@ import {
   shift,
   spec,
 } from '../state/time.ts';
-import { chips, go, href, page, setChips, setParams } from '../state/url.ts';
+import { chips, go, helpUrl, href, page, setChips, setParams } from '../state/url.ts';
 import { chipHead } from '../lib/bar_filters.ts';
 import { appliesToLabels } from '../lib/filters.ts';
 import { filterActs } from '../state/filter.ts';
@@ -314,6 +314,16 @@ export function Top() {
       >
         <Ico n="help" />
       </button>
+      <a
+        class="ctl icon ghost wide"
+        href={helpUrl()}
+        target="_blank"
+        rel="noopener"
+        aria-label="Help for this page"
+        title="Help for this page"
+      >
+        <Ico n="book" />
+      </a>
     </header>
   );
 }

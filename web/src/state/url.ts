@@ -26,6 +26,7 @@ const read = (): Place => {
 
 export const place = signal<Place>(read());
 export const page = computed(() => pageOf(place.value.path));
+export const helpUrl = (): string => `${BASE}/docs/${page.value?.help ?? 'guide'}`;
 export const param = (name: string): string => place.value.params[name] ?? '';
 
 // These go along to the next page; everything else belongs to the page that set it.
