@@ -10,7 +10,7 @@ import sqlite3
 from cluster_operations_test import lagging, start_together
 from cluster_test import wait
 from drill_clock import preload_library
-from drill_rig import Endpoint, drill, mount
+from drill_rig import Endpoint, drill
 from harness import check
 from shards_rig import own_backends, wait_for_shards
 

@@ -64,10 +64,10 @@ void IntegrityComponent::add_status(api::StatusFacts& out) const {
         const std::string path = shared_.data.file(file.name);
         if (!shared_.files.exists(path) && file.problem != journal::MISSING_FILE) continue;
         const bool loses_data = datapath::impact_of(file.name) == Impact::data_loss;
-        out.problems.push_back(
-            {loses_data,
-             fmt::format("{} was found corrupt ({, model::HealthCheck::data_loss}); {}.", file.name, file.problem,
-                         loses_data ? "data may be missing" : "Belfry continues without it")});
+        out.problems.push_back({loses_data,
+                                fmt::format("{} was found corrupt ({}); {}.", file.name, file.problem,
+                                            loses_data ? "data may be missing" : "Belfry continues without it"),
+                                model::HealthCheck::data_loss});
     }
 }
 
