@@ -4,6 +4,7 @@
 #include "api/prometheus/bulk_api.h"
 #include "app/configuration/referenced_files.h"
 #include "app/keep_rules.h"
+#include "app/public_url.h"
 #include "base/duration.h"
 #include "http/url_parts.h"
 #include "ingest/files/find.h"
@@ -119,6 +120,7 @@ Status check_startable(const config::Config& config, std::vector<std::string>& w
         return make_error(Code::invalid, "server.tls_key requires server.tls_certificate");
     if (!config.scrape.targets.empty()) TRY(ingest::scrape::plain_job(config.scrape).context("scrape.targets"));
     if (!config.forward.to.empty()) TRY(http::parse_url(config.forward.to).context("forward.to"));
+    TRY(configured_public_url(config));
     TRY(with_keep_rules(config.metric_store));
     add(warnings, "", retention_warnings(config));
     TRY(ingest::SpanRules::make(config.span_rules));
