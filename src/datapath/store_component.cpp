@@ -158,6 +158,7 @@ void StoreComponent::add_store_status(const store::StoreStatus& status,
         if (reader.id == name()) reader.error = describe_troubles(status);
     for (const store::StoreTrouble& trouble : status.troubles) {
         api::ProblemFacts problem = problem_of(trouble, description_.store);
+        problem.alerts = true;
         // The status reports a shortage of disk space itself.
         const bool is_explained =
             problem.is_error ? out.disk.guard == api::DiskGuard::full : out.disk.guard != api::DiskGuard::ok;

@@ -26,9 +26,11 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
                  fmt::format("Forwarded data is being discarded: the destination of \"{}\" responds with HTTP {}.",
                              title, d.rejection_status),
                  model::HealthCheck::data_loss, d.consumer}};
-    return {{d.records_given_up > 0 && !d.trouble.empty(),
-             fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title),
-             model::HealthCheck::data_loss, d.consumer}};
+    return {{.is_error = d.records_given_up > 0 && !d.trouble.empty(),
+             .sentence = fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title),
+             .check = model::HealthCheck::data_loss,
+             .subject = d.consumer,
+             .alerts = true}};
 }
 
 Status validate_destinations(const cluster::ConfigFiles& replicated) {
