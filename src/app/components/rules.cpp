@@ -84,19 +84,6 @@ Status RuleComponent::open() {
     return {};
 }
 
-void RuleComponent::add_status(api::StatusFacts& out) const {
-    if (book_->is_valid()) return;
-    const alarm::LoadView load = book_->last_load();
-    for (const auto& [path, error] : load.rejections)
-        add_file_problem(
-            {.path = path,
-             .cause = error,
-             .consequence = load.keeps_previous
-                                ? "The rules loaded earlier stay in effect, and changes to other rule files wait."
-                                : "Its rules are not evaluated."},
-            out.problems);
-}
-
 void RuleComponent::share_files() {
     std::vector<std::string> files = book_->last_load().files;
     std::erase(files, shared_.data.demo_rules());  // each leader writes it for itself
@@ -156,6 +143,16 @@ void RuleComponent::add_status(api::StatusFacts& out) const {
                      .subject = "rules",
                      .tenant = group->tenant,
                      .alerts = true});
+    if (book_->is_valid()) return;
+    const alarm::LoadView load = book_->last_load();
+    for (const auto& [path, error] : load.rejections)
+        add_file_problem(
+            {.path = path,
+             .cause = error,
+             .consequence = load.keeps_previous
+                                ? "The rules loaded earlier stay in effect, and changes to other rule files wait."
+                                : "Its rules are not evaluated."},
+            out.problems);
 }
 
 }  // namespace belfry::app

@@ -45,7 +45,6 @@ class RuleComponent final : public Component {
     void add_routes(http::Router& router) override;
     [[nodiscard]] Status listen() override;
     void start() override;
-    void add_status(api::StatusFacts& out) const override;
     [[nodiscard]] Status reload() override { return book_->load(); }
     void add_status(api::StatusFacts& out) const override;
     void stop() override { watch_.reset(); }
