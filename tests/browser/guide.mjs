@@ -89,11 +89,20 @@ async function setUp(page, server) {
   await shows(page, /ann\s+default:\s+monasca-user/);
 }
 
+async function typeQuery(page, letter, query) {
+  const row = page.getByRole('group', { name: 'Query ' + letter, exact: true });
+  await row.locator('textarea, .cm-content').first().click();
+  await row.locator('.cm-content').focus();
+  await page.keyboard.insertText(query);
+}
+
 async function buildDashboard(page) {
   await click(page, 'Dashboards', 'New', 'Add panel', 'Time series');
-  await page.locator('.qrow :is(textarea, .cm-content)').first().click();
-  await page.locator('.qrow .cm-content').focus();
-  await page.keyboard.insertText('vector(1)');
+  await typeQuery(page, 'A', 'no_such_metric');
+  await click(page, 'Add query');
+  await typeQuery(page, 'B', 'vector(1)');
+  await page.getByRole('button', { name: 'Remove query A' }).click();
+  await page.getByLabel('Legend of query A').fill('one');
   await click(page, 'Done', 'Save');
   await page.locator('dialog[open] input').fill('CPU');
   await page.keyboard.press('Enter');
@@ -124,7 +133,7 @@ async function home({ browser }) {
   try {
     const { page, done } = await watched(browser, mock.base);
     await page.goto(mock.base);
-    await shows(page, /in ALARM[^]*Memory pressure[^]*pid \d/);
+    await shows(page, /in ALARM[^]*gateway[^]*timed out[^]*Memory pressure[^]*pid \d/);
     await guidePicture(page, 'home');
     await done();
   } finally {

@@ -1,5 +1,5 @@
 // The queries of a panel in its drawer.
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
 import { CompletingInput } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -105,15 +105,10 @@ function QueryRow({
     run = (): void => {
       if (text.trim() !== expr) onRun(text.trim());
     };
+  // After an undo or the removal of a row, stale text must not overwrite the query.
+  useLayoutEffect(() => setText(expr), [expr]);
   return (
-    <div
-      class={'qrow' + (hidden ? ' off' : '')}
-      role="group"
-      aria-label={`Query ${letter}`}
-      onFocusOut={(e) => {
-        if (!e.currentTarget.contains(e.relatedTarget as Node | null)) run();
-      }}
-    >
+    <div class={'qrow' + (hidden ? ' off' : '')} role="group" aria-label={`Query ${letter}`}>
       <div class="qrow-h">
         <span class="label">Query {letter}</span>
         {!lines && (
@@ -146,7 +141,12 @@ function QueryRow({
           Run
         </button>
       </div>
-      <div class="qb">
+      <div
+        class="qb"
+        onFocusOut={(e) => {
+          if (!e.currentTarget.contains(e.relatedTarget as Node | null)) run();
+        }}
+      >
         {language !== 'promql' ? (
           <CompletingInput
             multiline
