@@ -51,7 +51,9 @@ Status LocalAccess::write(const std::string& data_dir, const std::string& url) {
     const std::string text = json.text() + "\n";
     if (Status done = write_private(fresh, text); !done.ok()) {
         unlink(fresh.c_str());
-        if (!DiskReserve(data_dir).replace(LOCAL_ACCESS_FILE, path, text).ok()) return done;
+        const DiskReserve reserve(data_dir);
+        (void)reserve.recycle(LOCAL_ACCESS_FILE, path).ok();  // exists only after a crash
+        if (!reserve.replace(LOCAL_ACCESS_FILE, path, text).ok()) return done;
     } else if (rename(fresh.c_str(), path.c_str()) != 0) {
         return errno_error(fmt::format("rename {}", fresh), errno);
     }
