@@ -73,6 +73,7 @@ def test_a_broken_file_fails_the_check_the_reload_and_the_status_until_it_is_fix
             check(code == 1 and name in output, f"{name}: {output}")
             check(reload(server) == 400, f"reload with {name}")
             until(f"{name} is reported", lambda: status_is(server, 1, name, "is not in effect"))
+            check(not status_is(server, 1, "require a restart"), f"a restart does not fix {name}")
             check(server.api("rules")["groups"], f"the rules survive {name}")
             (directory / name).write_text(valid)
             until(f"the watcher sees the fix of {name}", lambda: status_is(server, 0))

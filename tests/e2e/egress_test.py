@@ -83,7 +83,7 @@ def test_forwarding_takes_the_route_that_works_when_the_environment_names_a_prox
                 {"url": f"https://{REMOTE}:{mutual.server_port}/internal", "tls_config": MUTUAL},
                 {"url": f"https://{REMOTE}:{blocked}/external", "tls_config": MUTUAL, "proxy_url": explicit.url},
                 {"url": f"http://{REMOTE}:{plain.server_port}/internal"},
-                {"url": f"http://{REMOTE}:{blocked}/external"},
+                {"url": f"http://{REMOTE}:{blocked}/external", "name": "plain"},
             ]
             env = {"HTTP_PROXY": proxy.url, "HTTPS_PROXY": f"127.0.0.1:{blocked}"}
             with Server("--set", "forward.file=" + write(d, {"remote_write": entries}), env=env) as server:

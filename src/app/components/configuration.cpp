@@ -41,8 +41,11 @@ void ConfigurationComponent::update(const std::function<void(Watched&)>& visit) 
     std::vector<FileFinding> findings;
     for (Watched& watched : files_) {
         visit(watched);
+        const auto breaks_file = [&](const FileFinding& finding) {
+            return finding.is_error() && finding.path == watched.file.path;
+        };
         // An edit normally precedes a restart. After a reload, the operator expects it to be in effect.
-        if (watched.awaits_restart)
+        if (watched.awaits_restart && std::ranges::none_of(watched.report.findings, breaks_file))
             findings.insert(findings.begin(),
                             {watched.was_reload_requested ? FileFinding::Kind::unusable : FileFinding::Kind::ignored,
                              watched.file.path, fmt::format("changes to {} require a restart", watched.file.key),
