@@ -108,6 +108,12 @@ void read_incident_io(Settings& s, NotificationMethod& method) {
 
 // ------------------------------------------------------------------ chats
 
+std::string attachment_fields(Settings& s) {
+    const YamlNode* is_short = s.node("short_fields");
+    return s.list("fields", {"title", "value", "short"},
+                  {{"short", is_short && is_short->as_bool() == true ? "true" : "nil"}});
+}
+
 void read_slack(Settings& s, NotificationMethod& method) {
     method.type = "SLACK";
     std::string token = s.secret("app_token");
@@ -133,7 +139,7 @@ void read_slack(Settings& s, NotificationMethod& method) {
         {"footer", s.expanded("footer", usual("slack.default.footer"))},
         {"color", s.expanded("color", usual("slack.default.color"))},
         {"mrkdwn_in", s.node("mrkdwn_in") ? s.tree(*s.node("mrkdwn_in")) : "(list \"fallback\" \"pretext\" \"text\")"},
-        {"fields", s.list("fields", {"title", "value", "short"})},
+        {"fields", attachment_fields(s)},
         {"actions", s.list("actions", {"type", "text", "url", "style", "name", "value", "confirm"})},
     });
     const std::string message = Settings::object({
@@ -147,7 +153,6 @@ void read_slack(Settings& s, NotificationMethod& method) {
     });
     option(method, "payload", s.json_body(message));
     read_timeout(s, method);
-    (void)s.node("short_fields");
     s.unused({"update_message"});
 }
 
@@ -178,7 +183,7 @@ void read_mattermost(Settings& s, NotificationMethod& method) {
         {"title", s.expanded("title", usual("mattermost.default.title"))},
         {"title_link", s.expanded("title_link", usual("mattermost.default.titlelink"))},
         {"text", s.expanded("text", usual("mattermost.default.text"), 16'383)},
-        {"fields", s.list("fields", {"title", "value", "short"})},
+        {"fields", attachment_fields(s)},
     };
     for (const char* key :
          {"pretext", "author_name", "author_link", "author_icon", "thumb_url", "footer", "footer_icon", "image_url"})
@@ -192,6 +197,7 @@ void read_mattermost(Settings& s, NotificationMethod& method) {
                                  {"icon_url", s.expanded("icon_url")},
                                  {"icon_emoji", s.expanded("icon_emoji")},
                                  {"type", s.expanded("type")},
+                                 {"text", own ? s.expanded("text", "", 16'383) : "nil"},
                                  {"attachments", own ? s.tree(*own) : "(list " + Settings::object(attachment) + ")"},
                                  {"props", props ? s.tree(*props) : "(dict)"},
                                  {"priority", priority ? s.tree(*priority) : "(dict)"}})));
@@ -214,15 +220,14 @@ void read_rocketchat(Settings& s, NotificationMethod& method) {
         {"color", s.expanded("color", "{{ if eq .Status \"firing\" }}red{{ else }}green{{ end }}")},
         {"image_url", s.expanded("image_url")},
         {"thumb_url", s.expanded("thumb_url")},
-        {"fields", s.list("fields", {"title", "value", "short"})},
-        {"actions", s.list("actions", {"type", "text", "url", "msg"})},
+        {"fields", attachment_fields(s)},
+        {"actions", s.list("actions", {"type", "text", "url", "msg"}, {{"type", Settings::constant("button")}})},
     };
     option(method, "payload",
            s.json_body(Settings::object({{"channel", s.expanded("channel")},
                                          {"emoji", s.expanded("emoji", usual("rocketchat.default.emoji"))},
                                          {"avatar", s.expanded("icon_url", usual("rocketchat.default.iconurl"))},
                                          {"attachments", "(list " + Settings::object(attachment) + ")"}})));
-    (void)s.node("short_fields");
     s.unused({"link_names"});
 }
 
@@ -481,7 +486,7 @@ void read_email(Settings& s, NotificationMethod& method) {
                 s.warn(name, fmt::format("header {} is ignored; only Subject and From are supported", name.text()));
         }
     option(method, "subject", subject);
-    option(method, "template", s.text("text", "", s.has_default_texts() ? R"({{ belfryMessage "all" "" 0 }})" : ""));
+    option(method, "template", s.text("text"));
     option(method, "html", s.text("html", "", unless_own("", "email.default.html")));
     if (const YamlNode* hello = s.find("hello", "smtp_hello"))
         option(method, "hello", hello->text().substr(0, hello->text().find_first_of(" \r\n")));

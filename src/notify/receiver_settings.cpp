@@ -203,7 +203,9 @@ std::string ReceiverSettings::strings(const YamlNode& map) {
     return object(members);
 }
 
-std::string ReceiverSettings::list(std::string_view key, const std::vector<std::string_view>& fields) {
+std::string ReceiverSettings::list(std::string_view key,
+                                   const std::vector<std::string_view>& fields,
+                                   const Members& defaults) {
     const YamlNode* entries = node(key);
     if (!entries) return "(list)";
     if (!entries->is_sequence()) {
@@ -216,11 +218,7 @@ std::string ReceiverSettings::list(std::string_view key, const std::vector<std::
         if (!entry.is_map()) fail(entry, fmt::format("an entry of {} must be a map", key));
         for (const auto& [name, value] : entry.items())
             if (std::find(fields.begin(), fields.end(), name.text()) == fields.end()) unknown(name, key);
-        const bool has_short = std::ranges::count(fields, "short") > 0;
-        const YamlNode* is_short = has_short ? node("short_fields") : nullptr;
-        out += is_short && is_short->as_bool() == true
-                   ? fmt::format(" (merge (dict \"short\" true) {})", strings(entry))
-                   : " " + strings(entry);
+        out += fmt::format(" (merge {} {})", object(defaults), strings(entry));
     }
     return out + ")";
 }

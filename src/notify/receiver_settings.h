@@ -52,10 +52,10 @@ class ReceiverSettings {
     std::string templated(std::string_view source) { return define(node_, source, false); }
     /// Whether the configuration leaves the wording to Belfry: no template files, and no text of its own in this entry.
     [[nodiscard]] bool has_default_texts() const;
-    /// Of a list of maps: of each the named texts.
-    std::string list(std::string_view key, const std::vector<std::string_view>& fields);
-    static std::string constant(std::string_view text);
     using Members = std::vector<std::pair<std::string_view, std::string>>;
+    /// Of a list of maps: of each the named texts.
+    std::string list(std::string_view key, const std::vector<std::string_view>& fields, const Members& defaults = {});
+    static std::string constant(std::string_view text);
     static std::string object(const Members& members);  // name, expression
 
     /// http_config: credentials and headers become options of the method.

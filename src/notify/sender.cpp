@@ -8,6 +8,7 @@
 #include "http/redirect.h"
 #include "notify/clip.h"
 #include "notify/method_check.h"
+#include "notify/receiver.h"
 #include "notify/stats.h"
 #include "notify/text.h"
 
@@ -253,6 +254,7 @@ std::string title_of(const Notice& notice) {
 
 bool uses_message(const Telling& telling) {
     const Method& method = telling.method;
+    if (method.method.id.starts_with(RECEIVER_ID)) return true;  // wherever it has no template
     if (method.texts.contains("template") || method.texts.contains("html")) return false;
     if (!method.method.format.empty()) return method.method.format == "message";
     // Its origin is unknown. Monasca's API can use a receiver only as an action of a definition in Monasca's language.

@@ -183,7 +183,8 @@ Result<Value> opsgenie_responders(Args args) {
             out.push_back(responder);
         } else if (fields["name"].text()) {
             const Value teams = TRY(words({&fields["name"], 1}));
-            for (const Value& team : *teams.list()) {
+            const List& names = *teams.list();
+            for (const Value& team : names) {
                 const Value one[] = {Value("name"), team, Value("type"), Value("team")};
                 out.push_back(TRY(dictionary(one)));
             }

@@ -38,7 +38,7 @@ def test_only_a_receiver_from_monascas_api_keeps_its_format():
     own, monasca = Hook(), Hook()
     with Server(env=OPEN) as s:
         created = call(
-            s, "POST", "/v2.0/notification-methods", {"name": "m", "type": "SLACK", "address": monasca.url}, 201
+            s, "POST", "/monasca/v2.0/notification-methods", {"name": "m", "type": "SLACK", "address": monasca.url}, 201
         )
         define(s, [created, make_method(s, "own", own.url, "SLACK")], expression="max(cache_bytes) > 1024")
         wait_until(lambda: write_sample(s) or (own.seen and monasca.seen), "both are notified", 60)
@@ -58,10 +58,8 @@ def test_a_renamed_receiver_gets_links_to_the_public_url():
             alert(s, "Outage")
             text = wait_until(hook.bodies, "the route follows the receiver", 60)[0]["text"]
             check("\nhttps://belfry.example.org/alarms/" in text, text)
-            check(
-                s.request("GET", API + "routing", headers={"Host": "belfry.example.org"})[0] == 200,
-                "the host is served",
-            )
+            for host, status in (("belfry.example.org", 401), ("other.example.org", 403)):
+                check(s.request("GET", API + "routing", headers={"Host": host})[0] == status, host)
         hook.stop()
 
 

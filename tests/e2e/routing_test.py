@@ -19,6 +19,7 @@ receivers:
 - name: "null"
 - name: team
   webhook_configs: [{url: '%s', max_alerts: 5}]
+  sns_configs: [{topic_arn: x}]
 """
 
 
@@ -58,7 +59,7 @@ def test_a_file_is_read_again():
     with server as s:
         alert(s, "Fills", severity="warning")
         wait_until(lambda: len(hook.seen) == 1, "told by the file")
-        check(any("max_alerts" in line for line in s.output), "an ignored setting is logged")
+        check(any("sns_configs" in line for line in s.output), "an ignored setting is logged")
         put("page")
         s.process.send_signal(signal.SIGHUP)
         wait_until(lambda: "page" in call(s, "GET", API + "routing")["yaml"], "the file is read again")

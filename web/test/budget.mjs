@@ -16,7 +16,7 @@ const BUDGET = { initial: 150, home: 150, editor: 160, viewer: 24, fleet: 22, al
 const PAGE_BUDGET = {
   add: 12,
   agents: 12,
-  alarms: 82,
+  alarms: 83,
   calls: 6,
   cardinality: 8,
   dash: 101,

@@ -163,7 +163,6 @@ Outcome tell_email(const Telling& telling) {
     const std::string_view from = telling.method.option("from");
     auto subject = own_text(telling, "subject");
     auto text = own_text(telling, "template");
-    if (text && text->empty() && telling.method.texts.contains("html")) text.reset();
     const bool is_monasca = !notice.group && !uses_message(telling);
     if (!subject) subject = !is_monasca ? title_of(telling) : subject_of(notice.events.front()->alarm);
     if (!text)
