@@ -6,7 +6,10 @@ import re
 import time
 
 import alarms_test
-from alarms_test import DEFINITIONS, QUIET, call, cli, put
+from alarms_test import DEFINITIONS, QUIET, call, put
+from corruption_test import belfry
+from drill_rig import URL, drill
+from drills_hosts_test import fill_and_free
 from fleet_rig import agents, new_key, plain_agent
 from harness import Server, check
 from logs_test import lines_of, push
@@ -100,8 +103,8 @@ def test_a_server_alerts_restarts_and_recovers_on_a_full_disk(disk):
         until("ingestion resumes", lambda: write_status(server) == 204)
         until("the alarm resolves", lambda: notified(hook, "full") == ["firing", "resolved"])
         server.stop()
-        verified = cli(server, "verify")
-        check(verified[0] == 0, verified)
+        verified = belfry("verify", server.data)
+        check(verified.returncode == 0, verified)
 
 
 @on_small_disks("ext4", "tmpfs")
@@ -146,6 +149,19 @@ def test_a_server_with_a_full_disk_stores_the_host_metrics_of_agents(disk):
             wait_for_sample_of_full_disk(server)
             check(not server.query("buffered"), "other metrics use the reserve")
         until("the buffered sample arrives", lambda: server.query("buffered"))
+
+
+@drill()
+def test_a_full_disk_that_a_server_shares_with_its_agent_sends_one_message(site):
+    site.install(agent=False, warm_up_s=0)
+    machine = site.server.machine
+    key = site.call("POST", "keys", {"name": "agent", "scope": "ingest"})["key"]
+    flags = ["--to", URL, "--key", key, *settings(f"host.root={machine.root}", f"host.instance={machine.name}")]
+    agent = Server(*flags, env=site.server.env, data=machine.root + "/var/agent")
+    agent.command = "agent"
+    site.processes.append(agent.start(60))
+    site.stay_silent(100)
+    fill_and_free(site, machine)
 
 
 def log_bytes(server):
