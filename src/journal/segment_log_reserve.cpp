@@ -10,7 +10,8 @@ void SegmentLog::Impl::allocate_reserve() {
     const Result<DiskSpace> disk = files.space(config.directory);
     if (!disk.ok() || disk->free_bytes < 2 * reserve_bytes()) return;
     const auto file = files.open(path(RESERVE_FILE), OpenMode::create_empty);
-    has_reserve = file.ok() && (*file)->allocate(0, reserve_bytes()).ok();
+    has_reserve = file.ok() && (*file)->allocate(0, reserve_bytes()).ok() && (*file)->sync_data().ok() &&
+                  files.sync_dir(config.directory).ok();
     if (file.ok() && !has_reserve) (void)files.remove(path(RESERVE_FILE)).ok();  // the next tick retries
 }
 
