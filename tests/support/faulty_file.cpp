@@ -38,7 +38,7 @@ class FaultyFile final : public File {
         }
         size_t count = all.size();
         const uint64_t grows = offset + count > inode_->bytes.size() ? offset + count - inode_->bytes.size() : 0;
-        if (disk_.chance(disk_.faults_.no_space) || disk_.used_bytes() + grows > disk_.capacity_bytes_) {
+        if (disk_.chance(disk_.faults_.no_space) || (grows > 0 && disk_.used_bytes() + grows > disk_.capacity_bytes_)) {
             count = disk_.random_() % (count + 1) / 2;
             if (count == 0) return errno_error("write", ENOSPC);
         } else if (count > 1 && disk_.chance(disk_.faults_.short_write)) {
