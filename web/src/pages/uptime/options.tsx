@@ -38,7 +38,7 @@ export function HttpOptions(props: Props) {
   return (
     <details class="more-opts" open={open}>
       <summary class="small">Accepted statuses, authentication and headers</summary>
-      <div class="step">
+      <div class="step request-options">
         <Fld label="Accepted statuses" hint="For example: 200-299, 401">
           <Text {...props} field="statuses" placeholder="200-399" />
         </Fld>
