@@ -31,7 +31,7 @@ model::Dimensions monitor_annotations(const Monitor& monitor, const Verdict& ver
 LiveSeries live_series(const StateSnapshot& snapshot) {
     LiveSeries out;
     for (const auto& [monitor, verdict] : snapshot.monitors) {
-        if (is_not_running(*monitor, verdict.up))
+        if (is_not_running(*monitor, verdict.up) && !verdict.is_retrying)
             out.unknown.push_back({{{"monitor", monitor->name}}, 1, monitor_annotations(*monitor, verdict)});
         if (!verdict.up) continue;
         out.up.push_back({{{"monitor", monitor->name}, {"type", std::string(monitor->type_name())}},
@@ -47,7 +47,8 @@ void add_monitor_gauges(fleet::Gauges& out, const MonitorStatus& status, const R
         out.set(monitor.tenant, metric, {{"monitor", monitor.name}, label}, static_cast<double>(value));
     };
     if (status.up) set(UP_METRIC, {"type", monitor.type_name()}, *status.up);
-    if (is_not_running(monitor, status.up)) set(UNKNOWN_METRIC, {}, 1);
+    if (is_not_running(monitor, status.up) && !judge_locations(status.locations, false).is_retrying)
+        set(UNKNOWN_METRIC, {}, 1);
     if (const auto found = counts.find(monitor.id); monitor.enabled || found != counts.end()) {
         const ResultCount count = found == counts.end() ? ResultCount() : found->second;
         set("belfry_monitor_results", {"result", "success"}, count.successes);

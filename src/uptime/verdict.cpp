@@ -31,13 +31,15 @@ Verdict judge_locations(const std::vector<LocationStatus>& locations, bool was_d
     size_t voters = 0;
     size_t down = 0;
     for (const LocationStatus& location : locations) {
-        voters += location.result.up ? 1U : 0U;
-        if (location.result.up == false)
+        const CheckResult& result = location.result;
+        if (!result.up && result.sequence != 0 && result.has_run) out.is_retrying = true;
+        voters += result.up ? 1U : 0U;
+        if (result.up == false)
             out.locations.append(down++ == 0 ? "" : ", ").append(location.location);
         else if (!out.reason.empty())
             continue;
         const bool names_location = !location.has_result && locations.size() > 1;
-        out.reason = (names_location ? location.location + ": " : "") + location.result.error;
+        out.reason = (names_location ? location.location + ": " : "") + result.error;
     }
     if (voters == 0 && was_down) return {false, "down at its last check; " + out.reason};
     if (voters > 0) out.up = 2 * down <= voters;

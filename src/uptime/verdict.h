@@ -15,6 +15,7 @@ struct Verdict {
     std::optional<bool> up;  // none: paused, or not known
     std::string reason;
     std::string locations = {};  // those that are down, separated by commas
+    bool is_retrying = false;    // a location has no state yet, because its first check has failed
 };
 
 struct LocationStatus {

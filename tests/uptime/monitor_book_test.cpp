@@ -222,6 +222,20 @@ TEST_CASE("an outage between two heartbeats is published and recorded once, even
     CHECK(states.take_snapshots(false).at(0).monitors.empty());
 }
 
+TEST_CASE("a monitor that retries its first check is running, but one that may not ping is not") {
+    for (const bool has_run : {true, false}) {
+        FleetFixture f;
+        const JsonView monitor = create(f, R"({"name":"db","type":"ping","target":"a","retries":60})");
+        f.server_results = {{.monitor = monitor.string_or("id", ""),
+                             .revision = f.clock.now_ms(),
+                             .error = "failed",
+                             .has_run = has_run,
+                             .sequence = 1}};
+        CHECK(f.gauges("belfry_monitor_unknown").empty() == has_run);
+        CHECK(uptime::live_series(f.monitors->states().take_snapshots(true).at(0)).unknown.empty() == has_run);
+    }
+}
+
 TEST_CASE("a result that an older agent repeats is recorded once") {
     FleetFixture f;
     const JsonView monitor = create(f, R"({"name":"db","type":"tcp","target":"a:1","locations":["edge"]})");
