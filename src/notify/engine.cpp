@@ -41,6 +41,7 @@ Engine::Engine(Parts parts, Networks networks, std::shared_ptr<Store> store)
       resends_(view_, parts_.find_alarm, parts_.config) {
     if (const std::string& own = parts_.config.external_url; !own.empty())
         parts_.external_url = own.substr(0, own.find_last_not_of('/') + 1);
+    groups_.exclude([this](const model::Alarm& alarm) { return fallback_.has_sent(alarm); });
     if (!parts_.make_line)
         parts_.make_line = [this] { return std::make_unique<NetLine>(parts_.clock, networks_, cancel_fd_); };
     outbox_ = std::make_unique<Outbox>(Outbox::Parts{

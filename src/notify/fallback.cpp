@@ -5,10 +5,21 @@
 #include <algorithm>
 
 namespace belfry::notify {
+namespace {
+
+std::string fallback_prefix(std::string_view alarm_id) {
+    return fmt::format("fallback|{}|", alarm_id);
+}
+
+}  // namespace
 
 bool Fallback::covers(const model::Alarm& alarm) {
     const std::string_view check = health_check_of(alarm);
     return check == "receivers" || check == "routing" || check == "notified" || check == "configuration";
+}
+
+bool Fallback::has_sent(const model::Alarm& alarm) const {
+    return covers(alarm) && !memory_.with_prefix(fallback_prefix(alarm.id)).empty();
 }
 
 void Fallback::forget(const std::string& alarm_id, int64_t at_ms) {
@@ -59,7 +70,7 @@ std::vector<GroupNotice> Fallback::due(int64_t now_ms) {
     std::vector<GroupNotice> out;
     for (const auto& [id, event] : alarms_) {
         const model::Alarm& alarm = event->alarm;
-        const std::string prefix = fmt::format("fallback|{}|", id);
+        const std::string prefix = fallback_prefix(id);
         const model::Dimensions notified = memory_.with_prefix(prefix);
         if (!is_firing(alarm)) {
             const auto definition = catalog_.definition(alarm.tenant, alarm.definition_id);

@@ -17,6 +17,7 @@ class Fallback {
     Fallback(CatalogView& catalog, LastingMemory& memory) : catalog_(catalog), memory_(memory) {}
 
     [[nodiscard]] static bool covers(const model::Alarm& alarm);
+    [[nodiscard]] bool has_sent(const model::Alarm& alarm) const;
     /// The newest transition of an alarm that it covers.
     void note(const EventPtr& event) { alarms_[event->alarm.id] = event; }
     void forget(const std::string& alarm_id, int64_t at_ms);

@@ -179,6 +179,7 @@ std::vector<GroupNotice> Groups::tell(
         }
         // Like silenced alarms, these are not repeated, but their resolution is sent.
         if (!event->alarm.actions_enabled || has_moved(event->alarm, *routing, key)) continue;
+        if (is_sent_ && is_sent_(event->alarm) && !group.told.contains(id)) continue;
         const AlarmNames names(event->alarm);
         if (!catalog_.silenced_by(group.tenant, names, now.wall_ms).empty()) continue;
         if (!inhibition_.inhibited_by(routing, event->alarm, names).empty()) continue;

@@ -53,6 +53,8 @@ class Groups {
 
     /// A transition. False when a route wants it and there is no room for another group.
     [[nodiscard]] bool add(const EventPtr& event, uint64_t offset, const Moment& now);
+    /// Alarms for which it returns true were sent in another way, so a group does not announce them.
+    void exclude(std::function<bool(const model::Alarm&)> is_sent) { is_sent_ = std::move(is_sent); }
     void forget(const std::string& alarm_id);
     /// `is_waiting` says whether a message of that group (GroupFacts::key) to that method is to be tried again.
     using IsWaiting = std::function<bool(std::string_view group, const std::string& method_id)>;
@@ -113,6 +115,7 @@ class Groups {
     const FindAlarm find_alarm_;
     const RefreshTexts refresh_;
     const NotifyConfig& config_;  // outlives this
+    std::function<bool(const model::Alarm&)> is_sent_;
     std::map<std::string, Group> groups_;
     std::set<std::pair<int64_t, std::string>> due_;
     std::unordered_map<std::string, std::set<std::string>> groups_of_;  // alarm id -> keys

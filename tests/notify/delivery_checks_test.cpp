@@ -83,6 +83,8 @@ TEST_CASE("an alarm about a failing receiver and its resolution go once through 
     f.pass(10'000);
     REQUIRE(f.network.mails.size() == 1);
     f.open();
+    f.routing("route: {receiver: chat, routes: [{receiver: mail}]}");
+    f.engine->reroute("default");
     f.pass(600'000);
     set_health_alarm(f, model::AlarmState::ok);
     f.pass(0);
