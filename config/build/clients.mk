@@ -60,7 +60,7 @@ $(TRACE_PAGES)/bin/jaeger-query:
 $(TRACE_PAGES)/zipkin-lens/index.html: | $(TRACE_PAGES)/bin/jaeger-query
 	@mvn -q dependency:copy -Dartifact=io.zipkin:zipkin-lens:3.5.1 -DoutputDirectory=$(TRACE_PAGES) -Dmdep.stripVersion=true
 	@cd $(TRACE_PAGES) && jar xf zipkin-lens.jar zipkin-lens && touch zipkin-lens/index.html
-clients: release pxapi-test capture-clients $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
+clients: release alertmanager-oracle pxapi-test capture-clients $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/sdk_clients.py
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_newer_clients.py
 	@$(KAFKA_ORACLE)
@@ -95,6 +95,17 @@ pixie-library: release
 .PHONY: kafka-oracle
 kafka-oracle: release $(SDKS)/kafka/.installed
 	@$(KAFKA_ORACLE) $(ARGS)
+
+## alertmanager-oracle: the same rules and routing to Prometheus with Alertmanager and to Belfry, with each integration's requests compared; part of clients
+.PHONY: alertmanager-oracle
+# Debian's Alertmanager lacks six of the integrations.
+ALERTMANAGER_VERSION := 0.31.1
+ALERTMANAGER := $(SDKS)/alertmanager-$(ALERTMANAGER_VERSION)/alertmanager
+$(SDKS)/alertmanager-%/alertmanager:
+	@GOBIN="$(CURDIR)/$(@D)" CGO_ENABLED=0 go install -gcflags='all=-N -l -dwarf=false' \
+	  -ldflags='-s -w' github.com/prometheus/alertmanager/cmd/alertmanager@v$*
+alertmanager-oracle: release $(PEERS) $(ALERTMANAGER)
+	@BELFRY=build/release/belfry PROMETHEUS=build/peers/usr/bin/prometheus ALERTMANAGER=$(ALERTMANAGER) python3 -B tests/e2e/alertmanager_oracle/run.py
 
 ## kafka-applications: Kafka Streams, Connect, MirrorMaker 2 and Kafka's tools across restarts and failovers; part of clients
 .PHONY: kafka-applications

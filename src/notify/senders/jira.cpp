@@ -6,7 +6,9 @@
 #include "base/json.h"
 #include "http/url.h"
 #include "notify/clip.h"
+#include "notify/receiver.h"
 #include "notify/sender.h"
+#include "s3/digest.h"
 
 namespace belfry::notify {
 namespace {
@@ -135,10 +137,14 @@ class Jira {
     }
 
     Outcome search(const std::string& id) {
+        std::string wanted = fmt::format("summary ~ \"\\\"{}\\\"\"", id);
+        // An issue that Alertmanager left open is taken over.
+        if (const auto& group = telling_.notice.group; group && telling_.method.method.id.starts_with(RECEIVER_ID))
+            wanted = fmt::format("({} OR (labels = \"ALERT{{{}}}\" AND statusCategory != Done))", wanted,
+                                 s3::sha256_hex(group->alertmanager_key));
         JsonWriter json;
-        json.begin_object().field(
-            "jql",
-            fmt::format("project = \"{}\" AND summary ~ \"\\\"{}\\\"\" ORDER BY created DESC", project_.key, id));
+        json.begin_object().field("jql",
+                                  fmt::format("project = \"{}\" AND {} ORDER BY created DESC", project_.key, wanted));
         json.field("maxResults", int64_t{1}).key("fields").begin_array().string("status").string("resolution");
         json.end_array().end_object();
         const bool is_cloud = telling_.method.destination.url.host.ends_with(".atlassian.net") ||
