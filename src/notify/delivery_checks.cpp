@@ -127,11 +127,11 @@ std::vector<Finding> DeliveryChecks::run(const Moment& now) {
     std::set<std::pair<std::string, std::string>> reported;  // a receiver may have several integrations
     for (const auto& [tenant, method, cause] : FailingReceivers(memory_).list(view_))
         if (const std::string& name = method->method.name; reported.emplace(tenant, name).second)
-            out.push_back(
-                {.check = model::HealthCheck::receivers,
-                 .tenant = tenant,
-                 .subject = name,
-                 .sentence = fmt::format("Notifications to the receiver \"{}\" are failing: {}", name, cause)});
+            out.push_back({.check = model::HealthCheck::receivers,
+                           .tenant = tenant,
+                           .subject = name,
+                           .sentence = fmt::format("Notifications to the receiver \"{}\" are failing: {}", name,
+                                                   cause.substr(0, cause.find_last_not_of(": ") + 1))});
     return out;
 }
 

@@ -129,8 +129,8 @@ void Groups::forget(const std::string& alarm_id) {
         if (group.told.contains(alarm_id)) {
             auto over = std::make_shared<model::AlarmEvent>(*group.alarms.at(alarm_id));
             over->old_state = over->alarm.state;
+            if (is_firing(over->alarm)) over->alarm.reason = "The alarm was deleted";
             over->alarm.state = model::AlarmState::ok;
-            over->alarm.reason = "The alarm was deleted";
             group.alarms[alarm_id] = std::move(over);
         } else {
             group.alarms.erase(alarm_id);

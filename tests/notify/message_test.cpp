@@ -106,3 +106,18 @@ TEST_CASE("a direct notification reaches actions and routes once each, unless it
     f.silence("s", "host", "web-1", 1000);
     CHECK(notify::send_directly(parts, event).attempted == 0);
 }
+
+TEST_CASE("an alarm that recovers and is then deleted reads as recovered") {
+    tests::NotifyFixture f;
+    f.method("chat", "SLACK");
+    f.routing("route: {receiver: chat, group_wait: 0s}");
+    f.ring();
+    f.pass(0);
+    model::AlarmEvent event = f.transition("a1", model::AlarmState::ok);
+    f.apply(event);
+    event.kind = model::AlarmEvent::Kind::deleted;
+    f.apply(event);
+    f.pass(300'000);
+    REQUIRE(f.network.seen.size() == 2);
+    CHECK(f.network.seen[1].body.find("is no longer firing") != std::string::npos);
+}
