@@ -52,6 +52,7 @@ test: test-deps
 	@$(MAKE) -j2 test-inputs
 	@$(MAKE) unit BUILD=release 2>&1 | tee build/test/1-unit.txt
 	@$(MAKE) -o release -o test-deps e2e E2E_LOAD=only; failed=$$?; \
+	  $(MAKE) -o release -o test-deps drills || failed=$$?; \
 	  $(MAKE) -k -j2 -o release -o test-deps browser-test other-tests || failed=$$?; \
 	  python3 tests/e2e/totals.py build/test && exit $$failed
 test-inputs: $(PROXIES) $(CLIENT_INPUTS)
@@ -87,6 +88,12 @@ screenshots: web $(if $(BELFRY),,release test-deps)
 	@PICTURES=build/screenshots BELFRY=$(or $(BELFRY),build/release/belfry) BELFRY_ARGS="--web-dir web/dist" \
 	  node tests/browser/run.mjs 'guide screenshots'
 	@cp build/screenshots/*.webp docs/images/
+
+## drills: inject failures and check the notifications, on an accelerated clock (as root); DRILL_VERBOSE=1 prints the messages
+.PHONY: drills
+drills: release test-deps
+	@BELFRY=build/release/belfry TEST_JOBS=$${TEST_JOBS:-$$(($$(nproc) + 1))} python3 tests/e2e/run.py \
+	  $(basename $(notdir $(wildcard tests/e2e/drills_*_test.py))) $(call report,3-drills)
 
 ## torture: three nodes in network namespaces (as root) while nodes die, links are cut and disks fill up; S=seconds
 .PHONY: torture

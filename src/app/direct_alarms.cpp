@@ -23,6 +23,7 @@ void DirectAlarms::update(std::vector<Failure> failures) {
             alarm.created_ms = alarm.started_ms = clock_.now_ms();
             incident.due_ms = now_ms + failure.for_ms;
         } else {
+            alarm.reason = std::move(failure.alarm.reason);
             alarm.annotations = std::move(failure.alarm.annotations);
         }
         incident.seen_ms = now_ms;
@@ -41,6 +42,7 @@ bool DirectAlarms::advance(Incident& incident, int64_t now_ms) {
     if (now_ms < incident.due_ms && !(has_changed && incident.has_fired)) return true;
     if (has_changed) {
         event.id = catalog::random_uuid();
+        if (state == model::AlarmState::ok) event.alarm.reason = "The failure is over";
         event.old_state = std::exchange(event.alarm.state, state);
         event.at_ms = event.alarm.state_updated_ms = event.alarm.updated_ms = clock_.now_ms();
     }

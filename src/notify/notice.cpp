@@ -85,7 +85,9 @@ std::string fingerprint(const model::Dimensions& texts) {
 }
 
 std::string_view health_check_of(const model::Alarm& alarm) {
-    const bool is_built_in = alarm.source == model::AlarmSource::query && alarm.name.starts_with("Belfry");
+    const auto is_named = [&](std::string_view prefix) { return alarm.name.starts_with(prefix); };
+    const bool is_built_in =
+        alarm.source == model::AlarmSource::query && (is_named("Belfry") || is_named("Cluster ") || is_named("Shard "));
     return is_built_in ? value_of(alarm.labels, "check") : std::string_view();
 }
 

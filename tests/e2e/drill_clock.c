@@ -15,7 +15,7 @@
 
 #define SECOND 1000000000LL
 #define MILLISECOND 1000000LL
-#define SLICE_MIN (5 * MILLISECOND)
+#define SLICE_MIN (10 * MILLISECOND)
 #define REAL(name)                                                           \
     ({                                                                       \
         static void* real;                                                   \

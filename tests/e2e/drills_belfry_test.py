@@ -228,10 +228,14 @@ def test_a_cluster_loses_a_node_and_then_its_quorum(site):
 
 
 @drill(step_s=0.1)
-def test_a_cluster_node_falls_behind(site):
+def test_a_cluster_node_has_a_wrong_clock_and_then_a_locked_catalog(site):
     first, _, third = install_cluster(site)
+    site.clock.shift_wall("node-3", 20)
+    fired = site.expect({"Cluster node is degraded": "Node 3 .*clock"})
+    site.clock.shift_wall("node-3", -20)
+    site.expect_resolved(*fired)
     with lagging(third, first):
-        fired = site.expect({"Cluster node is degraded": "Node 3"})
+        fired = site.expect({"Belfry: a consumer has stopped": "node-3"})
     site.expect_resolved(*fired)
 
 

@@ -288,7 +288,7 @@ constexpr ReadyMade TABLE[] = {
                    " >= 12) <= 0",
      .summary = "{{ $labels.receiver }} has received no data for 10 minutes",
      .what_to_do = "The Status page shows when the last samples arrived and which client sent them.",
-     .covered_by = "*host_down *agent_no_data *belfry_refused *belfry_disk"},
+     .covered_by = "host_disk_space *host_down *agent_no_data *belfry_refused *belfry_disk"},
 };
 #undef ON_DISK
 

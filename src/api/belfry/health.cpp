@@ -57,13 +57,18 @@ void find_storage_faults(const StatusFacts& facts, std::vector<ProblemFacts>& ou
 }
 
 void find_lag(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
-    for (const ConsumerFacts& c : facts.consumers)
-        if (c.lag_ms > LAG_NOTICE_MS && c.state != ConsumerState::stopped)
-            out.push_back({.sentence = fmt::format("All accepted data is safe; the {} consumer is lagging by {} s.",
-                                                   c.title, c.lag_ms / 1000),
-                           .check = HealthCheck::lag,
-                           .subject = c.id,
-                           .alerts = c.lag_ms > LAG_WARNING_MS});
+    for (const ConsumerFacts& c : facts.consumers) {
+        if (c.lag_ms <= LAG_NOTICE_MS || c.state == ConsumerState::stopped) continue;
+        const bool alerts = c.lag_ms > LAG_WARNING_MS;
+        // The error can contain a destination's URL, which only an administrator may see.
+        out.push_back(
+            {.sentence = fmt::format("{} {} consumer is lagging by {} s{}.",
+                                     alerts ? "The" : "All accepted data is safe; the", c.title, c.lag_ms / 1000,
+                                     alerts && !c.error.empty() ? ", because it cannot deliver or store its data" : ""),
+             .check = HealthCheck::lag,
+             .subject = c.id,
+             .alerts = alerts});
+    }
 }
 
 void find_rejections(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
