@@ -31,9 +31,11 @@ http::Response open_channel(Hub* hub, const http::Request& request) {
 
 Result<http::Response> post_heartbeat(const HeartbeatApi& api, const http::Request& request) {
     Heartbeat heartbeat = TRY(Heartbeat::parse(request.body));
-    heartbeat.is_authenticated = http::has_credential(request.identity);
     const AgentFacts& agent = heartbeat.agent;
-    TRY(api.registry.receive(request.identity.tenant, heartbeat, request.remote_address));
+    const std::string credential = http::has_credential(request.identity) ? "as " + request.identity.user : "";
+    heartbeat.is_authenticated =
+        agent.runs_monitors && api.registry.owns_name(request.identity.tenant, agent.name, credential);
+    TRY(api.registry.receive(request.identity.tenant, heartbeat, request.remote_address, credential));
     if (agent.runs_monitors) api.monitors.states().receive(request.identity.tenant, heartbeat);
     JsonWriter json;
     json.begin_object().field("heartbeat_ms", api.registry.config().heartbeat_ms()).key("monitors").begin_array();

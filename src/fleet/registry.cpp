@@ -50,13 +50,15 @@ Result<RegisteredAgent> RegisteredAgent::from_document(const catalog::Document& 
                            .registered_ms = document.created_ms,
                            .is_silent = json.bool_or("silent", false),
                            .seen_ms = json.int_or("seen_ms", 0),
-                           .address = json.string_or("address", "")};
+                           .address = json.string_or("address", ""),
+                           .credential = json.string_or("credential", "")};
 }
 
 Status Registry::save(const RegisteredAgent& agent) {
     JsonWriter json;
     agent.facts.write(json.begin_object());
-    json.field("silent", agent.is_silent).field("seen_ms", agent.seen_ms).field("address", agent.address).end_object();
+    json.field("silent", agent.is_silent).field("seen_ms", agent.seen_ms).field("address", agent.address);
+    json.field("credential", agent.credential).end_object();
     const catalog::Document document{.kind = std::string(RegisteredAgent::KIND),
                                      .id = agent_document_id(agent.tenant, agent.facts.id),
                                      .tenant = agent.tenant,
@@ -74,7 +76,20 @@ Status Registry::check_capacity(const std::string& tenant) const {
     return make_error(Code::exhausted, "{} agents are already registered (fleet.agents_max)", count);
 }
 
-Status Registry::receive(const std::string& tenant, Heartbeat heartbeat, const std::string& address) {
+bool Registry::owns_name(const std::string& tenant, const std::string& name, const std::string& credential) const {
+    const RegisteredAgent* first = nullptr;
+    const auto all = agents_.all();
+    for (const RegisteredAgent& agent : *all)
+        if (agent.facts.name == name && agent.tenant == tenant &&
+            (first == nullptr || agent.registered_ms < first->registered_ms))
+            first = &agent;
+    return !credential.empty() && (first == nullptr || first->credential.empty() || first->credential == credential);
+}
+
+Status Registry::receive(const std::string& tenant,
+                         Heartbeat heartbeat,
+                         const std::string& address,
+                         const std::string& credential) {
     const std::string key = agent_document_id(tenant, heartbeat.agent.id);
     const int64_t now_ms = parts_.clock.monotonic_ms();
     {
@@ -91,8 +106,16 @@ Status Registry::receive(const std::string& tenant, Heartbeat heartbeat, const s
     }
     const Result<RegisteredAgent> known = agents_.find(tenant, key);
     if (!known.ok()) TRY(check_capacity(tenant));
-    if (!known.ok() || known->is_silent || known->facts != heartbeat.agent)
-        TRY(save({.tenant = tenant, .facts = heartbeat.agent, .seen_ms = parts_.clock.now_ms(), .address = address}));
+    const std::string& owner = known.ok() && !known->credential.empty() ? known->credential : credential;
+    // The ID derives from the name. A forged rename would free the old name, or take over another one.
+    if (known.ok() && !known->credential.empty() && known->facts.name != heartbeat.agent.name)
+        return make_error(Code::conflict, "this ID is registered under another name; retire that agent first");
+    if (!known.ok() || known->is_silent || known->credential != owner || known->facts != heartbeat.agent)
+        TRY(save({.tenant = tenant,
+                  .facts = heartbeat.agent,
+                  .seen_ms = parts_.clock.now_ms(),
+                  .address = address,
+                  .credential = owner}));
     const std::lock_guard lock(mutex_);
     Received& latest = received_[key];
     latest.heartbeat = std::make_shared<const Heartbeat>(std::move(heartbeat));

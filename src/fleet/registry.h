@@ -24,8 +24,9 @@ struct RegisteredAgent {
     AgentFacts facts;
     int64_t registered_ms = 0;
     bool is_silent = false;
-    int64_t seen_ms = 0;  // the last heartbeat before it was written
-    std::string address;  // of that heartbeat
+    int64_t seen_ms = 0;          // the last heartbeat before it was written
+    std::string address;          // of that heartbeat
+    std::string credential = {};  // the first key or user that it reported with
 
     [[nodiscard]] static Result<RegisteredAgent> from_document(const catalog::Document& document);
 };
@@ -54,7 +55,14 @@ class Registry {
         : parts_(parts), agents_(parts.catalog), started_ms_(parts.clock.monotonic_ms()) {}
 
     /// Registers an unknown agent. `conflict`: a newer process reports under the same ID.
-    [[nodiscard]] Status receive(const std::string& tenant, Heartbeat heartbeat, const std::string& address);
+    [[nodiscard]] Status receive(const std::string& tenant,
+                                 Heartbeat heartbeat,
+                                 const std::string& address,
+                                 const std::string& credential = "");
+    /// False if an agent has registered this name with another credential first. Only the owner gets the secrets of monitors.
+    [[nodiscard]] bool owns_name(const std::string& tenant,
+                                 const std::string& name,
+                                 const std::string& credential) const;
     /// Ordered by tenant and name. Without a tenant, all.
     [[nodiscard]] std::vector<AgentView> list(std::optional<std::string_view> tenant) const;
     /// `conflict` while the agent is healthy, because its next heartbeat would register it again.

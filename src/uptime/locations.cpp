@@ -11,7 +11,8 @@ std::string_view assignment_problem(const Monitor& monitor, const fleet::Heartbe
     if (agent.monitor_protocol < monitor.required_protocol())
         return "upgrade the agent: its version does not support this monitor's options";
     if (!agent.is_authenticated && !monitor.request.request_headers().empty())
-        return "the agent needs an API key to receive this monitor's headers and credentials";
+        return "to receive this monitor's headers and credentials, the agent needs the API key that it registered "
+               "with; after changing its key, retire it once";
     return {};
 }
 

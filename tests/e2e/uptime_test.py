@@ -116,3 +116,21 @@ def test_hanging_checks_need_no_threads_and_delay_neither_other_checks_nor_shutd
         check(process.returncode == 0, process.returncode)
         for connection in connections:
             connection.close()
+
+
+def test_only_the_key_that_registered_an_agent_receives_its_monitors_secrets():
+    with Server() as server:
+        create(server, "admin", target="http://ann:s3cret@127.0.0.1:9", locations=["edge"])
+        owner, other = new_key(server, "ingest"), new_key(server, "ingest")
+
+        def gets_secret(key, number, name="edge"):
+            agent = {"id": f"00000000-0000-4000-8000-00000000000{number}", "name": name, "version": "0.1.0"}
+            body = json.dumps({**agent, "runs_monitors": True, "monitor_protocol": 2})
+            response = server.request("POST", "/api/v1/belfry/agents/heartbeat", body, bearer(key))[1]
+            return b"127.0.0.1:9" in response
+
+        gets_secret(other, 3, "older")
+        check(gets_secret(owner, 1), "the owner gets no monitor")
+        gets_secret(other, 1, "renamed")
+        check(not any(gets_secret(other, number) for number in (1, 2, 3)), "another key gets the monitor")
+        check(gets_secret(owner, 1), "the owner is locked out")
