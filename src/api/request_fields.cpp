@@ -82,7 +82,9 @@ Status check_ignored_fields(const http::Request& request, const ResourceFields* 
         if (value.is_null() ||
             (resource != nullptr && (is_listed(resource->accepted, name) || is_listed(resource->read_only, name))))
             continue;
-        TRY(check_ignored_field(request, resource, {name, value.as_string().value_or("(not a string)")}, warnings));
+        const bool is_default = name == "enabled" && body->bool_or(name, false);
+        TRY(check_ignored_field(request, resource,
+                                {name, value.as_string().value_or(is_default ? "" : "(not a string)")}, warnings));
     }
     return {};
 }

@@ -41,9 +41,10 @@ void add_wal_status(const queue::Queue& wal, api::StatusFacts& out) {
         out.problems.push_back({true, "The disk reserve is used up, so alarms cannot change their state.",
                                 model::HealthCheck::disk, "write-ahead log"});
     else if (q.rejects_monitoring)
-        out.problems.push_back(
-            {false, "Host metrics have used up their share of the disk reserve (queue.disk_preallocate_bytes).",
-             model::HealthCheck::disk, "reserve"});
+        out.problems.push_back({true,
+                                "Host metrics have used up their share of the disk reserve "
+                                "(queue.disk_preallocate_bytes), so host alarms cannot fire.",
+                                model::HealthCheck::disk, "reserve"});
     out.log = {.oldest_waiting_ms = q.oldest_waiting_ms,
                .bytes = q.log_bytes,
                .appended_bytes_total = q.appended_bytes_total,

@@ -164,7 +164,7 @@ class MessageWriter {
                          fmt::format("\"{}\" was removed{}; no recovery was observed", alarm_.name, located("for")));
         add_value("Value now");
         if (!reading_ && alarm_.reason != summary_) add("Reason", alarm_.reason);
-        if (reading_ && alarm_.reason.starts_with("No data")) add("Reason", "Its series is no longer reported");
+        if (reading_ && alarm_.reason.starts_with("No data")) add("Reason", "Its query no longer returns a value");
         if (alarm_.started_ms != 0) add("Started", readable_time(alarm_.started_ms));
         if (const int64_t seconds = (alarm_.state_updated_ms - started_ms(alarm_)) / 1000; seconds > 0)
             add("Duration", templates::humanize_duration(static_cast<double>(seconds)));
@@ -203,7 +203,7 @@ class MessageWriter {
 
 std::vector<EventPtr> firing_first(const Notice& notice) {
     std::vector<EventPtr> out = notice.events;
-    std::ranges::stable_partition(out, [](const EventPtr& event) { return is_firing(event->alarm); });
+    std::stable_partition(out.begin(), out.end(), [](const EventPtr& event) { return is_firing(event->alarm); });
     return out;
 }
 

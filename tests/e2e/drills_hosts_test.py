@@ -174,6 +174,7 @@ def watch_a_job(site):
         "alarm-definitions",
         {"name": "No sensor", "language": "promql", "expression": "absent_over_time(sensor[3m])"},
     )
+    site.stay_silent(10)
     return job
 
 

@@ -46,9 +46,8 @@ def test_a_cron_job_fails_once_and_then_stops_running(site):
 @drill()
 def test_a_monitor_loses_its_only_location(site):
     site.install()
-    agent_id = site.call("GET", "agents")["agents"][0]["id"]
     monitor = site.call(
-        "POST", "monitors", {"name": "wiki", "type": "http", "target": Endpoint().url, "locations": [agent_id]}
+        "POST", "monitors", {"name": "wiki", "type": "http", "target": Endpoint().url, "locations": ["web-1"]}
     )
     site.agent.stop()
     site.stay_silent(70)
@@ -104,7 +103,7 @@ def test_one_consumer_group_stalls_and_another_is_too_slow(site):
 
 @drill(step_s=4)
 def test_an_application_logs_panics_and_leaks_a_secret(site):
-    site.install(agent=False)
+    site.install("span.secrets=token", agent=False)
     now_ns = lambda: int(site.clock.now() * 1e9)
     collector = Endpoint("")
     collector.status = 503

@@ -8,10 +8,12 @@ namespace belfry::alarm {
 namespace {
 
 constexpr std::string_view HOST_DOWN = "host_down";
-constexpr int64_t COINCIDENCE_MS = 600'000;   // failures that begin further apart have different causes
-constexpr int64_t RECOVERY_MS = 120'000;      // services start after their host
-constexpr int64_t HOST_VERDICT_MS = 240'000;  // by then, "Host is down" has fired
-constexpr int64_t RETIREMENT_MS = 900'000;    // longer than a series outlives its last sample
+constexpr int64_t COINCIDENCE_MS = 600'000;       // failures that begin further apart have different causes
+constexpr int64_t RECOVERY_MS = 120'000;          // services start after their host
+constexpr int64_t HOST_VERDICT_MS = 240'000;      // by then, "Host is down" has fired
+constexpr int64_t AGENT_VERDICT_MS = 100'000;     // by then, a dead agent counts as silent
+constexpr int64_t UNKNOWN_ONSET_MS = 86'400'000;  // replaces COINCIDENCE_MS after a restart
+constexpr int64_t RETIREMENT_MS = 900'000;        // longer than a series outlives its last sample
 constexpr int64_t EVIDENCE_MS = 1'000;
 constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
 // Two alarms concern different things if they have different values of one of these.
@@ -98,11 +100,13 @@ class Causes::Index {
 
     /// The host's samples are missing for another reason than its death, and another alarm reports that reason.
     [[nodiscard]] bool is_alive(const ReviewedAlarm& down, const std::string& host) const {
-        if (const auto agent = agent_is_up_.find(host); agent != agent_is_up_.end())
-            return agent->second && cause_for("agent_no_data", down) != nullptr;
+        const bool is_early = now_ms_ - down.since_ms < HOST_VERDICT_MS;  // the other alarm may still be pending
+        if (has_agent(host))
+            return is_agent_up(host) && cause_for("agent_no_data", down) != nullptr &&
+                   (is_early || has_alarm("agent_no_data", host));
         const std::string label = fmt::format("instance=\"{}\"", down.labels.get("instance"));
-        return (evidence_.rejects_writes || evidence_.rejected_series.find(label) != std::string::npos) &&
-               cause_for("belfry_refused", down) != nullptr;
+        const bool is_rejected = evidence_.rejects_writes || evidence_.rejected_series.find(label) != std::string::npos;
+        return is_rejected && (is_early || is_covered(down, host, "*belfry_refused"));
     }
 
     /// `key` names the cause. With a leading "*", the cause may be on any host.
@@ -110,6 +114,9 @@ class Causes::Index {
         const bool is_global = key.starts_with('*');
         const BuiltIn* cause = cause_for(key.substr(is_global ? 1 : 0), effect);
         if (cause == nullptr) return false;
+        // A host's full disk explains a fault of Belfry only if Belfry has run short of space too.
+        if (key == "host_disk_space" && effect.labels.get("mountpoint").empty() && !has_alarm("belfry_disk", host))
+            return false;
         const auto any_explains = [&](auto range) {
             return std::any_of(range.first, range.second,
                                [&](const auto& entry) { return explains(*entry.second, effect); });
@@ -117,7 +124,8 @@ class Causes::Index {
         if (is_global) return any_explains(std::pair(cause->alarms.begin(), cause->alarms.end()));
         if (any_explains(cause->alarms.equal_range(host))) return true;
         // The effects of a dead host show before its silence does. Its next sample, or the lack of one, decides.
-        return key == HOST_DOWN && now_ms_ - effect.since_ms < HOST_VERDICT_MS && is_silent(host, effect.since_ms);
+        const int64_t verdict_ms = is_agent_up(host) ? AGENT_VERDICT_MS : HOST_VERDICT_MS;
+        return key == HOST_DOWN && now_ms_ - effect.since_ms < verdict_ms && is_silent(host, effect.since_ms);
     }
 
   private:
@@ -126,10 +134,16 @@ class Causes::Index {
         std::multimap<std::string, const model::Alarm*> alarms;  // by host
     };
 
-    [[nodiscard]] bool is_monitored(const std::string& host) const {
-        const auto down = built_in_.find(HOST_DOWN);
-        return !host.empty() && down != built_in_.end() && down->second.alarms.contains(host);
+    [[nodiscard]] bool has_alarm(std::string_view key, const std::string& host) const {
+        const auto found = built_in_.find(key);
+        return found != built_in_.end() && found->second.alarms.contains(host);
     }
+
+    [[nodiscard]] bool is_monitored(const std::string& host) const {
+        return !host.empty() && has_alarm(HOST_DOWN, host);
+    }
+
+    [[nodiscard]] bool is_agent_up(const std::string& host) const { return has_agent(host) && agent_is_up_.at(host); }
 
     [[nodiscard]] const BuiltIn* cause_for(std::string_view key, const ReviewedAlarm& effect) const {
         const auto found = built_in_.find(key);
@@ -143,7 +157,7 @@ class Causes::Index {
             return false;
         // A restart forgets when the effect began.
         const bool is_onset_known = effect.since_ms - started_ms_ > RECOVERY_MS;
-        if (is_onset_known && effect.since_ms - cause.started_ms > COINCIDENCE_MS) return false;
+        if (effect.since_ms - cause.started_ms > (is_onset_known ? COINCIDENCE_MS : UNKNOWN_ONSET_MS)) return false;
         return std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
             const std::string_view of_cause = dimension(cause.labels, name);
             const std::string_view of_effect = effect.labels.get(name);

@@ -3,6 +3,11 @@
 #include <algorithm>
 
 namespace belfry::alarm {
+namespace {
+
+constexpr const char* ANY_METRIC = "";
+
+}  // namespace
 
 void DataGaps::note_missed_sample(const std::string& metric, int64_t duration_ms) {
     const int64_t now_ms = clock_.monotonic_ms();
@@ -19,7 +24,7 @@ void DataGaps::watch_for_suspend(int64_t recovery_ms) {
 
 void DataGaps::note_outage() {
     const std::lock_guard lock(mutex_);
-    recovered_ms_ = clock_.monotonic_ms() + recovery_ms_;
+    until_ms_[ANY_METRIC] = clock_.monotonic_ms() + recovery_ms_;
 }
 
 bool DataGaps::is_recovering() const {
@@ -34,8 +39,10 @@ bool DataGaps::is_recovering() const {
 bool DataGaps::affects_metric(std::string_view metric) const {
     if (affects_all_() || is_recovering()) return true;
     const std::lock_guard lock(mutex_);
-    const auto gap = until_ms_.find(metric);
-    return gap != until_ms_.end() && clock_.monotonic_ms() < gap->second;
+    return std::ranges::any_of(std::array<std::string_view, 2>{metric, ANY_METRIC}, [this](std::string_view name) {
+        const auto gap = until_ms_.find(name);
+        return gap != until_ms_.end() && clock_.monotonic_ms() < gap->second;
+    });
 }
 
 bool DataGaps::affects(const promql::Expr* expr) const {

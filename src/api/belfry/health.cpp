@@ -29,6 +29,8 @@ constexpr RejectionReason REJECTION_REASONS[] = {
     {"too_far_ahead", "its timestamps are in the future; check the sender's clock"},
     {"overloaded", "the server is overloaded or a limit has been reached"},
     {"unavailable", "the server cannot store it"},
+    {"scrape_failed", "", 0},  // the target has its own alarm
+    {"not_started", "", 0},    // the host has no systemd journal
     // These drop a part of a record by design.
     {"exemplar", "", 0},
     {"text_field", "", 0},

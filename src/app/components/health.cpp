@@ -20,16 +20,24 @@ constexpr int64_t OTHER_HOSTS_MS = 15'000;
 constexpr int64_t DIRECT_FOR_MS_MIN = 30'000;  // an election or a start is no outage
 constexpr size_t SUMMARY_BYTES_MAX = 600;      // further findings of one subject appear on the status page
 
+bool is_about(const api::ProblemFacts& finding, HealthCheck check, std::string_view subject) {
+    return finding.check == check && finding.subject == subject;
+}
+
+bool blocks_wal(const api::ProblemFacts& finding) {
+    return is_about(finding, HealthCheck::disk, "write-ahead log") ||
+           is_about(finding, HealthCheck::storage, "write-ahead log");
+}
+
 /// An alarm's transition could not be written or delivered.
 bool blocks_alerting(const api::ProblemFacts& finding) {
-    return finding.is_error && (finding.check == HealthCheck::quorum || finding.subject == "write-ahead log" ||
-                                (finding.check == HealthCheck::consumers && finding.subject == "notify"));
+    return blocks_wal(finding) || finding.check == HealthCheck::quorum ||
+           is_about(finding, HealthCheck::consumers, "notify");
 }
 
 bool blocks_samples(const api::ProblemFacts& finding) {
-    if (finding.check == HealthCheck::disk && finding.subject == "reserve") return true;
-    return api::level_of(finding) >= alarm::HealthLevel::warning &&
-           (finding.subject == "write-ahead log" || finding.subject == "metric_store");
+    return blocks_wal(finding) || is_about(finding, HealthCheck::disk, "reserve") ||
+           is_about(finding, HealthCheck::consumers, "metric_store");
 }
 
 /// The operator might not be notified.
@@ -95,8 +103,8 @@ alarm::LiveSample HealthComponent::sample_of(const api::ProblemFacts& finding) c
     // The other alarms keep their identity across a failover.
     if (spec.scope == alarm::HealthScope::node || finding.check == HealthCheck::quorum)
         out.labels.emplace_back("host", host_);
-    // A full disk has several consequences, and one alarm.
-    if (!finding.subject.empty() && finding.check != HealthCheck::disk)
+    // A full disk has several consequences, and one alarm. Losing the host metrics too is news.
+    if (!finding.subject.empty() && (finding.check != HealthCheck::disk || blocks_samples(finding)))
         out.labels.emplace_back(finding.check == HealthCheck::cluster ? "host" : "subject", finding.subject);
     return out;
 }

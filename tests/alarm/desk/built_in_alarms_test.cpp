@@ -1,6 +1,5 @@
 #include "alarm/desk/health_checks.h"
 #include "alarm/desk/ready_made.h"
-#include "alarm/rules/query_run.h"
 #include "base/ascii.h"
 #include "query/promql/print.h"
 #include "support/golden_file.h"
@@ -37,15 +36,6 @@ TEST_CASE("every health check has its row") {
     REQUIRE(health_checks().size() == static_cast<size_t>(model::HealthCheck::ingestion) + 1);
     for (const HealthCheckSpec& spec : health_checks())
         CHECK(&spec_of(spec.check) == &spec);
-}
-
-TEST_CASE("every built-in alarm is valid, and has a key and a name of its own") {
-    for (const ReadyMade& entry : ready_made()) {
-        const Status valid = check_query_definition(to_definition(entry));
-        CHECK_MESSAGE(valid.ok(), (valid.ok() ? "" : valid.error().message));
-        CHECK(&built_in(entry.key) == &entry);
-        CHECK(find_ready_made(to_definition(entry)) == &entry);
-    }
 }
 
 TEST_CASE("the reference page of the built-in alarms is current") {

@@ -135,3 +135,24 @@ TEST_CASE("a host is not down while its agent runs, its data is rejected, or aft
     fleet.causes.retire("default", "db-1");
     CHECK(host_down() == Review::remove);
 }
+
+TEST_CASE("a silent host is reported as down if no other alarm reports it") {
+    Fleet fleet;
+    SUBCASE("its agent runs") {}
+    SUBCASE("some writes are rejected") {
+        fleet.evidence.agents.clear();
+        fleet.evidence.rejects_writes = true;
+    }
+    const int64_t since_ms = fleet.wait(2);
+    CHECK(fleet.review("host_down", {{"instance", "db-1:9100"}}, since_ms) == Review::hold);
+    fleet.wait(5);
+    CHECK(fleet.review("host_down", {{"instance", "db-1:9100"}}, since_ms) == Review::proceed);
+}
+
+TEST_CASE("a full disk that Belfry does not use covers none of its faults") {
+    Fleet fleet;
+    fleet.set(*fleet.add("host_disk_space", {{"instance", "db-1"}, {"mountpoint", "/boot"}}), model::AlarmState::alarm);
+    CHECK(fleet.review("belfry_stopped", {{"host", "db-1"}}, fleet.wait(1)) == Review::proceed);
+    fleet.add("belfry_disk", {{"host", "db-1"}});
+    CHECK(fleet.review("belfry_stopped", {{"host", "db-1"}}, fleet.wait(1)) == Review::hold);
+}

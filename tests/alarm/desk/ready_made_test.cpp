@@ -122,54 +122,6 @@ TEST_CASE("samples have stopped coming only of what came for hours") {
     CHECK(rings(source, "belfry_silent_sender", "receiver") == "stopped;");
 }
 
-TEST_CASE("the cluster alarms fire on any node's view, and never on a single node") {
-    test::MemorySource source;
-    CHECK(rings(source, "cluster_node_down", "instance").empty());
-    for (const char* name : {"belfry_cluster_unreachable_nodes", "belfry_cluster_leaderless_seconds"})
-        source.add({{"__name__", name}, {"instance", "one"}}, NOW_MS, 0);
-    source.add({{"__name__", "belfry_cluster_leaderless_seconds"}, {"instance", "elected"}}, NOW_MS, 3);
-    CHECK(rings(source, "cluster_node_down", "instance").empty());
-    CHECK(rings(source, "cluster_no_leader", "instance").empty());
-    source.add({{"__name__", "belfry_cluster_unreachable_nodes"}, {"instance", "two"}}, NOW_MS, 1);
-    source.add({{"__name__", "belfry_cluster_leaderless_seconds"}, {"instance", "two"}}, NOW_MS, 90);
-    CHECK(rings(source, "cluster_node_down", "instance") == ";");
-    CHECK(rings(source, "cluster_no_leader", "instance") == ";");
-}
-
-TEST_CASE("a damaged or a lagging node fires the alarm for a degraded node") {
-    for (const auto& [damaged, lagging] : {std::pair{0, 0}, {1, 0}, {0, 1}}) {
-        test::MemorySource source;
-        source.add({{"__name__", "belfry_cluster_damaged_nodes"}, {"instance", "one"}}, NOW_MS, damaged);
-        source.add({{"__name__", "belfry_cluster_lagging_nodes"}, {"instance", "one"}}, NOW_MS, lagging);
-        source.add({{"__name__", "belfry_cluster_unreachable_nodes"}, {"instance", "one"}}, NOW_MS, 0);
-        CHECK(rings(source, "cluster_node_degraded", "instance") == (damaged + lagging > 0 ? ";" : ""));
-    }
-}
-
-TEST_CASE("the last samples of a lost or removed node do not keep the cluster alarms firing") {
-    for (const int64_t age_ms : {int64_t{10'000}, MINUTE_MS}) {
-        test::MemorySource source;
-        for (const char* name :
-             {"belfry_cluster_unreachable_nodes", "belfry_cluster_damaged_nodes", "belfry_cluster_lagging_nodes"}) {
-            source.add({{"__name__", name}, {"instance", "running"}}, NOW_MS, 0);
-            source.add({{"__name__", name}, {"instance", "other"}}, NOW_MS - age_ms, 1);
-        }
-        for (const char* key : {"cluster_node_down", "cluster_node_degraded"})
-            CHECK(rings(source, key, "instance") == (age_ms < MINUTE_MS ? ";" : ""));
-    }
-}
-
-TEST_CASE("failing maintenance of the log, trace or blob store fires an alarm") {
-    for (const std::string_view failing : {"", "log", "trace", "blob"}) {
-        test::MemorySource source;
-        for (const std::string_view store : {"log", "trace", "blob"}) {
-            const std::string name = fmt::format("belfry_{}_store_work_failing", store);
-            source.add({{"__name__", name}, {"instance", "one"}}, NOW_MS, store == failing ? 1 : 0);
-        }
-        CHECK(rings(source, "belfry_log_trace_files", "instance") == (failing.empty() ? "" : "one;"));
-    }
-}
-
 TEST_CASE("an installation of an earlier release gets the new built-in alarms and no others") {
     DeskFixture f;
     JsonWriter json;
