@@ -20,7 +20,6 @@ const TYPES = {
   '.png': 'image/png',
   '.webp': 'image/webp',
 };
-const FLEET = /^src\/(pages\/(agents\/|uptime\/|schedules\/|add\/agent_install)|widgets\/fleet)/;
 // Page paths that answer with index.html come from the route table itself, so that a new page is one row there.
 const pagePaths = () =>
   [...readFileSync(join(root, 'src/routes.ts'), 'utf8').matchAll(/^\s*path: '(\/[^']*)'/gm)].map(
@@ -178,19 +177,11 @@ async function once() {
     const id = /^src\/pages\/([^/]+)\/\1\.tsx$/.exec(o.entryPoint)?.[1];
     if (id) pages[id] = beyond(f);
   }
-  // The chunks that can only be reached through the fleet's pages, whether they are imported statically or lazily.
-  const outsideFleet = new Set([main]);
-  for (const f of outsideFleet)
-    for (const { path } of outputs[f].imports)
-      if (!FLEET.test(outputs[path].entryPoint ?? '')) outsideFleet.add(path);
   return {
     initial: [...[...initial].map(asset), links['app.css'], links['theme.js']],
     /** By id of the page: what opening it loads beyond `initial`. */
     pages,
     editor: beyond(entries.find(([, o]) => o.entryPoint === 'src/editor/promql.ts')[0]),
-    fleet: Object.keys(outputs)
-      .filter((f) => !outsideFleet.has(f))
-      .map(asset),
     files: [...files.keys()],
   };
 }
