@@ -1,11 +1,13 @@
 """Finds Belfry's own metrics in the C++ sources. A running server does not expose families that have no series yet."""
 import re
+from collections.abc import Iterator
+from pathlib import Path
 from typing import NamedTuple
 
 
 class Metric(NamedTuple):
     type: str
-    labels: list
+    labels: list[str]
     help: str
 
 
@@ -22,8 +24,8 @@ STRING = r'"(?:[^"\\\n]|\\.)*"'
 DECLARATION = re.compile(
     rf'(?:\b(\w+) )?\b(\w+)(?:>| =\s+)?[({{]\s*"((?:belfry|process|kafka)_\w+)",\s*((?:{STRING}\s*)+)'
 )
-# Gauges that are written directly to a store have no help text in the code, so STORED describes them.
-STORED_NAME = re.compile(r'(?:\.set\([^";]*"(?=belfry_)|= "(?=belfry_anomaly_|belfry_forecast_))(\w+)"')
+# STORED describes the gauges without a declaration, most of which are written directly to a store.
+STORED_NAME = re.compile(r'(?:\bset\([^";]*"(?=belfry_)|= "(?=belfry_(?:anomaly|forecast|health|monitor)_))(\w+)"')
 AGENT = "agent agent_id site"
 STORED = {
     "belfry_agent_backlog_records": (AGENT, "Forwarding backlog: WAL records with `--listen`, otherwise samples."),
@@ -35,9 +37,12 @@ STORED = {
     "belfry_anomaly_score": ("monitor", "Size of the deviation; 1 is the threshold for a strong anomaly."),
     "belfry_anomaly_upper": ("monitor", "Upper bound of the normal range."),
     "belfry_forecast_seconds_until": ("monitor", "Time until a series reaches its monitor's `forecast` threshold."),
+    "belfry_health_level": ("check host", "Result of a health check: 0 OK, 1 notice, 2 warning (alarm), 3 error."),
     "belfry_monitor_certificate_days": ("monitor location", "Days until the certificate expires."),
+    "belfry_monitor_certificate_expiry_seconds": ("monitor", "Unix time at which the earliest certificate expires."),
     "belfry_monitor_duration_seconds": ("monitor location", "Duration of the latest check, if it succeeded."),
     "belfry_monitor_location_up": ("monitor location", "1 if the target is up from this location, otherwise 0."),
+    "belfry_monitor_results": ("monitor result", "Checks and pings since the previous sample."),
     "belfry_monitor_unknown": ("monitor", "1 while no location has a result."),
     "belfry_monitor_up": ("monitor type", "1 if the uptime monitor is up, otherwise 0."),
     "belfry_schedule_alarm_rows": ("schedule", "Rows displayed by a scheduled script that has `alarm` set."),
@@ -57,7 +62,7 @@ KAFKA_LABELS = {
 }
 
 
-def remaining_arguments(text, start):
+def remaining_arguments(text: str, start: int) -> str:
     """The text from `start` to the bracket that closes the enclosing call."""
     depth = 1
     for token in re.compile(STRING + r"|[(){}]").finditer(text, start):
@@ -67,7 +72,7 @@ def remaining_arguments(text, start):
     raise ValueError("unbalanced brackets")
 
 
-def declared_metrics(text, member_types):
+def declared_metrics(text: str, member_types: dict[str, str]) -> Iterator[tuple[str, Metric]]:
     for match in DECLARATION.finditer(text):
         before, variable, name, strings = match.groups()
         cpp_type = next((word for word in (before, variable) if word in TYPES), member_types.get(variable))
@@ -83,13 +88,14 @@ def declared_metrics(text, member_types):
         yield name, Metric(kind, labels, description.removesuffix(".") + ".")
 
 
-def find_metrics(root):
+def find_metrics(root: Path) -> dict[str, Metric]:
     """{name: Metric} for the source tree at `root`."""
     paths = sorted(path for path in (root / "src").rglob("*") if path.suffix in (".h", ".cpp"))
     texts = [path.read_text(encoding="utf-8") for path in paths]
     members = re.findall(r" (Counter|CounterFamily|Gauge|Timing) (\w+);", "\n".join(texts))
     member_types = {variable: cpp_type for cpp_type, variable in members}
-    metrics, stored = {}, set()
+    metrics: dict[str, Metric] = {}
+    stored = set()
     for text in texts:
         if re.search(r'"(belfry|process|kafka)_', text):
             stored.update(STORED_NAME.findall(text))

@@ -107,7 +107,7 @@ def test_an_application_logs_panics_and_leaks_a_secret(site):
     now_ns = lambda: int(site.clock.now() * 1e9)
     collector = Endpoint("")
     collector.status = 503
-    frame = "import px\ndf = px.DataFrame('logs')\n"
+    frame = "import px\ndf = px.DataFrame('logs', start_time=px.plugin.start_time, end_time=px.plugin.end_time)\n"
     export = f"""px.export(df, px.otel.Data(resource={{'service.name': df.service}}, endpoint=px.otel.Endpoint('{collector.address}', insecure=True),
         data=[px.otel.metric.Gauge(name='size', value=px.length(df.message))]))"""
     for name, script in ("panics", "px.display(df)"), ("sizes", export):

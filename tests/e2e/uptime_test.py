@@ -120,12 +120,12 @@ def test_hanging_checks_need_no_threads_and_delay_neither_other_checks_nor_shutd
 
 def test_only_the_key_that_registered_an_agent_receives_its_monitors_secrets():
     with Server() as server:
-        create(server, "admin", target="http://ann:s3cret@127.0.0.1:9", locations=["edge"])
+        create(server, "admin", target="http://127.0.0.1:9", headers={"X-Token": "s3cret"}, locations=["edge"])
         owner, other = new_key(server, "ingest"), new_key(server, "ingest")
 
         def gets_secret(key, number, name="edge"):
             agent = {"id": f"00000000-0000-4000-8000-00000000000{number}", "name": name, "version": "0.1.0"}
-            body = json.dumps({**agent, "runs_monitors": True, "monitor_protocol": 2})
+            body = json.dumps({**agent, "monitors": True, "monitor_protocol": 2})
             response = server.request("POST", "/api/v1/belfry/agents/heartbeat", body, bearer(key))[1]
             return b"127.0.0.1:9" in response
 
