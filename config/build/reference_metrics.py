@@ -29,6 +29,7 @@ STORED_NAME = re.compile(r'(?:\bset\([^";]*"(?=belfry_)|= "(?=belfry_(?:anomaly|
 AGENT = "agent agent_id site"
 STORED = {
     "belfry_agent_backlog_records": (AGENT, "Forwarding backlog: WAL records with `--listen`, otherwise samples."),
+    "belfry_agent_key_invalid": (AGENT, "1 while the agent is silent and its last key is expired or revoked."),
     "belfry_agent_outdated": (AGENT, "1 if the agent's version is older than the server's."),
     "belfry_agent_up": (AGENT, "1 while the agent sends heartbeats, and 0 while it is silent."),
     "belfry_anomaly_expected": ("monitor", "Expected value of a series."),

@@ -32,7 +32,7 @@ http::Response open_channel(Hub* hub, const http::Request& request) {
 Result<http::Response> post_heartbeat(const HeartbeatApi& api, const http::Request& request) {
     Heartbeat heartbeat = TRY(Heartbeat::parse(request.body));
     const AgentFacts& agent = heartbeat.agent;
-    const std::string credential = http::has_credential(request.identity) ? "as " + request.identity.user : "";
+    const std::string credential = http::has_credential(request.identity) ? request.identity.user : "";
     heartbeat.is_authenticated =
         agent.runs_monitors && api.registry.owns_name(request.identity.tenant, agent.name, credential);
     TRY(api.registry.receive(request.identity.tenant, heartbeat, request.remote_address, credential));

@@ -36,6 +36,15 @@ bool has_same_name(const AgentView& a, const AgentView& b) {
     return a.agent.tenant == b.agent.tenant && a.agent.facts.name == b.agent.facts.name;
 }
 
+/// An API key of the catalog that has expired or was revoked.
+bool is_invalid_key(std::string_view credential, const Registry::Parts& parts) {
+    constexpr std::string_view PREFIX = "key:";
+    if (!credential.starts_with(PREFIX) || credential.ends_with("-file")) return false;
+    const auto snapshot = parts.catalog.snapshot();
+    const auto key = snapshot->keys.find(credential.substr(PREFIX.size()));
+    return key == snapshot->keys.end() || key->second.expires_ms.value_or(INT64_MAX) <= parts.clock.now_ms();
+}
+
 }  // namespace
 
 bool is_older_version(std::string_view version, std::string_view than) {
@@ -51,14 +60,15 @@ Result<RegisteredAgent> RegisteredAgent::from_document(const catalog::Document& 
                            .is_silent = json.bool_or("silent", false),
                            .seen_ms = json.int_or("seen_ms", 0),
                            .address = json.string_or("address", ""),
-                           .credential = json.string_or("credential", "")};
+                           .credential = json.string_or("credential", ""),
+                           .last_credential = json.string_or("last_credential", "")};
 }
 
 Status Registry::save(const RegisteredAgent& agent) {
     JsonWriter json;
     agent.facts.write(json.begin_object());
     json.field("silent", agent.is_silent).field("seen_ms", agent.seen_ms).field("address", agent.address);
-    json.field("credential", agent.credential).end_object();
+    json.field("credential", agent.credential).field("last_credential", agent.last_credential).end_object();
     const catalog::Document document{.kind = std::string(RegisteredAgent::KIND),
                                      .id = agent_document_id(agent.tenant, agent.facts.id),
                                      .tenant = agent.tenant,
@@ -110,12 +120,13 @@ Status Registry::receive(const std::string& tenant,
     // The ID derives from the name. A forged rename would free the old name, or take over another one.
     if (known.ok() && !known->credential.empty() && known->facts.name != heartbeat.agent.name)
         return make_error(Code::conflict, "this ID is registered under another name; retire that agent first");
-    if (!known.ok() || known->is_silent || known->credential != owner || known->facts != heartbeat.agent)
+    if (!known.ok() || known->is_silent || known->last_credential != credential || known->facts != heartbeat.agent)
         TRY(save({.tenant = tenant,
                   .facts = heartbeat.agent,
                   .seen_ms = parts_.clock.now_ms(),
                   .address = address,
-                  .credential = owner}));
+                  .credential = owner,
+                  .last_credential = credential}));
     const std::lock_guard lock(mutex_);
     Received& latest = received_[key];
     latest.heartbeat = std::make_shared<const Heartbeat>(std::move(heartbeat));
@@ -211,6 +222,8 @@ void Registry::add_gauges(Gauges& out) const {
         const AgentFacts& facts = view.agent.facts;
         const std::vector<model::Label> labels = {{"agent", facts.name}, {"agent_id", facts.id}, {"site", facts.site}};
         out.set(view.agent.tenant, "belfry_agent_up", labels, view.state == AgentState::healthy ? 1 : 0);
+        if (view.state == AgentState::silent && is_invalid_key(view.agent.last_credential, parts_))
+            out.set(view.agent.tenant, "belfry_agent_key_invalid", labels, 1);
         if (view.state != AgentState::healthy) continue;
         out.set(view.agent.tenant, "belfry_agent_backlog_records", labels,
                 static_cast<double>(view.heartbeat->backlog_records));

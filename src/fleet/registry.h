@@ -27,6 +27,7 @@ struct RegisteredAgent {
     int64_t seen_ms = 0;          // the last heartbeat before it was written
     std::string address;          // of that heartbeat
     std::string credential = {};  // the first key or user that it reported with
+    std::string last_credential = {};
 
     [[nodiscard]] static Result<RegisteredAgent> from_document(const catalog::Document& document);
 };

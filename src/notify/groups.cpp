@@ -9,6 +9,8 @@
 namespace belfry::notify {
 namespace {
 
+// These append a message. The others update an incident or a ticket, which has to describe the whole group.
+constexpr std::string_view TIMELINE_TYPES[] = {"SLACK", "TEAMS", "TELEGRAM", "DISCORD", "NTFY", "EMAIL"};
 constexpr int64_t SETTLE_MS = 2'000;  // a group that grows is stored as often, at most
 
 std::string key_of(std::string_view tenant, const Route& route, const model::Dimensions& labels) {
@@ -195,6 +197,7 @@ std::vector<GroupNotice> Groups::tell(
                (unattended && group.failed.contains(method->method.id));
     };
     if ((firing.empty() && over.empty()) || std::none_of(methods->begin(), methods->end(), wants)) return {};
+    const std::set<std::string> announced(group.told.begin(), group.told.end());
     GroupNotice shared{.tenant = group.tenant, .method = nullptr, .notice = nullptr};
     if (const std::string interval = routing->muted_by(*route, now.wall_ms); !interval.empty()) {
         *muted = true;
@@ -231,6 +234,8 @@ std::vector<GroupNotice> Groups::tell(
         notice->group = facts;
         notice->repeat = repeat || group.failed.erase(method->method.id) > 0;
         notice->at_ms = now.wall_ms;
+        if (!notice->repeat && std::ranges::count(TIMELINE_TYPES, method->method.type) > 0)
+            notice->announced = announced;
         out.push_back(shared);
         out.back().method = method;
         out.back().notice = std::move(notice);

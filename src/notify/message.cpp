@@ -1,6 +1,8 @@
 #include "notify/message.h"
 
 #include "base/ascii.h"
+#include "base/number.h"
+#include "base/plural.h"
 #include "notify/clip.h"
 #include "notify/reading.h"
 #include "templates/humanize.h"
@@ -17,7 +19,7 @@ constexpr size_t MESSAGE_ALARMS_MAX = 50;
 
 // The first of these that an alarm has leads its location, without the label's name.
 constexpr std::string_view ENTITY_LABELS[] = {"hostname",     "host",    "instance", "service",
-                                              "service_name", "monitor", "subject"};
+                                              "service_name", "monitor", "subject",  "agent"};
 constexpr std::string_view NOISE_LABELS[] = {
     "alarmname",         "alertname",          "severity",          "fstype",
     "prometheus",        "prometheus_replica", "pod_template_hash", "controller_revision_hash",
@@ -140,7 +142,9 @@ class MessageWriter {
         add("Alarm", severity.empty() ? alarm_.name : fmt::format("{} ({} severity)", alarm_.name, severity));
         add("Where", where_);
         add_value("Value");
-        add("Since", readable_time(started_ms(alarm_)));
+        const uint64_t onset_ms = parse_uint(value_of(alarm_.annotations, "__onset_ms")).value_or(UINT64_MAX);
+        add("Since",
+            readable_time(static_cast<int64_t>(std::min(onset_ms, static_cast<uint64_t>(started_ms(alarm_))))));
         const std::string what_to_do = first_annotation(alarm_, {"what_to_do"});
         std::string details = first_annotation(alarm_, {"description"});
         if (details.empty()) details = trim_blanks(alarm_.description);
@@ -165,9 +169,9 @@ class MessageWriter {
         add_value("Value now");
         if (!reading_ && alarm_.reason != summary_) add("Reason", alarm_.reason);
         if (reading_ && alarm_.reason.starts_with("No data")) add("Reason", "Its query no longer returns a value");
-        if (alarm_.started_ms != 0) add("Started", readable_time(alarm_.started_ms));
+        if (alarm_.started_ms != 0) add("Fired at", readable_time(alarm_.started_ms));
         if (const int64_t seconds = (alarm_.state_updated_ms - started_ms(alarm_)) / 1000; seconds > 0)
-            add("Duration", templates::humanize_duration(static_cast<double>(seconds)));
+            add("Fired for", templates::humanize_duration(static_cast<double>(seconds)));
     }
 
     void add_value(std::string_view name) {
@@ -207,6 +211,16 @@ std::vector<EventPtr> firing_first(const Notice& notice) {
     return out;
 }
 
+/// Only the new and the resolved alarms; nothing if that is all or none of them.
+std::optional<Notice> changes_of(const Notice& notice) {
+    if (notice.announced.empty()) return std::nullopt;
+    Notice out;
+    for (const EventPtr& event : notice.events)
+        if (!is_firing(event->alarm) || !notice.announced.contains(event->alarm.id)) out.events.push_back(event);
+    if (out.events.empty() || out.events.size() == notice.events.size()) return std::nullopt;
+    return out;
+}
+
 /// Clips the facts, so that the link remains.
 std::string render_message(const Message& message, const TextStyle& style) {
     const auto escape = [&](const std::string& text, bool is_url = false) {
@@ -228,6 +242,7 @@ Message message_of(const model::AlarmEvent& event, std::string_view public_url) 
 }
 
 std::string message_title(const Notice& notice) {
+    if (const auto changes = changes_of(notice)) return message_title(*changes);
     if (notice.events.size() == 1) return message_of(*notice.events.front(), "").headline;
     const bool any_firing = is_firing(notice);
     size_t count = 0;
@@ -246,6 +261,13 @@ std::string message_title(const Notice& notice) {
 }
 
 std::string message_text(const Notice& notice, std::string_view public_url, const TextStyle& style) {
+    if (const auto changes = changes_of(notice)) {
+        const std::string rest =
+            fmt::format("\n\nStill firing: {}", plural(notice.events.size() - changes->events.size(), "other alarm"));
+        TextStyle shorter = style;
+        shorter.characters_max -= std::min(style.characters_max / 2, rest.size());
+        return message_text(*changes, public_url, shorter) + rest;
+    }
     const std::vector<EventPtr> events = firing_first(notice);
     if (events.size() == 1) return render_message(message_of(*events.front(), public_url), style);
     const auto omitted = [&](size_t listed) { return fmt::format("\n\n... and {} more", events.size() - listed); };
@@ -269,7 +291,7 @@ std::string message_text(const Notice& notice, std::string_view public_url, cons
 }
 
 std::string message_link(const Notice& notice, std::string_view public_url) {
-    return alarm_page_url(leading_event(notice).alarm, public_url);
+    return alarm_page_url(leading_event(changes_of(notice).value_or(notice)).alarm, public_url);
 }
 
 }  // namespace belfry::notify

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,8 @@ struct Notice {
     std::shared_ptr<const GroupFacts> group;  // null: sent by an alarm's list of actions
     bool repeat = false;
     int64_t at_ms = 0;
+    /// The alarms that the readers of a chat or mailbox already know to be firing. Not stored, so a retry lists them all.
+    std::set<std::string> announced = {};
 };
 
 using FindAlarm = std::function<std::shared_ptr<const model::Alarm>(std::string_view tenant, std::string_view id)>;

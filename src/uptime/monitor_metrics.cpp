@@ -12,6 +12,12 @@ bool is_not_running(const Monitor& monitor, std::optional<bool> up) {
     return monitor.enabled && !up && (monitor.type != Monitor::Type::heartbeat || !monitor.schedule_error.empty());
 }
 
+/// The target's host is alive, so "Host is down" must not cover this failure.
+bool has_responded(std::string_view reason) {
+    return std::ranges::any_of(std::array{"HTTP status", "the response", "certificate", "redirect"},
+                               [reason](const char* words) { return reason.find(words) != std::string_view::npos; });
+}
+
 model::Dimensions monitor_annotations(const Monitor& monitor, const Verdict& verdict) {
     std::string summary = monitor.name;
     // The query can hold a token.
@@ -20,7 +26,7 @@ model::Dimensions monitor_annotations(const Monitor& monitor, const Verdict& ver
     summary += fmt::format(" {}: {}", verdict.up ? "is down" : "is not being checked", verdict.reason);
     if (!verdict.locations.empty()) summary += fmt::format(" (checked from {})", verdict.locations);
     model::Dimensions out;  // ordered by name
-    if (!target.empty()) out.emplace_back("host", monitor.server().host);
+    if (!target.empty() && !has_responded(verdict.reason)) out.emplace_back("host", monitor.server().host);
     out.emplace_back("page", "/uptime?sel=" + http::percent_encode(monitor.id));
     out.emplace_back("summary", std::move(summary));
     return out;

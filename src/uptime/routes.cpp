@@ -1,5 +1,6 @@
 #include "uptime/routes.h"
 
+#include "base/ascii.h"
 #include "base/number.h"
 #include "base/utf8.h"
 #include "http/route_table.h"
@@ -94,7 +95,8 @@ Result<http::Response> ping(const MonitorApi& api, const http::Request& request)
 
 /// The URL of Uptime Kuma's push monitors.
 Result<http::Response> push(const MonitorApi& api, const http::Request& request) {
-    const bool is_up = request.query.get("status").value_or("up") == "up";
+    const std::string status = lower(request.query.get("status").value_or("up"));
+    const bool is_up = status == "up" || status == "true" || status == "ok";
     std::string message = request.query.get("msg").value_or("");
     std::replace_if(
         message.begin(), message.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');

@@ -1,5 +1,6 @@
 """Drills: hosts break, and routine operations stay silent."""
 import contextlib
+import datetime
 import glob
 import os
 import re
@@ -139,6 +140,33 @@ def test_a_host_dies_with_its_agent_exporter_and_website(site):
     exporter.status = website.status = 200
     site.expect_resolved("Host is down")
     site.stay_silent(180)
+
+
+@drill()
+def test_a_silent_agent_does_not_hide_the_failure_of_a_website_that_responds(site):
+    website = Endpoint(host="web-1")
+    site.install()
+    site.call("POST", "monitors", {"name": "shop", "type": "http", "target": website.url})
+    site.agent.kill()
+    died, website.status = site.clock.now(), 503
+    site.expect({"Uptime monitor is down": "503"})
+    (text,) = site.take(1, 300)
+    since = datetime.datetime.fromisoformat(re.search("Since: (.*) UTC", text)[1] + "Z").timestamp()
+    check("Host is down" in text and abs(since - died) < 60, f"{since - died:.0f} s off: {text}")
+
+
+@drill()
+def test_a_host_whose_key_is_revoked_is_not_down(site):
+    site.install()
+    site.call("DELETE", "keys/" + site.call("GET", "keys")["keys"][0]["id"])
+    fired = site.expect({"Agent's key is not valid": "web-1 .* revoked"})
+    site.stay_silent(240)
+    site.agent.stop()
+    site.agent.flags[-1] = site.call("POST", "keys", {"name": "web-1", "scope": "ingest"})["key"]
+    site.agent.start(60)
+    site.expect_resolved(*fired)
+    site.agent.kill()
+    site.expect({"Host is down": "web-1"})
 
 
 @drill()

@@ -3,6 +3,7 @@ import ssl
 import subprocess
 
 from drill_rig import Endpoint, drill
+from harness import check
 from shards_rig import make_span
 from trace_queries_test import attribute, resource
 
@@ -17,7 +18,7 @@ def test_services_on_a_living_host_fail(site):
     postgres.text, blackbox.text, redis.status, website.status = "pg_up 0\n", "probe_success 0\n", None, 503
     fired = site.expect(
         {
-            "Exporter cannot reach its service": f"postgres is down .*{postgres.address}",
+            "Exporter cannot reach its service": f"{postgres.address} .job postgres. .* is down",
             "Scrape target does not answer": f"redis at {redis.address}",
             "Probe or check is failing": blackbox.address,
             "Uptime monitor is down": "shop(?=.*/checkout)(?=.*503)",
@@ -41,6 +42,23 @@ def test_a_cron_job_fails_once_and_then_stops_running(site):
     fired = site.expect({"Uptime monitor is down": "backup"}, within_s=480)
     site.call("GET", ping)
     site.expect_resolved(*fired)
+
+
+@drill()
+def test_a_second_failure_of_one_kind_leads_its_message(site):
+    site.install(agent=False)
+    monitors = (
+        site.call("POST", "monitors", {"name": name, "type": "heartbeat", "interval_ms": 3_600_000})
+        for name in ("backup", "import")
+    )
+    first, second = (monitor["status"]["ping_path"] for monitor in monitors)
+    site.call("GET", first + "/fail")
+    site.expect({"Uptime monitor is down": "backup"})
+    push = "/api/push/" + second.rpartition("/")[2]
+    for status, subject in ("down", "[FIRING] import"), ("True", "no longer firing for import"):
+        site.call("GET", f"{push}?status={status}")
+        (text,) = site.take(1, 120)
+        check(subject in text.splitlines()[0] and "backup" not in text and "Still firing: 1" in text, text)
 
 
 @drill()

@@ -46,10 +46,10 @@ TEST_CASE("a resolution does not restate the failure, and a removal is no recove
     event.alarm.state = model::AlarmState::ok;
     event.alarm.state_updated_ms += 90'000;
     event.alarm.value = 0.4;
-    CHECK(
-        whole_message(event) ==
-        "[RESOLVED] \"Disk nearly full\" is no longer firing for web-1, mountpoint=/\n"
-        "Value now: 40% (threshold: below 5%)\nStarted: 2026-01-01 00:00:00 UTC\nDuration: 1m 30s\nhttp://b/alarms/a1");
+    CHECK(whole_message(event) ==
+          "[RESOLVED] \"Disk nearly full\" is no longer firing for web-1, mountpoint=/\n"
+          "Value now: 40% (threshold: below 5%)\nFired at: 2026-01-01 00:00:00 UTC\nFired for: 1m "
+          "30s\nhttp://b/alarms/a1");
     event.alarm.reason = "The alarm was deleted";
     CHECK(notify::message_of(event, "").headline.ends_with("no recovery was observed"));
 }

@@ -117,15 +117,36 @@ class Causes::Index {
         // A host's full disk explains a fault of Belfry only if Belfry has run short of space too.
         if (key == "host_disk_space" && effect.labels.get("mountpoint").empty() && !has_alarm("belfry_disk", host))
             return false;
+        // What still worked when its host was declared down has failed for another reason.
+        const int64_t window_ms = key == HOST_DOWN ? 0 : COINCIDENCE_MS;
         const auto any_explains = [&](auto range) {
             return std::any_of(range.first, range.second,
-                               [&](const auto& entry) { return explains(*entry.second, effect); });
+                               [&](const auto& entry) { return explains(*entry.second, effect, window_ms); });
         };
         if (is_global) return any_explains(std::pair(cause->alarms.begin(), cause->alarms.end()));
         if (any_explains(cause->alarms.equal_range(host))) return true;
         // The effects of a dead host show before its silence does. Its next sample, or the lack of one, decides.
         const int64_t verdict_ms = is_agent_up(host) ? AGENT_VERDICT_MS : HOST_VERDICT_MS;
+        const auto of_host = cause->alarms.equal_range(host);
+        if (std::any_of(of_host.first, of_host.second, [](const auto& entry) { return model::rings(*entry.second); }))
+            return false;
         return key == HOST_DOWN && now_ms_ - effect.since_ms < verdict_ms && is_silent(host, effect.since_ms);
+    }
+
+    /// Of the bind mounts and subvolumes of one device, the one with the shortest path reports.
+    [[nodiscard]] bool is_other_mount(const ReviewedAlarm& alarm, const std::string& host, std::string_view key) const {
+        const std::string_view device = alarm.labels.get("device");
+        const std::string_view own = alarm.labels.get("mountpoint");
+        if (!device.starts_with("/dev/") || !built_in_.contains(key)) return false;
+        const bool is_early = now_ms_ - alarm.since_ms < alarm.definition.for_ms + 2 * alarm.definition.interval_ms;
+        const auto siblings = built_in_.at(key).alarms.equal_range(host);
+        return std::any_of(siblings.first, siblings.second, [&](const auto& entry) {
+            const model::Alarm& other = *entry.second;
+            const std::string_view path = dimension(other.labels, "mountpoint");
+            return dimension(other.labels, "device") == device &&
+                   dimension(other.labels, "instance") == alarm.labels.get("instance") &&
+                   std::pair(path.size(), path) < std::pair(own.size(), own) && (is_early || model::rings(other));
+        });
     }
 
   private:
@@ -152,12 +173,12 @@ class Causes::Index {
                    : nullptr;
     }
 
-    [[nodiscard]] bool explains(const model::Alarm& cause, const ReviewedAlarm& effect) const {
+    [[nodiscard]] bool explains(const model::Alarm& cause, const ReviewedAlarm& effect, int64_t window_ms) const {
         if (cause.started_ms == 0 || (!model::rings(cause) && now_ms_ - cause.state_updated_ms > RECOVERY_MS))
             return false;
         // A restart forgets when the effect began.
         const bool is_onset_known = effect.since_ms - started_ms_ > RECOVERY_MS;
-        if (effect.since_ms - cause.started_ms > (is_onset_known ? COINCIDENCE_MS : UNKNOWN_ONSET_MS)) return false;
+        if (effect.since_ms - cause.started_ms > (is_onset_known ? window_ms : UNKNOWN_ONSET_MS)) return false;
         return std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
             const std::string_view of_cause = dimension(cause.labels, name);
             const std::string_view of_effect = effect.labels.get(name);
@@ -213,6 +234,7 @@ Review Causes::review(const ReviewedAlarm& alarm) {
         return entry->watches == Watches::host && index->is_silent(host, alarm.since_ms) ? Review::hold
                                                                                          : Review::proceed;
     if (entry->key == HOST_DOWN && index->is_alive(alarm, host)) return Review::hold;
+    if (index->is_other_mount(alarm, host, entry->key)) return Review::hold;
     for (const std::string_view key : causes_of(*entry))
         if (index->is_covered(alarm, host, key)) return Review::hold;
     return Review::proceed;

@@ -39,6 +39,15 @@ Patience patience_of(const catalog::AlarmDefinition& definition) {
             .no_data = definition.no_data};
 }
 
+/// How long a series stays in the expression's result after its last sample, as far as range selectors cause that.
+int64_t window_ms(const promql::Expr& expr) {
+    const auto* range = promql::try_as<promql::MatrixSelector>(expr);
+    int64_t out = range == nullptr ? 0 : range->range_ms;
+    for (const promql::Expr* child : promql::children(expr))
+        out = std::max(out, window_ms(*child));
+    return out;
+}
+
 AlarmEvent deletion_of(const std::string& id, const std::string& tenant, int64_t at_ms) {
     AlarmEvent out;
     out.kind = AlarmEvent::Kind::deleted;
@@ -359,6 +368,11 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
         const templates::Value data = alert_data(known.view(), entry.last_value, text_context);
         for (const auto& [name, text] : texts_->annotations)
             out.annotations.emplace_back(name, expand_alert_text(text, data, functions));
+    }
+    if (definition_->ready_made && entry.machine.state == AlarmState::alarm && entry.machine.bad_since_ms != 0) {
+        const int64_t silence_ms = entry.value || !condition_->whole ? 0 : window_ms(*condition_->whole);
+        out.annotations.emplace_back("__onset_ms", std::to_string(entry.machine.bad_since_ms - silence_ms));
+        std::sort(out.annotations.begin(), out.annotations.end());
     }
     if (live_version_ != 0) add_live_annotations(entry.live_annotations, out.annotations);
     out.state = entry.machine.state;

@@ -295,6 +295,9 @@ http::Response StatusResource::status(const http::Request& request) const {
     std::erase_if(facts.problems, [&](const ProblemFacts& problem) {
         return !all && !problem.tenant.empty() && problem.tenant != request.identity.tenant;
     });
+    for (ProblemFacts& problem : facts.problems)
+        if (!problem.tenant.empty() && problem.tenant != request.identity.tenant)
+            problem.sentence = fmt::format("Tenant {}: {}", problem.tenant, problem.sentence);
     const Judgement judgement = judge(facts);
     JsonWriter json;
     json.begin_object().field("now_ms", clock_.now_ms());

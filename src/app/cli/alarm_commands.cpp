@@ -91,7 +91,7 @@ Outcome alarms_list_command(const config::CommandLine& line, const Remote& remot
         std::string note;
         if (!a.get("acknowledged").is_null()) note = "acknowledged by " + a.get("acknowledged").string_or("by", "");
         if (const JsonView pending = a.get("pending"); !pending.is_null())
-            note += fmt::format("{}pending until {}", note.empty() ? "" : ", ",
+            note += fmt::format("{}pending until {} at least", note.empty() ? "" : ", ",
                                 format_time_ms(pending.int_or("until_ms", 0)));
         if (!a.get("muted_until_ms").is_null())
             note += fmt::format("{}muted until {}", note.empty() ? "" : ", ",
@@ -125,7 +125,7 @@ Outcome alarms_show_command(const config::CommandLine& line, const Remote& remot
         {"reason", a.string_or("reason", "")},
         {"expression", answer->get("definition").string_or("expression", "-")}};
     for (const std::string& name : a.get("annotations").keys())
-        rows.push_back({name, a.get("annotations").get(name).as_string().value_or("")});
+        if (!name.starts_with("__")) rows.push_back({name, a.get("annotations").get(name).as_string().value_or("")});
     if (const JsonView ack = a.get("acknowledged"); !ack.is_null())
         rows.push_back(
             {"acknowledged", fmt::format("by {}: {}", ack.string_or("by", ""), ack.string_or("reason", ""))});

@@ -140,6 +140,8 @@ void HealthComponent::read_other_hosts() {
                               fmt::format("max by (check, host) (last_over_time({}[1m])) >= 2", alarm::HEALTH_METRIC));
     if (!result.ok()) return;  // the last known state holds
     other_hosts_.clear();
+    const std::lock_guard lock(mutex_);
+    other_notices_.clear();
     for (const promql::ResultSeries& series : result->series) {
         const std::string host(series.labels.get("host"));
         const auto checks = alarm::health_checks();
@@ -150,6 +152,9 @@ void HealthComponent::read_other_hosts() {
              .value = series.samples.values.back(),
              .annotations = {{"summary", fmt::format("Belfry on {} {}. Run `belfry status` there for the cause.", host,
                                                      spec->failure)}}});
+        other_notices_.push_back({.sentence = other_hosts_.back().annotations.front().second,
+                                  .check = spec->check,
+                                  .tenant = std::string(model::DEFAULT_TENANT)});
     }
 }
 
@@ -197,7 +202,10 @@ bool HealthComponent::send(const model::AlarmEvent& event) const {
 }
 
 void HealthComponent::add_status(api::StatusFacts& out) const {
-    if (const std::string problem = heartbeat_.problem(); !problem.empty() && shared_.leadership.leads())
+    if (!shared_.leadership.leads()) return;
+    const std::lock_guard lock(mutex_);
+    out.problems.insert(out.problems.end(), other_notices_.begin(), other_notices_.end());
+    if (const std::string problem = heartbeat_.problem(); !problem.empty())
         out.problems.push_back({.sentence = fmt::format("The outgoing heartbeat is failing: {}.", problem),
                                 .check = HealthCheck::heartbeat,
                                 .alerts = true});

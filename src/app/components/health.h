@@ -12,6 +12,7 @@
 #include "base/event_flag.h"
 
 #include <map>
+#include <mutex>
 #include <optional>
 
 namespace belfry::app {
@@ -51,6 +52,8 @@ class HealthComponent final : public Component {
     std::vector<alarm::LiveSample> other_hosts_;                     // the failing checks of followers and agents
     int64_t other_hosts_due_ms_ = 0;                                 // monotonic
     std::map<std::string, std::vector<alarm::LiveSample>> samples_;  // by tenant
+    mutable std::mutex mutex_;                                       // guards other_notices_
+    Findings other_notices_;  // other_hosts_, for the status page that their alarms link to
     const EventFlag stopping_;
     DirectAlarms direct_;
     OutgoingHeartbeat heartbeat_;

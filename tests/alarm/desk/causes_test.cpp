@@ -156,3 +156,21 @@ TEST_CASE("a full disk that Belfry does not use covers none of its faults") {
     fleet.add("belfry_disk", {{"host", "db-1"}});
     CHECK(fleet.review("belfry_stopped", {{"host", "db-1"}}, fleet.wait(1)) == Review::hold);
 }
+
+TEST_CASE("a device with several mount points has one alarm") {
+    Fleet fleet;
+    const auto root =
+        fleet.add("host_disk_space", {{"device", "/dev/sda1"}, {"instance", "db-1"}, {"mountpoint", "/"}});
+    const int64_t since_ms = fleet.wait(1);
+    const auto mount = [&](std::string_view device, std::string_view path) {
+        return fleet.review("host_disk_space", {{"device", device}, {"instance", "db-1"}, {"mountpoint", path}},
+                            since_ms);
+    };
+    CHECK(mount("/dev/sda1", "/") == Review::proceed);
+    CHECK(mount("/dev/sdb1", "/data") == Review::proceed);
+    CHECK(mount("/dev/sda1", "/home") == Review::hold);
+    fleet.wait(5);
+    CHECK(mount("/dev/sda1", "/home") == Review::proceed);  // the other one has not fired
+    fleet.set(*root, model::AlarmState::alarm);
+    CHECK(mount("/dev/sda1", "/home") == Review::hold);
+}

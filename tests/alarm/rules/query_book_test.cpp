@@ -152,7 +152,7 @@ TEST_CASE("a silent host fires Host is down, across a restart, until it reports 
         }
         std::set<std::string> firing;
         for (const auto& alarm : w.alarms.all())
-            if (alarm->state == model::AlarmState::alarm) firing.insert(alarm->annotations.at(0).second);
+            if (alarm->state == model::AlarmState::alarm) firing.insert(alarm->annotations.at(1).second);
         return fmt::format("{}", fmt::join(firing, ", "));
     };
     CHECK(minutes(3, {"db:9100", "web"}).empty());

@@ -336,7 +336,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         )}
       </div>
       {Object.entries(a.annotations)
-        .filter(([k, v]) => v && k !== 'page' && k !== 'unit')
+        .filter(([k, v]) => v && !/^(page$|unit$|__)/.test(k))
         .map(([k, v]) => (
           <p key={k} class="small break dann">
             <span class="faint">{k === 'what_to_do' ? 'what to do' : k}</span> {v}

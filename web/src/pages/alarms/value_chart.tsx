@@ -45,7 +45,9 @@ export const pageOf = (
 };
 /** What the value is called: its metric, where it is one. */
 export const nameOfValue = (c: AlarmDetail['chart']): string | undefined =>
-  c && (c.language ?? 'promql') === 'promql' ? metricsOf(c.query)[0] : undefined;
+  c && (c.language ?? 'promql') === 'promql'
+    ? metricsOf(c.query)[0]?.concat(c.query.includes('count_over_time(') ? ' samples' : '')
+    : undefined;
 export const chartUnit = (query: string, word?: string | null): Unit =>
   unitFromWord(word ?? undefined) ?? unitFromQuery(splitCondition(query)?.query ?? query, unitOf);
 
