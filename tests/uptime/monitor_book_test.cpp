@@ -210,8 +210,7 @@ TEST_CASE("an outage between two heartbeats is published and recorded once, even
     const auto snapshots = states.take_snapshots(false);
     REQUIRE(snapshots.size() == 2);
     CHECK(uptime::live_series(snapshots[0]).up.at(0).annotations ==
-          model::Dimensions{{"host", "a"},
-                            {"page", "/uptime?sel=" + id},
+          model::Dimensions{{"page", "/uptime?sel=" + id},
                             {"summary", "shop (https://a/b) is down: HTTP status 503 (checked from edge)"}});
     CHECK(uptime::live_series(snapshots[1]).up.at(0).value == 1);
     CHECK(states.take_snapshots(false).empty());

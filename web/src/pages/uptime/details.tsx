@@ -93,9 +93,9 @@ export function MonitorDetails({
         <a class="link" href={href('/alarms', { q: ALARM })}>
           {ALARM}
         </a>{' '}
-        covers this monitor. To be notified,{' '}
+        covers this monitor. It is sent according to your{' '}
         <a class="link" href={href('/alarms/notifications')}>
-          add a receiver
+          receivers and routes
         </a>
         .
       </p>
