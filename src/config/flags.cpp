@@ -92,6 +92,7 @@ void FlagTree::add_bucket_flags(CLI::App* sub) {
         "AWS credentials file; default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials");
     add("--s3-profile", line.bucket.profile, "NAME", "Profile in the credentials file; default: AWS_PROFILE");
     add("--s3-ca-file", line.bucket.ca_file, "FILE", "CA certificates for the endpoint (PEM); default: AWS_CA_BUNDLE");
+    add("--s3-http-config-file", line.bucket.http_config_file, "FILE", "YAML file with tls_config and proxy settings");
 }
 
 void FlagTree::add_client_flags(CLI::App* sub) {

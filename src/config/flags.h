@@ -73,6 +73,7 @@ struct BucketFlags {
     std::string credentials_file;
     std::string profile;
     std::string ca_file;
+    std::string http_config_file;
 };
 
 /// What the user asked for. Fields of other commands stay empty.

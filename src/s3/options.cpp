@@ -1,6 +1,8 @@
 #include "s3/options.h"
 
+#include "base/log.h"
 #include "base/number.h"
+#include "http/connection_config.h"
 
 namespace belfry::s3 {
 namespace {
@@ -121,7 +123,17 @@ Result<Options> resolve_options(const Settings& settings, const SettingNames& na
     TRY(locate_bucket(settings, environment, out));
     out.tls = settings.tls;
     out.proxy = settings.proxy;
-    out.tls.ca_file = first_set({settings.tls.ca_file, environment("AWS_CA_BUNDLE")});
+    if (!settings.http_config_file.empty()) {
+        std::vector<std::string> warnings;
+        const http::ConnectionOptions connection =
+            TRY(http::load_connection_options(settings.http_config_file, warnings));
+        for (const std::string& warning : warnings)
+            log_warn("s3", "an HTTP client setting is ignored",
+                     {{"file", settings.http_config_file}, {"what", warning}});
+        out.tls = connection.tls;
+        out.proxy = connection.proxy;
+    }
+    out.tls.ca_file = first_set({settings.tls.ca_file, out.tls.ca_file, environment("AWS_CA_BUNDLE")});
     out.credentials = TRY(find_credentials(settings, names, environment));
     if (const std::string text = environment("AWS_MAX_ATTEMPTS"); !text.empty()) {
         out.attempts_max = parse_uint(text).value_or(0);

@@ -21,6 +21,7 @@ struct Settings {
     std::string profile;
     http::TlsOptions tls;
     http::ProxyOptions proxy = {};
+    std::string http_config_file = {};  // replaces both, except for an explicit CA file
 };
 
 /// How the user spells these settings, for error messages. Views of string literals.
@@ -58,7 +59,7 @@ using Environment = std::function<std::string(const char* name)>;
 [[nodiscard]] std::string process_variable(const char* name);
 
 [[nodiscard]] bool is_bucket_url(std::string_view text);
-/// Validates the settings and completes them. It reads no file and opens no connection.
+/// Validates the settings and completes them. It reads only `http_config_file`, and opens no connection.
 [[nodiscard]] Result<Options> resolve_options(const Settings& settings,
                                               const SettingNames& names,
                                               const Environment& environment = process_variable);

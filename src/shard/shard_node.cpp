@@ -79,7 +79,8 @@ Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
                                 .region = config.region,
                                 .addressing = config.addressing,
                                 .credentials_file = config.credentials_file,
-                                .tls = {.ca_file = config.ca_file}};
+                                .tls = {.ca_file = config.ca_file},
+                                .http_config_file = config.http_config_file};
     s3::Options bucket = TRY(s3::resolve_options(settings, SHARD_BUCKET_KEYS).context("shards.bucket"));
     TRY(remove_scratch_files(parts.files, parts.directory));
     auto topic = TRY(ShardTopic::open(config, parts.clock).context("shards.properties"));

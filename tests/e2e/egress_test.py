@@ -101,6 +101,10 @@ def test_a_backup_reaches_its_bucket_through_the_proxy():
             words = "backup", s3_test.URL, "--data", server.data
             s3_test.belfry(bucket, *words, https_proxy=proxy.url, AWS_CA_BUNDLE=pair[0])
             check(bucket.objects and proxy.seen, "the backup")
+            bucket.objects.clear()
+            settings = write(d, {"proxy_url": proxy.url, "tls_config": {"ca_file": pair[0]}})
+            s3_test.belfry(bucket, *words, "--s3-http-config-file", settings)
+            check(bucket.objects, "the backup with a settings file")
 
 
 def test_an_agent_reports_through_its_proxy():

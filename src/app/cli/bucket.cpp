@@ -29,7 +29,8 @@ Result<std::unique_ptr<s3::Client>> open_bucket(const config::CommandLine& line)
                                 .addressing = flags.addressing,
                                 .credentials_file = flags.credentials_file,
                                 .profile = flags.profile,
-                                .tls = {.ca_file = flags.ca_file}};
+                                .tls = {.ca_file = flags.ca_file},
+                                .http_config_file = flags.http_config_file};
     s3::Options options = TRY(s3::resolve_options(settings, BUCKET_FLAG_NAMES));
     // --ca-file replaces the trust store of the whole process, but is meant for the Belfry server.
     if (!line.ca_file.empty() && options.tls.ca_file.empty()) options.tls.ca_file = system_ca_file();

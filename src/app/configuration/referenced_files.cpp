@@ -319,6 +319,8 @@ std::vector<ReferencedFile> referenced_files(const Config& config, const std::st
         {"shards.credentials_file", only_if(is_sharded, config.shards.credentials_file), on_use, read_aws_credentials,
          NO_BUCKET},
         {"shards.ca_file", only_if(is_sharded, config.shards.ca_file), on_use, read_ca_file, NO_BUCKET},
+        {"shards.http_config_file", only_if(is_sharded, config.shards.http_config_file), at_startup,
+         read_client_settings, UNCHANGED},
     };
     for (const std::string& pattern : config.notify.template_files)
         out.push_back({"alarms.template_files", pattern, on_use, read_template_files});

@@ -65,6 +65,8 @@ schema::Keys<ShardConfig> shard_keys() {
                      "AWS shared credentials file; empty uses AWS's environment variables."),
         location_key("shards.ca_file", "path", is_file_content, &ShardConfig::ca_file,
                      "CA certificates for the S3 endpoint."),
+        location_key("shards.http_config_file", "path", is_file_content, &ShardConfig::http_config_file,
+                     "YAML file with tls_config and proxy settings for the S3 endpoint."),
         schema::duration_key("shards.checkpoint_interval", {schema::SECOND, schema::HOUR},
                              &ShardConfig::checkpoint_interval_ms,
                              "Time between two checkpoints of a shard. A new owner replays Kafka from the last one."),

@@ -17,6 +17,7 @@ struct ShardConfig {
     std::string addressing;
     std::string credentials_file;
     std::string ca_file;
+    std::string http_config_file;
     int64_t checkpoint_interval_ms = 300'000;
     uint64_t checkpoint_bytes = 128ULL << 20;
     uint64_t cache_bytes = 0;  // 0: half of the disk
