@@ -1,6 +1,7 @@
 #include "notify/delivery_checks.h"
 
 #include "notify/failing_receivers.h"
+#include "notify/fallback.h"
 
 #include <algorithm>
 #include <map>
@@ -84,27 +85,35 @@ std::set<std::string> DeliveryChecks::check_actions(const catalog::Documents& de
 void DeliveryChecks::check_alarms(const std::vector<std::shared_ptr<const model::Alarm>>& alarms,
                                   const std::set<std::string>& with_actions,
                                   int64_t now_ms) {
-    std::map<std::string, NamedCount> unnotified;
+    // By tenant and subject. Each serious built-in alarm is a subject, so that each is reported.
+    std::map<std::pair<std::string, std::string>, NamedCount> unnotified;
     for (const auto& alarm : alarms) {
         if (alarm->state != model::AlarmState::alarm || !alarm->actions_enabled || alarm->acknowledged) continue;
-        if (!health_check_of(*alarm).empty()) continue;  // the finding would keep itself alive
+        if (Fallback::covers(*alarm)) continue;  // it is sent to every receiver
         // The root route matches every alarm. Broken routes and actions have findings of their own.
         if (view_.routing(alarm->tenant)->has_route) continue;
         const auto definition = view_.definition(alarm->tenant, alarm->definition_id);
         if (definition && !definition->alarm_actions.empty()) continue;
-        if (view_.silences(alarm->tenant)->size() == 0 ||
-            view_.silenced_by(alarm->tenant, AlarmNames(*alarm), now_ms).empty())
-            unnotified[alarm->tenant].add(alarm->name);
+        if (view_.silences(alarm->tenant)->size() > 0 &&
+            !view_.silenced_by(alarm->tenant, AlarmNames(*alarm), now_ms).empty())
+            continue;
+        if (definition && definition->ready_made && alarm->severity >= model::Severity::high)
+            unnotified[{alarm->tenant, alarm->name}].add(
+                fmt::format("{}: {}", alarm->name, value_of(alarm->annotations, "summary")));
+        else
+            unnotified[{alarm->tenant, ""}].add(alarm->name);
     }
-    for (const auto& [tenant, names] : unnotified) {
+    for (const auto& [key, names] : unnotified) {
+        const auto& [tenant, subject] = key;
         const std::vector<MethodPtr> receivers = view_.methods(tenant);
         const auto is_set_up = [&](const MethodPtr& one) { return now_ms - one->method.created_ms >= SETUP_GRACE_MS; };
-        // Whoever selects receivers in some definitions may have left out the others on purpose.
+        // Whoever selects receivers in some of their definitions may have left out the others on purpose.
         scanned_.push_back(
             {.check = model::HealthCheck::notified,
-             .is_error = !with_actions.contains(tenant) && std::ranges::any_of(receivers, is_set_up),
+             .is_error =
+                 (!subject.empty() || !with_actions.contains(tenant)) && std::ranges::any_of(receivers, is_set_up),
              .tenant = tenant,
-             .subject = {},
+             .subject = subject,
              .sentence = fmt::format(
                  "Nobody is notified of the firing alarm {}: {}.", names.text(),
                  receivers.empty() ? "no receiver is configured" : "no route or alarm definition selects a receiver")});

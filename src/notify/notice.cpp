@@ -33,7 +33,10 @@ model::Dimensions shown_annotations(const model::Alarm& alarm) {
     const bool own = alarm.source == model::AlarmSource::threshold || alarm.source == model::AlarmSource::query;
     if (own && value_of(out, "description").empty() && !alarm.reason.empty()) {
         std::erase_if(out, [](const auto& pair) { return pair.first == "description"; });
-        out.emplace_back("description", alarm.reason);
+        // The reason of a built-in alarm is a query that its reader has never seen.
+        const std::string_view summary = value_of(alarm.annotations, "summary");
+        const bool is_built_in = !value_of(alarm.annotations, "__onset_ms").empty() && !summary.empty();
+        out.emplace_back("description", is_built_in ? summary : std::string_view(alarm.reason));
     }
     std::sort(out.begin(), out.end());
     return out;

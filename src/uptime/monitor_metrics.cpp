@@ -14,7 +14,7 @@ bool is_not_running(const Monitor& monitor, std::optional<bool> up) {
 
 /// The target's host is alive, so "Host is down" must not cover this failure.
 bool has_responded(std::string_view reason) {
-    return std::ranges::any_of(std::array{"HTTP status", "the response", "certificate", "redirect"},
+    return std::ranges::any_of(std::array{"HTTP status", "does not contain", "certificate", "redirect"},
                                [reason](const char* words) { return reason.find(words) != std::string_view::npos; });
 }
 

@@ -85,8 +85,10 @@ def test_alarms_have_no_route_or_no_receiver(site):
     fired = site.expect({"Belfry: a route has no receiver": '"ops"'})
     site.call("PUT", "routing", "")
     site.expect_resolved(*fired)
+    own = {"name": "Load", "language": "promql", "expression": "node_load1 > 9", "alarm_actions": [site.receiver["id"]]}
+    site.call("POST", "alarm-definitions", own)
     site.server.machine.fill("/mnt")
-    fired = site.expect({"Belfry: alarms reach nobody": "Disk nearly full"})
+    fired = site.expect({"Belfry: alarms reach nobody": "Disk nearly full: /mnt on monitor-1"})
     site.server.machine.free("/mnt")
     site.expect_resolved(*fired)
 
@@ -221,6 +223,7 @@ def test_a_cluster_loses_a_node_and_then_its_quorum(site):
     _, second, third = install_cluster(site)
     third.kill()
     fired = site.expect({"Cluster node is down": "node 3"})
+    site.stay_silent(15)  # a delivery that is not replicated yet would be repeated by the next leader
     second.kill()
     fired |= site.expect({"Cluster has no leader": "Unreachable: node 2.*node 3"})
     start_together([second, third])

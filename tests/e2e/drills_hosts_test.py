@@ -24,7 +24,9 @@ def test_every_built_in_alarm_has_a_drill():
 
 def fill_and_free(site, machine):
     site.routines["runaway writer"] = lambda: machine.fill("/var")
-    chart = site.expect({"Disk nearly full": f"/var on {machine.name} has [0-9.]+% free"})["Disk nearly full"]
+    chart = site.expect({"Disk nearly full": f"/var on {machine.name} has [0-9.]+% free.* rejecting data"})[
+        "Disk nearly full"
+    ]
     check((chart["instance"], chart["mountpoint"]) == (machine.name, "/var"), chart)
     site.stay_silent(420)
     del site.routines["runaway writer"]
@@ -42,7 +44,12 @@ def test_the_disk_of_an_agent_fills_up(site):
 
 @drill()
 def test_the_disk_of_the_server_fills_up(site):
-    site.install()
+    """The exporter's samples are rejected meanwhile, which must not resolve its alarms."""
+    exporter = Endpoint("pg_up 1\n")
+    rules = site.file("rules.yml", "groups: [{name: db, rules: [{alert: PostgresDown, expr: pg_up == 0}]}]")
+    site.install(site.scraping(postgres=exporter), "rules.files=" + rules)
+    exporter.text = "pg_up 0\n"
+    check(len(site.take(2, 300)) == 2, "the rule and the built-in alarm have not both fired")
     fill_and_free(site, site.server.machine)
 
 

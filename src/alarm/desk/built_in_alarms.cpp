@@ -66,7 +66,9 @@ constexpr ReadyMade TABLE[] = {
      .expression = "node_filesystem_avail_bytes{" ON_DISK "} / node_filesystem_size_bytes < 0.05",
      .severity = Severity::high,
      .for_ms = 45'000,
-     .summary = "{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free space",
+     .summary = "{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free space"
+                "{{ with printf \"belfry_health_level{check='disk',host=%q} == 3\" $labels.instance | query }}"
+                ", and Belfry on that host is rejecting data{{ end }}",
      .what_to_do = "Delete unneeded files (`du -xh | sort -h | tail` in the mount point) or grow the file system.",
      .interval_ms = FAST,
      .keep_firing_for_ms = MINUTE},

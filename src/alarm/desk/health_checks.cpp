@@ -207,7 +207,7 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .for_ms = 180'000,
      .covered_by = "belfry_disk host_disk_space belfry_storage belfry_stopped belfry_clock *shard_failing",
      .failure = "is rejecting data",
-     .what_to_do = "The Status page shows an example and the error returned to the client."},
+     .what_to_do = "The Rejected panel of the Status page shows the error returned to the client."},
 };
 
 }  // namespace

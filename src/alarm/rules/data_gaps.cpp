@@ -5,7 +5,8 @@
 namespace belfry::alarm {
 namespace {
 
-constexpr const char* ANY_METRIC = "";
+constexpr const char* ANY_METRIC = "(any metric)";
+constexpr const char* UNRESERVED_DATA = "(without disk reserve)";
 
 }  // namespace
 
@@ -27,6 +28,11 @@ void DataGaps::note_outage() {
     until_ms_[ANY_METRIC] = clock_.monotonic_ms() + recovery_ms_;
 }
 
+void DataGaps::note_full_disk() {
+    const std::lock_guard lock(mutex_);
+    until_ms_[UNRESERVED_DATA] = clock_.monotonic_ms() + recovery_ms_;
+}
+
 bool DataGaps::is_recovering() const {
     constexpr int64_t SUSPEND_MS_MIN = 30'000;
     const std::lock_guard lock(mutex_);
@@ -36,17 +42,19 @@ bool DataGaps::is_recovering() const {
     return clock_.monotonic_ms() < recovered_ms_;
 }
 
-bool DataGaps::affects_metric(std::string_view metric) const {
-    if (affects_all_() || is_recovering()) return true;
+bool DataGaps::has_gap(std::string_view name) const {
     const std::lock_guard lock(mutex_);
-    return std::ranges::any_of(std::array<std::string_view, 2>{metric, ANY_METRIC}, [this](std::string_view name) {
-        const auto gap = until_ms_.find(name);
-        return gap != until_ms_.end() && clock_.monotonic_ms() < gap->second;
-    });
+    const auto gap = until_ms_.find(name);
+    return gap != until_ms_.end() && clock_.monotonic_ms() < gap->second;
+}
+
+bool DataGaps::affects_metric(std::string_view metric) const {
+    if (affects_all_() || is_recovering() || has_gap(metric) || has_gap(ANY_METRIC)) return true;
+    return has_gap(UNRESERVED_DATA) && !metric.starts_with("node_") && !metric.starts_with("belfry_");
 }
 
 bool DataGaps::affects(const promql::Expr* expr) const {
-    return affects_all_() || is_recovering() || (expr != nullptr && reads_gap(*expr));
+    return affects_all_() || is_recovering() || (expr != nullptr ? reads_gap(*expr) : has_gap(UNRESERVED_DATA));
 }
 
 bool DataGaps::reads_gap(const promql::Expr& expr) const {

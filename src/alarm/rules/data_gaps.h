@@ -25,12 +25,15 @@ class DataGaps {
     void note_running() const { (void)is_recovering(); }
     /// Samples cannot be stored at the moment.
     void note_outage();
+    /// Only host metrics and Belfry's own are stored at the moment.
+    void note_full_disk();
     [[nodiscard]] bool affects_metric(std::string_view metric) const;
     /// Null stands for a query of logs or traces.
     [[nodiscard]] bool affects(const promql::Expr* expr) const;
 
   private:
     [[nodiscard]] bool is_recovering() const;
+    [[nodiscard]] bool has_gap(std::string_view name) const;
     [[nodiscard]] bool reads_gap(const promql::Expr& expr) const;
 
     const Clock& clock_;

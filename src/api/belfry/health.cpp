@@ -42,8 +42,9 @@ void append_sentence(std::string& text, std::string_view sentence) {
 }
 
 void find_storage_faults(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
+    // The alarm topic has no disk reserve, and catches up later.
     for (const ConsumerFacts& c : facts.consumers)
-        if (c.state == ConsumerState::stopped)
+        if (c.state == ConsumerState::stopped && (c.id != "alarm_topic" || facts.disk.guard != DiskGuard::full))
             out.push_back(
                 {true,
                  fmt::format("The {} has stopped: {}.", c.title, c.error.empty() ? "see the server log" : c.error),
@@ -83,7 +84,9 @@ void find_rejections(const StatusFacts& facts, std::vector<ProblemFacts>& out) {
         std::string words = rejection.reason;
         std::replace(words.begin(), words.end(), '_', ' ');
         const auto* known = std::ranges::find(REJECTION_REASONS, rejection.reason, &RejectionReason::reason);
-        const RejectionReason reason = known != std::end(REJECTION_REASONS) ? *known : RejectionReason{"", words};
+        RejectionReason reason = known != std::end(REJECTION_REASONS) ? *known : RejectionReason{"", words};
+        if (reason.reason == "overloaded" && facts.disk.guard == DiskGuard::full)
+            reason.explanation = "the disk is full";
         const auto endpoint = std::ranges::find(facts.receivers, rejection.receiver, &ReceiverFacts::id);
         if (rejection.total == 0 || endpoint == facts.receivers.end() ||
             std::abs(facts.now_ms - rejection.last_ms) >= reason.reported_ms)

@@ -75,6 +75,8 @@ void HealthComponent::run_checks() {
     const Findings findings = api::health_findings(facts);
     update_gauges(facts, findings);
     if (std::ranges::any_of(findings, blocks_samples)) shared_.data_gaps->note_outage();
+    if (facts.disk.guard == api::DiskGuard::full && !shared_.config.shards.is_enabled())
+        shared_.data_gaps->note_full_disk();
     publish(findings);
     direct_.update(direct_failures(findings));
     if (!shared_.readiness.reasons().empty() || !shared_.leadership.may_act()) return;

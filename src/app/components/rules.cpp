@@ -135,7 +135,7 @@ Status RuleComponent::listen() {
 void RuleComponent::add_status(api::StatusFacts& out) const {
     for (const auto& group : book_->groups())
         for (const alarm::RuleView& rule : group->rules)
-            if (rule.health == alarm::Health::bad)
+            if (rule.health == alarm::Health::bad && rule.last_error.find(queue::DISK_FULL_ERROR) == std::string::npos)
                 out.problems.push_back(
                     {.sentence = fmt::format("The rule \"{}\" in the group \"{}\" cannot be evaluated: {}.",
                                              rule.rule->name, group->group->name, rule.last_error),

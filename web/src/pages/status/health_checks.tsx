@@ -17,10 +17,12 @@ export function HealthChecks({ s }: { s: Status }) {
       </header>
       {failing.map((check) => (
         <div key={check.id} class="health-check">
-          <StateBadge
-            s={check.level === 'error' ? 'alarm' : 'undet'}
-            word={check.level.toUpperCase()}
-          />
+          <span>
+            <StateBadge
+              s={check.level === 'error' ? 'alarm' : 'undet'}
+              word={check.level.toUpperCase()}
+            />
+          </span>
           <b>{check.title}</b>
           <div>
             {check.findings.map((finding) => (
