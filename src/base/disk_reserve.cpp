@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>  // packages run on a C library without renameat2
 #include <unistd.h>
 #include <cstdio>
 
@@ -44,7 +45,7 @@ Status DiskReserve::allocate(std::string_view name, uint64_t bytes) const {
 }
 
 Status DiskReserve::take(std::string_view name, const std::string& path) const {
-    if (::renameat2(AT_FDCWD, path_of(name).c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE) != 0)
+    if (::syscall(SYS_renameat2, AT_FDCWD, path_of(name).c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE) != 0)
         return errno_error("move a spare file to " + path, errno);
     return {};
 }
@@ -66,7 +67,7 @@ Status DiskReserve::replace(std::string_view name, const std::string& path, std:
     TRY(file->sync_data());
     if (!files.exists(path)) {
         TRY(take(name, path));
-    } else if (::renameat2(AT_FDCWD, spare.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) != 0) {
+    } else if (::syscall(SYS_renameat2, AT_FDCWD, spare.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) != 0) {
         return errno_error("exchange a spare file with " + path, errno);
     }
     TRY(files.sync_dir(directory_));
