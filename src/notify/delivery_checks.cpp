@@ -94,7 +94,7 @@ void DeliveryChecks::check_alarms(const std::vector<std::shared_ptr<const model:
         if (view_.routing(alarm->tenant)->has_route) continue;
         const auto definition = view_.definition(alarm->tenant, alarm->definition_id);
         if (definition && !definition->alarm_actions.empty()) continue;
-        if (view_.silences(alarm->tenant)->size() > 0 &&
+        if (!view_.silences(alarm->tenant)->empty() &&
             !view_.silenced_by(alarm->tenant, AlarmNames(*alarm), now_ms).empty())
             continue;
         if (definition && definition->ready_made && alarm->severity >= model::Severity::high)

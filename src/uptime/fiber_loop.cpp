@@ -1,16 +1,11 @@
 #include "uptime/fiber_loop.h"
 
 #include "base/fiber_poll.h"
+#include "uptime/sanitizer_interfaces.h"
 
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <ucontext.h>
-#ifdef __SANITIZE_ADDRESS__
-#include <sanitizer/asan_interface.h>
-#endif
-#ifdef __SANITIZE_THREAD__
-#include <sanitizer/tsan_interface.h>
-#endif
 
 #include <algorithm>
 #include <array>
