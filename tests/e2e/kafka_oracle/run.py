@@ -77,7 +77,10 @@ def check_documentation():
     with open("docs/reference/compatibility.md") as page:
         text = " ".join(page.read().split())
     for phrase in [*(one.documented for one in DIFFERENCES), *AVOIDED, *KAFKA_SETTINGS]:
-        check(phrase.removeprefix("log.") in text, f"docs/reference/compatibility.md does not mention the difference '{phrase}'")
+        check(
+            phrase.removeprefix("log.") in text,
+            f"docs/reference/compatibility.md does not mention the difference '{phrase}'",
+        )
 
 
 def run_sequences(options, connect):
