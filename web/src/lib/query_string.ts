@@ -2,7 +2,7 @@
 
 export type Params = Readonly<Record<string, string>>;
 // Order in which parameters are written, so that equal states have equal URLs; others follow by name.
-const ORDER = ['q', 't', 'refresh', 'tenant', 'f', 'cols', 'view', 'tab', 'sel'];
+const ORDER = ['q', 't', 'refresh', 'tenant', 'env', 'ns', 'f', 'cols', 'view', 'tab', 'sel'];
 
 export function parseQuery(search: string): Params {
   const out: Record<string, string> = Object.create(null);

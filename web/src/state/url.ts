@@ -28,9 +28,11 @@ export const place = signal<Place>(read());
 export const page = computed(() => pageOf(place.value.path));
 export const helpUrl = (): string => `${BASE}/docs/${page.value?.help ?? 'guide'}`;
 export const param = (name: string): string => place.value.params[name] ?? '';
+/** The selected environment; '' for all. */
+export const environment = computed(() => param('env'));
 
 // These go along to the next page; everything else belongs to the page that set it.
-const TRAVEL = ['t', 'tenant', 'f'];
+const TRAVEL = ['t', 'tenant', 'env', 'f'];
 
 /** The address of a page, with what travels. `params` with an undefined value drops it. */
 export function href(path: string, params: Record<string, string | undefined> = {}): string {
