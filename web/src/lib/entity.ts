@@ -1,0 +1,63 @@
+// References to entities, and reading labels with the server's alias table. Pure.
+
+export type EntityType = 'service' | 'dependency' | 'host' | 'container' | 'pod' | 'workload';
+
+export interface EntityRef {
+  type: EntityType;
+  name: string;
+  namespace: string;
+  /** Only services and dependencies have one. */
+  environment: string;
+}
+
+export type EntityField =
+  | EntityType
+  | 'service_namespace'
+  | 'environment'
+  | 'version'
+  | 'instance'
+  | 'job'
+  | 'k8s_namespace';
+/** Label names in order of precedence. */
+export type Aliases = Partial<Record<EntityField, readonly string[]>>;
+
+let aliases: Aliases = {};
+export const setAliases = (served: Aliases): void => {
+  aliases = served;
+};
+export const aliasesOf = (field: EntityField): readonly string[] => aliases[field] ?? [];
+
+const labelName = (key: string): string => key.replace(/^resource\./, '').replaceAll('.', '_');
+/** Accepts label names and attribute keys. */
+export const isAliasOf = (field: EntityField, key: string): boolean =>
+  aliasesOf(field).includes(labelName(key));
+
+/** The value of a field among labels or attributes; '' if there is none. */
+export function entityField(field: EntityField, labels: Readonly<Record<string, unknown>>): string {
+  const byName = new Map(Object.entries(labels).map(([key, value]) => [labelName(key), value]));
+  return String(
+    aliasesOf(field)
+      .map((name) => byName.get(name))
+      .find(Boolean) ?? '',
+  );
+}
+
+export const entityKey = (e: EntityRef): string =>
+  JSON.stringify([e.type, e.name, e.namespace, e.environment]);
+
+/** "checkout (production)", "shop/api". */
+export const displayName = (e: EntityRef): string =>
+  (e.namespace ? `${e.namespace}/` : '') + e.name + (e.environment ? ` (${e.environment})` : '');
+
+export function entityPath(e: EntityRef, tab = ''): string {
+  const query = Object.entries({
+    type: e.type === 'service' || e.type === 'host' ? '' : e.type,
+    env: e.environment,
+    ns: e.namespace,
+    tab,
+  })
+    .filter(([, value]) => value)
+    .map(([key, value]) => `${key}=${encodeURIComponent(value)}`)
+    .join('&');
+  return `/${e.type === 'host' ? 'hosts' : 'services'}/${encodeURIComponent(e.name)}${query && `?${query}`}`;
+}
