@@ -14,6 +14,7 @@
 #include "catalog/catalog_config.h"
 #include "cluster/links/cluster_config.h"
 #include "config/server_config.h"
+#include "entity/entity_config.h"
 #include "fleet/fleet_config.h"
 #include "forward/forward_config.h"
 #include "http/http_config.h"
@@ -100,6 +101,7 @@ struct Config {
     capture::CaptureConfig capture;
     fleet::FleetConfig fleet;
     shard::ShardConfig shards;
+    entity::EntityConfig entities;
 };
 
 }  // namespace belfry::config

@@ -26,6 +26,9 @@ struct Workload {
     std::string ip;
     int64_t start_ns = 0;
     int64_t stop_ns = 0;  // 0 while it has a running process
+    // As `model::EntityRef` has them, from OTEL_RESOURCE_ATTRIBUTES or Kubernetes.
+    std::string service_namespace;
+    std::string environment;
 };
 
 struct Process {

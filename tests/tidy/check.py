@@ -25,6 +25,7 @@ ROOMS = [
     ["api", "ingest"],
     ["uptime"],  # monitors, and the probes that the checks in ingest/agent share
     ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
+    ["entity"],  # an index that is derived from the query sources
     ["query/analysis"],  # computations over the results of TraceQL
     ["query/promql", "query/pxl", "query/logql", "query/traceql"],
     ["query/vector"],  # what all of them calculate with
