@@ -21,6 +21,10 @@ class DataGaps;
 class LiveMetrics;
 }  // namespace belfry::alarm
 
+namespace belfry::audit {
+class Log;
+}
+
 namespace belfry::consumer {
 class TopicConsumer;
 }
@@ -64,7 +68,8 @@ struct Shared {
     std::shared_ptr<const forward::Destinations> startup_destinations;  // null unless forward.file was valid then
     std::set<const http::Route*> unproxied_routes;  // write routes that any node of a cluster serves
     std::shared_ptr<alarm::LiveMetrics> live_metrics;
-    std::string config_file;  // the TOML file; empty without one
+    std::string config_file;          // the TOML file; empty without one
+    audit::Log* audit_log = nullptr;  // null for the components above the audit log
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

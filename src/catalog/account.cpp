@@ -52,6 +52,7 @@ bool is_account_name(std::string_view name) {
 Document to_document(const Account& account) {
     JsonWriter json;
     json.begin_object().field("enabled", account.enabled);
+    if (!account.issuer.empty()) json.field("issuer", account.issuer);
     write_hash(json, "password", account.password);
     if (account.scram.sha256.iterations > 0) {
         json.key("scram").begin_object();
@@ -84,7 +85,8 @@ Result<Account> read_account(const Document& document) {
                 .password_changed_ms = json.int_or("password_changed_ms", 0),
                 .projects = {},
                 .created_ms = document.created_ms,
-                .updated_ms = document.updated_ms};
+                .updated_ms = document.updated_ms,
+                .issuer = json.string_or("issuer", "")};
     const JsonView projects = json.get("projects");
     for (const std::string& project : projects.keys()) {
         std::vector<std::string> roles = read_texts(projects.get(project));

@@ -27,6 +27,7 @@ struct Account {
     std::map<std::string, std::vector<std::string>> projects;  // project (a tenant) -> roles, not empty
     int64_t created_ms = 0;
     int64_t updated_ms = 0;
+    std::string issuer;  // of single sign-on, which leaves no usable password; "" for a local account
 };
 
 /// 1-64 of letters, digits and _ - . @ +

@@ -1,6 +1,7 @@
 #include "catalog/catalog.h"
 
 #include "base/log.h"
+#include "catalog/audit_table.h"
 #include "catalog/dashboard_rows.h"
 #include "catalog/document_rows.h"
 #include "catalog/stats.h"
@@ -25,6 +26,7 @@ CREATE TABLE IF NOT EXISTS key_uses(id TEXT PRIMARY KEY, last_used_ms INTEGER NO
 CREATE TABLE IF NOT EXISTS login_tokens(digest BLOB PRIMARY KEY, user TEXT NOT NULL, expires_ms INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS sessions(digest BLOB PRIMARY KEY, user TEXT NOT NULL, created_ms INTEGER NOT NULL,
   last_used_ms INTEGER NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS session_clients(digest BLOB PRIMARY KEY, address TEXT NOT NULL, user_agent TEXT NOT NULL) WITHOUT ROWID;
 )";
 
 /// `now` null: removed.
@@ -133,6 +135,7 @@ Status Catalog::prepare() {
     if (auto made = db_.execute(SCHEMA); !made.ok()) return made;
     if (auto made = db_.execute(std::string(DASHBOARD_TABLE)); !made.ok()) return made;
     if (auto made = db_.execute(std::string(DOCUMENT_TABLE)); !made.ok()) return made;
+    TRY(AuditTable::create(db_));
     if (auto set = db_.execute(fmt::format("PRAGMA user_version={}", SCHEMA_VERSION)); !set.ok()) return set;
     if (auto named = db_.execute("INSERT OR IGNORE INTO meta VALUES('instance_id', ?)", {random_text(8)}); !named.ok())
         return named;
@@ -263,6 +266,7 @@ Status Catalog::apply(std::span<const DefinitionRecord> records) {
         }
         if (auto stored = store(change->definition); !stored.ok()) return stored;
         apply_to(*next, change->definition);
+        TRY(AuditTable::insert(db_, change->audit));
         definitions_applied.add();
     }
     if (position == begin) return {};

@@ -86,6 +86,7 @@ class Catalog {
     [[nodiscard]] const CatalogConfig& config() const { return config_; }
 
   private:
+    friend class AuditTable;
     friend class Sessions;
     Catalog(Database db, const CatalogConfig& config, Clock& clock)
         : config_(config), clock_(clock), db_(std::move(db)) {}

@@ -44,7 +44,8 @@ class Changes::Turn {
 };
 
 Status Changes::make(Definition definition, std::string_view by) {
-    const Change change{.definition = std::move(definition), .at_ms = clock_.now_ms(), .by = std::string(by)};
+    Change change{.definition = std::move(definition), .at_ms = clock_.now_ms(), .by = std::string(by)};
+    if (auditor_) change.audit = auditor_(change);
     auto offset = log_.submit(encode(change));
     if (!offset.ok()) return std::move(offset).error().context("write the change to the WAL");
     const int64_t wait_ms = catalog_.config().apply_wait_ms;

@@ -6,6 +6,7 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <set>
 #include <string>
@@ -55,6 +56,11 @@ class Changes {
   public:
     Changes(ChangeLog& log, Catalog& catalog, Clock& clock) : log_(log), catalog_(catalog), clock_(clock) {}
 
+    /// Returns `Change::audit` for a change that is about to be written, on the caller's thread.
+    using Auditor = std::function<std::string(const Change&)>;
+    /// Before the first change.
+    void set_auditor(Auditor auditor) { auditor_ = std::move(auditor); }
+
     /// Writes and waits. `timeout`: durable, but not applied yet.
     [[nodiscard]] Status make(Definition definition, std::string_view by);
 
@@ -88,6 +94,7 @@ class Changes {
     ChangeLog& log_;    // outlives this
     Catalog& catalog_;  // outlives this
     Clock& clock_;      // outlives this
+    Auditor auditor_;   // may be empty
     std::mutex mutex_;  // guards busy_; not held while a change goes through the log
     std::condition_variable turn_ended_;
     std::set<std::string> busy_;  // ids and names from the check of a document to its appearance

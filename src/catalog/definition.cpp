@@ -192,6 +192,7 @@ std::string encode(const Change& change) {
     JsonWriter json;
     json.begin_object().field("v", FORMAT_VERSION);
     std::visit([&](const auto& definition) { write(json, definition); }, change.definition);
+    if (!change.audit.empty()) json.key("audit").raw(change.audit);
     json.field("at_ms", change.at_ms).field("by", change.by).end_object();
     return json.take();
 }
@@ -203,6 +204,7 @@ Result<Change> decode_change(std::string_view record) {
     Change change{.definition = TRY(read_definition(*parsed)),
                   .at_ms = parsed->int_or("at_ms", 0),
                   .by = parsed->string_or("by", "")};
+    if (const JsonView entries = parsed->get("audit"); entries.is_array()) change.audit = entries.dump();
     return change;
 }
 

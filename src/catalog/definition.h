@@ -79,7 +79,8 @@ using Definition = std::variant<Tenant,
 struct Change {
     Definition definition;
     int64_t at_ms = 0;
-    std::string by;  // user or key id
+    std::string by;     // user or key id
+    std::string audit;  // empty, or a JSON array of audit entries that commit with the change
 };
 
 [[nodiscard]] std::string encode(const Change& change);

@@ -22,11 +22,16 @@ Result<std::unique_ptr<Sessions>> Sessions::open(Catalog& catalog, Changes* chan
 Status Sessions::load() {
     const std::lock_guard db_lock(catalog_.db_mutex_);
     const std::lock_guard lock(mutex_);
-    return catalog_.db_.query("SELECT digest, user, created_ms, last_used_ms FROM sessions", {}, [&](const Row& row) {
+    constexpr std::string_view SQL =
+        "SELECT digest, user, created_ms, last_used_ms, ifnull(address, ''), ifnull(user_agent, '') "
+        "FROM sessions LEFT JOIN session_clients USING(digest)";
+    return catalog_.db_.query(SQL, {}, [&](const Row& row) {
         Digest key;
         if (!row.digest(0, &key)) return;
-        sessions_[key] =
-            named(key, {.user = row.text(1), .created_ms = row.integer(2), .last_used_ms = row.integer(3)});
+        sessions_[key] = named(key, {.user = row.text(1),
+                                     .created_ms = row.integer(2),
+                                     .last_used_ms = row.integer(3),
+                                     .client = {row.text(4), row.text(5)}});
     });
 }
 
@@ -44,9 +49,9 @@ Result<std::string> Sessions::make_login_token(const std::string& user) {
     return token;
 }
 
-Result<std::string> Sessions::login(std::string_view token) {
+Result<std::string> Sessions::login(std::string_view token, const SessionClient& client) {
     if (changes_ != nullptr)
-        if (auto done = login_by_shared_link(token)) return *std::move(done);
+        if (auto done = login_by_shared_link(token, client)) return *std::move(done);
     const Error refused = make_error(
         Code::not_found, "this login link is invalid, already used or expired; `belfry open` prints a new one");
     const int64_t now_ms = catalog_.clock_.settled_ms();
@@ -79,13 +84,14 @@ Result<std::string> Sessions::login(std::string_view token) {
     }
     logins.add();
     const std::lock_guard lock(mutex_);
-    sessions_[session_digest] = named(session_digest, {.user = user, .created_ms = now_ms, .last_used_ms = now_ms});
+    sessions_[session_digest] =
+        named(session_digest, {.user = user, .created_ms = now_ms, .last_used_ms = now_ms, .client = client});
     drop_longest_idle();
     return secret;
 }
 
-Result<std::string> Sessions::begin(const std::string& user) {
-    if (changes_ != nullptr) return begin_shared(user);
+Result<std::string> Sessions::begin(const std::string& user, const SessionClient& client) {
+    if (changes_ != nullptr) return begin_shared(user, client);
     std::string secret = random_text(SECRET_LETTERS);
     const Digest key = digest(secret);
     const int64_t now_ms = catalog_.clock_.settled_ms();
@@ -96,7 +102,7 @@ Result<std::string> Sessions::begin(const std::string& user) {
     }
     logins.add();
     const std::lock_guard lock(mutex_);
-    sessions_[key] = named(key, {.user = user, .created_ms = now_ms, .last_used_ms = now_ms});
+    sessions_[key] = named(key, {.user = user, .created_ms = now_ms, .last_used_ms = now_ms, .client = client});
     drop_longest_idle();
     return secret;
 }
@@ -113,15 +119,28 @@ void Sessions::drop_longest_idle() {
 }
 
 void Sessions::logout(std::string_view session_secret) {
-    const Digest key = digest(session_secret);
-    if (changes_ != nullptr && end_shared(key)) return;
+    if (const Status done = revoke(digest(session_secret)); !done.ok())
+        log_error("catalog", "could not save a logout", {{"error", done.error().message}});
+}
+
+Status Sessions::revoke(const Digest& key) {
+    if (changes_ != nullptr) TRY(end_shared(key));
     {
         const std::lock_guard lock(mutex_);
-        if (sessions_.erase(key) == 0) return;
+        if (sessions_.erase(key) == 0) return {};
     }
     const std::lock_guard db_lock(catalog_.db_mutex_);
-    auto done = catalog_.db_.execute("DELETE FROM sessions WHERE digest=?", {key});
-    if (!done.ok()) log_error("catalog", "could not save a logout", {{"error", done.error().message}});
+    return catalog_.db_.execute("DELETE FROM sessions WHERE digest=?", {key});
+}
+
+std::map<Digest, Session> Sessions::list() {
+    std::map<Digest, Session> out;
+    if (changes_ != nullptr) out = list_shared();
+    const int64_t oldest_ms = catalog_.clock_.settled_ms() - catalog_.config().session_ms;
+    const std::lock_guard lock(mutex_);
+    out.insert(sessions_.begin(), sessions_.end());
+    std::erase_if(out, [&](const auto& item) { return item.second.last_used_ms <= oldest_ms; });
+    return out;
 }
 
 std::optional<Session> Sessions::find(std::string_view session_secret) {
@@ -152,10 +171,13 @@ Status Sessions::flush() {
         sessions = sessions_;
     }
     auto transaction = TRY(Transaction::begin(catalog_.db_));
-    if (auto done = catalog_.db_.execute("DELETE FROM sessions"); !done.ok()) return done;
+    if (auto done = catalog_.db_.execute("DELETE FROM sessions; DELETE FROM session_clients"); !done.ok()) return done;
     for (const auto& [key, session] : sessions) {
         auto done = catalog_.db_.execute("INSERT INTO sessions VALUES(?,?,?,?)",
                                          {key, session.user, session.created_ms, session.last_used_ms});
+        if (!done.ok()) return done;
+        done = catalog_.db_.execute("INSERT INTO session_clients VALUES(?,?,?)",
+                                    {key, session.client.address, session.client.user_agent});
         if (!done.ok()) return done;
     }
     return transaction.commit();

@@ -11,11 +11,18 @@
 
 namespace belfry::catalog {
 
+/// The browser at the time of the login.
+struct SessionClient {
+    std::string address;
+    std::string user_agent;
+};
+
 struct Session {
     std::string id;  // safe to log: says nothing about the secret
     std::string user;
     int64_t created_ms = 0;
     int64_t last_used_ms = 0;
+    SessionClient client;
 };
 
 class Changes;
@@ -31,10 +38,14 @@ class Sessions {
     /// A fresh one-time login token for `user`.
     [[nodiscard]] Result<std::string> make_login_token(const std::string& user);
     /// Spends a login token: `not_found` when it is wrong, used or too old. Returns the secret of a new session.
-    [[nodiscard]] Result<std::string> login(std::string_view token);
+    [[nodiscard]] Result<std::string> login(std::string_view token, const SessionClient& client = {});
     /// A session of somebody who has proved otherwise who he is. Returns its secret.
-    [[nodiscard]] Result<std::string> begin(const std::string& user);
+    [[nodiscard]] Result<std::string> begin(const std::string& user, const SessionClient& client = {});
     void logout(std::string_view session_secret);
+    /// The sessions that have not expired.
+    [[nodiscard]] std::map<Digest, Session> list();
+    /// Durable when it returns. An unknown session is no error.
+    [[nodiscard]] Status revoke(const Digest& key);
 
     /// The session of a cookie; nothing when it has ended, is unknown or empty. Notes the use.
     [[nodiscard]] std::optional<Session> find(std::string_view session_secret);
@@ -55,17 +66,18 @@ class Sessions {
 
     [[nodiscard]] Result<std::string> make_shared_link(const std::string& user);
     /// Nothing: no node has made such a link since there is a cluster.
-    [[nodiscard]] std::optional<Result<std::string>> login_by_shared_link(std::string_view token);
-    [[nodiscard]] Result<std::string> begin_shared(const std::string& user);
+    [[nodiscard]] std::optional<Result<std::string>> login_by_shared_link(std::string_view token,
+                                                                          const SessionClient& client);
+    [[nodiscard]] Result<std::string> begin_shared(const std::string& user, const SessionClient& client);
     [[nodiscard]] std::optional<Session> find_shared(const Digest& key, int64_t now_ms);
-    /// False: it is not in the log.
-    bool end_shared(const Digest& key);
+    [[nodiscard]] std::map<Digest, Session> list_shared();
+    [[nodiscard]] Status end_shared(const Digest& key);
     [[nodiscard]] Status share(const Digest& key, const Session& session);
     [[nodiscard]] Status share_own();
 
     Catalog& catalog_;                    // outlives this
     Changes* const changes_;              // null on a single node
-    std::mutex login_mutex_;              // a shared link is spent once
+    std::mutex login_mutex_;              // a shared link is spent once, and a revoked session is not renewed
     std::mutex mutex_;                    // guards what follows
     std::map<Digest, Session> sessions_;  // of this node alone
     std::map<Digest, int64_t> uses_;      // of shared ones, here

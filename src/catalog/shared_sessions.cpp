@@ -1,5 +1,5 @@
 // Sessions and login links of a cluster. Each is a setting whose name ends with the digest of its secret:
-//   session/<64 hex>  {"user":"admin","created_ms":1700000000000,"used_ms":1700000000000}
+//   session/<64 hex>  {"user":"admin","created_ms":1700000000000,"used_ms":1700000000000,"address":"","user_agent":""}
 //   login/<64 hex>    {"user":"admin","expires_ms":1700000900000}
 #include "base/json.h"
 #include "base/log.h"
@@ -24,7 +24,8 @@ std::optional<Session> read_session(std::string_view name, const std::string& te
     return Session{.id = std::string(name.substr(SESSION.size(), 12)),
                    .user = json->string_or("user", ""),
                    .created_ms = json->int_or("created_ms", 0),
-                   .last_used_ms = json->int_or("used_ms", 0)};
+                   .last_used_ms = json->int_or("used_ms", 0),
+                   .client = {json->string_or("address", ""), json->string_or("user_agent", "")}};
 }
 
 }  // namespace
@@ -38,7 +39,7 @@ Result<std::string> Sessions::make_shared_link(const std::string& user) {
     return token;
 }
 
-std::optional<Result<std::string>> Sessions::login_by_shared_link(std::string_view token) {
+std::optional<Result<std::string>> Sessions::login_by_shared_link(std::string_view token, const SessionClient& client) {
     const std::lock_guard one(login_mutex_);
     const std::string name = name_of(LINK, digest(token));
     const auto snapshot = catalog_.snapshot();
@@ -53,13 +54,14 @@ std::optional<Result<std::string>> Sessions::login_by_shared_link(std::string_vi
         return make_error(Code::not_found, "this login link has expired; `belfry open` prints a new one");
     }
     if (Status spent = changes_->make(RemoveSetting{name}, user); !spent.ok()) return spent.error();
-    return begin_shared(user);
+    return begin_shared(user, client);
 }
 
-Result<std::string> Sessions::begin_shared(const std::string& user) {
+Result<std::string> Sessions::begin_shared(const std::string& user, const SessionClient& client) {
     std::string secret = random_text(SECRET_LETTERS);
     const int64_t now_ms = catalog_.clock_.settled_ms();
-    TRY(share(digest(secret), {.id = {}, .user = user, .created_ms = now_ms, .last_used_ms = now_ms}));
+    TRY(share(digest(secret),
+              {.id = {}, .user = user, .created_ms = now_ms, .last_used_ms = now_ms, .client = client}));
     logins.add();
     return secret;
 }
@@ -70,16 +72,32 @@ Status Sessions::share(const Digest& key, const Session& session) {
         .field("user", session.user)
         .field("created_ms", session.created_ms)
         .field("used_ms", session.last_used_ms)
+        .field("address", session.client.address)
+        .field("user_agent", session.client.user_agent)
         .end_object();
     return changes_->make(Setting{.name = name_of(SESSION, key), .json = json.take()}, session.user);
 }
 
-bool Sessions::end_shared(const Digest& key) {
+Status Sessions::end_shared(const Digest& key) {
     const std::string name = name_of(SESSION, key);
-    if (!catalog_.snapshot()->settings.contains(name)) return false;
-    if (Status done = changes_->make(RemoveSetting{name}, "logout"); !done.ok())
-        log_error("catalog", "could not save a logout", {{"error", done.error().message}});
-    return true;
+    const std::lock_guard one(login_mutex_);
+    if (!catalog_.snapshot()->settings.contains(name)) return {};
+    return changes_->make(RemoveSetting{name}, "logout");
+}
+
+std::map<Digest, Session> Sessions::list_shared() {
+    std::map<Digest, Session> out;
+    const auto snapshot = catalog_.snapshot();
+    for (const auto& [name, text] : snapshot->settings) {
+        Digest key{};
+        if (!name.starts_with(SESSION) || !from_hex(std::string_view(name).substr(SESSION.size()), &key)) continue;
+        if (auto session = read_session(name, text)) out.emplace(key, *std::move(session));
+    }
+    const std::lock_guard lock(mutex_);
+    for (auto& [key, session] : out)
+        if (const auto used = uses_.find(key); used != uses_.end())
+            session.last_used_ms = std::max(session.last_used_ms, used->second);
+    return out;
 }
 
 std::optional<Session> Sessions::find_shared(const Digest& key, int64_t now_ms) {
@@ -128,7 +146,8 @@ Status Sessions::renew() {
         there.emplace_back(used_ms, name);
         if (used_ms - session->last_used_ms < session_ms / RENEWALS) continue;
         session->last_used_ms = used_ms;
-        TRY(share(key, *session));
+        const std::lock_guard one(login_mutex_);
+        if (catalog_.snapshot()->settings.contains(name)) TRY(share(key, *session));
     }
     std::sort(there.begin(), there.end());
     const size_t max = catalog_.config().sessions_max;

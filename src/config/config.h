@@ -8,7 +8,9 @@
 #include "alarm/transform/transform_config.h"
 #include "api/auth/auth_config.h"
 #include "api/identity/identity_config.h"
+#include "api/oidc/oidc_config.h"
 #include "api/prometheus/bulk_config.h"
+#include "audit/audit_config.h"
 #include "capture/capture_config.h"
 #include "catalog/alarm_store_config.h"
 #include "catalog/catalog_config.h"
@@ -57,6 +59,8 @@ struct Config {
     ServerConfig server;
     api::AuthConfig auth;
     api::IdentityConfig identity;
+    api::OidcConfig oidc;
+    audit::AuditConfig audit;
     http::HttpConfig http;
     journal::JournalConfig journal;
     queue::QueueConfig queue;

@@ -7,7 +7,9 @@
 #include "alarm/transform/config_keys.h"
 #include "api/auth/config_keys.h"
 #include "api/identity/config_keys.h"
+#include "api/oidc/config_keys.h"
 #include "api/prometheus/config_keys.h"
+#include "audit/config_keys.h"
 #include "base/text.h"
 #include "capture/config_keys.h"
 #include "catalog/config_keys.h"
@@ -63,6 +65,8 @@ std::vector<Key> make_keys() {
     add(all, &Config::auth, api::auth_keys());
     add(all, &Config::catalog, catalog::catalog_keys());
     add(all, &Config::identity, api::identity_keys());
+    add(all, &Config::oidc, api::oidc_keys());
+    add(all, &Config::audit, audit::audit_keys());
     add(all, &Config::http, http::http_keys());
     add(all, &Config::journal, journal::journal_keys());
     add(all, &Config::queue, queue::queue_keys());

@@ -23,6 +23,7 @@ ROOMS = [
     ["capture"],  # eBPF probes, protocol parsers and process metadata
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
+    ["audit"],
     ["uptime"],  # monitors, and the probes that the checks in ingest/agent share
     ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
     ["entity"],  # an index that is derived from the query sources
@@ -73,7 +74,16 @@ THIRD_PARTY = {
     "nlohmann/": ["base"],
     "yaml.h": ["base/yaml.cpp"],
     "re2/": ["model", "query", "store/metric"],
-    "openssl/": ["catalog", "net", "http", "notify", "s3/digest.cpp", "model/md5.cpp", "ingest/fluent/login.cpp"],
+    "openssl/": [
+        "api/oidc/signature.cpp",
+        "catalog",
+        "net",
+        "http",
+        "notify",
+        "s3/digest.cpp",
+        "model/md5.cpp",
+        "ingest/fluent/login.cpp",
+    ],
     "zlib.h": ["codec", "http"],
     "lzma.h": ["codec", "tests/support"],
     "bzlib.h": ["codec", "tests/support"],

@@ -9,6 +9,15 @@ namespace {
 constexpr std::string_view REVOKED_TOKEN = "revoked_token";
 constexpr size_t FORGET_AT_ONCE = 20;  // expired revocations that one revocation clears away
 
+Status create_missing_tenants(Accounts& accounts, const catalog::Account& account, std::string_view by) {
+    for (const auto& [project, roles] : account.projects) {
+        if (accounts.snapshot()->tenants.contains(project)) continue;
+        TRY(accounts.changes().make(catalog::Tenant{.id = project, .name = project, .created_ms = account.updated_ms},
+                                    by));
+    }
+    return {};
+}
+
 }  // namespace
 
 std::shared_ptr<const catalog::Account> AccountIndex::find(std::string_view id, std::string_view name) const {
@@ -78,14 +87,21 @@ std::vector<std::string> Accounts::roles_in(const catalog::Account& account, std
 }
 
 Status Accounts::save(const catalog::Account& account, std::string_view by) {
-    for (const auto& [project, roles] : account.projects) {
-        if (catalog_.snapshot()->tenants.contains(project)) continue;
-        TRY(changes_.make(catalog::Tenant{.id = project, .name = project, .created_ms = account.updated_ms}, by));
-    }
+    TRY(create_missing_tenants(*this, account, by));
     auto saved = changes_.save_document(catalog::to_document(account), by);
     if (saved.ok()) return {};
     if (saved.error().code == Code::conflict) return make_error(Code::conflict, "user {} already exists", account.name);
     return saved.error();
+}
+
+Status Accounts::update(const catalog::Account& account, std::string_view by) {
+    TRY(create_missing_tenants(*this, account, by));
+    if (index()->find(account.id, "")) {
+        const auto saved = changes_.save_document(catalog::to_document(account), by, account.updated_ms);
+        if (saved.ok()) return {};
+        if (saved.error().code != Code::conflict) return saved.error();
+    }
+    return make_error(Code::conflict, "another request changed user {} at the same time; retry", account.name);
 }
 
 Status Accounts::remove(std::string_view name, std::string_view by) {

@@ -49,11 +49,14 @@ class Accounts {
 
     /// Makes or replaces; projects that are no tenants yet become ones.
     [[nodiscard]] Status save(const catalog::Account& account, std::string_view by);
+    /// Saves a modified copy of an account. `conflict` if another request has changed or removed it since.
+    [[nodiscard]] Status update(const catalog::Account& account, std::string_view by);
     /// With its application credentials.
     [[nodiscard]] Status remove(std::string_view name, std::string_view by);
     [[nodiscard]] Status save(const catalog::Credential& credential, std::string_view by);
     [[nodiscard]] Status remove_credential(std::string_view id, std::string_view by);
 
+    [[nodiscard]] catalog::Changes& changes() { return changes_; }
     [[nodiscard]] AccountState state() const;
     [[nodiscard]] bool is_revoked(std::string_view audit_id) const;
     /// Remembered until the token would have expired by itself.

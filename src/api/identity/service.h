@@ -16,6 +16,10 @@
 #include <string>
 #include <string_view>
 
+namespace belfry::audit {
+class Log;
+}
+
 namespace belfry::api {
 
 /// Proves identities and says what they may. Any thread. Errors: `invalid` is a wrong password or token (never which of
@@ -28,6 +32,9 @@ class IdentityService {
         Accounts& accounts;
         TokenKey key;
         Keystone* keystone = nullptr;  // of identity.keystone_url
+        audit::Log* audit_log = nullptr;
+        std::string sso_name;  // of the provider; "" without single sign-on
+        int64_t sso_session_ms = 0;
     };
     explicit IdentityService(Parts parts);
 
@@ -79,6 +86,11 @@ class IdentityService {
     /// Keeps what all ways to log in need of it.
     [[nodiscard]] Status set_password(catalog::Account& account, std::string_view password);
 
+    /// May be null.
+    [[nodiscard]] audit::Log* audit_log() const { return parts_.audit_log; }
+    [[nodiscard]] const std::string& sso_name() const { return parts_.sso_name; }
+    [[nodiscard]] LoginLimit& login_limit() { return limit_; }
+    [[nodiscard]] const TokenKey& token_key() const { return parts_.key; }
     [[nodiscard]] Accounts& accounts() { return parts_.accounts; }
     [[nodiscard]] const IdentityConfig& config() const { return parts_.config; }
     [[nodiscard]] Clock& clock() const { return parts_.clock; }

@@ -48,6 +48,10 @@ Result<TokenKey> TokenKey::open(const std::string& path) {
     return TokenKey(secret);
 }
 
+std::string TokenKey::derive(std::string_view purpose) const {
+    return catalog::keyed_digest_hex(secret_, fmt::format("derived:{}", purpose));
+}
+
 std::string TokenKey::make(const Grant& grant) const {
     JsonWriter json;
     json.begin_object().field("i", grant.audit_id).field("u", grant.user_id).field("p", grant.project);

@@ -25,6 +25,9 @@ class TokenKey {
     /// What is signed, whether it has expired or not; roles and names are empty. `invalid` for everything else.
     [[nodiscard]] Result<Grant> read(std::string_view token) const;
 
+    /// A secret for another purpose, in hex; equal on all nodes of a cluster.
+    [[nodiscard]] std::string derive(std::string_view purpose) const;
+
     static constexpr std::string_view PREFIX = "bt1_";
     static constexpr size_t BYTES_MAX = 4096;
 

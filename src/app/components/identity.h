@@ -9,6 +9,10 @@
 
 #include <memory>
 
+namespace belfry::api {
+class OidcProvider;
+}
+
 namespace belfry::app {
 
 /// Authentication: keys, accounts, tokens, another identity service, and the commands of this machine.
@@ -35,6 +39,7 @@ class IdentityComponent final : public Component {
     api::LocalAccess local_;
     std::unique_ptr<api::Accounts> accounts_;
     std::unique_ptr<api::Keystone> keystone_;  // null without identity.keystone_url
+    std::shared_ptr<api::OidcProvider> oidc_;  // null without oidc.issuer
     std::unique_ptr<api::IdentityService> service_;
     std::unique_ptr<api::Authenticator> authenticator_;
     std::string key_file_error_;  // the last one that was logged
