@@ -49,16 +49,13 @@ void limit_concurrent_deletions(http::Router& router) {
     const auto data = std::make_shared<DeletionSlots>(DATA_DELETIONS_MAX);
     const auto resources = std::make_shared<DeletionSlots>(SIZE_MAX);
     router.wrap_handlers([&](const http::Route& route) -> http::Handler {
-        if (route.method == "GET" || (route.access != http::Access::change && route.access != http::Access::edit))
-            return route.handler;
+        if (!route.is_change()) return route.handler;
         if (route.method == "DELETE")
             return [resources, inner = route.handler](const http::Request& request) {
                 return resources->run(request.path, inner, request);
             };
-        for (const std::string_view target : {"/tsdb/delete_series", "/loki/api/v1/delete"})
-            if (route.pattern.ends_with(target))
-                return std::bind_front(&DeletionSlots::run, data, target, route.handler);
-        return route.handler;
+        if (route.options.deletes.empty()) return route.handler;
+        return std::bind_front(&DeletionSlots::run, data, route.options.deletes, route.handler);
     });
 }
 

@@ -57,12 +57,7 @@ void put_in_jaeger(const Texts& warnings, std::string_view message, std::string&
         body.replace(body.rfind("null"), 4, fmt::format(R"([{{"code":500,"msg":{}}}])", json_string(message)));
 }
 
-// Tempo's clients reject unknown fields, and only these responses have `status` and `message`.
-bool is_tempo_with_status(std::string_view pattern) {
-    return pattern.ends_with("/api/v2/traces/:id") || pattern.ends_with("/api/metrics/query_range") ||
-           pattern.ends_with("/api/metrics/query");
-}
-
+// Tempo's clients reject unknown fields, and only some responses have `status` and `message`.
 void put_in_tempo(std::string_view message, http::Response& response) {
     if (response.content_type == "application/protobuf") {
         codec::ProtoWriter fields(response.body);
@@ -94,28 +89,32 @@ void put_warning_header(const Texts& warnings, http::Response& response) {
 }
 
 void put_warnings(std::string_view pattern, const Texts& warnings, http::Response& response) {
+    put_warnings(http::Route{.pattern = std::string(pattern)}, warnings, response);
+}
+
+void put_warnings(const http::Route& route, const Texts& warnings, http::Response& response) {
     if (warnings.empty()) return;
     put_warning_header(warnings, response);
     const std::string message = joined(warnings);
     if (response.status != 200 || response.more) return;
-    if (is_tempo_with_status(pattern)) return put_in_tempo(message, response);
+    if (route.options.warnings == http::WarningField::tempo_status) return put_in_tempo(message, response);
     std::string& body = response.body;
     if (!response.content_type.starts_with("application/json") || !body.starts_with('{') || !body.ends_with('}'))
         return;
     if (body.ends_with(R"("errors":null})"))
         put_in_jaeger(warnings, message, body);
-    else if (body.starts_with(R"({"status":"success")") || pattern.starts_with("/api/v1/belfry/"))
+    else if (body.starts_with(R"({"status":"success")") || route.is_native())
         put_in_warnings(warnings, body);
 }
 
 void add_query_warnings(http::Router& router) {
     router.wrap_handlers([](const http::Route& route) -> http::Handler {
         if (route.access != http::Access::read) return route.handler;
-        return [handler = route.handler, pattern = route.pattern](const http::Request& request) {
+        return [handler = route.handler, &route](const http::Request& request) {
             http::Request collecting = request;
             collecting.warnings = std::make_shared<Warnings>(wants_partial_response(request));
             http::Response response = handler(collecting);
-            put_warnings(pattern, collecting.warnings->finish(), response);
+            put_warnings(route, collecting.warnings->finish(), response);
             return response;
         };
     });

@@ -89,11 +89,8 @@ Status check_ignored_fields(const http::Request& request, const ResourceFields* 
     return {};
 }
 
-/// For "keys" and "keys/:id", but not for actions below them.
-const ResourceFields* resource_fields_of(std::string_view path) {
-    if (const size_t last = path.rfind('/'); last != path.npos && path.substr(last).starts_with("/:"))
-        path = path.substr(0, last);
-    const auto* const found = std::ranges::find(RESOURCE_FIELDS, path, &ResourceFields::collection);
+const ResourceFields* resource_fields_of(const http::Route& route) {
+    const auto* const found = std::ranges::find(RESOURCE_FIELDS, route.options.fields, &ResourceFields::collection);
     return found == std::end(RESOURCE_FIELDS) ? nullptr : found;
 }
 
@@ -110,11 +107,8 @@ void warn_of_unknown_field(std::string_view name, Warnings& warnings) {
 
 void check_request_fields(http::Router& router) {
     router.wrap_handlers([](const http::Route& route) -> http::Handler {
-        if (!route.pattern.starts_with(OWN_API) || route.method == "GET" ||
-            (route.access != http::Access::edit && route.access != http::Access::change))
-            return route.handler;
-        const ResourceFields* const resource =
-            resource_fields_of(std::string_view(route.pattern).substr(OWN_API.size()));
+        if (!route.is_native() || !route.is_change()) return route.handler;
+        const ResourceFields* const resource = resource_fields_of(route);
         // Revoking a credential must never fail because of an extra parameter.
         if (route.method == "DELETE" && resource != nullptr && resource->is_credential) return route.handler;
         return [handler = route.handler, resource](const http::Request& request) {

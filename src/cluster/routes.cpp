@@ -63,8 +63,8 @@ void add_node_routes(http::Router& router, const NodeApi& api) {
     const http::RouteTable<NodeApi> rows = {
         {"GET", "/api/v1/belfry/nodes", Access::read, list_nodes},
         {"GET", "/-/writable", Access::open, probe},
-        {"POST", "/api/v1/belfry/nodes/:node/lead", Access::change, move_leadership},
-        {"DELETE", "/api/v1/belfry/nodes/:node", Access::change, remove_node},
+        {"POST", "/api/v1/belfry/nodes/:node/lead", "server.manage", move_leadership},
+        {"DELETE", "/api/v1/belfry/nodes/:node", "server.manage", remove_node},
     };
     http::add_routes(router, api, rows);
 }

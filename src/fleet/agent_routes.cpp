@@ -20,7 +20,6 @@ struct HeartbeatApi {
 };
 
 http::Response open_channel(Hub* hub, const http::Request& request) {
-    if (auto rejected = http::require_credential(request)) return *std::move(rejected);
     const std::optional<table::Uint128> id = table::parse_uint128(request.query.get("id").value_or(""));
     if (!id) return http::error_response(Error(Code::invalid, "the parameter id must be the agent's UUID"));
     // A request that is no valid handshake must not close the agent's open channel.
@@ -92,7 +91,12 @@ Result<http::Response> get_install_text(const AgentApi& api, const http::Request
 }  // namespace
 
 void add_channel_route(http::Router& router, Hub& hub) {
-    http::add_routes<Hub*>(router, &hub, {{"GET", std::string(CHANNEL_PATH), http::Access::ingest, open_channel}});
+    http::add_routes<Hub*>(router, &hub,
+                           {{"GET",
+                             std::string(CHANNEL_PATH),
+                             "agents.connect",
+                             open_channel,
+                             {.placement = http::Placement::this_node}}});
 }
 
 void add_agent_routes(http::Router& router,
@@ -115,7 +119,7 @@ void add_registry_routes(http::Router& router, Registry& registry, std::function
     const http::RouteTable<AgentApi> rows = {
         {"GET", root, Access::read, get_agents, {.skips_query_queue = true}},
         {"GET", root + "/install", Access::read, get_install_text},
-        {"DELETE", root + "/:id", Access::change, delete_agent},
+        {"DELETE", root + "/:id", "agents.manage", delete_agent},
     };
     http::add_routes(router, AgentApi{registry, std::move(pins)}, rows, {.plain_body = true});
 }

@@ -1,19 +1,37 @@
 #include "http/access.h"
 
+#include "http/permission.h"
+#include "http/roles.h"
+#include "http/stats.h"
 #include "model/labels.h"
 
 namespace belfry::http {
 namespace {
 
-bool role_may(Role role, Access access) {
-    switch (access) {
-        case Access::open: return true;
-        case Access::ingest: return role == Role::ingest || role == Role::editor || role == Role::admin;
-        case Access::read: return role == Role::read || role == Role::editor || role == Role::admin;
-        case Access::edit: return role == Role::editor || role == Role::admin;
-        case Access::change: return role == Role::admin;
+bool is_in_scope(Scope scope, const Identity& identity) {
+    switch (scope) {
+        case Scope::tenant: return true;
+        case Scope::default_tenant: return sees_installation(identity);
+        case Scope::installation: return !identity.tenant_bound;
     }
     return false;
+}
+
+std::string_view login_hint(const Action& action, const Identity& identity) {
+    if (action.credential != Credential::always || (!identity.loopback && identity.role != Role::admin))
+        return "log in, or send a key: Authorization: Bearer bf_...";
+    if (identity.role == Role::admin)  // only auth.mode = "off" makes an anonymous client an admin
+        return "PxL and captured data require authentication: with auth.mode = \"off\", only the key in the data "
+               "directory's server.json is accepted";
+    return "PxL and captured data require authentication, also on loopback: log in, or send a key";
+}
+
+Response forbidden_response(const Action& action) {
+    refused_total.at({"forbidden"}).add();
+    const std::string_view where = action.scope == Scope::default_tenant ? " in the default tenant" : "";
+    return error_response(
+        403, "forbidden",
+        fmt::format("this key or user does not have permission to do this: it requires {}{}", action.name, where));
 }
 
 bool loopback_may(Access access, const AccessPolicy& policy) {
@@ -41,13 +59,51 @@ bool sees_installation(const Identity& identity) {
     return !identity.tenant_bound || identity.tenant == model::DEFAULT_TENANT;
 }
 
-Verdict authorise(Access access, const Identity& identity, const AccessPolicy& policy) {
-    if (role_may(identity.role, access)) return Verdict::allowed;
-    if (access == Access::ingest && identity.also_ingests) return Verdict::allowed;
+Verdict authorise(Policy required, const Identity& identity, const AccessPolicy& policy) {
+    const Action& action = required.action();
+    if (action.access == Access::open) return Verdict::allowed;
+    if (action.credential == Credential::always && !has_credential(identity)) return Verdict::needs_login;
+    if (has_role_for(identity, action) && is_in_scope(action.scope, identity)) return Verdict::allowed;
     // who says who he is has the rights of that and no others, on this machine, too
     const bool nobody = identity.role == Role::none && identity.user.empty();
-    if (identity.loopback && (nobody || policy.auth_off) && loopback_may(access, policy)) return Verdict::allowed;
+    if (identity.loopback && (nobody || policy.auth_off) && loopback_may(action.access, policy))
+        return Verdict::allowed;
     return identity.role == Role::none ? Verdict::needs_login : Verdict::forbidden;
+}
+
+std::optional<Response> authorize(const Request& request, Policy required, const AccessPolicy& policy) {
+    const Verdict verdict = authorise(required, request.identity, policy);
+    if (verdict == Verdict::allowed) return std::nullopt;
+    Response out = verdict == Verdict::forbidden
+                       ? forbidden_response(required.action())
+                       : unauthenticated_response(login_hint(required.action(), request.identity));
+    audit_response(request, required, policy, out);
+    return out;
+}
+
+bool may(const Identity& identity, Policy required, std::string_view tenant) {
+    if (identity.tenant_bound && !tenant.empty() && tenant != identity.tenant) return false;
+    return authorise(required, identity, {}) == Verdict::allowed;
+}
+
+void audit_response(const Request& request, Policy required, const AccessPolicy& policy, const Response& response) {
+    if (!policy.audit) return;
+    const Action& action = required.action();
+    const auto report = [&](AccessEvent::Kind kind) { policy.audit({kind, request, action, response.status}); };
+    const bool reads = request.method == "GET" || request.method == "HEAD";
+    if (response.status == 401 || response.status == 403)
+        report(AccessEvent::Kind::denied);
+    else if (!reads && (action.access == Access::edit || action.access == Access::change))
+        report(AccessEvent::Kind::change);
+    else if (action.returns_captured_values && may(request.identity, "pxl.payloads"))
+        report(AccessEvent::Kind::captured_values);
+}
+
+Response unauthenticated_response(std::string_view message) {
+    refused_total.at({"unauthenticated"}).add();
+    Response out = error_response(401, "unauthorized", message);
+    out.set_header("WWW-Authenticate", "Bearer realm=\"belfry\"");
+    return out;
 }
 
 }  // namespace belfry::http

@@ -4,11 +4,26 @@
 
 namespace belfry::http {
 
-/// What is allowed without a credential.
+/// What the audit log is told about a request. Valid during the call.
+struct AccessEvent {
+    enum class Kind : uint8_t {
+        denied,           // 401 or 403
+        change,           // a request for a change has ended, successfully or not
+        captured_values,  // a caller with the action pxl.payloads has queried captured data
+    };
+    Kind kind;
+    const Request& request;  // for Kafka, the method is "KAFKA" and the path is the name of the API
+    const Action& action;
+    int status;
+};
+
+/// What is allowed without a credential, and who is told of decisions.
 struct AccessPolicy {
     bool auth_off = false;         // everybody on loopback may do everything; the server refuses other listeners
     bool loopback_reads = true;    // reading telemetry from this machine
     bool loopback_ingests = true;  // writing telemetry from this machine
+    /// Called on the request's thread, at the node that received it. May be null.
+    std::function<void(const AccessEvent&)> audit = {};
 };
 
 /// Does a header say that a proxy passed this request on? Then it comes from elsewhere, although its peer is this
@@ -17,8 +32,23 @@ struct AccessPolicy {
 
 enum class Verdict { allowed, needs_login, forbidden };
 
-/// The one authorisation table: what an Access asks of an Identity. Whatever it does not name is denied.
-[[nodiscard]] Verdict authorise(Access access, const Identity& identity, const AccessPolicy& policy);
+/// The one decision: the action's roles, scope and credential requirement against an identity. It has no side effects.
+[[nodiscard]] Verdict authorise(Policy required, const Identity& identity, const AccessPolicy& policy);
+
+/// Enforces that decision: nothing if the request is allowed, otherwise its 401 or 403 response, counted and audited.
+/// A handler whose action depends on the body omits `policy`; the dispatcher audits the response that it returns.
+[[nodiscard]] std::optional<Response> authorize(const Request& request,
+                                                Policy required,
+                                                const AccessPolicy& policy = {});
+
+/// For handlers that show more to some callers. `tenant`: where the action would apply, if not in the request's tenant.
+[[nodiscard]] bool may(const Identity& identity, Policy required, std::string_view tenant = {});
+
+/// Tells the audit hook of a response that is a denial, ends a change or may contain captured values.
+void audit_response(const Request& request, Policy required, const AccessPolicy& policy, const Response& response);
+
+/// A 401 response.
+[[nodiscard]] Response unauthenticated_response(std::string_view message);
 
 /// May it see what belongs to the whole installation: configuration, files, what is scraped, this host? All of that is of
 /// the default tenant, so a credential that is bound to another one may not.

@@ -49,12 +49,6 @@ Response refuse(const char* reason, int status, std::string_view error_type, std
     return error_response(status, error_type, message);
 }
 
-Response needs_login(std::string_view message) {
-    Response out = refuse("unauthenticated", 401, "unauthorized", message);
-    out.set_header("WWW-Authenticate", "Bearer realm=\"belfry\"");
-    return out;
-}
-
 Response refuse_shed_request() {
     return refuse("queue_full", 503, "unavailable", "too many requests are waiting (http.queue_max); try again");
 }
@@ -90,7 +84,6 @@ RouteMatch& route_once(const Router& router, Job& job) {
 
 /// The tenant that VictoriaLogs clients select: "12" for AccountID 12, "12-34" with ProjectID 34, and "" for the default.
 std::string victoria_logs_tenant(const Request& request) {
-    if (!request.path.starts_with("/insert/")) return {};
     const auto id = [&request](std::string_view header) {
         const std::string_view value = request.header(header);
         return std::string(value.empty() ? "0" : value);
@@ -195,7 +188,7 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
 
     // an alias of another system's port finds that system's paths first
     RouteMatch& match = route_once(parts_.router, job);
-    const Access access = match.route != nullptr ? match.route->access : Access::read;
+    const Policy access = match.route != nullptr ? match.route->access : Policy(Access::read);
     // A heartbeat URL must record a failure even if the shell script has not encoded its message.
     const std::string query = access == Access::open ? escape_stray_percents(job.head.query) : job.head.query;
     if (auto bad = parse_form(query, QUERY_PAIRS_MAX, &request.query); !bad.ok())
@@ -217,9 +210,16 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
     }
     describe_peer(job, request);
     if (access != Access::open) {
-        if (auto refused = identify(request, authenticate(job, request))) return *std::move(refused);
+        const auto audited = [&](Response response) {
+            if (response.status == 401 || response.status == 403)
+                audit_response(request, access, parts_.policy, response);
+            return response;
+        };
+        if (auto refused = identify(request, authenticate(job, request), match.route))
+            return audited(*std::move(refused));
         // what exists is told only to those who may read
-        if (auto refused = check_access(request, access)) return *std::move(refused);
+        if (auto denied = authorize(request, access, parts_.policy)) return *std::move(denied);
+        if (auto refused = check_access(request, access)) return audited(*std::move(refused));
     }
     if (match.route == nullptr) {
         if (match.other_method)
@@ -244,17 +244,18 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
 Response Dispatcher::attempt(Job& job, Request& request, const Route& route, int64_t first_attempt_ms) const {
     Response response = route.handler(request);
     if (const auto* offer = response.more.target<SocketOffer>())
-        offer->socket->set_access_check(
-            [this, request, access = route.access] { return is_still_allowed(request, access); });
+        offer->socket->set_access_check([this, request, &route] { return is_still_allowed(request, route); });
     if (auto* live = response.more.target<LiveBody>()) {
         live->tenant = request.identity.tenant;
         live->disconnected = request.disconnected;
-        live->is_still_allowed = [this, request, access = route.access] { return is_still_allowed(request, access); };
+        live->is_still_allowed = [this, request, &route] { return is_still_allowed(request, route); };
     }
     const std::optional<Deferral> deferral = take_deferral(response, request);
     if (deferral && !job.last_attempt && parts_.clock.monotonic_ms() - first_attempt_ms < deferral->timeout_ms)
         job.deferred = std::make_shared<DeferredRequest>(
             DeferredRequest{std::move(request), &route, first_attempt_ms, deferral->retry_ms});
+    else
+        audit_response(request, route.access, parts_.policy, response);
     return response;
 }
 
@@ -267,26 +268,26 @@ Response Dispatcher::resume(Job& job) const {
         response = error_response(503, "unavailable", "the client closed the connection while its request was waiting");
     else if (job.is_shed)
         response = refuse_shed_request();
-    else if (route.access != Access::open && !is_still_allowed(request, route.access))
-        response = needs_login("the credential was revoked while the request was waiting");
+    else if (route.access != Access::open && !is_still_allowed(request, route))
+        response = unauthenticated_response("the credential was revoked while the request was waiting");
     else
         response = attempt(job, request, route, deferred->first_attempt_ms);
     return finish(job, request, std::move(response), route.pattern);
 }
 
-bool Dispatcher::is_still_allowed(Request request, Access access) const {
+bool Dispatcher::is_still_allowed(Request request, const Route& route) const {
     const Identity before = request.identity;
     // An identity service that is unavailable has not revoked anything.
     Result<Identity> identity = parts_.authenticator.authenticate(request);
     if (!identity.ok()) return identity.error().code == Code::unavailable;
-    if (identify(request, std::move(identity))) return false;
+    if (identify(request, std::move(identity), &route)) return false;
     // An expired session on loopback, or a user who has lost a role, may still read, but less than before.
     const Identity& now = request.identity;
     const bool keeps_roles = std::all_of(before.roles.begin(), before.roles.end(), [&now](const std::string& role) {
         return std::find(now.roles.begin(), now.roles.end(), role) != now.roles.end();
     });
     return now.tenant == before.tenant && now.user == before.user && keeps_roles &&
-           authorise(access, now, parts_.policy) == Verdict::allowed;
+           authorise(route.access, now, parts_.policy) == Verdict::allowed;
 }
 
 Response Dispatcher::begin_long_body(Job& job, Request& request, const Route& route) const {
@@ -361,11 +362,11 @@ std::optional<Response> Dispatcher::check_origin(const Job& job, const Request& 
                   "cross-site requests are not allowed, except to send telemetry with Authorization: Bearer <key>");
 }
 
-std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> identity) const {
+std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> identity, const Route* route) const {
     if (!identity.ok()) {
         if (identity.error().code == Code::unavailable || identity.error().code == Code::try_again)
             return error_response(identity.error());
-        return needs_login(identity.error().message);
+        return unauthenticated_response(identity.error().message);
     }
     const bool loopback = request.identity.loopback;
     request.identity = *std::move(identity);
@@ -374,7 +375,8 @@ std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> 
 
     const auto found = request.headers.find("x-scope-orgid");
     const bool is_named = found != request.headers.end();
-    const std::string tenant = is_named ? found->second : victoria_logs_tenant(request);
+    const bool has_account = route != nullptr && route->is_victoria_logs();
+    const std::string tenant = is_named ? found->second : has_account ? victoria_logs_tenant(request) : "";
     if (!is_named && (tenant.empty() || request.identity.tenant_bound)) return std::nullopt;
     if (!is_named && tenant.find_first_not_of("0123456789-") != std::string::npos)
         return refuse("tenant", 400, "bad_data", "AccountID and ProjectID must be numbers");
@@ -386,13 +388,7 @@ std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> 
     return std::nullopt;
 }
 
-std::optional<Response> Dispatcher::check_access(const Request& request, Access access) const {
-    switch (authorise(access, request.identity, parts_.policy)) {
-        case Verdict::needs_login: return needs_login("log in, or send a key: Authorization: Bearer bf_...");
-        case Verdict::forbidden:
-            return refuse("forbidden", 403, "forbidden", "this key or user does not have permission to do this");
-        case Verdict::allowed: break;
-    }
+std::optional<Response> Dispatcher::check_access(const Request& request, Policy access) const {
     // as in Loki; data that an earlier release stored for these tenants can still be read and deleted
     if (access == Access::ingest && (request.identity.tenant == "." || request.identity.tenant == ".."))
         return refuse("tenant", 400, "bad_data", "the tenant cannot be named . or ..");

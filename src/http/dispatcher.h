@@ -39,7 +39,7 @@ class Dispatcher {
     [[nodiscard]] Response attempt(Job& job, Request& request, const Route& route, int64_t first_attempt_ms) const;
     [[nodiscard]] Response resume(Job& job) const;
     /// Does the credential of an earlier request still grant that access, to the same tenant?
-    [[nodiscard]] bool is_still_allowed(Request request, Access access) const;
+    [[nodiscard]] bool is_still_allowed(Request request, const Route& route) const;
     [[nodiscard]] bool too_late(const Job& job, const Request& request) const;
     /// What every answer gets on its way out.
     [[nodiscard]] Response finish(const Job& job,
@@ -55,8 +55,10 @@ class Dispatcher {
     [[nodiscard]] Result<Identity> authenticate(Job& job, const Request& request) const;
     [[nodiscard]] bool is_from_here(const Job& job, const Request& request) const;
     [[nodiscard]] std::optional<Response> check_origin(const Job& job, const Request& request) const;
-    [[nodiscard]] std::optional<Response> identify(Request& request, Result<Identity> identity) const;
-    [[nodiscard]] std::optional<Response> check_access(const Request& request, Access access) const;
+    [[nodiscard]] std::optional<Response> identify(Request& request,
+                                                   Result<Identity> identity,
+                                                   const Route* route) const;
+    [[nodiscard]] std::optional<Response> check_access(const Request& request, Policy access) const;
     [[nodiscard]] std::optional<Response> take_body(Job& job, Request& request, const RouteOptions& options) const;
 
     Parts parts_;

@@ -221,14 +221,14 @@ std::string encode_grpc_message(std::string_view text) {
     return out;
 }
 
-void add_grpc_method(Router& router, std::string path, Access access, GrpcMethod method, GrpcLimits limits) {
+void add_grpc_method(Router& router, std::string path, Policy access, GrpcMethod method, GrpcLimits limits) {
     const auto respond = [call = std::move(method)](const Request& request, std::string_view message) {
         return compressed_response(request, call(request, message));
     };
     add_grpc_stream(router, std::move(path), access, respond, limits);
 }
 
-void add_grpc_stream(Router& router, std::string path, Access access, GrpcStreamMethod method, GrpcLimits limits) {
+void add_grpc_stream(Router& router, std::string path, Policy access, GrpcStreamMethod method, GrpcLimits limits) {
     // content-encoding is not gRPC's: its messages say themselves how they are packed
     router.add("POST", std::move(path), access, Adapter{std::move(method), limits},
                {.raw_body = true, .grpc = true, .body_bytes_max = limits.body_bytes_max});

@@ -57,7 +57,7 @@ struct GrpcLimits {
 };
 
 /// Adds a method to the routes: `path` is "/package.Service/Method". Calls pass the same checks as every request.
-void add_grpc_method(Router& router, std::string path, Access access, GrpcMethod method, GrpcLimits limits);
+void add_grpc_method(Router& router, std::string path, Policy access, GrpcMethod method, GrpcLimits limits);
 
 /// grpc.health.v1.Health/Check: serving while ready. Both outlive the server.
 void add_grpc_health(Router& router, const Readiness& readiness, GrpcLimits limits);

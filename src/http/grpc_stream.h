@@ -8,6 +8,6 @@ namespace belfry::http {
 /// `grpc_response`; any HTTP error response is converted to a gRPC status.
 using GrpcStreamMethod = std::function<Response(const Request& request, std::string_view message)>;
 
-void add_grpc_stream(Router& router, std::string path, Access access, GrpcStreamMethod method, GrpcLimits limits);
+void add_grpc_stream(Router& router, std::string path, Policy access, GrpcStreamMethod method, GrpcLimits limits);
 
 }  // namespace belfry::http

@@ -2,7 +2,6 @@
 
 #include "base/counter.h"
 #include "base/json.h"
-#include "http/access.h"
 #include "http/message.h"
 #include "http/router.h"
 
@@ -60,14 +59,12 @@ void add_health_routes(Router& router, const Readiness& readiness) {
 }
 
 void add_own_metrics_route(Router& router) {
-    const auto expose = [](const Request& request) {
-        if (!sees_installation(request.identity))  // names of destinations and checks are among the labels
-            return error_response(403, "forbidden", "Belfry's own metrics belong to the default tenant");
+    const auto expose = [](const Request&) {
         Response out = text_response(200, expose_counters());
         out.content_type = "text/plain; version=0.0.4; charset=utf-8";
         return out;
     };
-    router.add("GET", "/metrics", Access::read, expose, {.skips_query_queue = true});
+    router.add("GET", "/metrics", "server.read", expose, {.skips_query_queue = true});
 }
 
 }  // namespace belfry::http

@@ -16,7 +16,7 @@ template <typename Parts>
 struct RouteRow {
     std::string_view methods;  // "GET", or several with the same handler: "GET POST"
     std::string path;          // Route::pattern
-    Access access;
+    Policy access;             // an action of actions.cpp: "dashboards.write"
     std::function<Result<Response>(const Parts&, const Request&)> handler;  // may return a plain Response, too
     RouteOptions options = {};
 };

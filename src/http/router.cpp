@@ -33,7 +33,26 @@ std::vector<int> weight(const std::vector<std::string>& segments) {
 
 }  // namespace
 
-void Router::add(std::string method, std::string pattern, Access access, Handler handler, RouteOptions options) {
+bool Route::is_native() const {
+    return pattern.starts_with("/api/v1/belfry/");
+}
+
+bool Route::is_victoria_logs() const {
+    return pattern.starts_with("/insert/");
+}
+
+bool Route::is_change() const {
+    return method != "GET" && (access == Access::edit || access == Access::change);
+}
+
+Placement Route::placement() const {
+    if (options.placement != Placement::automatic) return options.placement;
+    if (access == Access::ingest) return Placement::leader;  // also GET: InfluxDB's clients create databases with it
+    if (access == Access::read) return Placement::any_node;
+    return method == "GET" || (options.grpc && access == Access::open) ? Placement::this_node : Placement::leader;
+}
+
+void Router::add(std::string method, std::string pattern, Policy access, Handler handler, RouteOptions options) {
     INVARIANT(pattern.starts_with('/'), "a route's pattern starts with '/'");
     const Route& route =
         routes_.emplace_back(Route{std::move(method), std::move(pattern), access, std::move(handler), options});

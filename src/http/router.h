@@ -1,6 +1,7 @@
 #pragma once
 
 #include "http/message.h"
+#include "http/policy.h"
 
 #include <deque>
 #include <functional>
@@ -11,12 +12,22 @@
 
 namespace belfry::http {
 
-/// What a route needs. `open`: anyone (health, login, static files). `ingest`: writing telemetry. `read`: reading
-/// telemetry. `edit`: changing alarms and notifications of one's tenant. `change`: changing anything else. The last two
-/// ask for a login, a key or a token, and of cookie sessions the CSRF header. On loopback `ingest` and `read` need no key.
-enum class Access { open, ingest, read, edit, change };
-
 using Handler = std::function<Response(const Request&)>;
+
+/// Where a route runs in a raft cluster.
+enum class Placement : uint8_t {
+    automatic,  // writes on the leader, reads on any node
+    any_node,   // after the node has applied all acknowledged writes
+    leader,
+    this_node,  // at once: it concerns this node's own files or connections
+};
+
+/// Where a response has room for warnings, besides the `Warning` header.
+enum class WarningField : uint8_t {
+    automatic,
+    always,        // "warnings", also for a stale read: the body is a query result and not a stored document
+    tempo_status,  // Tempo's "status" and "message"
+};
 
 struct RouteOptions {
     /// The handler undoes Content-Encoding itself (`Request::content_encoding` says which): no copy on the way in.
@@ -31,14 +42,29 @@ struct RouteOptions {
     uint64_t body_bytes_max = 0;
     /// A cheap `read` route that does not wait for a query slot, so that an overloaded server can still be monitored.
     bool skips_query_queue = false;
+    Placement placement = Placement::automatic;
+    WarningField warnings = WarningField::automatic;
+    /// The stored data that it deletes, such as "series". See api/deletion_slots.h.
+    std::string_view deletes = {};
+    /// The list in api/request_fields.cpp against which its body is checked for unknown fields.
+    std::string_view fields = {};
 };
 
 struct Route {
     std::string method;   // "GET", "POST", ...; GET also serves HEAD
     std::string pattern;  // "/api/v1/label/:name/values"; a last segment "*rest" takes the remainder
-    Access access = Access::change;
+    Policy access = Access::change;
     Handler handler;
     RouteOptions options = {};
+
+    /// It is mounted below /api/v1/belfry and follows Belfry's conventions, not those of an emulated API.
+    [[nodiscard]] bool is_native() const;
+    /// It is mounted below /insert, where VictoriaLogs' headers AccountID and ProjectID select the tenant.
+    [[nodiscard]] bool is_victoria_logs() const;
+    /// It changes something other than by ingestion.
+    [[nodiscard]] bool is_change() const;
+    /// Never `automatic`.
+    [[nodiscard]] Placement placement() const;
 };
 
 struct RouteMatch {
@@ -52,7 +78,7 @@ struct RouteMatch {
 /// ":name", which wins over "*rest"; two routes of one method and pattern are a BUG.
 class Router {
   public:
-    void add(std::string method, std::string pattern, Access access, Handler handler, RouteOptions options = {});
+    void add(std::string method, std::string pattern, Policy access, Handler handler, RouteOptions options = {});
     /// Puts something around every handler added so far; before the server starts.
     void wrap_handlers(const std::function<Handler(const Route&)>& wrap) {
         for (Route& route : routes_)

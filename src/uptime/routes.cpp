@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/number.h"
 #include "base/utf8.h"
+#include "http/access.h"
 #include "http/route_table.h"
 
 #include <algorithm>
@@ -25,7 +26,8 @@ void write_monitor(JsonWriter& json, const MonitorStatus& status, const http::Id
     json.key("status").begin_object();
     json.field("state", monitor.enabled ? verdict_name(status.up) : "paused").field("reason", status.reason);
     // Whoever knows the URL can report for the job.
-    if (!monitor.token.empty() && reader.role >= http::Role::editor) json.field("ping_path", "/ping/" + monitor.token);
+    if (!monitor.token.empty() && http::may(reader, "monitors.tokens"))
+        json.field("ping_path", "/ping/" + monitor.token);
     if (monitor.cron && monitor.enabled) json.field("due_ms", ping_due_ms(monitor, status.ping, status.up == false));
     if (!monitor.token.empty() && status.ping.finished_ms != 0) json.field("last_ping_ms", status.ping.finished_ms);
     json.key("locations").begin_array();
@@ -112,15 +114,15 @@ void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock
     // A monitor makes the server and its agents connect to any address, so only admins change them.
     const http::RouteTable<MonitorApi> rows = {
         {"GET", "/api/v1/belfry/monitors", Access::read, get_monitors, {.skips_query_queue = true}},
-        {"POST", "/api/v1/belfry/monitors", Access::change, save_monitor},
+        {"POST", "/api/v1/belfry/monitors", "monitors.write", save_monitor},
         {"GET", "/api/v1/belfry/monitors/:id", Access::read, get_monitor, {.skips_query_queue = true}},
-        {"PUT", "/api/v1/belfry/monitors/:id", Access::change, save_monitor},
-        {"DELETE", "/api/v1/belfry/monitors/:id", Access::change, delete_monitor},
-        {"GET POST PUT", "/ping/:token", Access::open, ping},
-        {"GET POST PUT", "/ping/:token/", Access::open, ping},
-        {"GET POST PUT", "/ping/:token/:signal", Access::open, ping},
-        {"GET POST PUT", "/ping/:token/:signal/", Access::open, ping},
-        {"GET POST PUT", "/api/push/:token", Access::open, push},
+        {"PUT", "/api/v1/belfry/monitors/:id", "monitors.write", save_monitor},
+        {"DELETE", "/api/v1/belfry/monitors/:id", "monitors.write", delete_monitor},
+        {"GET POST PUT", "/ping/:token", "monitors.ping", ping},
+        {"GET POST PUT", "/ping/:token/", "monitors.ping", ping},
+        {"GET POST PUT", "/ping/:token/:signal", "monitors.ping", ping},
+        {"GET POST PUT", "/ping/:token/:signal/", "monitors.ping", ping},
+        {"GET POST PUT", "/api/push/:token", "monitors.ping", push},
     };
     http::add_routes(router, MonitorApi{monitors, clock}, rows, {.plain_body = true});
 }

@@ -17,7 +17,7 @@ TEST_CASE("deletions wait for one of the same target, and for one of two slots i
     };
     http::Router router;
     for (const std::string& pattern : {series, "/prometheus" + series, lines})
-        router.add("POST", pattern, http::Access::change, handler);
+        router.add("POST", pattern, http::Access::change, handler, {.deletes = pattern == lines ? "logs" : "series"});
     router.add("DELETE", "/topics/:name", http::Access::edit, handler);
     limit_concurrent_deletions(router);
     const auto runs = [&](

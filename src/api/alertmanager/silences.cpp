@@ -134,9 +134,9 @@ void add_alertmanager_silence_routes(http::Router& router, const AlertmanagerPar
     using http::Access;
     const http::RouteTable<AlertmanagerParts> rows = {
         {"GET", "/api/v2/silences", Access::read, list},
-        {"POST", "/api/v2/silences", Access::edit, save_one, {.plain_body = true}},
+        {"POST", "/api/v2/silences", "silences.write", save_one, {.plain_body = true}},
         {"GET", "/api/v2/silence/:id", Access::read, one},
-        {"DELETE", "/api/v2/silence/:id", Access::edit, expire},
+        {"DELETE", "/api/v2/silence/:id", "silences.write", expire},
     };
     http::add_routes(router, parts, rows, ALERTMANAGER_STYLE);
 }

@@ -63,13 +63,12 @@ http::Response remove(const AlarmApiParts& parts, const http::Request& request) 
 }  // namespace
 
 void add_alarm_change_routes(http::Router& router, const AlarmApiParts& parts) {
-    using http::Access;
     const http::RouteTable<AlarmApiParts> rows = {
-        {"POST", "/api/v1/belfry/alarms/:id/ack", Access::edit, acknowledge},
-        {"DELETE", "/api/v1/belfry/alarms/:id/ack", Access::edit, withdraw},
-        {"POST", "/api/v1/belfry/alarms/:id/mute", Access::edit, mute},
-        {"DELETE", "/api/v1/belfry/alarms/:id/mute", Access::edit, unmute},
-        {"DELETE", "/api/v1/belfry/alarms/:id", Access::edit, remove},
+        {"POST", "/api/v1/belfry/alarms/:id/ack", "alarms.write", acknowledge},
+        {"DELETE", "/api/v1/belfry/alarms/:id/ack", "alarms.write", withdraw},
+        {"POST", "/api/v1/belfry/alarms/:id/mute", "alarms.write", mute},
+        {"DELETE", "/api/v1/belfry/alarms/:id/mute", "alarms.write", unmute},
+        {"DELETE", "/api/v1/belfry/alarms/:id", "alarms.write", remove},
     };
     http::add_routes(router, parts, rows);
 }

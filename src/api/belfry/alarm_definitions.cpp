@@ -79,10 +79,10 @@ void add_alarm_definition_routes(http::Router& router, const AlarmApiParts& part
     using http::Access;
     const http::RouteTable<AlarmApiParts> rows = {
         {"GET", "/api/v1/belfry/alarm-definitions", Access::read, list},
-        {"POST", "/api/v1/belfry/alarm-definitions", Access::edit, create},
+        {"POST", "/api/v1/belfry/alarm-definitions", "alarms.write", create, {.fields = "alarm-definitions"}},
         {"GET", "/api/v1/belfry/alarm-definitions/:id", Access::read, read},
-        {"PUT", "/api/v1/belfry/alarm-definitions/:id", Access::edit, replace},
-        {"DELETE", "/api/v1/belfry/alarm-definitions/:id", Access::edit, remove},
+        {"PUT", "/api/v1/belfry/alarm-definitions/:id", "alarms.write", replace, {.fields = "alarm-definitions"}},
+        {"DELETE", "/api/v1/belfry/alarm-definitions/:id", "alarms.write", remove, {.fields = "alarm-definitions"}},
     };
     http::add_routes(router, parts, rows);
 }

@@ -220,11 +220,11 @@ void add_anomaly_routes(http::Router& router, const AnomalyApi& api) {
     using http::Access;
     const http::RouteTable<AnomalyApi> rows = {
         {"GET", "/api/v1/belfry/anomaly-monitors", Access::read, list},
-        {"POST", "/api/v1/belfry/anomaly-monitors", Access::edit, create},
+        {"POST", "/api/v1/belfry/anomaly-monitors", "alarms.write", create},
         {"POST", "/api/v1/belfry/anomaly-monitors/preview", Access::read, preview},
         {"GET", "/api/v1/belfry/anomaly-monitors/:id", Access::read, one},
-        {"PUT", "/api/v1/belfry/anomaly-monitors/:id", Access::edit, replace},
-        {"DELETE", "/api/v1/belfry/anomaly-monitors/:id", Access::edit, remove},
+        {"PUT", "/api/v1/belfry/anomaly-monitors/:id", "alarms.write", replace},
+        {"DELETE", "/api/v1/belfry/anomaly-monitors/:id", "alarms.write", remove},
     };
     http::add_routes(router, api, rows);
 }

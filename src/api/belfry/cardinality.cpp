@@ -129,7 +129,7 @@ Result<http::Response> report(const Parts& parts, const http::Request& request) 
 void add_cardinality_routes(http::Router& router, const Clock& clock, CardinalitySource source) {
     using http::Access;
     const http::RouteTable<Parts> rows = {
-        {"GET", "/api/v1/belfry/cardinality", Access::read, report},
+        {"GET", "/api/v1/belfry/cardinality", Access::read, report, {.placement = http::Placement::leader}},
     };
     http::add_routes(router, {clock, std::move(source)}, rows);
 }

@@ -205,10 +205,10 @@ void add_dashboard_routes(http::Router& router, const BelfryParts& parts) {
     using http::Access;
     const http::RouteTable<BelfryParts> rows = {
         {"GET", "/api/v1/belfry/dashboards", Access::read, list},
-        {"POST", "/api/v1/belfry/dashboards", Access::change, create, {.plain_body = true}},
+        {"POST", "/api/v1/belfry/dashboards", "dashboards.write", create, {.plain_body = true}},
         {"GET", "/api/v1/belfry/dashboards/:id", Access::read, newest},
-        {"PUT", "/api/v1/belfry/dashboards/:id", Access::change, update, {.plain_body = true}},
-        {"DELETE", "/api/v1/belfry/dashboards/:id", Access::change, remove},
+        {"PUT", "/api/v1/belfry/dashboards/:id", "dashboards.write", update, {.plain_body = true}},
+        {"DELETE", "/api/v1/belfry/dashboards/:id", "dashboards.write", remove},
         {"GET", "/api/v1/belfry/dashboards/:id/export", Access::read, export_file},
         {"GET", "/api/v1/belfry/dashboards/:id/versions", Access::read, versions},
         {"GET", "/api/v1/belfry/dashboards/:id/versions/:version", Access::read, one_version},

@@ -54,8 +54,8 @@ void add_demo_routes(http::Router& router, DemoControl& demo) {
     using http::Access;
     const http::RouteTable<DemoControl*> rows = {
         {"GET", "/api/v1/belfry/demo", Access::read, state},
-        {"POST", "/api/v1/belfry/demo", Access::change, start},
-        {"DELETE", "/api/v1/belfry/demo", Access::change, remove},
+        {"POST", "/api/v1/belfry/demo", "server.manage", start},
+        {"DELETE", "/api/v1/belfry/demo", "server.manage", remove},
         // invented numbers, and an inbox that keeps nothing: this server's scraper and notifier call them without a key
         {"GET", "/api/v1/belfry/demo/exporter/:name", Access::open, exporter},
         {"POST", "/api/v1/belfry/demo/inbox", Access::open, inbox, {.plain_body = true}},

@@ -107,12 +107,11 @@ http::Response revoke(const BelfryParts& parts, const http::Request& request) {
 }  // namespace
 
 void add_key_routes(http::Router& router, const BelfryParts& parts) {
-    using http::Access;
     const http::RouteTable<BelfryParts> rows = {
         // the list is no telemetry: only who may change keys sees it
-        {"GET", "/api/v1/belfry/keys", Access::change, list},
-        {"POST", "/api/v1/belfry/keys", Access::change, create},
-        {"DELETE", "/api/v1/belfry/keys/:id", Access::change, revoke},
+        {"GET", "/api/v1/belfry/keys", "keys.manage", list},
+        {"POST", "/api/v1/belfry/keys", "keys.manage", create, {.fields = "keys"}},
+        {"DELETE", "/api/v1/belfry/keys/:id", "keys.manage", revoke, {.fields = "keys"}},
     };
     http::add_routes(router, parts, rows);
 }

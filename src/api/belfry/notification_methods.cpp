@@ -22,7 +22,7 @@ void write_time(JsonWriter& json, std::string_view name, int64_t ms) {
 /// An address may be a secret (the URL of a Slack webhook, a PagerDuty key): who may not change methods does not see
 /// it.
 bool sees_addresses(const NotificationParts& parts, const http::Request& request) {
-    return http::authorise(http::Access::edit, request.identity, parts.policy) == http::Verdict::allowed;
+    return http::authorise("notifications.write", request.identity, parts.policy) == http::Verdict::allowed;
 }
 
 void write_method(JsonWriter& json,
@@ -193,12 +193,12 @@ void add_method_routes(http::Router& router, const NotificationParts& parts) {
     using http::Access;
     const http::RouteTable<NotificationParts> rows = {
         {"GET", "/api/v1/belfry/notification-methods", Access::read, list},
-        {"POST", "/api/v1/belfry/notification-methods", Access::edit, create, {.plain_body = true}},
+        {"POST", "/api/v1/belfry/notification-methods", "notifications.write", create, {.plain_body = true}},
         {"GET", "/api/v1/belfry/notification-methods/types", Access::read, types},
         {"GET", "/api/v1/belfry/notification-methods/:id", Access::read, one},
-        {"PUT", "/api/v1/belfry/notification-methods/:id", Access::edit, update, {.plain_body = true}},
-        {"DELETE", "/api/v1/belfry/notification-methods/:id", Access::edit, remove},
-        {"POST", "/api/v1/belfry/notification-methods/:id/test", Access::edit, test, {.plain_body = true}},
+        {"PUT", "/api/v1/belfry/notification-methods/:id", "notifications.write", update, {.plain_body = true}},
+        {"DELETE", "/api/v1/belfry/notification-methods/:id", "notifications.write", remove},
+        {"POST", "/api/v1/belfry/notification-methods/:id/test", "notifications.write", test, {.plain_body = true}},
     };
     http::add_routes(router, parts, rows);
 }

@@ -99,7 +99,7 @@ void add_routing_routes(http::Router& router, const NotificationParts& parts) {
     using http::Access;
     const http::RouteTable<NotificationParts> rows = {
         {"GET", "/api/v1/belfry/routing", Access::read, read},
-        {"PUT", "/api/v1/belfry/routing", Access::edit, write, {.plain_body = true}},
+        {"PUT", "/api/v1/belfry/routing", "notifications.write", write, {.plain_body = true}},
     };
     http::add_routes(router, parts, rows);
 }

@@ -156,11 +156,11 @@ void add_scrape_job_routes(http::Router& router, const ScrapeJobParts& parts) {
     using http::Access;
     const http::RouteTable<ScrapeJobParts> rows = {
         {"GET", "/api/v1/belfry/scrape-jobs", Access::read, list},
-        {"POST", "/api/v1/belfry/scrape-jobs", Access::change, create, {.plain_body = true}},
+        {"POST", "/api/v1/belfry/scrape-jobs", "scrape.write", create, {.plain_body = true}},
         // what listens on this machine is shown only to who may scrape it
-        {"GET", "/api/v1/belfry/scrape-jobs/found", Access::change, found},
-        {"PUT", "/api/v1/belfry/scrape-jobs/:id", Access::change, replace, {.plain_body = true}},
-        {"DELETE", "/api/v1/belfry/scrape-jobs/:id", Access::change, remove},
+        {"GET", "/api/v1/belfry/scrape-jobs/found", "scrape.write", found},
+        {"PUT", "/api/v1/belfry/scrape-jobs/:id", "scrape.write", replace, {.plain_body = true}},
+        {"DELETE", "/api/v1/belfry/scrape-jobs/:id", "scrape.write", remove},
     };
     http::add_routes(router, parts, rows);
 }

@@ -2,6 +2,7 @@
 #include "api/belfry/routes.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "http/access.h"
 #include "http/route_table.h"
 
 namespace belfry::api {
@@ -34,6 +35,13 @@ http::Response session_answer(const Authenticator& auth, const http::Identity& i
         json.null();
     else
         json.string(catalog::Sessions::csrf_token(secret));
+    const http::AccessPolicy policy{.auth_off = auth.off(),
+                                    .loopback_reads = auth.config().loopback_reads,
+                                    .loopback_ingests = auth.config().loopback_ingests};
+    json.key("actions").begin_array();
+    for (const http::Action& action : http::all_actions())
+        if (http::authorise(action, identity, policy) == http::Verdict::allowed) json.string(action.name);
+    json.end_array();
     json.field("auth", auth.off() ? "off" : "on");
     json.field("anonymous_read", identity.loopback && (auth.off() || auth.config().loopback_reads)).end_object();
     http::Response response = http::json_response(json.take());
@@ -124,7 +132,7 @@ void add_session_routes(http::Router& router, const BelfryParts& parts) {
         {"POST", "/api/v1/belfry/login", Access::open, login},
         // not `change`: also a session without any right may be ended; it ends only that of its own cookie
         {"POST", "/api/v1/belfry/logout", Access::open, logout},
-        {"POST", "/api/v1/belfry/login_links", Access::change, make_login_link},
+        {"POST", "/api/v1/belfry/login_links", "users.manage", make_login_link},
     };
     http::add_routes(router, parts, rows);
 }

@@ -166,11 +166,11 @@ void add_silence_routes(http::Router& router, const NotificationParts& parts) {
     using http::Access;
     const http::RouteTable<NotificationParts> rows = {
         {"GET", "/api/v1/belfry/silences", Access::read, list},
-        {"POST", "/api/v1/belfry/silences", Access::edit, create, {.plain_body = true}},
+        {"POST", "/api/v1/belfry/silences", "silences.write", create, {.plain_body = true, .fields = "silences"}},
         {"POST", "/api/v1/belfry/silences/match", Access::read, match, {.plain_body = true}},
         {"GET", "/api/v1/belfry/silences/:id", Access::read, one},
-        {"PUT", "/api/v1/belfry/silences/:id", Access::edit, replace, {.plain_body = true}},
-        {"DELETE", "/api/v1/belfry/silences/:id", Access::edit, expire},
+        {"PUT", "/api/v1/belfry/silences/:id", "silences.write", replace, {.plain_body = true, .fields = "silences"}},
+        {"DELETE", "/api/v1/belfry/silences/:id", "silences.write", expire, {.fields = "silences"}},
     };
     http::add_routes(router, parts, rows);
 }

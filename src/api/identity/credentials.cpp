@@ -149,13 +149,12 @@ IdentityHandler of_user(CallerHandler handler) {
 }  // namespace
 
 void add_credential_routes(http::Router& router, const IdentityParts& parts) {
-    using http::Access;
     const std::string all = "/identity/v3/users/:id/application_credentials";
     const http::RouteTable<IdentityParts> rows = {
-        {"GET", all, Access::open, of_user(list)},
-        {"POST", all, Access::open, with_caller(create), {.plain_body = true}},
-        {"GET", all + "/:credential", Access::open, of_user(show)},
-        {"DELETE", all + "/:credential", Access::open, of_user(remove)},
+        {"GET", all, "identity.use", of_user(list)},
+        {"POST", all, "identity.use", with_caller(create), {.plain_body = true}},
+        {"GET", all + "/:credential", "identity.use", of_user(show)},
+        {"DELETE", all + "/:credential", "identity.use", of_user(remove)},
     };
     http::add_routes(router, parts, rows);
 }

@@ -228,26 +228,31 @@ http::Response change_password(const IdentityParts& parts, const http::Request& 
 }  // namespace
 
 void add_directory_routes(http::Router& router, const IdentityParts& parts) {
-    using http::Access;
     const http::RouteTable<IdentityParts> rows = {
-        {"GET", "/identity/v3/users", Access::open, with_admin(users)},
-        {"GET", "/identity/v3/users/:id", Access::open, with_caller(user)},
-        {"GET", "/identity/v3/users/:id/projects", Access::open, with_caller(projects_of_user)},
-        {"POST", "/identity/v3/users/:id/password", Access::open, change_password, {.plain_body = true}},
-        {"GET", "/identity/v3/auth/projects", Access::open, with_caller(projects_of_caller)},
-        {"GET", "/identity/v3/auth/domains", Access::open, with_caller(domains_of_caller)},
-        {"GET", "/identity/v3/projects", Access::open, with_admin(projects)},
-        {"GET", "/identity/v3/projects/:id", Access::open, with_caller(project)},
-        {"GET", "/identity/v3/roles", Access::open, with_caller(roles)},
-        {"GET", "/identity/v3/roles/:id", Access::open, with_caller(role)},
-        {"GET", "/identity/v3/role_assignments", Access::open, with_caller(role_assignments)},
-        {"GET", "/identity/v3/domains", Access::open, with_caller(domains)},
-        {"GET", "/identity/v3/domains/:id", Access::open, with_caller(domain)},
+        {"GET", "/identity/v3/users", "users.manage", with_caller(users)},
+        {"GET", "/identity/v3/users/:id", "identity.use", with_caller(user)},
+        {"GET", "/identity/v3/users/:id/projects", "identity.use", with_caller(projects_of_user)},
+        {"POST", "/identity/v3/users/:id/password", "identity.use", change_password, {.plain_body = true}},
+        {"GET", "/identity/v3/auth/projects", "identity.use", with_caller(projects_of_caller)},
+        {"GET", "/identity/v3/auth/domains", "identity.use", with_caller(domains_of_caller)},
+        {"GET", "/identity/v3/projects", "users.manage", with_caller(projects)},
+        {"GET", "/identity/v3/projects/:id", "identity.use", with_caller(project)},
+        {"GET", "/identity/v3/roles", "identity.use", with_caller(roles)},
+        {"GET", "/identity/v3/roles/:id", "identity.use", with_caller(role)},
+        {"GET", "/identity/v3/role_assignments", "identity.use", with_caller(role_assignments)},
+        {"GET", "/identity/v3/domains", "identity.use", with_caller(domains)},
+        {"GET", "/identity/v3/domains/:id", "identity.use", with_caller(domain)},
     };
     http::add_routes(router, parts, rows);
 }
 
 void add_identity_routes(http::Router& router, const IdentityParts& parts) {
+    router.reword_refusals("/identity", [](http::Response response) {
+        const auto body = JsonView::parse(response.body);
+        const bool is_denial =
+            (response.status == 401 || response.status == 403) && body.ok() && body->has("errorType");
+        return is_denial ? identity_error(response.status, body->string_or("error", "")) : response;
+    });
     add_discovery_routes(router, parts);
     add_token_routes(router, parts);
     add_directory_routes(router, parts);

@@ -3,6 +3,7 @@
 #include "api/identity/stats.h"
 #include "base/ascii.h"
 #include "http/permission.h"
+#include "http/roles.h"
 
 namespace belfry::api {
 namespace {
@@ -289,11 +290,14 @@ void IdentityService::describe(const std::vector<std::string>& roles, http::Iden
     identity.roles = roles;
     const bool delegate = meets(roles, config.delegate_roles);
     const bool ingests = delegate || meets(roles, config.agent_roles);
+    // A delegate can select any tenant, so the roles that are limited to one do not apply to it.
+    const auto has = [&](std::string_view role) { return !delegate && std::ranges::count(roles, role) > 0; };
+    if (meets(roles, config.read_only_roles)) std::erase(identity.roles, http::VIEWER_ROLE);  // which has fewer actions
     if (meets(roles, config.admin_roles))
         identity.role = http::Role::admin;
-    else if (meets(roles, config.user_roles))
+    else if (meets(roles, config.user_roles) || has(http::EDITOR_ROLE) || has(http::TENANT_ADMIN_ROLE))
         identity.role = http::Role::editor;
-    else if (meets(roles, config.read_only_roles))
+    else if (meets(roles, config.read_only_roles) || has(http::VIEWER_ROLE))
         identity.role = http::Role::read;
     else if (ingests)
         identity.role = http::Role::ingest;
@@ -332,6 +336,8 @@ std::set<std::string> IdentityService::roles() const {
         out.insert(list->begin(), list->end());
     for (const std::string_view permission : http::PERMISSION_NAMES)
         out.emplace(permission);
+    for (const std::string_view role : http::TENANT_ROLES)
+        out.emplace(role);
     return out;
 }
 

@@ -131,9 +131,9 @@ void add_token_routes(http::Router& router, const IdentityParts& parts) {
     using http::Access;
     const http::RouteTable<IdentityParts> rows = {
         {"POST", "/identity/v3/auth/tokens", Access::open, create, {.plain_body = true}},
-        {"GET", "/identity/v3/auth/tokens", Access::open, with_caller(validate)},
-        {"DELETE", "/identity/v3/auth/tokens", Access::open, with_caller(revoke)},
-        {"GET", "/identity/v3/auth/catalog", Access::open, with_caller(catalog_answer)},
+        {"GET", "/identity/v3/auth/tokens", "identity.use", with_caller(validate)},
+        {"DELETE", "/identity/v3/auth/tokens", "identity.use", with_caller(revoke)},
+        {"GET", "/identity/v3/auth/catalog", "identity.use", with_caller(catalog_answer)},
     };
     http::add_routes(router, parts, rows);
 }

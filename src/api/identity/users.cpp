@@ -159,13 +159,16 @@ Result<http::Response> remove(const IdentityParts& parts, const http::Request& r
 }  // namespace
 
 void add_user_routes(http::Router& router, const IdentityParts& parts) {
-    using http::Access;
     const http::RouteTable<IdentityParts> rows = {
         // the list is no telemetry: only who may change users sees it
-        {"GET", "/api/v1/belfry/users", Access::change, list},
-        {"POST", "/api/v1/belfry/users", Access::change, with_body(make), {.plain_body = true}},
-        {"PUT", "/api/v1/belfry/users/:name", Access::change, with_body(change), {.plain_body = true}},
-        {"DELETE", "/api/v1/belfry/users/:name", Access::change, remove},
+        {"GET", "/api/v1/belfry/users", "users.manage", list},
+        {"POST", "/api/v1/belfry/users", "users.manage", with_body(make), {.plain_body = true, .fields = "users"}},
+        {"PUT",
+         "/api/v1/belfry/users/:name",
+         "users.manage",
+         with_body(change),
+         {.plain_body = true, .fields = "users"}},
+        {"DELETE", "/api/v1/belfry/users/:name", "users.manage", remove, {.fields = "users"}},
     };
     http::add_routes(router, parts, rows);
 }

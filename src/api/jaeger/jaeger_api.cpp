@@ -213,7 +213,7 @@ void add_jaeger_routes(http::Router& router, const TraceApiParts& parts) {
         {"GET", "/api/metrics/errors", Access::read, jaeger::error_rates},
         {"GET", "/api/metrics/minstep", Access::read, jaeger::smallest_step},
         {"POST", "/api/archive/:id", Access::ingest, archive_trace},
-        {"DELETE", "/api/archive/:id", Access::change, remove_archived},
+        {"DELETE", "/api/archive/:id", "telemetry.delete", remove_archived},
         {"POST", "/api/transform", Access::read, jaeger::transform, {.plain_body = true}},
     };
     http::add_routes(router, parts, rows,

@@ -132,9 +132,9 @@ Result<http::Response> withdraw(const LogDeletionParts& parts, const http::Reque
 void add_log_deletion_routes(http::Router& router, const LogDeletionParts& parts) {
     using http::Access;
     const http::RouteTable<LogDeletionParts> rows = {
-        {"POST PUT", "/loki/api/v1/delete", Access::change, erase},
+        {"POST PUT", "/loki/api/v1/delete", "telemetry.delete", erase, {.deletes = "logs"}},
         {"GET", "/loki/api/v1/delete", Access::read, list},
-        {"DELETE", "/loki/api/v1/delete", Access::change, withdraw},
+        {"DELETE", "/loki/api/v1/delete", "telemetry.delete", withdraw},
     };
     http::add_routes(router, parts, rows, {.refuse = [](const Error& error) { return or_sentence(error); }});
 }

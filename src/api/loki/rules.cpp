@@ -178,9 +178,9 @@ void LokiRules::add_routes(http::Router& router, alarm::RuleBook& book) {
             {"GET", root, Access::read, list},
             {"GET", root + "/:namespace", Access::read, list},
             {"GET", root + "/:namespace/:group", Access::read, one},
-            {"POST", root + "/:namespace", Access::change, save, {.plain_body = true}},
-            {"DELETE", root + "/:namespace", Access::change, remove},
-            {"DELETE", root + "/:namespace/:group", Access::change, remove},
+            {"POST", root + "/:namespace", "rules.write", save, {.plain_body = true}},
+            {"DELETE", root + "/:namespace", "rules.write", remove},
+            {"DELETE", root + "/:namespace/:group", "rules.write", remove},
         };
         http::add_routes(router, {this, &book}, rows,
                          {.refuse = [](const Error& error) { return or_sentence(error); }});

@@ -14,7 +14,7 @@ using catalog::NotificationMethod;
 
 /// An address may be a secret (the URL of a Slack webhook, a PagerDuty key): who may not change methods does not see it.
 bool sees_addresses(const http::Request& request) {
-    return http::authorise(http::Access::edit, request.identity, {}) == http::Verdict::allowed;
+    return http::may(request.identity, "notifications.write");
 }
 
 void write_method(JsonWriter& json, const NotificationMethod& method, std::string_view href, bool with_address) {

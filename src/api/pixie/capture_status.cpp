@@ -47,7 +47,6 @@ std::string enable_command(const CaptureFacts& facts) {
 }
 
 http::Response capture_status(const FactSource& source, const http::Request& request) {
-    if (auto rejected = http::require_credential(request)) return *std::move(rejected);
     const CaptureFacts facts = http::sees_capture(request.identity) ? source() : CaptureFacts();
     JsonWriter json;
     json.begin_object().field("enabled", facts.enabled).key("scope").begin_array();
@@ -74,8 +73,7 @@ http::Response capture_status(const FactSource& source, const http::Request& req
 }  // namespace
 
 void add_capture_status_route(http::Router& router, const std::function<CaptureFacts()>& facts) {
-    http::add_routes<FactSource>(router, facts,
-                                 {{"GET", "/api/v1/capture/status", http::Access::read, capture_status}});
+    http::add_routes<FactSource>(router, facts, {{"GET", "/api/v1/capture/status", "pxl.read", capture_status}});
 }
 
 }  // namespace belfry::pixie

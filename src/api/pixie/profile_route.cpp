@@ -112,7 +112,6 @@ Status add_profile_samples(const PxlParts& parts,
 }
 
 Result<http::Response> get_profile(const PxlParts& parts, const http::Request& request) {
-    if (auto rejected = http::require_credential(request)) return *std::move(rejected);
     const ProfileSelection selection = TRY(read_profile_selection(request, parts.clock.now_ms()));
     query::Context context = api::query_context(request, parts.limits, parts.clock);
     PprofBuilder profile(context);
@@ -129,7 +128,7 @@ Result<http::Response> get_profile(const PxlParts& parts, const http::Request& r
 }  // namespace
 
 void add_profile_route(http::Router& router, const PxlParts& parts) {
-    http::add_routes<PxlParts>(router, parts, {{"GET", "/api/v1/capture/profile", http::Access::read, get_profile}});
+    http::add_routes<PxlParts>(router, parts, {{"GET", "/api/v1/capture/profile", "pxl.run", get_profile}});
 }
 
 }  // namespace belfry::pixie

@@ -97,17 +97,16 @@ Result<http::Response> get_schema(const PxlParts& parts, const http::Request& re
 }  // namespace
 
 void add_pxl_routes(http::Router& router, const PxlParts& parts) {
-    using http::Access;
     // With `read`, a script waits in the query queue and runs on the node that received it.
     http::RouteTable<PxlParts> rows = {
-        {"POST", "/api/v1/pxl", Access::read, post_script},
-        {"GET", "/api/v1/pxl/scripts", Access::read, get_scripts},
-        {"GET", "/api/v1/pxl/script", Access::read, get_script},
-        {"PUT", "/api/v1/pxl/script", Access::edit, put_script},
-        {"DELETE", "/api/v1/pxl/script", Access::edit, delete_script},
-        {"GET", "/api/v1/pxl/schema", Access::read, get_schema},
+        {"POST", "/api/v1/pxl", "pxl.run", post_script},
+        {"GET", "/api/v1/pxl/scripts", "pxl.read", get_scripts},
+        {"GET", "/api/v1/pxl/script", "pxl.read", get_script},
+        {"PUT", "/api/v1/pxl/script", "pxl.write", put_script},
+        {"DELETE", "/api/v1/pxl/script", "pxl.write", delete_script},
+        {"GET", "/api/v1/pxl/schema", "pxl.read", get_schema},
     };
-    http::add_routes(router, parts, with_required_credential(std::move(rows)), {.plain_body = true});
+    http::add_routes(router, parts, rows, {.plain_body = true});
 }
 
 }  // namespace belfry::pixie

@@ -147,20 +147,19 @@ Result<http::Response> get_presets(Scheduler* /*scheduler*/, const http::Request
 }  // namespace
 
 void add_schedule_routes(http::Router& router, Scheduler& scheduler) {
-    using http::Access;
     constexpr http::RouteOptions CHEAP{.skips_query_queue = true};
     http::RouteTable<Scheduler*> rows = {
-        {"GET", "/api/v1/pxl/schedules", Access::read, get_schedules, CHEAP},
-        {"POST", "/api/v1/pxl/schedules", Access::edit, save_schedule},
-        {"GET", "/api/v1/pxl/schedules/:id", Access::read, get_schedule, CHEAP},
-        {"PUT", "/api/v1/pxl/schedules/:id", Access::edit, save_schedule},
-        {"DELETE", "/api/v1/pxl/schedules/:id", Access::edit, delete_schedule},
-        {"GET", "/api/v1/pxl/destinations", Access::read, get_destinations, CHEAP},
-        {"PUT", "/api/v1/pxl/destinations/:name", Access::change, put_destination},
-        {"DELETE", "/api/v1/pxl/destinations/:name", Access::change, delete_destination},
-        {"GET", "/api/v1/pxl/presets", Access::read, get_presets, CHEAP},
+        {"GET", "/api/v1/pxl/schedules", "pxl.read", get_schedules, CHEAP},
+        {"POST", "/api/v1/pxl/schedules", "pxl.write", save_schedule},
+        {"GET", "/api/v1/pxl/schedules/:id", "pxl.read", get_schedule, CHEAP},
+        {"PUT", "/api/v1/pxl/schedules/:id", "pxl.write", save_schedule},
+        {"DELETE", "/api/v1/pxl/schedules/:id", "pxl.write", delete_schedule},
+        {"GET", "/api/v1/pxl/destinations", "pxl.read", get_destinations, CHEAP},
+        {"PUT", "/api/v1/pxl/destinations/:name", "destinations.write", put_destination},
+        {"DELETE", "/api/v1/pxl/destinations/:name", "destinations.write", delete_destination},
+        {"GET", "/api/v1/pxl/presets", "pxl.read", get_presets, CHEAP},
     };
-    http::add_routes(router, &scheduler, with_required_credential(std::move(rows)), {.plain_body = true});
+    http::add_routes(router, &scheduler, rows, {.plain_body = true});
 }
 
 }  // namespace belfry::pixie

@@ -94,13 +94,9 @@ void add_vizier_methods(http::Router& router, const PxlParts& parts) {
         {"/px.api.vizierpb.VizierService/ExecuteScript", execute_script},
         {"/px.api.vizierpb.VizierService/HealthCheck", health_check},
     };
-    for (const Method& method : METHODS) {
-        const auto authenticated = [parts, call = method.call](const http::Request& request, std::string_view message) {
-            if (auto rejected = http::require_credential(request)) return *std::move(rejected);
-            return call(parts, request, message);
-        };
-        http::add_grpc_stream(router, method.path, http::Access::read, authenticated, VIZIER_LIMITS);
-    }
+    for (const Method& method : METHODS)
+        http::add_grpc_stream(router, method.path, method.call == execute_script ? "pxl.run" : "pxl.read",
+                              std::bind_front(method.call, parts), VIZIER_LIMITS);
 }
 
 }  // namespace belfry::pixie

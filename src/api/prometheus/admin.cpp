@@ -58,18 +58,25 @@ Answer backup(StoreControl& control, const http::Request&) {
 }  // namespace
 
 void add_store_admin_routes(http::Router& router, StoreControl& control) {
-    using http::Access;
     const http::RouteTable<std::reference_wrapper<StoreControl>> rows = {
-        {"POST PUT", "/api/v1/admin/tsdb/delete_series", Access::change, delete_series},
-        {"POST PUT", "/api/v1/admin/tsdb/clean_tombstones", Access::change, clean_tombstones},
-        {"POST PUT", "/api/v1/admin/tsdb/snapshot", Access::change, make_snapshot},
+        {"POST PUT", "/api/v1/admin/tsdb/delete_series", "telemetry.delete", delete_series, {.deletes = "series"}},
+        {"POST PUT", "/api/v1/admin/tsdb/clean_tombstones", "server.manage", clean_tombstones},
+        {"POST PUT",
+         "/api/v1/admin/tsdb/snapshot",
+         "server.manage",
+         make_snapshot,
+         {.placement = http::Placement::any_node}},
     };
     http::add_routes(router, control, rows, PROMETHEUS_STYLE);
     const http::RouteTable<std::reference_wrapper<StoreControl>> own_rows = {
-        {"GET", "/api/v1/belfry/snapshots", Access::change, list_snapshots},
-        {"DELETE", "/api/v1/belfry/snapshots/:name", Access::change, remove_snapshot},
+        {"GET", "/api/v1/belfry/snapshots", "server.manage", list_snapshots},
+        {"DELETE",
+         "/api/v1/belfry/snapshots/:name",
+         "server.manage",
+         remove_snapshot,
+         {.placement = http::Placement::this_node}},
         // no telemetry: it holds the hashes of keys
-        {"GET", "/api/v1/belfry/backup", Access::change, backup},
+        {"GET", "/api/v1/belfry/backup", "server.manage", backup, {.placement = http::Placement::any_node}},
     };
     http::add_routes(router, control, own_rows, {.refuse = query_error});
 }

@@ -22,7 +22,11 @@ void PrometheusApi::add_routes(http::Router& router) {
         {"GET", "/api/v1/status/flags", Access::read, &PrometheusApi::flags},
         {"GET", "/api/v1/status/tsdb", Access::read, &PrometheusApi::tsdb_status},
         {"GET", "/api/v1/status/walreplay", Access::read, &PrometheusApi::replay_status},
-        {"POST", "/api/v1/admin/tsdb/compact", Access::change, &PrometheusApi::compact},
+        {"POST",
+         "/api/v1/admin/tsdb/compact",
+         "server.manage",
+         &PrometheusApi::compact,
+         {.placement = http::Placement::this_node}},
     };
     http::add_routes(router, this, rows, PROMETHEUS_STYLE);
     const http::RouteTable<const PrometheusApi*> own_rows = {

@@ -167,7 +167,7 @@ std::optional<http::Response> forbid_protected(const QueueApiParts& parts,
                                                const http::Request& request,
                                                const std::string& group,
                                                const std::vector<std::string>& topics) {
-    if (http::authorise(http::Access::edit, request.identity, {}) == http::Verdict::allowed) return std::nullopt;
+    if (http::may(request.identity, "queue.manage")) return std::nullopt;
     for (const std::string& topic : topics)
         if (kafka::is_ingestion_offset(parts.broker.config(), {request.identity.tenant, group}, topic))
             return http::error_response(
@@ -204,14 +204,10 @@ Result<kafka::Broker::Offsets> read_positions(const QueueApiParts& parts,
 
 void add_group_rows(http::RouteTable<QueueApiParts>& rows) {
     rows.push_back({"GET", "/api/v1/belfry/queue/groups", http::Access::read, groups});
-    rows.push_back({"DELETE", "/api/v1/belfry/queue/groups/:group", http::Access::edit, remove});
-    rows.push_back({"POST",
-                    "/api/v1/belfry/queue/groups/:group/positions",
-                    http::Access::read,
-                    set_positions,
-                    {.plain_body = true}});
+    rows.push_back({"DELETE", "/api/v1/belfry/queue/groups/:group", "queue.manage", remove});
     rows.push_back(
-        {"POST", "/api/v1/belfry/queue/groups/:group/reset", http::Access::edit, reset, {.plain_body = true}});
+        {"POST", "/api/v1/belfry/queue/groups/:group/positions", "queue.consume", set_positions, {.plain_body = true}});
+    rows.push_back({"POST", "/api/v1/belfry/queue/groups/:group/reset", "queue.manage", reset, {.plain_body = true}});
     rows.push_back({"GET", "/api/v1/belfry/queue/transactions", http::Access::read, transactions});
 }
 

@@ -166,6 +166,8 @@ Result<http::Response> subscribe(const QueueApiParts& parts, const http::Request
         return make_error(Code::invalid, "mode must be records or transactions, not {}", mode);
     const kafka::TopicPtr topic = TRY(topic_of(parts, request));
     const std::string group = request.param("group").value_or("");
+    if (!group.empty() && http::has_credential(request.identity))
+        if (auto denied = http::authorize(request, "queue.consume")) return *std::move(denied);
     if (auto forbidden = forbid_protected(parts, request, group, {topic->info.name})) return *std::move(forbidden);
     std::set<uint32_t> partitions;
     const std::string list = request.param("partitions").value_or("");

@@ -84,7 +84,7 @@ void add_topic_rows(http::RouteTable<QueueApiParts>& rows) {
     rows.push_back({"GET", root, http::Access::read, list});
     rows.push_back({"POST", root, http::Access::ingest, make});
     rows.push_back({"GET", root + "/:topic", http::Access::read, show});
-    rows.push_back({"DELETE", root + "/:topic", http::Access::edit, remove});
+    rows.push_back({"DELETE", root + "/:topic", "queue.manage", remove});
 }
 
 void add_queue_routes(http::Router& router, const QueueApiParts& parts) {

@@ -38,7 +38,7 @@ void OwnPagesComponent::add_routes(http::Router& router) {
         return reload_answer(self->all_.reload());
     };
     const http::RouteTable<OwnPagesComponent*> rows = {
-        {"POST PUT", "/-/reload", http::Access::change, reload},
+        {"POST PUT", "/-/reload", "server.manage", reload},
     };
     http::add_routes(router, this, rows, {.also_below = "/prometheus"});
 }

@@ -7,6 +7,7 @@
 #include "base/time_units.h"
 #include "cluster/startup.h"
 #include "fleet/routes.h"
+#include "http/access.h"
 #include "http/permission.h"
 #include "http/trust.h"
 #include "notify/net_line.h"
@@ -58,7 +59,7 @@ pixie::PxlParts PxlComponent::make_parts() {
                         const http::Identity& caller) -> Result<http::FetchResponse> {
             const auto& rules = shared_.config.notify;
             notify::Networks networks = TRY(notify::Networks::make(rules.allow_networks, rules.deny_networks));
-            if (caller.role != http::Role::admin) networks.deny_unlisted_loopback();
+            if (!http::may(caller, "server.manage")) networks.deny_unlisted_loopback();
             return notify::NetLine(shared_.clock, networks, -1).fetch(url, request);
         },
         .started_ns = ns_of_ms(shared_.server.start_ms),

@@ -94,7 +94,7 @@ void TransformComponent::add_routes(http::Router& router) {
     };
     const http::RouteTable<TransformComponent*> rows = {
         {"GET", "/api/v1/belfry/transforms", Access::read, show},
-        {"PUT", "/api/v1/belfry/transforms", Access::edit, &TransformComponent::save, {.plain_body = true}},
+        {"PUT", "/api/v1/belfry/transforms", "transforms.write", &TransformComponent::save, {.plain_body = true}},
     };
     http::add_routes(router, this, rows);
 }

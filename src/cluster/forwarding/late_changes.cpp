@@ -47,8 +47,7 @@ void LateChangeFence::set_sender(http::Request& request, NodeId follower) {
 }
 
 http::Handler LateChangeFence::wrap(const http::Route& route) {
-    if (route.method == "GET" || (route.access != http::Access::change && route.access != http::Access::edit))
-        return route.handler;
+    if (!route.is_change()) return route.handler;
     return std::bind_front(&LateChangeFence::run_if_awaited, this, route.handler);
 }
 

@@ -12,34 +12,18 @@ using http::Access;
 constexpr int64_t RETRY_MS = 20;
 constexpr int64_t TAKEOVER_MS = 3'000;  // an election and the start of the leader's components, on a busy machine
 
-/// Work on this node's own files and connections, whatever its route asks for.
-constexpr std::string_view OF_THE_NODE[] = {
-    "/api/v1/admin/tsdb/snapshot",
-    "/api/v1/admin/tsdb/compact",
-    "/api/v1/belfry/snapshots/:name",
-    "/api/v1/belfry/agents/channel",
-};
-
-/// Reads that tell of what was written, too: who was refused, and why.
-constexpr std::string_view OF_THE_WRITER[] = {"/api/v1/belfry/cardinality"};
-
-bool is_of_the_node(std::string_view pattern) {
-    if (pattern.starts_with("/prometheus")) pattern.remove_prefix(std::string_view("/prometheus").size());
-    return std::find(std::begin(OF_THE_NODE), std::end(OF_THE_NODE), pattern) != std::end(OF_THE_NODE);
-}
-
 bool was_carried_out(const http::Response& response) {
     return response.status != 503 || !response.has_header(LeaderProxy::NOT_HERE);
 }
 
-void mark_as_stale(std::string_view pattern, http::Response& response) {
+void mark_as_stale(const http::Route& route, http::Response& response) {
     const std::vector<std::string> warnings = {
         "the result may be stale: this node cannot confirm that it has all acknowledged writes"};
     // Belfry's other routes return documents and stored bodies, which must stay unchanged.
-    if (pattern.starts_with("/api/v1/belfry/") && !pattern.starts_with("/api/v1/belfry/traces"))
+    if (route.is_native() && route.options.warnings != http::WarningField::always)
         api::put_warning_header(warnings, response);
     else
-        api::put_warnings(pattern, warnings, response);
+        api::put_warnings(route, warnings, response);
 }
 
 /// In the memory of a long body whose blocks go to another node: its number there.
@@ -77,12 +61,7 @@ Status collect(http::Response& response) {
 }  // namespace
 
 bool runs_at_leader(const http::Route& route) {
-    if (is_of_the_node(route.pattern)) return false;
-    if (std::find(std::begin(OF_THE_WRITER), std::end(OF_THE_WRITER), route.pattern) != std::end(OF_THE_WRITER))
-        return true;
-    if (route.method == "GET") return route.access == Access::ingest;      // InfluxDB's clients create databases so
-    if (route.options.grpc && route.access == Access::open) return false;  // health
-    return route.access != Access::read;
+    return route.placement() == http::Placement::leader;
 }
 
 LeaderProxy::~LeaderProxy() {
@@ -92,20 +71,18 @@ LeaderProxy::~LeaderProxy() {
 
 http::Handler LeaderProxy::wrap(const http::Route& route) {
     const bool always = runs_at_leader(route);
-    const bool copies_data = route.pattern == "/api/v1/belfry/backup" || route.pattern.ends_with("/tsdb/snapshot");
-    const bool waits =
-        parts_.before_read && (copies_data || (!is_of_the_node(route.pattern) && route.access == Access::read));
+    const bool waits = parts_.before_read && route.placement() == http::Placement::any_node;
     const bool changes = route.access != Access::ingest;
     const bool can_defer = !route.options.grpc && !route.options.long_body;
-    return [=, this, pattern = route.pattern, inner = fence_.wrap(route)](const http::Request& request) {
+    return [=, this, inner = fence_.wrap(route)](const http::Request& request) {
         if (!always) {
             const bool is_fresh = !waits || parts_.before_read();
             // what only the leader's engines know, this node's routes say so themselves
             http::Response here = inner(request);
-            if (!is_fresh) mark_as_stale(pattern, here);
+            if (!is_fresh) mark_as_stale(route, here);
             if (was_carried_out(here)) return here;
         }
-        http::Response out = run_at_leader(pattern, inner, request, changes);
+        http::Response out = run_at_leader(route.pattern, inner, request, changes);
         if (was_carried_out(out) || !can_defer) return out;
         return http::defer(
             std::move(out),

@@ -3,6 +3,7 @@
 #include "api/auth/authenticator.h"
 #include "api/identity/routes.h"
 #include "base/json.h"
+#include "http/access.h"
 #include "support/loop_change_log.h"
 #include "support/temp_dir.h"
 
@@ -84,11 +85,12 @@ struct IdentityFixture {
         request.headers.emplace("host", "tower:2353");
         request.body = std::move(body);
         request.remote_address = "192.0.2.7";
-        if (match.route->access != http::Access::open) {
+        if (match.route->is_native() && match.route->access != http::Access::open) {
             request.identity.role = http::Role::admin;
         } else if (auto identity = auth->authenticate(request); identity.ok()) {
             request.identity = *identity;
         }
+        if (auto denied = http::authorize(request, match.route->access)) return *std::move(denied);
         return match.route->handler(request);
     }
     static std::string password_body(const std::string& name,

@@ -197,16 +197,18 @@ TEST_CASE("a node that leads no more passes nothing in a circle") {
 }
 
 TEST_CASE("what a node does with its own files and logins stays there") {
-    const auto goes = [](const char* method, const char* pattern, Access access) {
-        return runs_at_leader({.method = method, .pattern = pattern, .access = access});
+    const auto goes = [](const char* method, const char* pattern, Access access, http::Placement placement = {}) {
+        return runs_at_leader(
+            {.method = method, .pattern = pattern, .access = access, .options = {.placement = placement}});
     };
     CHECK(goes("POST", "/api/v1/write", Access::ingest));
     CHECK(goes("DELETE", "/api/v1/belfry/keys/:id", Access::change));
     CHECK(goes("POST", "/identity/v3/auth/tokens", Access::open));
-    CHECK(goes("GET", "/api/v1/belfry/cardinality", Access::read));  // who writes knows what was refused
+    CHECK(goes("GET", "/api/v1/belfry/cardinality", Access::read,
+               http::Placement::leader));  // who writes knows what was refused
     CHECK(!goes("POST", "/api/v1/query", Access::read));
     CHECK(!goes("GET", "/api/v1/belfry/keys", Access::change));
-    CHECK(!goes("POST", "/prometheus/api/v1/admin/tsdb/snapshot", Access::change));
+    CHECK(!goes("POST", "/prometheus/api/v1/admin/tsdb/snapshot", Access::change, http::Placement::any_node));
     CHECK(goes("POST", "/prometheus/-/reload", Access::change));  // it alone reads files of rules, targets and routing
     CHECK(goes("POST", "/api/v1/belfry/login", Access::open));
 }

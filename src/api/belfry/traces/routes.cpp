@@ -63,20 +63,21 @@ Answer values(const TraceApiParts& parts, const http::Request& request) {
 
 void add_trace_routes(http::Router& router, const TraceApiParts& parts) {
     using http::Access;
+    constexpr http::RouteOptions AS_QUERY = {.warnings = http::WarningField::always};
     const http::RouteTable<TraceApiParts> rows = {
-        {"GET", "/api/v1/belfry/traces", Access::read, list_traces},
-        {"GET", "/api/v1/belfry/traces/spans", Access::read, list_spans},
-        {"GET", "/api/v1/belfry/traces/overview", Access::read, trace_overview},
-        {"GET", "/api/v1/belfry/traces/calls", Access::read, trace_calls},
-        {"GET", "/api/v1/belfry/traces/graph", Access::read, operation_graph},
-        {"GET", "/api/v1/belfry/traces/difference", Access::read, trace_difference},
-        {"GET", "/api/v1/belfry/traces/services", Access::read, services},
-        {"GET", "/api/v1/belfry/traces/operations", Access::read, operations},
-        {"GET", "/api/v1/belfry/traces/attributes", Access::read, attributes},
-        {"GET", "/api/v1/belfry/traces/attributes/:key/values", Access::read, values},
-        {"GET", "/api/v1/belfry/traces/:id", Access::read, one_trace},
-        {"GET", "/api/v1/belfry/traces/:id/events", Access::read, trace_events},
-        {"GET", "/api/v1/belfry/traces/:id/find", Access::read, find_in_trace},
+        {"GET", "/api/v1/belfry/traces", Access::read, list_traces, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/spans", Access::read, list_spans, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/overview", Access::read, trace_overview, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/calls", Access::read, trace_calls, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/graph", Access::read, operation_graph, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/difference", Access::read, trace_difference, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/services", Access::read, services, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/operations", Access::read, operations, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/attributes", Access::read, attributes, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/attributes/:key/values", Access::read, values, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/:id", Access::read, one_trace, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/:id/events", Access::read, trace_events, AS_QUERY},
+        {"GET", "/api/v1/belfry/traces/:id/find", Access::read, find_in_trace, AS_QUERY},
     };
     http::add_routes(router, parts, rows);
 }

@@ -72,8 +72,11 @@ void add_span_group_routes(http::Router& router, const TraceApiParts& parts) {
     http::RouteTable<TraceApiParts> rows;
     for (const List& list : LISTS)
         rows.push_back(
-            {"GET", fmt::format("/api/v1/belfry/traces/{}", list.path), http::Access::read,
-             [&list](const TraceApiParts& of, const http::Request& request) { return answer(of, list, request); }});
+            {"GET",
+             fmt::format("/api/v1/belfry/traces/{}", list.path),
+             http::Access::read,
+             [&list](const TraceApiParts& of, const http::Request& request) { return answer(of, list, request); },
+             {.warnings = http::WarningField::always}});
     http::add_routes(router, parts, rows);
 }
 

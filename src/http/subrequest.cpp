@@ -1,0 +1,43 @@
+#include "http/subrequest.h"
+
+#include "http/deferred.h"
+#include "http/live_body.h"
+
+namespace belfry::http {
+
+Response get_as_caller(const Router& router,
+                       const AccessPolicy& policy,
+                       const Request& caller,
+                       std::string path,
+                       Params query,
+                       size_t body_bytes_max) {
+    RouteMatch match = router.find("GET", path);
+    if (match.route == nullptr) return error_response(404, "not_found", "unknown path: " + path);
+    Request request;
+    request.method = "GET";
+    request.path = std::move(path);
+    request.path_params = std::move(match.path_params);
+    request.query = std::move(query);
+    request.remote_address = caller.remote_address;
+    request.listener = caller.listener;
+    request.identity = caller.identity;
+    request.disconnected = caller.disconnected;
+    if (auto denied = authorize(request, match.route->access, policy)) return *std::move(denied);
+
+    Response out = match.route->handler(request);
+    (void)take_deferral(out, request);  // what remains is the response to a wait that has timed out
+    audit_response(request, match.route->access, policy, out);
+    if (out.more.target<LiveBody>() != nullptr)
+        return error_response(400, "bad_data", request.path + " is an endless stream");
+    if (!out.static_body.empty()) out.body = std::exchange(out.static_body, {});
+    while (out.more && out.body.size() <= body_bytes_max) {
+        const Result<bool> has_more = out.more(out.body);
+        if (!has_more.ok()) return error_response(has_more.error());
+        if (!*has_more) out.more = nullptr;
+    }
+    if (out.body.size() <= body_bytes_max) return out;
+    return error_response(
+        make_error(Code::too_large, "the response exceeds {} bytes; narrow the query", body_bytes_max));
+}
+
+}  // namespace belfry::http
