@@ -10,7 +10,8 @@ inline constexpr std::string_view SHARD_LABEL = "belfry_shard";
 inline constexpr std::string_view ALL_SHARDS = "all";
 
 [[nodiscard]] inline bool is_span_metric(std::string_view name) {
-    return name.starts_with("traces_spanmetrics_") || name.starts_with("traces_service_graph_");
+    return name.starts_with("traces_spanmetrics_") || name.starts_with("traces_service_graph_") ||
+           name.starts_with("belfry_service_");
 }
 
 enum class ShardMerge : uint8_t { none, sum, min, max };
@@ -18,6 +19,7 @@ enum class ShardMerge : uint8_t { none, sum, min, max };
 /// How the shards' series of a metric are merged. Native histograms are not.
 [[nodiscard]] inline ShardMerge shard_merge_of(std::string_view name) {
     if (!is_span_metric(name) || name.ends_with("_distribution")) return ShardMerge::none;
+    if (name.starts_with("belfry_service_") && !name.ends_with("_total")) return ShardMerge::none;
     return name.ends_with("_min") ? ShardMerge::min : name.ends_with("_max") ? ShardMerge::max : ShardMerge::sum;
 }
 

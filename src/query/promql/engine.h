@@ -76,6 +76,8 @@ class Engine {
                                                 const QueryOptions& options,
                                                 query::Context& context) const;
 
+    [[nodiscard]] const query::MetricSource& source() const { return source_; }
+
   private:
     const query::MetricSource& source_;
     query::Workers& workers_;

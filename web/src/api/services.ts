@@ -12,7 +12,17 @@ export interface Calls {
   p95_ms: number | null;
   p99_ms: number | null;
 }
-export interface Service extends Calls {
+/** '' if a service has none. */
+export interface Scope {
+  namespace: string;
+  environment: string;
+}
+/** An omitted field matches every value, and '' matches the services that have none. */
+export interface ScopeFilter {
+  namespace?: string | undefined;
+  environment?: string | undefined;
+}
+export interface Service extends Calls, Scope {
   /** '' for spans that name no service, and for services beyond the limit of trends. */
   name: string;
 }
@@ -25,9 +35,14 @@ export interface Operation extends Calls {
 export interface Edge extends Calls {
   client: string;
   server: string;
+  /** The `id` of each end's node. */
+  client_id: string;
+  server_id: string;
   type: 'call' | 'message' | 'database';
 }
-export interface Node extends Calls {
+export interface Node extends Calls, Scope {
+  /** Unique in a graph, unlike the name. */
+  id: string;
   name: string;
   kind: 'service' | 'user' | 'outside' | 'database' | 'queue';
 }
@@ -40,18 +55,31 @@ const B = '/api/v1/belfry/services';
 const within = (r: Range): string =>
   qs({ start: (r.fromMs / 1000).toFixed(3), end: (r.toMs / 1000).toFixed(3) });
 
-export const listServices = async (r: Range, s?: AbortSignal): Promise<Service[]> =>
-  (await get<{ services: Service[] }>(B + within(r), s)).services;
-export const getGraph = (r: Range, s?: AbortSignal): Promise<Graph> =>
-  get<Graph>(`${B}/graph${within(r)}`, s);
+const scoped = (scope: ScopeFilter): string =>
+  (['namespace', 'environment'] as const)
+    .map((key) => {
+      const value = scope[key];
+      return value === undefined ? '' : `&${key}=${encodeURIComponent(value)}`;
+    })
+    .join('');
+
+export const listServices = async (
+  r: Range,
+  s?: AbortSignal,
+  scope: ScopeFilter = {},
+): Promise<Service[]> =>
+  (await get<{ services: Service[] }>(B + within(r) + scoped(scope), s)).services;
+export const getGraph = (r: Range, s?: AbortSignal, scope: ScopeFilter = {}): Promise<Graph> =>
+  get<Graph>(`${B}/graph${within(r)}${scoped(scope)}`, s);
 export const listOperations = async (
   service: string,
   r: Range,
   s?: AbortSignal,
+  scope: ScopeFilter = {},
 ): Promise<Operation[]> =>
   (
     await get<{ operations: Operation[] }>(
-      `${B}/${encodeURIComponent(service)}/operations${within(r)}`,
+      `${B}/${encodeURIComponent(service)}/operations${within(r)}${scoped(scope)}`,
       s,
     )
   ).operations;
