@@ -3,6 +3,8 @@
 #include "api/request_fields.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "http/access.h"
+#include "http/permission.h"
 #include "kafka/group_admin.h"
 #include "kafka/record_reader.h"
 

@@ -4,11 +4,13 @@ import { ask, csrf, get, needLogin } from './http.ts';
 export interface Session {
   authenticated: boolean;
   user: string | null;
-  role: 'admin' | 'editor' | 'edit' | 'read' | 'ingest' | 'none';
+  role: 'admin' | 'editor' | 'read' | 'ingest' | 'none';
   tenant: string;
   csrf: string | null;
   auth: 'on' | 'off';
   anonymous_read: boolean;
+  /** What the caller may do in this tenant. */
+  actions: string[];
 }
 export const session = signal<Session | null>(null);
 
@@ -31,12 +33,8 @@ export async function logout(): Promise<void> {
   await ask('/api/v1/belfry/logout', { method: 'POST' });
   await loadSession();
 }
-/** Whether this browser may change things. */
-export const mayChange = (s: Session | null): boolean =>
-  !!s && (s.auth === 'off' || (s.csrf !== null && s.role === 'admin'));
-/** Whether it may change alarms and notifications: editors may that, and nothing else. */
-export const mayEdit = (s: Session | null): boolean =>
-  mayChange(s) || (!!s && s.csrf !== null && (s.role === 'editor' || s.role === 'edit'));
+/** Whether the server allows this browser the action, such as `dashboards.write`. */
+export const can = (action: string): boolean => session.value?.actions.includes(action) ?? false;
 /** Whether signing in would change anything: the server asks for it, and nobody has. */
 export const canSignIn = (s: Session | null): boolean => !!s && s.auth === 'on' && s.csrf === null;
 /** Whether a login stands behind this browser; on loopback the server lets everybody read without one. */

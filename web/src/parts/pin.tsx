@@ -1,7 +1,7 @@
 // The chart onto a dashboard: a list to choose from; the dashboard opens with the new panel, to be looked at and saved.
 import { useState } from 'preact/hooks';
 import { listDashboards } from '../api/dashboards.ts';
-import { mayChange, session } from '../api/session.ts';
+import { can } from '../api/session.ts';
 import { best } from '../lib/rank.ts';
 import { Fault } from './empty.tsx';
 import { Ico } from './icon.tsx';
@@ -15,7 +15,7 @@ const SHOWN_MOST = 30;
 export function Pin({ query, view, title }: { query: string; view: string; title: string }) {
   const [open, setOpen] = useState(false),
     [text, setText] = useState('');
-  if (!mayChange(session.value)) return null;
+  if (!can('dashboards.write')) return null;
   return (
     <span class="anchor">
       <button

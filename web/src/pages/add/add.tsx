@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { createKey } from '../../api/keys.ts';
 import { messageOf } from '../../api/http.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can, session } from '../../api/session.ts';
 import { getReceivers, type Receiver } from '../../api/status.ts';
 import { ago } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
@@ -326,8 +326,8 @@ export default function Add() {
                       <button
                         type="button"
                         class="ctl sm"
-                        disabled={busy || !mayChange(session.value)}
-                        title={mayChange(session.value) ? '' : 'Sign in to create a key'}
+                        disabled={busy || !can('keys.manage')}
+                        title={can('keys.manage') ? '' : 'Sign in to create a key'}
                         onClick={make}
                       >
                         <Ico n="key" s />

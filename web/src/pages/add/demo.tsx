@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { getDemo, removeDemo, startDemo } from '../../api/demo.ts';
 import { messageOf } from '../../api/http.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { ago } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
 import { Panel } from '../../parts/empty.tsx';
@@ -14,7 +14,7 @@ import { Copyable } from '../../parts/copyable.tsx';
 export function DemoTab() {
   const l = usePoll(getDemo, 2000).value,
     [busy, setBusy] = useState(false),
-    may = mayChange(session.value);
+    may = can('server.manage');
   const act = (what: () => Promise<void>, done: string) => (): void => {
     setBusy(true);
     what()

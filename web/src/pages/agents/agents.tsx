@@ -1,7 +1,7 @@
 // Agents: the registry of this tenant's agents, with the ones that need attention first.
 import { useMemo, useState } from 'preact/hooks';
 import { getAgents, retireAgent, type Agent } from '../../api/agents.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
@@ -165,7 +165,7 @@ function AgentDetails({
           <Ico n="hosts" s />
           Open host
         </a>
-        {mayChange(session.value) && (
+        {can('agents.manage') && (
           <button
             type="button"
             class="ctl sm"

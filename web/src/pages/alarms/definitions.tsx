@@ -7,7 +7,7 @@ import {
   type Definition,
 } from '../../api/definitions.ts';
 import { messageOf } from '../../api/http.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { severityLevel, shortOf, STATES } from '../../lib/alarm_words.ts';
 import { ago } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
@@ -91,7 +91,7 @@ function List() {
   const [turn, setTurn] = useState(0),
     [gone, setGone] = useState<Definition | null>(null),
     l = usePoll(listDefinitions, Math.max(2000, refreshMs.value), false, [turn]).value,
-    may = mayEdit(session.value),
+    may = can('alarms.write'),
     q = param('q').toLowerCase();
   if (!l.data)
     return (

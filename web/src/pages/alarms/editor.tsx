@@ -11,7 +11,7 @@ import {
 import { messageOf } from '../../api/http.ts';
 import { lineCurves } from '../../api/logs.ts';
 import { queryRange, type Reply, type RangeResult } from '../../api/prom.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { newPart, partsText } from '../../lib/alarm_words.ts';
 import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf, selector } from '../../lib/parse/promql.ts';
@@ -95,7 +95,7 @@ function Form({ before }: { before: Definition | null }) {
     [told, setTold] = useState(true),
     begun = useRef(JSON.stringify(first.draft)),
     form = useForm();
-  const may = mayEdit(session.value),
+  const may = can('alarms.write'),
     set = (c: Partial<Draft>): void => setD((x) => (before ? { ...x, ...c } : edited(x, c)));
   const words = (p: Part[]): void => {
     setParts(p);

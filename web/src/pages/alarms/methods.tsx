@@ -10,7 +10,7 @@ import {
   type Method,
   type Tested,
 } from '../../api/notify.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { defaultReceivers } from '../../lib/default_route.ts';
 import { ago, lasted } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
@@ -65,7 +65,7 @@ export function Methods() {
     [gone, setGone] = useState<Method | null>(null),
     [tests, setTests] = useState<Record<string, Answer>>({}),
     l = usePoll(listMethods, EVERY_MS, false, [turn]).value,
-    may = mayEdit(session.value),
+    may = can('notifications.write'),
     editing = param('new') === 'method' ? 'new' : param('edit');
   const again = (): void => setTurn((n) => n + 1),
     close = (): void => setParams({ new: undefined, edit: undefined }),

@@ -1,7 +1,7 @@
 // Anomaly monitors: a query whose usual range is learned. What they find is stored, for charts and alarms.
 import { useState } from 'preact/hooks';
 import { deleteMonitor, listMonitors, saveMonitor, type Monitor } from '../../api/definitions.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
 import { Choose } from '../../parts/choose.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -59,7 +59,7 @@ export function Monitors() {
     [open, setOpen] = useState(''),
     [making, setMaking] = useState(param('new') === 'monitor'),
     l = useAsk(listMonitors, [turn]).value,
-    may = mayEdit(session.value),
+    may = can('alarms.write'),
     again = (): void => setTurn((n) => n + 1);
   return (
     <>

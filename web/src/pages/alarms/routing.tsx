@@ -2,7 +2,7 @@
 import { useRef, useState } from 'preact/hooks';
 import { messageOf } from '../../api/http.ts';
 import { getRouting, listMethods, saveRouting, type Routing } from '../../api/notify.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
@@ -61,7 +61,7 @@ function Yaml({ r }: { r: Routing }) {
     [warnings, setWarnings] = useState(r.warnings ?? []),
     [busy, setBusy] = useState(false),
     area = useRef<HTMLTextAreaElement>(null),
-    may = mayEdit(session.value),
+    may = can('notifications.write'),
     methods = useAsk((s) => listMethods(s), []).value.data ?? [];
   const line = lineOf(error),
     words = !error ? '' : typeof error === 'string' ? error : error.message,

@@ -10,7 +10,7 @@ import {
   type Silence,
   type SilenceMatch,
 } from '../../api/notify.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { clock, fullTime, lasted, resolveTime } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Fld } from '../../parts/ask.tsx';
@@ -40,7 +40,7 @@ export function Silences() {
   const [turn, setTurn] = useState(0),
     [again, setAgain] = useState<Silence | null>(null),
     l = usePoll(listSilences, EVERY_MS, false, [turn]).value,
-    may = mayEdit(session.value),
+    may = can('silences.write'),
     show = (['active', 'pending', 'expired'] as const).find((s) => s === param('status')) ?? 'all',
     making = !!param('new') || !!again;
   const reload = (): void => setTurn((n) => n + 1),

@@ -8,7 +8,7 @@ import {
   type DashboardHead,
 } from '../../api/dashboards.ts';
 import { messageOf } from '../../api/http.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { fileName } from '../../lib/csv.ts';
 import { ago } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
@@ -37,7 +37,7 @@ export function List() {
   }, []);
   const q = param('q'),
     tag = param('tag'),
-    may = mayChange(session.value),
+    may = can('dashboards.write'),
     all = useMemo(
       () => (poll.data ?? []).filter((d) => !gone.has(`${d.id}:${d.version}`)),
       [poll.data, gone],

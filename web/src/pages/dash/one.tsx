@@ -8,7 +8,7 @@ import {
   type Stored,
 } from '../../api/dashboards.ts';
 import { ApiError, link, messageOf } from '../../api/http.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import {
   newDashboard,
   newPanel,
@@ -142,7 +142,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
   const d = draft.d.value,
     editing = draft.editing.value,
     dirty = !isStarter && draft.dirty.value,
-    may = mayChange(session.value);
+    may = can('dashboards.write');
   const [drawer, setDrawer] = useState<Drawer>(null),
     [adding, setAdding] = useState(false),
     [more, setMore] = useState(false),

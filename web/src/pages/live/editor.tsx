@@ -1,7 +1,7 @@
 // The editor drawer: the script, its layout, and saving and deleting.
 import { useState } from 'preact/hooks';
 import { deleteScript, listScripts, saveScript, type Script } from '../../api/pxl.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import type { Schema } from '../../lib/pxl/language.ts';
 import { parseVis } from '../../lib/pxl/vis.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
@@ -46,7 +46,7 @@ export function EditorDrawer({
     layout = parseVis(state.draft.vis),
     problem = layout instanceof Error ? layout.message : scriptError && errorText(scriptError),
     changed = state.edited || state.unsaved,
-    may = mayEdit(session.value);
+    may = can('pxl.write');
   return (
     <aside class="drawer px-editor" aria-label="Script editor" hidden={hidden}>
       <div class="sec-h drawer-h">

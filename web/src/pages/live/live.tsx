@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { link } from '../../api/http.ts';
 import { getCaptureStatus, getSchema, profilePath } from '../../api/pxl.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import {
   formVariables,
   hasSideEffects,
@@ -166,7 +166,7 @@ function ScriptView({ name }: { name: string }) {
           />
           {result && <Summary run={result} capture={capture} />}
           {capture && <InactiveProbes status={capture} />}
-          {source && mayEdit(session.value) && (
+          {source && can('pxl.write') && (
             <a class="link small" href={scheduleHref(state, source, args)}>
               Schedule this script
             </a>

@@ -10,7 +10,7 @@ import {
   type DashboardHead,
 } from '../../api/dashboards.ts';
 import { messageOf } from '../../api/http.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { viewParams } from '../../lib/logs/view.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -93,7 +93,7 @@ export function OpenView({ id }: { id: string }) {
 }
 
 function ViewList({ onDone }: { onDone: () => void }) {
-  const may = mayChange(session.value),
+  const may = can('dashboards.write'),
     [name, setName] = useState(param('w')),
     [wantsShared, setWantsShared] = useState(true),
     [changes, setChanges] = useState(0),
@@ -202,7 +202,7 @@ function ViewList({ onDone }: { onDone: () => void }) {
           disabled={!may}
           onChange={(e) => setWantsShared(e.currentTarget.checked)}
         />
-        {may ? 'Share with the team' : 'Sharing requires the admin role'}
+        {may ? 'Share with the team' : 'Sharing requires the editor role'}
       </label>
     </>
   );

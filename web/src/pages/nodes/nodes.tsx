@@ -1,7 +1,7 @@
 // Nodes: who leads the cluster, who is behind, and what the loss of each would mean.
 import { useState } from 'preact/hooks';
 import { getNodes, getShards, lead, removeNode, type Node, type Nodes } from '../../api/nodes.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { Ask } from '../../parts/ask.tsx';
@@ -41,7 +41,7 @@ export default function NodesPage() {
     [asked, setAsked] = useState<{ node: Node; what: 'lead' | 'remove' } | null>(null),
     l = usePoll(getNodes, Math.max(1000, refreshMs.value), false, [turn]).value,
     n = l.data,
-    admin = mayChange(session.value),
+    admin = can('server.manage'),
     shards = usePoll(
       async (s) => (admin ? getShards(s) : null),
       Math.max(1000, refreshMs.value),

@@ -6,7 +6,7 @@ import {
   saveDestination,
   type Destination,
 } from '../../api/schedules.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
 import { Check } from '../../parts/check.tsx';
@@ -21,7 +21,7 @@ export function Destinations() {
   const [turn, setTurn] = useState(0),
     [dialog, setDialog] = useState<Dialog | null>(null),
     l = useAsk(listDestinations, [turn]).value,
-    may = mayChange(session.value),
+    may = can('destinations.write'),
     close = (): void => setDialog(null),
     reload = (): void => setTurn(turn + 1);
   const action = (verb: string, d: Destination, opens: Dialog) => (

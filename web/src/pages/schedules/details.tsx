@@ -7,7 +7,7 @@ import {
   type Schedule,
   type ScheduleRun,
 } from '../../api/schedules.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { clock, durationText, fullTime, lasted } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
@@ -48,7 +48,7 @@ export function ScheduleDetails({
       <div class="prow">
         <Status of={stateOf(schedule)} />
         <span class="grow" />
-        {mayEdit(session.value) && (
+        {can('pxl.write') && (
           <>
             {!isRestricted(s) && (
               <>

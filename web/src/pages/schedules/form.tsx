@@ -9,7 +9,7 @@ import {
   saveSchedule,
   type ScheduleSettings,
 } from '../../api/schedules.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { parseVis } from '../../lib/pxl/vis.ts';
 import { Fld } from '../../parts/ask.tsx';
@@ -60,7 +60,7 @@ export function FormPage({ id }: { id: string }) {
       <section class="panel">
         <Panel l={l} what={isNew ? 'this script' : 'this schedule'}>
           {(initial) =>
-            !mayEdit(session.value) ? (
+            !can('pxl.write') ? (
               <Empty icon="key" title="Only editors and admins can change schedules" />
             ) : isRestricted(initial) ? (
               <Empty icon="key" title="Editing this script requires the pxl-export permission" />

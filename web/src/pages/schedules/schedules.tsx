@@ -1,7 +1,7 @@
 // Schedules: PxL scripts that run once per time window. `/schedules/new` and `/schedules/<id>` are the form.
 import { useState } from 'preact/hooks';
 import { listSchedules, type Schedule } from '../../api/schedules.ts';
-import { mayEdit, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { ago, durationText } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
@@ -52,7 +52,7 @@ function Overview() {
     schedules = l.data ?? [],
     selected = schedules.find((s) => s.id === param('sel')),
     failing = schedules.filter((s) => stateOf(s)[0] === 'alarm').length;
-  const add = mayEdit(session.value) && (
+  const add = can('pxl.write') && (
     <a class="ctl sm primary" href={href('/schedules/new')}>
       <Ico n="add" s />
       New schedule

@@ -1,7 +1,7 @@
 // Settings: how this browser shows things, and the API keys of this server.
 import type { ComponentChildren } from 'preact';
 import { Seg } from '../../parts/seg.tsx';
-import { canSignIn, mayChange, session, signedIn } from '../../api/session.ts';
+import { can, canSignIn, session, signedIn } from '../../api/session.ts';
 import { floating } from '../../state/floating.ts';
 import { noticesDenied, noticesMissing, noticesOn, setNotices } from '../../state/notices.ts';
 import { singleKeys, theme, railNarrow } from '../../state/theme.ts';
@@ -127,8 +127,8 @@ export default function Settings() {
           />
         </Row>
       </section>
-      <KeysPanel may={mayChange(s)} />
-      <UsersPanel may={mayChange(s)} />
+      <KeysPanel may={can('keys.manage')} />
+      <UsersPanel may={can('users.manage')} />
     </div>
   );
 }

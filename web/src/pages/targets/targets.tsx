@@ -1,6 +1,6 @@
 // Targets: what this server scrapes, a panel a job; what does not answer first, with its reason.
 import { useState } from 'preact/hooks';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import {
   getScraping,
   listJobs,
@@ -57,7 +57,7 @@ export default function TargetsPage() {
     l = usePoll(getScraping, Math.max(2000, refreshMs.value), false, [turn]).value,
     s = l.data,
     jobs = usePoll(listJobs, 10_000, false, [turn]).value.data ?? [],
-    may = mayChange(session.value),
+    may = can('scrape.write'),
     editing = jobs.find((j) => j.id === param('edit')) ?? null,
     making = param('new') === '1',
     taken = s?.pools.map((p) => p.name) ?? [];

@@ -2,7 +2,7 @@
 import type { ComponentProps } from 'preact';
 import { useState } from 'preact/hooks';
 import { messageOf } from '../../api/http.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { deleteMonitor, saveMonitor, type LocationResult, type Monitor } from '../../api/uptime.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { ago, clock, durationText } from '../../lib/timespec.ts';
@@ -51,7 +51,7 @@ export function MonitorDetails({
       <div class="prow">
         <Status of={STATES[status.state]} />
         <span class="grow" />
-        {mayChange(session.value) && (
+        {can('monitors.write') && (
           <>
             <button type="button" class="ctl sm" onClick={onEdit}>
               Edit

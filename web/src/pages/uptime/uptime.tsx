@@ -1,7 +1,7 @@
 // Uptime: monitors with their state, history and availability over the page's time range.
 import { useState } from 'preact/hooks';
 import { query, queryRange, type RangeResult } from '../../api/prom.ts';
-import { mayChange, session } from '../../api/session.ts';
+import { can } from '../../api/session.ts';
 import { listMonitors, type Monitor } from '../../api/uptime.ts';
 import { inert } from '../../lib/logs/line.ts';
 import type { Range } from '../../lib/timespec.ts';
@@ -88,7 +88,7 @@ export default function UptimePage() {
       param('t'),
       tenant,
     ]).value,
-    may = mayChange(session.value),
+    may = can('monitors.write'),
     reload = (): void => setTurn((n) => n + 1);
   const columns: Column<Monitor>[] = [
     { title: 'Type', cell: (m) => TYPE_NAMES[m.type] },
