@@ -34,6 +34,11 @@ struct ClusterNode;
 struct ShardHealth;
 }  // namespace belfry::cluster
 
+namespace belfry::events {
+class Collector;
+class RecentChanges;
+}  // namespace belfry::events
+
 namespace belfry::forward {
 struct Destinations;
 }
@@ -68,8 +73,10 @@ struct Shared {
     std::shared_ptr<const forward::Destinations> startup_destinations;  // null unless forward.file was valid then
     std::set<const http::Route*> unproxied_routes;  // write routes that any node of a cluster serves
     std::shared_ptr<alarm::LiveMetrics> live_metrics;
-    std::string config_file;          // the TOML file; empty without one
-    audit::Log* audit_log = nullptr;  // null for the components above the audit log
+    std::string config_file;  // the TOML file; empty without one
+    std::shared_ptr<events::RecentChanges> recent_changes;
+    std::shared_ptr<events::Collector> event_collector;  // null if this process detects no events
+    audit::Log* audit_log = nullptr;                     // null for the components above the audit log
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

@@ -17,6 +17,7 @@
 #include "cluster/links/cluster_config.h"
 #include "config/server_config.h"
 #include "entity/entity_config.h"
+#include "events/events_config.h"
 #include "fleet/fleet_config.h"
 #include "forward/forward_config.h"
 #include "http/http_config.h"
@@ -104,6 +105,7 @@ struct Config {
     cluster::ClusterConfig cluster;
     capture::CaptureConfig capture;
     fleet::FleetConfig fleet;
+    events::EventsConfig events;
     shard::ShardConfig shards;
     entity::EntityConfig entities;
 };

@@ -16,6 +16,7 @@
 #include "cluster/links/config_keys.h"
 #include "config/server_keys.h"
 #include "entity/config_keys.h"
+#include "events/config_keys.h"
 #include "fleet/config_keys.h"
 #include "forward/config_keys.h"
 #include "http/config_keys.h"
@@ -88,6 +89,7 @@ std::vector<Key> make_keys() {
     add(all, &Config::self, ingest::self::self_keys());
     add(all, &Config::agent, ingest::agent::agent_keys());
     add(all, &Config::fleet, fleet::fleet_keys());
+    add(all, &Config::events, events::events_keys());
     add(all, &Config::entities, entity::entity_keys());
     add(all, &Config::shards, shard::shard_keys());
     add(all, &Config::transform, alarm::transform_keys());

@@ -15,6 +15,10 @@
 #include <string>
 #include <string_view>
 
+namespace belfry::events {
+class Collector;
+}
+
 namespace belfry::datapath {
 
 /// What the parts of one data path use. All of it outlives them.
@@ -29,6 +33,8 @@ struct Environment {
     /// Makes the compacted files a cache. May be null.
     kv::Origin* origin = nullptr;
     const std::atomic<int64_t>* watermark_ms = nullptr;  // of a shard; see `TrendRunner::Parts`
+    events::Collector* event_collector = nullptr;        // may be null
+    std::string shard_name;                              // empty for the node's own data path
 };
 
 /// A store and the consumer that builds it from a topic of the WAL: startup, maintenance, scrubbing, status, snapshots and

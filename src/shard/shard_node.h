@@ -38,6 +38,7 @@ class ShardNode {
         /// The cluster's leader as this node knows it, or 0. Used only with `links`.
         std::function<cluster::NodeId()> leader;
         std::function<Status(cluster::NodeId to)> move_leadership;
+        events::Collector* event_collector = nullptr;  // may be null
     };
     /// Checks the configuration. Kafka and the bucket may be down; the status then says so.
     [[nodiscard]] static Result<std::unique_ptr<ShardNode>> open(Parts parts);

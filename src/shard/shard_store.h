@@ -35,6 +35,7 @@ class ShardStore {
         /// Those of `forward.file`; null for none.
         std::function<Result<forward::Destinations>()> destinations;
         std::function<forward::Pacer(const std::string& consumer)> make_pacer;
+        events::Collector* event_collector = nullptr;  // may be null
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,

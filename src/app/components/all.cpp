@@ -35,6 +35,7 @@
 #include "app/components/trace_apis.h"
 #include "app/components/transforms.h"
 #include "app/components/uptime.h"
+#include "events/recent_changes.h"
 
 namespace belfry::app {
 
@@ -46,6 +47,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      http::Router& router,
                                      const SettledClock& clock) {
     shared.live_metrics = std::make_shared<alarm::LiveMetrics>(shared.clock);
+    shared.recent_changes = std::make_shared<events::RecentChanges>();
     TRY(all.open<KnownTimeComponent>(shared, clock));
     TRY(all.open<ClusterComponent>(shared));
     datapath::DataPath& data_path = TRY(all.open<DataPathComponent>(shared))->path();

@@ -33,10 +33,11 @@ enum class Call : uint8_t {
     repair_begin,  // like `copy_begin`, for a node that needs only some stores; any node may serve it
     confirm,       // the leader asks whether a follower still waits for a proxied change
     ingest,        // like `request`, for a write in sharded mode, which can wait ten seconds for Kafka
+    observations,  // exceptions and versions that a shard has seen, for the leader's event tracker
 };
-inline constexpr std::array<std::string_view, 14> CALL_NAMES = {
-    "join",   "copy_begin", "copy_read", "copy_end", "request",      "samples", "leader",
-    "status", "ends",       "topics",    "record",   "repair_begin", "confirm", "ingest"};
+inline constexpr std::array<std::string_view, 15> CALL_NAMES = {
+    "join", "copy_begin", "copy_read", "copy_end",     "request", "samples", "leader",      "status",
+    "ends", "topics",     "record",    "repair_begin", "confirm", "ingest",  "observations"};
 
 /// Answers calls of other nodes on threads of its own: a handler may wait for a disk or for the log. Any thread.
 class RpcServer {

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "schema/key.h"
+
+namespace belfry::events {
+
+struct EventsConfig;
+
+[[nodiscard]] schema::Keys<EventsConfig> events_keys();  // [events]
+
+}  // namespace belfry::events
