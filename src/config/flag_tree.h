@@ -51,6 +51,7 @@ struct FlagTree {
     void add_demo();
     void add_keys();
     void add_users();
+    void add_resources();
     void add_agents();
     void add_shards();
     void add_alarms();

@@ -62,7 +62,10 @@ enum class Command {
     cluster_move_leader,
     cluster_dissolve,
     version,
-    completion
+    completion,
+    get,
+    apply,
+    schema
 };
 
 /// How to reach an s3:// URL. An empty field falls back to AWS's environment variable.
@@ -115,7 +118,12 @@ struct CommandLine {
     std::string backup_id;  // "" = the newest
     uint32_t keep = 0;      // prune: how many backups stay
 
-    std::vector<std::string> files;  // check-rules
+    std::vector<std::string> files;  // check-rules, apply
+
+    // get (`kind`, `resource_name`; the output directory: `file`), apply (`dry_run`)
+    std::string tenant;
+    std::string resource_set;
+    bool prune = false;
 
     uint32_t node = 0;    // cluster: a node's number
     bool remove = false;  // demo; shards adopt --delete-local

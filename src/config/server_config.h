@@ -22,6 +22,7 @@ struct ServerConfig {
     std::string tls_key;                       // PEM file; "" = the key stands in tls_certificate
     std::string ca_file;                       // whom outgoing TLS trusts; "" = the machine's CAs
     std::string web_dir;                       // "" = the files inside the binary
+    std::string resources_dir;                 // YAML files that the server applies
     int64_t retention_ms = 90 * 86'400'000LL;  // of every store without a rule of its own
     int64_t scrub_interval_ms = 86'400'000;
     bool allow_open = false;  // listen beyond loopback without TLS or without login

@@ -35,6 +35,9 @@ Keys<ServerConfig> server_keys() {
         text_key("server.ca_file", "path", Shown::yes, &ServerConfig::ca_file,
                  "CA certificates (PEM) trusted for outgoing HTTPS; if empty, SSL_CERT_FILE and SSL_CERT_DIR are used, "
                  "then the system trust store."),
+        text_key("server.resources_dir", "path", Shown::yes, &ServerConfig::resources_dir,
+                 "A directory of YAML files with alarms, dashboards and other resources. The server applies it at "
+                 "startup and when it changes, and deletes the resources that are removed from it."),
         text_key("server.web_dir", "path", Shown::yes, &ServerConfig::web_dir,
                  "Serve the web UI from this directory instead of the embedded files, for development."),
         duration_key(
