@@ -20,6 +20,31 @@ std::string_view to_string(NoData policy) {
     return POLICIES[static_cast<size_t>(policy)];
 }
 
+void write_indicator(JsonWriter& json, const AlarmDefinition& d) {
+    if (d.indicator.empty()) return;
+    json.field("indicator", d.indicator).key("entity").begin_object().field("name", d.entity.name);
+    json.field("namespace", d.entity.name_space).field("environment", d.entity.environment).end_object();
+    if (d.threshold) json.field("threshold", *d.threshold);
+}
+
+Status read_indicator(const JsonView& json, AlarmDefinition& d) {
+    d.indicator = json.string_or("indicator", "");
+    if (d.indicator.empty()) return {};
+    const JsonView entity = json.get("entity");
+    if (!entity.is_null() && !entity.is_object())
+        return make_error(Code::invalid, "entity must be an object with name, namespace and environment");
+    for (const auto& [name, field] : {std::pair("name", &d.entity.name),
+                                      std::pair("namespace", &d.entity.name_space),
+                                      std::pair("environment", &d.entity.environment)}) {
+        const JsonView value = entity.get(name);
+        if (!value.is_null() && !value.is_string()) return make_error(Code::invalid, "entity.{} must be a string", name);
+        *field = value.as_string().value_or("");
+    }
+    d.threshold = json.get("threshold").as_double();
+    if (!d.threshold && !json.get("threshold").is_null()) return make_error(Code::invalid, "threshold must be a number");
+    return {};
+}
+
 Document to_document(const AlarmDefinition& d) {
     JsonWriter json;
     json.begin_object().field("description", d.description).field("language", to_string(d.language));
@@ -33,6 +58,7 @@ Document to_document(const AlarmDefinition& d) {
     write_pairs(json, "labels", d.labels);
     write_pairs(json, "annotations", d.annotations);
     if (d.earlier_start_ms != 0) json.field("earlier_start_ms", d.earlier_start_ms);
+    write_indicator(json, d);
     json.field("ready_made", d.ready_made).end_object();
     return {.kind = std::string(ALARM_DEFINITION),
             .id = d.id,
@@ -71,6 +97,7 @@ Result<AlarmDefinition> read_alarm_definition(const Document& document) {
     out.annotations = read_pairs(json.get("annotations"));
     out.ready_made = json.bool_or("ready_made", false);
     out.earlier_start_ms = json.int_or("earlier_start_ms", 0);
+    TRY(read_indicator(json, out));
     out.created_ms = document.created_ms;
     out.updated_ms = document.updated_ms;
     return out;
