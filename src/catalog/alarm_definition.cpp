@@ -33,15 +33,16 @@ Status read_indicator(const JsonView& json, AlarmDefinition& d) {
     const JsonView entity = json.get("entity");
     if (!entity.is_null() && !entity.is_object())
         return make_error(Code::invalid, "entity must be an object with name, namespace and environment");
-    for (const auto& [name, field] : {std::pair("name", &d.entity.name),
-                                      std::pair("namespace", &d.entity.name_space),
+    for (const auto& [name, field] : {std::pair("name", &d.entity.name), std::pair("namespace", &d.entity.name_space),
                                       std::pair("environment", &d.entity.environment)}) {
         const JsonView value = entity.get(name);
-        if (!value.is_null() && !value.is_string()) return make_error(Code::invalid, "entity.{} must be a string", name);
+        if (!value.is_null() && !value.is_string())
+            return make_error(Code::invalid, "entity.{} must be a string", name);
         *field = value.as_string().value_or("");
     }
     d.threshold = json.get("threshold").as_double();
-    if (!d.threshold && !json.get("threshold").is_null()) return make_error(Code::invalid, "threshold must be a number");
+    if (!d.threshold && !json.get("threshold").is_null())
+        return make_error(Code::invalid, "threshold must be a number");
     return {};
 }
 

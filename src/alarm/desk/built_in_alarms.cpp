@@ -1,5 +1,6 @@
 #include "alarm/desk/health_checks.h"
 #include "alarm/desk/ready_made.h"
+#include "alarm/rules/indicators.h"
 
 #include <deque>
 
@@ -12,10 +13,33 @@ constexpr int64_t FAST = 15'000;  // for clear failures, which are reported with
 
 using model::Severity;
 
-// File systems that live in memory, are full by nature or are never written.
-#define ON_DISK "fstype!~\"tmpfs|ramfs|squashfs|iso9660|erofs|overlay|fuse.*|nsfs|autofs\""
-
 constexpr ReadyMade TABLE[] = {
+    {.key = "service_errors",
+     .watches = Watches::services,
+     .name = "Service error rate jumped",
+     .severity = Severity::critical,
+     .what_to_do = "Check the service's exceptions and failed traces. If a deployment caused this, roll it back.",
+     .interval_ms = FAST,
+     .keep_firing_for_ms = MINUTE,
+     .indicator = "error_jump"},
+    {.key = "service_latency",
+     .watches = Watches::services,
+     .name = "Service latency jumped",
+     .severity = Severity::high,
+     .what_to_do = "Compare slow traces with earlier ones. If the new latency is expected, dismiss this alarm.",
+     .interval_ms = FAST,
+     .keep_firing_for_ms = MINUTE,
+     .covered_by = "service_errors",
+     .indicator = "latency_jump"},
+    {.key = "service_silent",
+     .watches = Watches::services,
+     .name = "Service has disappeared",
+     .severity = Severity::critical,
+     .what_to_do = "Check that the service is running, receives traffic and can export its spans. If it was shut down "
+                   "on purpose, dismiss this alarm.",
+     .interval_ms = FAST,
+     .covered_by = "service_errors host_down *belfry_refused *belfry_disk",
+     .indicator = "service_silent"},
     {.key = "host_cpu",
      .name = "CPU busy",
      .expression = "1 - avg by (instance) (rate(node_cpu_seconds_total{mode=\"idle\"}[5m])) > 0.95",
@@ -63,7 +87,7 @@ constexpr ReadyMade TABLE[] = {
      .covered_by = "host_memory host_memory_pressure host_swapping"},
     {.key = "host_disk_space",
      .name = "Disk nearly full",
-     .expression = "node_filesystem_avail_bytes{" ON_DISK "} / node_filesystem_size_bytes < 0.05",
+     .expression = "node_filesystem_avail_bytes{" BELFRY_ON_DISK "} / node_filesystem_size_bytes < 0.05",
      .severity = Severity::high,
      .for_ms = 45'000,
      .summary = "{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free space"
@@ -74,7 +98,7 @@ constexpr ReadyMade TABLE[] = {
      .keep_firing_for_ms = MINUTE},
     {.key = "host_disk_inodes",
      .name = "Disk has nearly no inodes left",
-     .expression = "node_filesystem_files_free{" ON_DISK "} / node_filesystem_files < 0.05",
+     .expression = "node_filesystem_files_free{" BELFRY_ON_DISK "} / node_filesystem_files < 0.05",
      .severity = Severity::high,
      .for_ms = MINUTE,
      .summary =
@@ -87,7 +111,7 @@ constexpr ReadyMade TABLE[] = {
      .name = "Disk will be full within 3 days",
      // a trend needs hours behind it, and a fresh file system that is being filled is no news: only where samples reach
      // back over the window, and less than 40 % is left
-     .expression = "(predict_linear(node_filesystem_avail_bytes{" ON_DISK "}[6h], 3 * 86400)"
+     .expression = "(predict_linear(node_filesystem_avail_bytes{" BELFRY_ON_DISK "}[6h], 3 * 86400)"
                    " and last_over_time(node_filesystem_avail_bytes[1h] offset 5h)"
                    " and node_filesystem_avail_bytes / node_filesystem_size_bytes < 0.4) < 0",
      .for_ms = HOUR,
@@ -303,7 +327,6 @@ constexpr ReadyMade TABLE[] = {
      .what_to_do = "The Status page shows when the last samples arrived and which client sent them.",
      .covered_by = "host_disk_space *host_down *agent_no_data *belfry_refused *belfry_disk"},
 };
-#undef ON_DISK
 
 Watches watches_of(HealthScope scope) {
     switch (scope) {
@@ -317,6 +340,12 @@ Watches watches_of(HealthScope scope) {
 /// The table, and an alarm for each health check, whose findings supply the summary.
 struct BuiltInAlarms {
     BuiltInAlarms() : all(std::begin(TABLE), std::end(TABLE)) {
+        for (ReadyMade& entry : all) {
+            catalog::AlarmDefinition derived{.indicator = std::string(entry.indicator)};
+            if (entry.indicator.empty() || !apply_indicator(derived).ok()) continue;
+            entry.expression = expressions.emplace_back(std::move(derived.expression));
+            entry.for_ms = find_indicator(entry.indicator)->for_ms;
+        }
         for (const HealthCheckSpec& check : health_checks())
             all.push_back({.key = check.alarm_key,
                            .watches = watches_of(check.scope),

@@ -14,6 +14,11 @@ constexpr int64_t HOST_VERDICT_MS = 240'000;      // by then, "Host is down" has
 constexpr int64_t AGENT_VERDICT_MS = 100'000;     // by then, a dead agent counts as silent
 constexpr int64_t UNKNOWN_ONSET_MS = 86'400'000;  // replaces COINCIDENCE_MS after a restart
 constexpr int64_t RETIREMENT_MS = 900'000;        // longer than a series outlives its last sample
+constexpr int64_t SUSPECT_MS = 40'000;            // longer than two evaluations
+constexpr int64_t SERVICE_VERDICT_MS = 75'000;    // how long an effect waits for a pending cause
+constexpr std::string_view SERVICE_ERRORS = "service_errors";
+constexpr std::string_view SERVICE_LATENCY = "service_latency";
+constexpr std::string_view SERVICE_SILENT = "service_silent";
 constexpr int64_t EVIDENCE_MS = 1'000;
 constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
 // Two alarms concern different things if they have different values of one of these.
@@ -38,6 +43,28 @@ bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog
     return cause.actions_enabled && std::ranges::all_of(effect.alarm_actions, [&](const std::string& id) {
                return std::ranges::count(cause.alarm_actions, id) > 0;
            });
+}
+
+/// The built-in alarms, with their services, that can be the cause of a service's alarm.
+std::vector<std::pair<std::string_view, std::string>> service_causes(
+    const std::map<std::string, TenantEvidence::Service>& services, std::string_view key, const std::string& name) {
+    std::vector<std::pair<std::string_view, std::string>> out;
+    if (key != SERVICE_ERRORS) out.emplace_back(SERVICE_ERRORS, name);
+    const auto own = services.find(name);
+    if (own == services.end()) return out;
+    if (key == SERVICE_SILENT) {
+        // A caller that is gone, or that fails before it calls, leaves the service idle.
+        for (const std::string& caller : own->second.callers) {
+            out.emplace_back(SERVICE_SILENT, caller);
+            if (!services.at(caller).has_failed_calls) out.emplace_back(SERVICE_ERRORS, caller);
+        }
+        return out;
+    }
+    for (const std::string& callee : own->second.callees)
+        for (const std::string_view cause : {SERVICE_SILENT, SERVICE_ERRORS, SERVICE_LATENCY})
+            if (own->second.has_failed_calls || (key == SERVICE_LATENCY && cause == key))
+                out.emplace_back(cause, callee);
+    return out;
 }
 
 }  // namespace
@@ -143,10 +170,46 @@ class Causes::Index {
         return std::any_of(siblings.first, siblings.second, [&](const auto& entry) {
             const model::Alarm& other = *entry.second;
             const std::string_view path = dimension(other.labels, "mountpoint");
-            return dimension(other.labels, "device") == device &&
-                   dimension(other.labels, "instance") == alarm.labels.get("instance") &&
-                   std::pair(path.size(), path) < std::pair(own.size(), own) && (is_early || model::rings(other));
+            const bool reports = dimension(other.labels, "device") == device &&
+                                 dimension(other.labels, "instance") == alarm.labels.get("instance") &&
+                                 std::pair(path.size(), path) < std::pair(own.size(), own) &&
+                                 (is_early || model::rings(other));
+            if (reports && model::rings(other) && alarm.cause_id != nullptr) *alarm.cause_id = other.id;
+            return reports;
         });
+    }
+
+    [[nodiscard]] const std::map<std::string, TenantEvidence::Service>& services() const {
+        std::call_once(services_once_, [this] {
+            if (evidence_.services) services_ = evidence_.services();
+        });
+        return services_;
+    }
+
+    /// The alarm `key` of that service, in the effect's environment, reports the cause.
+    [[nodiscard]] bool is_covered_by_service(const ReviewedAlarm& effect,
+                                             std::string_view key,
+                                             std::string_view service) const {
+        const BuiltIn* cause = cause_for(key, effect);
+        return cause != nullptr && std::ranges::any_of(cause->alarms, [&](const auto& entry) {
+                   const model::Dimensions& labels = entry.second->labels;
+                   const auto is_same = [&](std::string_view name) {
+                       return dimension(labels, name) == effect.labels.get(name);
+                   };
+                   return dimension(labels, "service") == service && is_same("environment") &&
+                          (!is_same("service") || is_same("service_namespace")) &&
+                          explains(*entry.second, effect, COINCIDENCE_MS);
+               });
+    }
+
+    [[nodiscard]] bool is_covered_by_alarm(const ReviewedAlarm& effect, std::string_view id) const {
+        return std::ranges::any_of(evidence_.alarms, [&](const AlarmPtr& alarm) {
+            return alarm->id == id && explains(*alarm, effect, COINCIDENCE_MS);
+        });
+    }
+
+    [[nodiscard]] bool may_cover(std::string_view key, const ReviewedAlarm& effect) const {
+        return cause_for(key, effect) != nullptr;
     }
 
   private:
@@ -173,17 +236,20 @@ class Causes::Index {
                    : nullptr;
     }
 
+    /// If so, it also records the cause in the effect.
     [[nodiscard]] bool explains(const model::Alarm& cause, const ReviewedAlarm& effect, int64_t window_ms) const {
         if (cause.started_ms == 0 || (!model::rings(cause) && now_ms_ - cause.state_updated_ms > RECOVERY_MS))
             return false;
         // A restart forgets when the effect began.
         const bool is_onset_known = effect.since_ms - started_ms_ > RECOVERY_MS;
         if (effect.since_ms - cause.started_ms > (is_onset_known ? window_ms : UNKNOWN_ONSET_MS)) return false;
-        return std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
+        const bool is_related = std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
             const std::string_view of_cause = dimension(cause.labels, name);
             const std::string_view of_effect = effect.labels.get(name);
             return of_cause.empty() || of_effect.empty() || of_cause == of_effect;
         });
+        if (is_related && effect.cause_id != nullptr) *effect.cause_id = cause.id;
+        return is_related;
     }
 
     const TenantEvidence evidence_;
@@ -193,6 +259,8 @@ class Causes::Index {
     std::map<std::string, bool> agent_is_up_;
     std::map<std::string, std::string> by_address_;
     std::map<std::string, int64_t> last_sample_ms_;
+    mutable std::once_flag services_once_;
+    mutable std::map<std::string, TenantEvidence::Service> services_;
 };
 
 std::shared_ptr<const Causes::Index> Causes::index_of(const std::string& tenant) {
@@ -221,10 +289,53 @@ bool Causes::is_retired(const std::string& tenant, const std::string& host) {
     return found != retired_ms_.end() && clock_.monotonic_ms() - found->second <= RETIREMENT_MS;
 }
 
+void Causes::note_suspect(const ReviewedAlarm& alarm, std::string_view key, const std::string& cause_id) {
+    const auto label = [&](std::string_view name) { return std::string(alarm.labels.get(name)); };
+    const std::lock_guard lock(mutex_);
+    const int64_t now_ms = clock_.monotonic_ms();
+    std::erase_if(suspects_, [now_ms](const auto& entry) { return now_ms - entry.second.seen_ms > SUSPECT_MS; });
+    suspects_[{alarm.definition.tenant, std::string(key), label("environment"), label("service"),
+               label("service_namespace")}] = {now_ms, cause_id};
+}
+
+bool Causes::is_service_covered(const Index& index, const ReviewedAlarm& alarm, const ReadyMade& entry) {
+    const std::string name(alarm.labels.get("service"));
+    const auto own = index.services().find(name);
+    for (const std::string_view key : causes_of(entry)) {
+        const auto covers = [&](const std::string& host) { return index.is_covered(alarm, index.resolve(host), key); };
+        if (key.starts_with('*') && covers("")) return true;
+        if (key == HOST_DOWN && own != index.services().end() && std::ranges::any_of(own->second.hosts, covers))
+            return true;
+    }
+    bool has_suspect = false;
+    for (const auto& [key, service] : service_causes(index.services(), entry.key, name)) {
+        if (index.is_covered_by_service(alarm, key, service)) return true;
+        if (!index.may_cover(key, alarm)) continue;
+        const std::array<std::string, 5> first = {alarm.definition.tenant, std::string(key),
+                                                  std::string(alarm.labels.get("environment")), service, ""};
+        const std::lock_guard lock(mutex_);
+        for (auto at = suspects_.lower_bound(first);
+             at != suspects_.end() && std::equal(first.begin(), first.end() - 1, at->first.begin()); ++at) {
+            if (clock_.monotonic_ms() - at->second.seen_ms > SUSPECT_MS) continue;
+            if (service == name && at->first.back() != alarm.labels.get("service_namespace")) continue;
+            // What covers the cause covers its effects.
+            if (!at->second.cause_id.empty() && index.is_covered_by_alarm(alarm, at->second.cause_id)) return true;
+            has_suspect = true;
+        }
+    }
+    return has_suspect && clock_.now_ms() - alarm.since_ms < alarm.definition.for_ms + SERVICE_VERDICT_MS;
+}
+
 Review Causes::review(const ReviewedAlarm& alarm) {
     const ReadyMade* entry = find_ready_made(alarm.definition);
     if (entry == nullptr) return Review::proceed;
     const std::string& tenant = alarm.definition.tenant;
+    if (entry->watches == Watches::services) {
+        if (alarm.was_firing) return Review::proceed;
+        const bool is_covered = !alarm.is_pending && is_service_covered(*index_of(tenant), alarm, *entry);
+        note_suspect(alarm, entry->key, alarm.cause_id != nullptr ? *alarm.cause_id : "");
+        return is_covered ? Review::hold : Review::proceed;
+    }
     const auto index = index_of(tenant);
     const std::string host =
         index->resolve(host_in([&](std::string_view name) { return alarm.labels.get(name); }, alarm.annotations));

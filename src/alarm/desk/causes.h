@@ -4,11 +4,13 @@
 #include "alarm/rules/state_review.h"
 #include "base/clock.h"
 
+#include <array>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +29,14 @@ struct TenantEvidence {
     std::optional<std::map<std::string, int64_t>> last_sample_ms;  // by instance; none if the query has failed
     bool rejects_writes = false;
     std::string rejected_series;  // recent examples
+    /// By service name. Collected only for the review of a service's alarm.
+    struct Service {
+        std::set<std::string> callers;
+        std::set<std::string> callees;
+        std::set<std::string> hosts;
+        bool has_failed_calls = false;  // outgoing ones
+    };
+    std::function<std::map<std::string, Service>()> services = {};
 };
 
 /// "db-1" for "DB-1:9100" and "https://db-1/health".
@@ -46,6 +56,13 @@ class Causes {
 
   private:
     class Index;
+    /// A service's alarm whose condition holds, but which does not fire.
+    struct Suspect {
+        int64_t seen_ms = 0;  // monotonic
+        std::string cause_id;
+    };
+    void note_suspect(const ReviewedAlarm& alarm, std::string_view key, const std::string& cause_id);
+    [[nodiscard]] bool is_service_covered(const Index& index, const ReviewedAlarm& alarm, const ReadyMade& entry);
     [[nodiscard]] std::shared_ptr<const Index> index_of(const std::string& tenant);
     [[nodiscard]] bool is_retired(const std::string& tenant, const std::string& host);
 
@@ -56,6 +73,8 @@ class Causes {
     std::map<std::string, std::pair<int64_t, std::shared_ptr<const Index>>>
         indexes_;                                                        // by tenant, with their monotonic time
     std::map<std::pair<std::string, std::string>, int64_t> retired_ms_;  // by tenant and host; monotonic
+    std::map<std::array<std::string, 5>, Suspect>
+        suspects_;  // by tenant, built-in alarm, environment, service, namespace
 };
 
 }  // namespace belfry::alarm

@@ -1,5 +1,6 @@
 #include "alarm/desk/ready_made.h"
 
+#include "alarm/rules/indicators.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "catalog/document_json.h"
@@ -51,7 +52,12 @@ catalog::AlarmDefinition to_definition(const ReadyMade& entry) {
     out.interval_ms = entry.interval_ms;
     out.keep_firing_for_ms = entry.keep_firing_for_ms;
     // The summary states the value. Only a ratio is worth repeating beside its threshold.
-    const std::string_view unit = entry.summary.find("humanizePercentage") != std::string_view::npos ? "ratio" : "none";
+    std::string_view unit = entry.summary.find("humanizePercentage") != std::string_view::npos ? "ratio" : "none";
+    if (const Indicator* indicator = find_indicator(entry.indicator)) {
+        out.indicator = indicator->key;
+        out.threshold = indicator->threshold;
+        unit = indicator->unit;
+    }
     for (const auto& [name, text] :
          {std::pair("page", entry.page), {"summary", entry.summary}, {"unit", unit}, {"what_to_do", entry.what_to_do}})
         if (!text.empty()) out.annotations.emplace_back(name, text);

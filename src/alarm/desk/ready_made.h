@@ -25,7 +25,8 @@ enum class Watches : uint8_t {
     checks,
     health,
     tenant_health,
-    cluster
+    cluster,
+    services
 };
 
 struct ReadyMade {
@@ -43,6 +44,7 @@ struct ReadyMade {
     std::string_view covered_by =
         {};                      // keys of the alarms that report its possible causes, separated by spaces; see Causes
     std::string_view page = {};  // annotation: the link's path, if not the alarm's page
+    std::string_view indicator = {};  // supplies the expression, `for_ms` and the summary
 };
 [[nodiscard]] std::span<const ReadyMade> ready_made();
 [[nodiscard]] catalog::AlarmDefinition to_definition(const ReadyMade& entry);

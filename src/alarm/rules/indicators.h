@@ -10,10 +10,16 @@
 #include <string_view>
 #include <vector>
 
+// File systems that live in memory, are full by nature or are never written.
+#define BELFRY_ON_DISK "fstype!~\"tmpfs|ramfs|squashfs|iso9660|erofs|overlay|fuse.*|nsfs|autofs\""
+
 namespace belfry::alarm {
 
 /// The labels that identify a service in its metrics and alarms.
 inline constexpr std::string_view SERVICE_IDENTITY[] = {"service", "service_namespace", "environment"};
+
+/// Stores the baseline of a firing alarm, so that a restart does not take the failure for the usual level.
+inline constexpr std::string_view BASELINE_ANNOTATION = "__baseline";
 
 /// Something measurable about an entity. An alarm's query, unit, condition in words and summary derive from it.
 /// In the queries, `$scope` stands for the matchers that select services.
@@ -21,7 +27,8 @@ struct Indicator {
     std::string_view key;
     std::string_view entity_type = "service";
     std::string_view title;
-    std::string_view unit;  // "ratio", "seconds" or "/s"; "none" if the threshold is fixed
+    std::string_view measure = title;  // the name of the value
+    std::string_view unit;             // "ratio", "seconds" or "/s"; "none" if the threshold is fixed
     std::string value;
     std::string_view op = ">";
     double threshold = 0;

@@ -1,10 +1,12 @@
 #include "alarm/rules/query_run.h"
 
+#include "alarm/rules/indicators.h"
 #include "alarm/rules/live_query.h"
 #include "alarm/rules/missing_data.h"
 #include "alarm/rules/query_past.h"
 #include "alarm/rules/stats.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "query/promql/parser.h"
 #include "query/promql/print.h"
 
@@ -109,7 +111,8 @@ QueryRun::QueryRun(const QueryParts& parts,
     : parts_(parts),
       definition_(std::move(definition)),
       interval_ms_(std::max(INTERVAL_MS_MIN, definition_->interval_ms)),
-      condition_(read_condition(definition_->expression, definition_->language)),
+      indicator_(find_indicator(definition_->indicator)),
+      condition_(read_condition(evaluated_expression(*definition_), definition_->language)),
       live_selector_(parts.live != nullptr && condition_.ok() && definition_->match_by.empty()
                          ? live_selector(*condition_)
                          : nullptr),
@@ -130,6 +133,8 @@ QueryRun::QueryRun(const QueryParts& parts,
         entry.seen_ms = parts_.clock.now_ms();
         entry.created_ms = alarm->created_ms;
         entry.changed_ms = alarm->state_updated_ms;
+        for (const auto& [name, text] : alarm->annotations)
+            if (name == BASELINE_ANNOTATION && is_guarded()) entry.baseline = parse_double(text);
     }
     publish();
 }
@@ -207,7 +212,9 @@ void QueryRun::step(Entry& entry, Seen seen, int64_t at_ms, const Patience& pati
     const TriState before = entry.machine;
     entry.machine.see(seen, at_ms, patience);
     const bool was_firing = before.state == AlarmState::alarm;
-    const bool needs_review = was_firing ? !entry.value : entry.machine.state == AlarmState::alarm;
+    const bool is_pending = is_guarded() && seen == Seen::bad && entry.machine.state != AlarmState::alarm;
+    const bool needs_review = was_firing ? !entry.value : is_pending || entry.machine.state == AlarmState::alarm;
+    entry.cause_id.clear();
     if (!needs_review || !definition_->ready_made || !parts_.review) return;
     const model::Labels labels = entry.known_labels();
     const Review review =
@@ -216,7 +223,9 @@ void QueryRun::step(Entry& entry, Seen seen, int64_t at_ms, const Patience& pati
                        .annotations = entry.live_annotations,
                        .was_firing = was_firing,
                        .has_data = entry.value.has_value(),
-                       .since_ms = was_firing ? entry.seen_ms + interval_ms_ : entry.machine.bad_since_ms});
+                       .since_ms = was_firing ? entry.seen_ms + interval_ms_ : entry.machine.bad_since_ms,
+                       .is_pending = is_pending,
+                       .cause_id = &entry.cause_id});
     if (review == Review::proceed) return;
     entry.is_removed = review == Review::remove;
     if (was_firing) entry.machine = before;
@@ -250,6 +259,8 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* sn
         else if (!is_firing && patience.no_data != catalog::NoData::keep)
             machine.bad_since_ms = 0;
     };
+    std::vector<Entry*> with_value;
+    with_value.reserve(rows.size());
     for (const QueryRow& row : rows) {
         const std::string id = stable_uuid({definition_->tenant, definition_->id, row.labels.bytes()});
         const auto [at, fresh] = entries_.try_emplace(id);
@@ -266,8 +277,12 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* sn
         entry.last_value = row.value;
         entry.seen_ms = at_ms;
         if (row.annotations != nullptr && !row.annotations->empty()) entry.live_annotations = *row.annotations;
-        advance(entry, !condition.split || condition.breaches(row.value) ? Seen::bad : Seen::good);
+        entry.is_breaching = !condition.split || condition.breaches(row.value);
+        with_value.push_back(&entry);
     }
+    if (is_guarded()) TRY(apply_guards(with_value, at_ms));
+    for (Entry* entry : with_value)
+        advance(*entry, entry->is_breaching ? Seen::bad : Seen::good);
     const bool quiet = is_data_missing || quiet_rounds_ > 0 || at_ms < quiet_until_ms_;
     std::vector<AlarmEvent> gone;
     for (auto at = entries_.begin(); at != entries_.end();) {
@@ -277,9 +292,11 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* sn
             continue;
         }
         entry.value.reset();
-        advance(entry, condition.split ? Seen::nothing : Seen::good);
+        advance(entry, seen_without_data(entry));
         const bool unknown_to_all = !condition.split && !entry.told && entry.machine.state != AlarmState::alarm;
-        const bool forget = !quiet && (expression_changed_ || at_ms - entry.seen_ms > parts_.config.forget_ms);
+        const bool has_expired =
+            at_ms - entry.seen_ms > parts_.config.forget_ms && !(is_guarded() && entry.is_confirmed());
+        const bool forget = !quiet && (expression_changed_ || has_expired);
         if (!unknown_to_all && !forget && !entry.is_removed) {
             ++at;
             continue;
@@ -307,7 +324,7 @@ Status QueryRun::see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* sn
 // After a start: an alarm that was bad before it does not wait anew.
 void QueryRun::look_back(int64_t at_ms) {
     looks_back_ = false;
-    if (!condition_.ok()) return;
+    if (!condition_.ok() || is_guarded()) return;
     PastQuestion question{
         .definition = *definition_, .condition = *condition_, .step_ms = interval_ms_, .at_ms = at_ms, .bad = {}};
     for (const auto& [id, entry] : entries_)
@@ -332,7 +349,8 @@ void QueryRun::look_back(int64_t at_ms) {
 std::string QueryRun::reason_of(const Entry& entry) const {
     const Condition& condition = *condition_;
     const AlarmState state = entry.machine.state;
-    if (state == AlarmState::undetermined) return fmt::format("No data for {}", condition.asked_text());
+    const std::string_view what = indicator_ != nullptr ? indicator_->measure : condition.asked_text();
+    if (state == AlarmState::undetermined) return fmt::format("No data for {}", what);
     if (live_version_ != 0 && !entry.value && state == AlarmState::ok) return "The failure is over";
     const std::string waited =
         definition_->for_ms > 0 ? " for " + promql::print_duration_ms(definition_->for_ms) : std::string();
@@ -341,14 +359,14 @@ std::string QueryRun::reason_of(const Entry& entry) const {
                    ? fmt::format("The expression gives {:.10g}{}: {}", entry.last_value, waited, condition.text)
                    : fmt::format("The expression returned no data: {}", condition.text);
     }
-    if (!entry.value) return fmt::format("No data for {}", condition.value_text);
-    const bool bad = condition.breaches(*entry.value);
-    if (state == AlarmState::alarm)
-        return fmt::format("{} is {:.10g}, {} {:.10g}{}", condition.value_text, *entry.value,
-                           promql::to_string(condition.op), condition.threshold, waited);
-    return fmt::format("{} is {:.10g}, {}{} {:.10g}{}", condition.value_text, *entry.value, bad ? "" : "not ",
-                       promql::to_string(condition.op), condition.threshold,
-                       bad ? ", but still pending" + waited : std::string());
+    if (!entry.value) return fmt::format("No data for {}", what);
+    const double threshold = threshold_of(entry);
+    const bool bad = condition.breaches(*entry.value, threshold);
+    const std::string comparison = fmt::format("{} {:.10g}", promql::to_string(condition.op), threshold);
+    if (state == AlarmState::alarm) return fmt::format("{} is {:.10g}, {}{}", what, *entry.value, comparison, waited);
+    if (!bad) return fmt::format("{} is {:.10g}, not {}", what, *entry.value, comparison);
+    return fmt::format("{} is {:.10g}, {}, but {}", what, *entry.value, comparison,
+                       entry.is_breaching ? "still pending" + waited : "with too little traffic or history");
 }
 
 model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64_t at_ms) {
@@ -374,6 +392,7 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
         out.annotations.emplace_back("__onset_ms", std::to_string(entry.machine.bad_since_ms - silence_ms));
         std::sort(out.annotations.begin(), out.annotations.end());
     }
+    if (indicator_ != nullptr) add_indicator_texts(entry, at_ms, out.annotations);
     if (live_version_ != 0) add_live_annotations(entry.live_annotations, out.annotations);
     out.state = entry.machine.state;
     out.reason = reason_of(entry);
@@ -401,6 +420,12 @@ void QueryRun::tell(int64_t at_ms) {
             // somebody deleted the alarm, or set its state by hand: until now
             const auto now = stored.find(definition_->tenant, id);
             entry.told = now ? std::optional(now->state) : std::nullopt;
+            if (!now && is_guarded() && entry.is_confirmed()) {
+                entry.machine = {};
+                entry.machine.state = AlarmState::ok;
+                entry.cause_id.clear();
+                entry.dismissed_ms = at_ms;
+            }
             if (!now && !entry.value) {  // its series is gone, too: nothing to make it anew from
                 deleted.push_back(id);
                 continue;
@@ -509,6 +534,9 @@ void QueryRun::take_over(QueryRun& before) {
     expression_changed_ = before.expression_changed_ || definition_->expression != before.definition_->expression ||
                           definition_->match_by != before.definition_->match_by;
     texts_changed_ = true;
+    if (indicator_ != before.indicator_)
+        for (auto& [id, entry] : entries_)
+            entry.baseline.reset();
     publish();
 }
 
@@ -535,6 +563,7 @@ void QueryRun::publish() {
     view->missed = missed_;
     view->alarms = entries_.size();
     for (const auto& [id, entry] : entries_) {
+        if (!entry.cause_id.empty()) view->covered_by.emplace(id, entry.cause_id);
         if (entry.value) view->values.emplace_hint(view->values.end(), id, *entry.value);
         if (entry.machine.state != AlarmState::alarm && entry.machine.bad_since_ms != 0)
             view->pending_since_ms.emplace_hint(view->pending_since_ms.end(), id, entry.machine.bad_since_ms);

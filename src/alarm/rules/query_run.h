@@ -25,6 +25,8 @@
 
 namespace belfry::alarm {
 
+struct Indicator;
+
 /// What definitions are evaluated with that are queries; all outlive them.
 struct QueryParts {
     const promql::Engine& engine;
@@ -40,6 +42,9 @@ struct QueryParts {
     DataGaps* gaps = nullptr;
     const LiveMetrics* live = nullptr;
     StateReviewer review = {};  // of built-in alarms
+    /// Sentences about the deployments and new exceptions of the entity with these labels.
+    std::function<std::string(const std::string& tenant, model::LabelsView, int64_t from_ms, int64_t to_ms)> changes =
+        {};
 };
 
 /// How a definition does. Times are 0 before the first evaluation.
@@ -53,6 +58,7 @@ struct QueryView {
     size_t alarms = 0;
     std::map<std::string, double, std::less<>> values;             // current ones, by alarm id
     std::map<std::string, int64_t, std::less<>> pending_since_ms;  // of alarms within their `for` period, by alarm id
+    std::map<std::string, std::string, std::less<>> covered_by;    // the cause of a pending alarm; alarm ids
     struct Texts {
         std::string reason;
         model::Dimensions annotations;
@@ -113,6 +119,11 @@ class QueryRun final : public Turn {
         model::Dimensions shown_labels;
         model::Dimensions live_annotations;
         bool is_removed = false;  // by the reviewer
+        std::string cause_id;     // likewise
+        bool is_breaching = false;
+        std::optional<double> baseline;  // frozen from the onset until the recovery
+        int64_t baseline_ms = 0;
+        int64_t dismissed_ms = 0;  // when a user accepted the present level
         TriState machine;
         std::optional<model::AlarmState> told;  // nothing: nobody knows of it
         std::optional<double> value;
@@ -122,7 +133,21 @@ class QueryRun final : public Turn {
         int64_t changed_ms = 0;  // of the state
         /// `labels`, or the stored ones of a restored alarm whose series has not been seen since the start.
         [[nodiscard]] model::Labels known_labels() const;
+        /// It fires, or would if no other alarm covered it.
+        [[nodiscard]] bool is_confirmed() const {
+            return machine.state == model::AlarmState::alarm || !cause_id.empty();
+        }
     };
+    [[nodiscard]] bool is_guarded() const;
+    [[nodiscard]] double threshold_of(const Entry& entry) const;
+    /// The values of a baseline or a guard, by the bytes of the entries' labels.
+    [[nodiscard]] Result<std::map<std::string, double>> ask_for(std::string_view query,
+                                                                const std::vector<Entry*>& entries,
+                                                                int64_t at_ms);
+    /// Decides `is_breaching` of the entries that have a value.
+    [[nodiscard]] Status apply_guards(std::vector<Entry*> entries, int64_t at_ms);
+    [[nodiscard]] Seen seen_without_data(const Entry& entry) const;
+    void add_indicator_texts(const Entry& entry, int64_t at_ms, model::Dimensions& annotations) const;
     [[nodiscard]] Result<promql::QueryResult> ask(const promql::Expr& expr, std::string_view text, int64_t time_ms);
     [[nodiscard]] Result<promql::QueryResult> ask_condition(const promql::QueryRange& times);
     [[nodiscard]] Result<promql::QueryResult> with_context(
@@ -141,6 +166,7 @@ class QueryRun final : public Turn {
     const QueryParts& parts_;
     const std::shared_ptr<const catalog::AlarmDefinition> definition_;
     const int64_t interval_ms_;
+    const Indicator* const indicator_;  // may be null
     const Result<Condition> condition_;
     const promql::VectorSelector* const live_selector_;  // in condition_; null if it can only read the store
     std::atomic<uint64_t> live_version_ = 0;             // 0: the last evaluation read the store

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 
 namespace belfry::alarm {
 
@@ -15,7 +16,9 @@ struct ReviewedAlarm {
     const model::Dimensions& annotations;  // of a live sample
     bool was_firing = false;
     bool has_data = false;
-    int64_t since_ms = 0;  // when it became pending, or lost its data
+    int64_t since_ms = 0;             // when it became pending, or lost its data
+    bool is_pending = false;          // a service's alarm is also announced during its `for` period
+    std::string* cause_id = nullptr;  // receives the ID of the alarm that covers it
 };
 
 enum class Review : uint8_t { proceed, hold, remove };

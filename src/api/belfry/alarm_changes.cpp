@@ -15,7 +15,8 @@ http::Response answer(const AlarmApiParts& parts, const http::Request& request, 
                             .silences = silences,
                             .now_ms = now_ms,
                             .value = std::nullopt,
-                            .pending = parts.pending(**done)});
+                            .pending = parts.pending(**done),
+                            .parts = &parts});
     return http::json_response(json.take());
 }
 

@@ -1,5 +1,6 @@
 // What an expression that is being written would match now.
 #include "alarm/rules/ask.h"
+#include "alarm/rules/indicators.h"
 #include "alarm/threshold/parser.h"
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/alarm_routes.h"
@@ -239,6 +240,10 @@ http::Response check(const AlarmApiParts& parts, const http::Request& request) {
                      [](const PreviewRow& a, const PreviewRow& b) { return a.state > b.state; });
     json.field("valid", true).key("error").null().key("parts");
     write_parts(json, *definition, *parsed);
+    if (const alarm::Indicator* indicator = alarm::find_indicator(definition->indicator)) {
+        json.field("expression", definition->expression).field("condition", alarm::condition_in_words(*definition));
+        json.field("value_query", alarm::value_query(*indicator, definition->entity));
+    }
     if (queried && queried->subs != parsed->monasca->subs) json.field("merges_shards", true);
     json.field("matching_series", preview->matching_series).field("alarms", preview->rows.size());
     json.key("preview").begin_array();

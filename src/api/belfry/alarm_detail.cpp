@@ -1,4 +1,5 @@
 // One alarm: why it is in its state, its history, who was notified.
+#include "alarm/rules/indicators.h"
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/alarm_routes.h"
 #include "api/belfry/alarm_words.h"
@@ -52,11 +53,12 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
     JsonWriter json;
     json.begin_object().key("alarm");
     const std::optional<Pending> pending = parts.pending(*alarm);
-    write_alarm_view(json,
-                     {.alarm = *alarm, .silences = silences, .now_ms = now_ms, .value = value, .pending = pending});
+    write_alarm_view(
+        json,
+        {.alarm = *alarm, .silences = silences, .now_ms = now_ms, .value = value, .pending = pending, .parts = &parts});
     json.key("definition");
     if (const auto definition = parts.definitions.find(tenant, alarm->definition_id); definition.ok()) {
-        const auto parsed = parts.definitions.parse((*definition)->language, (*definition)->expression);
+        const auto parsed = parts.definitions.parse((*definition)->language, alarm::evaluated_expression(**definition));
         write_definition(json, **definition, siblings, parsed.ok() ? &*parsed : nullptr,
                          parts.error_of(alarm->definition_id));
         if (parsed.ok())
@@ -82,7 +84,9 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
         json.null();
     }
     std::string words = words_of(*alarm, chart, value, now_ms);
-    if (pending)
+    if (const auto cause = pending ? parts.store.find(tenant, pending->covered_by) : nullptr)
+        words += fmt::format(" It stays pending, because \"{}\" reports its cause.", cause->name);
+    else if (pending)
         words += fmt::format(" It is pending and fires in {} if the condition still holds.",
                              format_duration_ms(std::max<int64_t>(1, (pending->until_ms - now_ms) / 1000) * 1000));
     json.field("words", words).key("siblings").begin_object();

@@ -1,11 +1,14 @@
 #include "api/belfry/alarm_json.h"
 
+#include "alarm/rules/indicators.h"
 #include "alarm/rules/split.h"
+#include "api/belfry/alarm_entity.h"
 #include "api/belfry/alarm_words.h"
 #include "base/number.h"
 #include "catalog/document_json.h"
 #include "codec/alarm_record.h"
 #include "notify/alarm_labels.h"
+#include "notify/notice.h"
 
 namespace belfry::api {
 namespace {
@@ -49,6 +52,35 @@ Result<int64_t> length_member(const JsonView& json, std::string_view name, int64
     return make_error(Code::invalid, "{} must be a number of milliseconds", name);
 }
 
+void write_alarm_entity(JsonWriter& json, const AlarmApiParts& parts, const Alarm& alarm) {
+    const auto write = [&](const model::EntityRef& entity) {
+        json.begin_object().field("type", model::to_string(entity.type)).field("name", entity.name);
+        json.field("namespace", entity.name_space).field("environment", entity.environment).end_object();
+    };
+    const std::vector<model::EntityRef> entities = AlarmEntities(parts).of(alarm).entities;
+    json.key("entity");
+    if (entities.empty())
+        json.null();
+    else
+        write(entities.front());
+    json.key("entities").begin_array();
+    for (const model::EntityRef& entity : entities)
+        write(entity);
+    json.end_array();
+}
+
+void write_alarm_cause(JsonWriter& json, const AlarmView& view) {
+    json.key("covered_by");
+    const auto cause = view.pending ? view.parts->store.find(view.alarm.tenant, view.pending->covered_by) : nullptr;
+    if (!cause) {
+        json.null();
+        return;
+    }
+    json.begin_object().field("id", cause->id).field("name", cause->name);
+    write_alarm_entity(json, *view.parts, *cause);
+    json.end_object();
+}
+
 }  // namespace
 
 SilencesNow::SilencesNow(const catalog::Catalog& catalog, std::string_view tenant, int64_t now_ms) {
@@ -81,7 +113,9 @@ std::vector<std::string> SilencesNow::silenced_by(const Alarm& alarm) const {
 }
 
 void write_alarm_view(JsonWriter& json, const AlarmView& view) {
-    const Alarm& a = view.alarm;
+    Alarm a = view.alarm;
+    const bool is_firing = a.state == model::AlarmState::alarm;
+    if (is_firing && view.parts != nullptr && view.parts->refresh_texts) view.parts->refresh_texts(a);
     json.begin_object().field("id", a.id).field("source", model::to_string(a.source));
     json.field("definition_id", a.definition_id).field("name", a.name).field("description", a.description);
     json.field("severity", model::to_string(a.severity));
@@ -96,6 +130,14 @@ void write_alarm_view(JsonWriter& json, const AlarmView& view) {
         json.null();
     json.field("since_ms", a.state_updated_ms).field("created_ms", a.created_ms).field("updated_ms", a.updated_ms);
     json.field("actions_enabled", a.actions_enabled).field("lifecycle_state", a.lifecycle_state).field("link", a.link);
+    // A summary describes the failure. The threshold engine does not expand templates.
+    const std::string_view summary = is_firing ? notify::value_of(a.annotations, "summary") : "";
+    const bool is_template = a.source == model::AlarmSource::threshold && summary.find("{{") != std::string_view::npos;
+    json.field("summary", is_template ? "" : summary);
+    if (view.parts != nullptr) {
+        write_alarm_entity(json, *view.parts, a);
+        write_alarm_cause(json, view);
+    }
     json.key("pending");
     if (view.pending)
         json.begin_object()
@@ -149,6 +191,8 @@ void write_definition(JsonWriter& json,
     catalog::write_pairs(json, "labels", d.labels);
     catalog::write_pairs(json, "annotations", d.annotations);
     json.field("ready_made", d.ready_made).field("created_ms", d.created_ms).field("updated_ms", d.updated_ms);
+    catalog::write_indicator(json, d);
+    if (!d.indicator.empty()) json.field("condition", alarm::condition_in_words(d));
     if (!last_error.empty()) json.field("last_error", last_error);
     json.key("alarms");
     write_counts(json, counts);
@@ -180,7 +224,10 @@ Result<AlarmDefinition> read_definition(const JsonView& json) {
             return make_error(Code::invalid, "severity must be LOW, MEDIUM, HIGH or CRITICAL, not {}", severity);
         d.severity = *parsed;
     }
-    d.no_data = alarm::default_no_data(d.expression, d.language);
+    TRY(catalog::read_indicator(json, d));
+    TRY(alarm::apply_indicator(d));
+    const alarm::Indicator* indicator = alarm::find_indicator(d.indicator);
+    d.no_data = indicator != nullptr ? indicator->no_data : alarm::default_no_data(d.expression, d.language);
     if (const std::string policy = TRY(text_member(json, "no_data")); !policy.empty()) {
         bool known = false;
         for (const auto value :
@@ -200,7 +247,7 @@ Result<AlarmDefinition> read_definition(const JsonView& json) {
         return make_error(Code::invalid, "actions_enabled must be true or false");
     d.actions_enabled = enabled.as_bool().value_or(true);
     d.interval_ms = TRY(length_member(json, "interval_ms", d.interval_ms));
-    d.for_ms = TRY(length_member(json, "for_ms", 0));
+    d.for_ms = TRY(length_member(json, "for_ms", indicator != nullptr ? indicator->for_ms : 0));
     d.keep_firing_for_ms = TRY(length_member(json, "keep_firing_for_ms", 0));
     d.labels = TRY(pairs_member(json, "labels"));
     d.annotations = TRY(pairs_member(json, "annotations"));

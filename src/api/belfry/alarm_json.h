@@ -33,6 +33,7 @@ struct AlarmView {
     int64_t now_ms = 0;
     std::optional<double> value;
     std::optional<Pending> pending = std::nullopt;
+    const AlarmApiParts* parts = nullptr;  // for its entity, its cause and its current texts
 };
 void write_alarm_view(JsonWriter& json, const AlarmView& view);
 

@@ -1,4 +1,5 @@
 // The list of alarms: filtered, sorted, page by page, with exact counts.
+#include "api/belfry/alarm_entity.h"
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/alarm_routes.h"
 #include "base/ascii.h"
@@ -22,6 +23,10 @@ struct Filter {
     uint32_t sources = ALL;
     std::string definition_id;
     std::vector<std::string> words;  // lower case; each must be somewhere
+    std::optional<model::EntityType> entity_type;
+    std::string entity;
+    std::optional<std::string> name_space;
+    std::string environment;
 };
 
 template <typename Parse>
@@ -46,6 +51,13 @@ Result<Filter> filter_of(const http::Request& request) {
     out.severities = TRY(bits_param(request, "severity", model::parse_severity));
     out.sources = TRY(bits_param(request, "source", model::parse_alarm_source));
     out.definition_id = request.query.get("definition_id").value_or("");
+    if (const std::string type = request.query.get("entity_type").value_or(""); !type.empty()) {
+        out.entity_type = model::parse_entity_type(type);
+        if (!out.entity_type) return make_error(Code::invalid, "unknown entity_type: {}", type);
+    }
+    out.entity = request.query.get("entity").value_or("");
+    out.name_space = request.query.get("namespace");
+    out.environment = request.query.get("environment").value_or("");
     const std::string q = lower(request.query.get("q").value_or(""));
     for (size_t at = 0; at < q.size();) {
         const size_t end = std::min(q.find(' ', at), q.size());
@@ -79,6 +91,20 @@ bool accepts(const Filter& filter, const Alarm& a) {
     if ((filter.sources & (1U << static_cast<uint32_t>(a.source))) == 0) return false;
     if (!filter.definition_id.empty() && a.definition_id != filter.definition_id) return false;
     return std::all_of(filter.words.begin(), filter.words.end(), [&](const auto& word) { return has_word(a, word); });
+}
+
+/// An alarm without an environment or a namespace belongs to all of them.
+bool accepts_entity(const Filter& filter, const Alarm& a, AlarmEntities& entities) {
+    const bool needs_entity = filter.entity_type || !filter.entity.empty() || filter.name_space;
+    if (!needs_entity && filter.environment.empty()) return true;
+    const AlarmEntities::Found found = entities.of(a);
+    if (!filter.environment.empty() && !found.environment.empty() && found.environment != filter.environment)
+        return false;
+    return !needs_entity || std::ranges::any_of(found.entities, [&](const model::EntityRef& entity) {
+        return entity.type == filter.entity_type.value_or(entity.type) &&
+               (filter.entity.empty() || entity.name == filter.entity) &&
+               (entity.name_space.empty() || entity.name_space == filter.name_space.value_or(entity.name_space));
+    });
 }
 
 using Compare = int (*)(const Alarm&, const Alarm&);
@@ -136,8 +162,9 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
     std::vector<AlarmPtr> found = parts.store.alarms(request.identity.tenant);
     StateCounts counts{};
     std::unordered_set<const Alarm*> pending;
+    AlarmEntities entities(parts);
     std::erase_if(found, [&](const AlarmPtr& a) {
-        if (!accepts(filter, *a)) return true;
+        if (!accepts(filter, *a) || !accepts_entity(filter, *a, entities)) return true;
         if (parts.pending(*a)) pending.insert(a.get());
         ++counts[static_cast<size_t>(a->state)];  // of all states, so that a page can offer them
         return (filter.states & (1U << static_cast<uint32_t>(a->state))) == 0;
@@ -167,7 +194,8 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
                                 .silences = silences,
                                 .now_ms = now_ms,
                                 .value = parts.value_now ? parts.value_now(a) : std::nullopt,
-                                .pending = parts.pending(a)});
+                                .pending = parts.pending(a),
+                                .parts = &parts});
     }
     json.end_array().end_object();
     return http::json_response(json.take());

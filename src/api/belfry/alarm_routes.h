@@ -7,6 +7,7 @@
 #include "catalog/alarm_store.h"
 #include "catalog/catalog.h"
 #include "http/router.h"
+#include "model/entity.h"
 #include "query/budget.h"
 #include "query/log_source.h"
 #include "query/promql/engine.h"
@@ -39,7 +40,8 @@ struct NotifiedQuery {
 /// The condition of an alarm holds, but its `for` period has not passed yet.
 struct Pending {
     int64_t since_ms = 0;
-    int64_t until_ms = 0;  // it fires at the first evaluation from then on
+    int64_t until_ms = 0;         // it fires at the first evaluation from then on
+    std::string covered_by = {};  // the ID of the alarm that reports its cause
 };
 
 /// What the resources of alarms stand on; all outlive the router.
@@ -62,6 +64,10 @@ struct AlarmApiParts {
     std::function<std::optional<Pending>(const model::Alarm&)> pending_of = {};
     /// Why the last evaluation of a definition failed; "" if it did not.
     std::function<std::string(std::string_view definition_id)> error_of = [](std::string_view) { return ""; };
+    /// The entities of some labels, with what the entity index adds.
+    std::function<std::vector<model::EntityRef>(const std::string& tenant, const model::EntityIdentity&)> resolve = {};
+    /// Gives a firing alarm the texts of its last evaluation.
+    std::function<void(model::Alarm&)> refresh_texts = {};
 
     [[nodiscard]] std::optional<Pending> pending(const model::Alarm& alarm) const {
         return pending_of && alarm.state != model::AlarmState::alarm ? pending_of(alarm) : std::nullopt;
@@ -72,6 +78,7 @@ struct AlarmApiParts {
 void add_alarm_routes(http::Router& router, const AlarmApiParts& parts);
 
 // One file each.
+[[nodiscard]] http::Response list_alarm_indicators(const AlarmApiParts& parts, const http::Request& request);
 void add_alarm_list_routes(http::Router& router, const AlarmApiParts& parts);
 void add_alarm_strip_routes(http::Router& router, const AlarmApiParts& parts);
 void add_alarm_detail_routes(http::Router& router, const AlarmApiParts& parts);

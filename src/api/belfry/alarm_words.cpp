@@ -1,8 +1,10 @@
 #include "api/belfry/alarm_words.h"
 
+#include "alarm/rules/indicators.h"
 #include "api/belfry/alarm_query.h"
 #include "base/number.h"
 #include "codec/alarm_record.h"
+#include "notify/notice.h"
 #include "query/promql/functions.h"
 #include "query/promql/literal.h"
 #include "query/promql/print.h"
@@ -188,12 +190,19 @@ void write_parts(JsonWriter& json, const catalog::AlarmDefinition& definition, c
 std::optional<AlarmChart> chart_of(const model::Alarm& alarm,
                                    const catalog::AlarmDefinition& definition,
                                    const alarm::ParsedDefinition& parsed) {
-    const model::Dimensions labels = own_labels(alarm, definition);
+    model::Dimensions labels = own_labels(alarm, definition);
+    // A service without an environment differs from its namesakes that have one.
+    if (const auto* indicator = alarm::find_indicator(definition.indicator);
+        indicator && indicator->entity_type == "service")
+        for (const std::string_view name : alarm::SERVICE_IDENTITY)
+            if (notify::value_of(labels, name).empty()) labels.emplace_back(name, "");
     if (parsed.monasca && !parsed.monasca->subs.empty()) return monasca_chart(parsed.monasca->subs.front(), labels);
     if (!parsed.promql || !parsed.promql->split) return std::nullopt;
     const alarm::Condition& condition = *parsed.promql;
     AlarmChart chart;
     chart.threshold = condition.threshold;
+    if (const auto baseline = parse_double(notify::value_of(alarm.annotations, alarm::BASELINE_ANNOTATION)))
+        chart.threshold = std::max(chart.threshold, *baseline);
     chart.op = symbol(condition.op);
     if (condition.spans) {
         chart.language = "traceql";

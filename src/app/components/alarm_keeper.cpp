@@ -21,11 +21,40 @@ constexpr std::pair<std::string_view, Watches> WATCHED_RESOURCES[] = {{"agent", 
 constexpr std::pair<std::string_view, Watches> WATCHED_METRICS[] = {
     {"node_load1|node_filesystem_avail_bytes|node_memory_MemAvailable_bytes", Watches::host},
     {"node_load1|up", Watches::anything},
+    {"belfry_service_requests_total", Watches::services},
     {"kafka_consumergroup_lag_sum", Watches::consumer_groups},
     {"probe_success|probe_ssl_earliest_cert_expiry|http_status|host_alive_status|https[.]cert_expire_days",
      Watches::checks}};
 
 LogLimiter install_log;
+
+// After a failed query, the services look unrelated, and their alarms fire.
+std::map<std::string, alarm::TenantEvidence::Service> service_relations(QueryComponent& queries,
+                                                                        const std::string& tenant) {
+    std::map<std::string, alarm::TenantEvidence::Service> out;
+    const auto rows = [&](const std::string& query) {
+        std::vector<model::Labels> found;
+        if (const auto result = queries.run_own(tenant, query); result.ok())
+            for (const promql::ResultSeries& series : result->series)
+                found.push_back(series.labels);
+        return found;
+    };
+    for (const model::Labels& row :
+         rows("group by (client, server) (last_over_time(traces_service_graph_request_total[1d]))")) {
+        const std::string client(row.get("client"));
+        const std::string server(row.get("server"));
+        if (client == server) continue;
+        out[client].callees.insert(server);
+        out[server].callers.insert(client);
+    }
+    for (const model::Labels& row :
+         rows("group by (service, host) (last_over_time(belfry_service_info{host!=\"\"}[1d]))"))
+        out[std::string(row.get("service"))].hosts.insert(alarm::host_of_target(row.get("host")));
+    for (const model::Labels& row :
+         rows("sum by (client) (increase(traces_service_graph_request_failed_total[5m])) >= 5"))
+        out[std::string(row.get("client"))].has_failed_calls = true;
+    return out;
+}
 
 }  // namespace
 
@@ -71,6 +100,7 @@ Status AlarmKeeperComponent::install_defaults() {
             case Watches::belfry: return shared_.config.self.enabled;
             case Watches::shards: return shared_.config.shards.is_enabled();
             case Watches::cluster: return shared_.cluster != nullptr;
+            case Watches::services:
             case Watches::agents:
             case Watches::monitors:
             case Watches::schedules: return false;
@@ -122,6 +152,7 @@ Status AlarmKeeperComponent::follow_metrics() {
 alarm::TenantEvidence AlarmKeeperComponent::evidence_of(const std::string& tenant) const {
     alarm::TenantEvidence out{.definitions = alarms_.definitions().list(tenant),
                               .alarms = alarms_.store().alarms(tenant)};
+    out.services = [this, tenant] { return service_relations(queries_, tenant); };
     for (const auto agents = agents_.all(); const fleet::RegisteredAgent& agent : *agents)
         if (agent.tenant == tenant) out.agents.push_back({agent.facts.name, agent.address, agent.is_silent});
     if (const auto hosts = queries_.run_own(tenant, "max by (instance) (timestamp(node_load1))"); hosts.ok()) {

@@ -42,7 +42,10 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
         if (!view) return std::nullopt;
         const auto found = view->pending_since_ms.find(alarm.id);
         if (found == view->pending_since_ms.end()) return std::nullopt;
-        return api::Pending{.since_ms = found->second, .until_ms = found->second + view->definition->for_ms};
+        const auto cause = view->covered_by.find(alarm.id);
+        return api::Pending{.since_ms = found->second,
+                            .until_ms = found->second + view->definition->for_ms,
+                            .covered_by = cause == view->covered_by.end() ? "" : cause->second};
     };
     const auto error_of = [this](std::string_view definition_id) {
         const auto view = uses_.query_alarms.book().view(definition_id);
@@ -64,7 +67,8 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
          .notified = [this](const api::NotifiedQuery& query) { return notified(uses_.notifications.engine(), query); },
          .rule_of = [this](const model::Alarm& alarm) { return uses_.rules.definition_of(alarm); },
          .pending_of = pending_of,
-         .error_of = error_of});
+         .error_of = error_of,
+         .refresh_texts = [this](model::Alarm& alarm) { uses_.query_alarms.book().refresh_texts(alarm); }});
 }
 
 }  // namespace belfry::app
