@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/number.h"
 #include "base/plural.h"
+#include "model/entity.h"
 #include "notify/clip.h"
 #include "notify/reading.h"
 #include "templates/humanize.h"
@@ -17,9 +18,8 @@ constexpr size_t HEADLINE_CHARACTERS_MAX = 200;  // fits the title field of ever
 constexpr size_t FACT_CHARACTERS_MAX = 1'500;    // leaves room for the other facts
 constexpr size_t MESSAGE_ALARMS_MAX = 50;
 
-// The first of these that an alarm has leads its location, without the label's name.
-constexpr std::string_view ENTITY_LABELS[] = {"hostname",     "host",    "instance", "service",
-                                              "service_name", "monitor", "subject",  "agent"};
+// Without an entity, the first of these that an alarm has leads its location, without the label's name.
+constexpr std::string_view SUBJECT_LABELS[] = {"instance", "monitor", "subject", "agent"};
 constexpr std::string_view NOISE_LABELS[] = {
     "alarmname",         "alertname",          "severity",          "fstype",
     "prometheus",        "prometheus_replica", "pod_template_hash", "controller_revision_hash",
@@ -57,13 +57,17 @@ model::Dimensions location_labels(const model::Alarm& alarm) {
 }
 
 std::string location_of(const model::Alarm& alarm) {
+    using Field = model::EntityField;
     const model::Dimensions labels = location_labels(alarm);
-    std::string entity;
-    for (const std::string_view name : ENTITY_LABELS)
-        if (entity.empty()) entity = value_of(labels, name);
-    std::string out = entity;
+    const model::EntityIdentity identity = model::identify_pairs(labels);
+    const auto service = identity.host().empty() ? identity.entity(model::EntityType::service) : std::nullopt;
+    std::string_view lead = identity.get(service ? Field::service : Field::host);
+    for (const std::string_view name : SUBJECT_LABELS)
+        if (lead.empty()) lead = value_of(labels, name);
+    std::string out = service ? service->display_name() : std::string(lead);
     for (const auto& [name, value] : labels)
-        if (value != entity) out += fmt::format("{}{}={}", out.empty() ? "" : ", ", name, value);
+        if (value != lead && !(service && (value == service->name_space || value == service->environment)))
+            out += fmt::format("{}{}={}", out.empty() ? "" : ", ", name, value);
     return out;
 }
 

@@ -22,7 +22,7 @@ std::string error_count(std::string_view range) {
 }
 
 std::string error_ratio(std::string_view range) {
-    return fmt::format("({0} or 0 * {1}) / ({1} > 0)", error_count(range), request_count(range));
+    return fmt::format("{} / ({} > 0)", error_count(range), request_count(range));
 }
 
 /// Zero for a service whose series have ended within `memory`.
@@ -90,7 +90,7 @@ std::vector<Indicator> make_indicator_table() {
          .title = "New or returning exception",
          .unit = "none",
          .value = "max by (service, service_namespace, environment, type) "
-                  "(max_over_time(belfry_exception_new{$scope}[15m]))",
+                  "(belfry_exception_new{$scope})",
          .no_data = catalog::NoData::ok,
          .condition = "A new exception occurs in $entity, or a resolved one returns",
          .summary = "$type is new or has returned"},

@@ -6,6 +6,7 @@
 #include "query/promql/print.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>

@@ -422,7 +422,6 @@ void QueryRun::tell(int64_t at_ms) {
             entry.told = now ? std::optional(now->state) : std::nullopt;
             if (!now && is_guarded() && entry.is_confirmed()) {
                 entry.machine = {};
-                entry.machine.state = AlarmState::ok;
                 entry.cause_id.clear();
                 entry.dismissed_ms = at_ms;
             }

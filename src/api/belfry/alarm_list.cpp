@@ -207,6 +207,7 @@ void add_alarm_list_routes(http::Router& router, const AlarmApiParts& parts) {
     using http::Access;
     const http::RouteTable<AlarmApiParts> rows = {
         {"GET", "/api/v1/belfry/alarms", Access::read, list},
+        {"GET", "/api/v1/belfry/alarm-indicators", Access::read, list_alarm_indicators},
     };
     http::add_routes(router, parts, rows);
 }

@@ -1,5 +1,8 @@
 #include "app/components/query_alarms.h"
 
+#include "events/recent_changes.h"
+#include "model/entity.h"
+
 namespace belfry::app {
 namespace {
 
@@ -9,6 +12,10 @@ constexpr int64_t SWEEP_TURNS = 30;  // between two looks for alarms that are to
 
 Status QueryAlarmComponent::open() {
     shared_.live_metrics->drop_stale();
+    const auto changes = [this](const std::string& tenant, model::LabelsView labels, int64_t from_ms, int64_t to_ms) {
+        const auto entity = model::identify(labels).subject();
+        return entity ? shared_.recent_changes->describe(tenant, *entity, from_ms, to_ms) : std::string();
+    };
     book_ = std::make_unique<alarm::QueryBook>(
         alarm::QueryParts{.engine = queries_.engine(),
                           .clock = shared_.clock,
@@ -22,7 +29,8 @@ Status QueryAlarmComponent::open() {
                           .took_over = shared_.leadership.took_over(),
                           .gaps = shared_.data_gaps.get(),
                           .live = shared_.live_metrics.get(),
-                          .review = std::bind_front(&alarm::Causes::review, &keeper_.causes())},
+                          .review = std::bind_front(&alarm::Causes::review, &keeper_.causes()),
+                          .changes = changes},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ALARM_DEFINITION); });
     notifications_.take_texts_from(model::AlarmSource::query,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });
