@@ -172,6 +172,10 @@ $(BPF_OBJECTS): $(OUT)/%.o: src/%.c
 # ------------------------------------------------------------------ embedded files
 # base/embedded.h finds them by file name.
 EMBEDDED := $(sort $(wildcard src/query/pxl/*.pxl src/query/pxl/library/*)) $(BPF_OBJECTS)
+API_SCHEMAS := $(wildcard src/api/schema/*.api)
+EMBEDDED += $(if $(API_SCHEMAS),$(OUT)/api.schemas)
+$(OUT)/api.schemas: $(API_SCHEMAS) config/build/api_schema.py $(call record,$(OUT)/api.inputs,files: $(API_SCHEMAS))
+	@python3 -B config/build/api_schema.py $@
 $(OUT)/embedded.o: $(EMBEDDED) $(call record,$(OUT)/embedded.inputs,files: $(EMBEDDED))
 	@{ echo '.section .data.rel.ro,"aw"; .global belfry_embedded_table; .balign 8; belfry_embedded_table:'; \
 	  for file in $(EMBEDDED); do echo ".quad 1f, 2f, 3f; .pushsection .rodata; 1: .asciz \"$${file##*/}\"; .balign 8"; \

@@ -4,3 +4,8 @@
 .PHONY: docs
 docs: $(if $(BELFRY),,dev)
 	@python3 -B config/build/reference_pages.py $(or $(BELFRY),build/dev/belfry)
+
+## api-types: regenerate web/src/api/types.ts from src/api/schema
+.PHONY: api-types
+api-types:
+	@python3 -B config/build/api_types.py

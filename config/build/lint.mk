@@ -28,6 +28,7 @@ format-check: $(LINT_TOOLS)
 ## type-check: TypeScript in web/src, Python in config/build
 .PHONY: type-check
 type-check: $(LINT_TOOLS)
+	@python3 -B config/build/api_types.py --check
 	@cd web && npm run -s check
 	@mypy --strict --no-error-summary --cache-dir build/mypy config/build
 

@@ -20,6 +20,10 @@ import { CATALOG, HOST, HOSTILE, evaluate, hash, hostValue, long, wave } from '.
 const LOKI = '/loki/api/v1/',
   LINES = [{ expr: '{}', logs: true }],
   root = join(dirname(fileURLToPath(import.meta.url)), '..');
+/** The signed-in user is an admin, who has every action of the server's table. */
+const ACTIONS = readFileSync(join(root, '../src/http/actions.cpp'), 'utf8').match(
+  /(?<=\{")[a-z._]+/g,
+);
 // Word for word what src/http/dispatcher.cpp sends.
 export const CSP =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; manifest-src 'self'; form-action 'none'; frame-ancestors 'none'; base-uri 'none'";
@@ -82,6 +86,7 @@ export function startMock(o = {}) {
     csrf: yes ? 'csrf-1' : null,
     auth: 'on',
     anonymous_read: !o.locked,
+    actions: yes ? ACTIONS : o.locked ? [] : ['data.read'],
   });
   const signedIn = (req) => /bf_session=ok/.test(req.headers.cookie ?? '');
 

@@ -1,32 +1,9 @@
 // The agent registry, and the text that installs a new agent.
 import { ask, get, qs } from './http.ts';
+import type { Agent, AgentRegistry as Registry } from './types.ts';
 
-export interface Agent {
-  id: string;
-  name: string;
-  site: string;
-  version: string;
-  /** It captures traffic and runs its share of PxL scripts. */
-  scripts: boolean;
-  /** It runs the uptime monitors that are assigned to it. */
-  monitors: boolean;
-  state: 'healthy' | 'silent' | 'unknown';
-  outdated: boolean;
-  address: string;
-  registered_ms: number;
-  /** 0 until this server has received a heartbeat. */
-  started_ms: number;
-  heartbeat_age_ms: number;
-  backlog_records: number;
-  backlog_age_ms: number;
-  /** Why forwarding fails. */
-  problem: string;
-  probes: { name: string; active: boolean; reason: string }[];
-}
-export interface Registry {
-  server_version: string;
-  agents: Agent[];
-}
+export type { Agent, Registry };
+
 export interface InstallOptions {
   format: 'command' | 'systemd' | 'kubernetes';
   url: string;

@@ -1,55 +1,16 @@
 // Alarms as they are now, what they were, and what people do about them.
 import { ask, get, qs } from './http.ts';
-import type { Alarm, AlarmState, Counts, Names, Seg } from '../lib/alarm_types.ts';
-import type { Definition } from './definitions.ts';
+import type {
+  AlarmList,
+  AlarmStrips as Strips,
+  AlarmNotification as Told,
+  AlarmDetail,
+  AlarmHistoryEntry as HistoryEntry,
+} from './types.ts';
+
+export type { AlarmList, Strips, Told, AlarmDetail, HistoryEntry };
 
 export type { Alarm, AlarmState, Counts, Names, Part, Seg, Severity } from '../lib/alarm_types.ts';
-
-export interface AlarmList {
-  version: number;
-  counts: Counts;
-  total: number;
-  alarms: Alarm[];
-}
-export interface Strips {
-  from_ms: number;
-  to_ms: number;
-  watch: Seg[];
-  strips: Record<string, Seg[]>;
-}
-export interface Told {
-  method: string;
-  type: string;
-  at_ms: number;
-  status: 'sent' | 'failed' | 'pending' | 'silenced';
-  detail?: string;
-}
-export interface AlarmDetail {
-  alarm: Alarm;
-  definition: Definition | null;
-  metrics: { name: string; dimensions: Names }[];
-  sub_alarms: unknown[];
-  chart: {
-    query: string;
-    threshold: number | null;
-    op: string;
-    language?: 'promql' | 'traceql' | 'logql';
-  } | null;
-  words: string;
-  siblings: { total: number; ringing: number };
-  notified: Told[];
-}
-export interface HistoryEntry {
-  number: number;
-  at_ms: number;
-  kind: string;
-  old: AlarmState | null;
-  new: AlarmState | null;
-  reason: string;
-  by: string;
-  value: number | null;
-  notified: Told[];
-}
 
 const A = '/api/v1/belfry/alarms',
   one = (id: string, rest = ''): string => `${A}/${encodeURIComponent(id)}${rest}`;

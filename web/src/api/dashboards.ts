@@ -1,20 +1,8 @@
 import { ask, get, qs } from './http.ts';
+import type { DashboardHead, StoredDashboard as Stored } from './types.ts';
 
-export interface DashboardHead {
-  id: string;
-  title: string;
-  folder: string;
-  tags: string[];
-  panels: number;
-  version: number;
-  created_ms: number;
-  created_by: string;
-  updated_ms: number;
-  updated_by: string;
-}
-export interface Stored extends DashboardHead {
-  dashboard: unknown;
-}
+export type { DashboardHead, Stored };
+
 const PATH = '/api/v1/belfry/dashboards';
 const one = (id: string): string => `${PATH}/${encodeURIComponent(id)}`;
 

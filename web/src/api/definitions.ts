@@ -1,66 +1,34 @@
 // What rings when: definitions, what one would match now, and when it would have rung.
 import { ask, get } from './http.ts';
-import type { AlarmState, Counts, Names, Part, Seg, Severity } from '../lib/alarm_types.ts';
+import type {
+  AlarmLanguage as Language,
+  NoData,
+  AlarmDefinition as Definition,
+  AlarmDefinitionDraft as Draft,
+  DefinitionCheck as Check,
+  BacktestRun as Run,
+  Backtest,
+  AnomalyStatus as MonitorStatus,
+  AnomalyMonitor as Monitor,
+  BandSeries,
+  BandPreview,
+} from './types.ts';
+
+export type {
+  Language,
+  NoData,
+  Definition,
+  Draft,
+  Check,
+  Run,
+  Backtest,
+  MonitorStatus,
+  Monitor,
+  BandSeries,
+  BandPreview,
+};
 
 export type { Part } from '../lib/alarm_types.ts';
-
-/** `promql` is TraceQL, too: the text tells. */
-export type Language = 'monasca' | 'promql' | 'logql';
-export type NoData = 'undetermined' | 'keep' | 'ok' | 'alarm';
-export interface Definition {
-  id: string;
-  name: string;
-  description: string;
-  language: Language;
-  expression: string;
-  severity: Severity;
-  match_by: string[];
-  alarm_actions: string[];
-  ok_actions: string[];
-  undetermined_actions: string[];
-  actions_enabled: boolean;
-  interval_ms: number;
-  for_ms: number;
-  keep_firing_for_ms: number;
-  no_data: NoData;
-  labels: Names;
-  annotations: Names;
-  ready_made: boolean;
-  created_ms: number;
-  updated_ms: number;
-  alarms: Counts;
-  parts: Part[] | null;
-  /** Why the last evaluation failed. */
-  last_error?: string;
-}
-export type Draft = Omit<
-  Definition,
-  'id' | 'created_ms' | 'updated_ms' | 'alarms' | 'parts' | 'ready_made' | 'last_error'
->;
-export interface Check {
-  valid: boolean;
-  error: null | { message: string; at?: number | null };
-  parts: Part[] | null;
-  matching_series: number;
-  /** In sharded mode, the expression is evaluated on merged span metrics. */
-  merges_shards?: boolean;
-  alarms: number;
-  preview: { labels: Names; value: number | null; state: AlarmState }[];
-}
-export interface Run {
-  threshold: number | null;
-  times: number;
-  total_ms: number;
-  segments: Seg[];
-}
-export interface Backtest {
-  from_ms: number;
-  to_ms: number;
-  series: number;
-  complete: boolean;
-  runs: Run[];
-  why?: string | null;
-}
 
 const D = '/api/v1/belfry/alarm-definitions';
 const list = <T>(r: T[] | Record<string, unknown>, ...keys: string[]): T[] =>
@@ -116,41 +84,6 @@ export const backtest = async (
   ).body;
 };
 
-export interface MonitorStatus {
-  health: 'unknown' | 'ok' | 'err';
-  last_error: string;
-  series_count: number;
-  weak: number;
-  strong: number;
-  soonest_s: number | null;
-}
-export interface Monitor {
-  id?: string;
-  name: string;
-  query: string;
-  detector?: string;
-  status?: MonitorStatus | null;
-  [more: string]: unknown;
-}
-export interface BandSeries {
-  labels: Names;
-  detector: string;
-  cycle: number;
-  anomalies: number;
-  times_ms: number[];
-  values: (number | null)[];
-  expected: (number | null)[];
-  lower: (number | null)[];
-  upper: (number | null)[];
-  levels: string[];
-}
-export interface BandPreview {
-  from_ms: number;
-  to_ms: number;
-  step_ms: number;
-  series_count: number;
-  series: BandSeries[];
-}
 const M = '/api/v1/belfry/anomaly-monitors';
 export const listMonitors = async (s?: AbortSignal): Promise<Monitor[]> =>
   list<Monitor>(await get(M, s), 'monitors', 'anomaly_monitors');

@@ -1,10 +1,8 @@
 import { ask, get } from './http.ts';
+import type { Demo } from './types.ts';
 
-export interface Demo {
-  running: boolean;
-  series: number;
-  since_ms: number | null;
-}
+export type { Demo };
+
 export const getDemo = (signal?: AbortSignal): Promise<Demo> =>
   get<Demo>('/api/v1/belfry/demo', signal);
 export const startDemo = async (): Promise<void> => {

@@ -1,16 +1,8 @@
 import { ask, get } from './http.ts';
+import type { KeyScope as Scope, ApiKey } from './types.ts';
 
-export type Scope = 'ingest' | 'read' | 'admin';
-export interface ApiKey {
-  id: string;
-  name: string;
-  scope: Scope;
-  permissions?: string[];
-  created_ms?: number;
-  expires_ms?: number | null;
-  last_used_ms?: number | null;
-  tenant?: string;
-}
+export type { Scope, ApiKey };
+
 export async function listKeys(signal?: AbortSignal): Promise<ApiKey[]> {
   const r = await get<{ keys: ApiKey[] } | ApiKey[]>('/api/v1/belfry/keys', signal);
   return Array.isArray(r) ? r : r.keys;

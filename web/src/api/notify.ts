@@ -1,76 +1,33 @@
 // Who is told: methods, silences, routing, and what was sent.
 import { defaultReceivers, defaultRouteYaml } from '../lib/default_route.ts';
 import { ask, get, qs } from './http.ts';
-import type { AlarmState, Counts, Names } from './alarms.ts';
+import type {
+  ReceiverHealth as Health,
+  NotificationMethod as Method,
+  MethodDraft,
+  MethodType,
+  ReceiverTest as Tested,
+  Matcher,
+  Silence,
+  SilenceDraft,
+  Delivery,
+  Routing,
+  SilenceMatch,
+} from './types.ts';
 
-export interface Health {
-  pending: number;
-  failing_since_ms: number | null;
-  last_ok_ms: number | null;
-  last_error: string;
-}
-export interface Method {
-  id: string;
-  name: string;
-  type: string;
-  address: string;
-  period_s: number;
-  options: Names;
-  created_ms: number;
-  updated_ms: number;
-  health: Health | null;
-}
-export type MethodDraft = Pick<Method, 'name' | 'type' | 'address' | 'period_s' | 'options'>;
-export interface MethodType {
-  type: string;
-  address_hint: string;
-  options: { name: string; hint: string; secret: boolean; multiline: boolean }[];
-}
-export interface Tested {
-  ok: boolean;
-  status: number;
-  took_ms: number;
-  detail: string;
-}
-export interface Matcher {
-  name: string;
-  op: '=' | '!=' | '=~' | '!~';
-  value: string;
-}
-export interface Silence {
-  id: string;
-  matchers: Matcher[];
-  starts_ms: number;
-  ends_ms: number;
-  created_by: string;
-  comment: string;
-  status: 'active' | 'pending' | 'expired';
-  alarms: number;
-}
-export type SilenceDraft = Pick<Silence, 'matchers' | 'starts_ms' | 'ends_ms' | 'comment'>;
-export interface Delivery {
-  id: number;
-  at_ms: number;
-  alarm_id: string;
-  alarm_name: string;
-  transition_id: string;
-  state: AlarmState;
-  method_id: string;
-  method: string;
-  type: string;
-  status: 'sent' | 'failed' | 'pending' | 'silenced';
-  attempts: number;
-  next_ms: number | null;
-  code: number | null;
-  detail: string;
-  took_ms: number | null;
-}
-export interface Routing {
-  yaml: string;
-  from_file?: boolean;
-  warnings?: string[];
-  error: null | string | { message: string; line?: number | null };
-}
+export type {
+  Health,
+  Method,
+  MethodDraft,
+  MethodType,
+  Tested,
+  Matcher,
+  Silence,
+  SilenceDraft,
+  Delivery,
+  Routing,
+  SilenceMatch,
+};
 
 const B = '/api/v1/belfry',
   M = B + '/notification-methods',
@@ -95,12 +52,6 @@ export const listSilences = async (s?: AbortSignal): Promise<Silence[]> =>
 export const saveSilence = async (d: SilenceDraft, of?: string): Promise<void> => {
   await ask(of ? S + id(of) : S, { method: of ? 'PUT' : 'POST', body: d });
 };
-export interface SilenceMatch {
-  total: number;
-  counts: Counts;
-  /** Of their definitions, at most ten. */
-  names: string[];
-}
 export const matchSilence = async (
   matchers: readonly Matcher[],
   s?: AbortSignal,

@@ -1,50 +1,16 @@
 // Topics of the queue, their records and who reads them.
 import { get, qs } from './http.ts';
+import type {
+  Partition,
+  Topic,
+  GroupOffset as Position,
+  ConsumerGroup as Group,
+  OpenTransaction,
+  QueueRecord,
+} from './types.ts';
 
-export interface Partition {
-  begin: number;
-  end: number;
-  /** Behind it stand records of open transactions. */
-  committed_end: number;
-}
-export interface Topic {
-  name: string;
-  read_only: boolean; // Belfry's own
-  partitions: Partition[];
-  settings: Record<string, string>;
-}
-export interface Position {
-  topic: string;
-  partition: number;
-  offset: number;
-  end: number;
-  lag: number;
-  time_ms: number;
-}
-export interface Group {
-  name: string;
-  state: string;
-  members: { id: string; client: string; host: string }[];
-  positions: Position[];
-  lag: number;
-}
-export interface OpenTransaction {
-  id: string;
-  changed_ms: number;
-  timeout_ms: number;
-  topics: string[];
-}
-/** What is no text comes in base64. */
-export interface QueueRecord {
-  partition: number;
-  offset: number;
-  time_ms: number;
-  key?: string | null;
-  key_base64?: string;
-  value?: string | null;
-  value_base64?: string;
-  headers: { name: string; value?: string | null; value_base64?: string }[];
-}
+export type { Partition, Topic, Position, Group, OpenTransaction, QueueRecord };
+
 export interface Queue {
   topics: Topic[];
   groups: Group[];

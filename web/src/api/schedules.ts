@@ -1,45 +1,14 @@
 // Scheduled PxL scripts, their presets and their export destinations.
 import { ask, get } from './http.ts';
+import type {
+  ScheduleSettings,
+  ScheduleRun,
+  Schedule,
+  SchedulePreset as Preset,
+  ExportDestination as Destination,
+} from './types.ts';
 
-export interface ScheduleSettings {
-  name: string;
-  script: string;
-  enabled: boolean;
-  interval_ms: number;
-  delay_ms: number;
-  /** Empty for Belfry's own stores. */
-  destination: string;
-  alarm: boolean;
-}
-export interface ScheduleRun {
-  outcome: 'ok' | 'incomplete' | 'retrying' | 'skipped';
-  message: string;
-  from_ms: number;
-  to_ms: number;
-  ran_ms: number;
-  duration_ms: number;
-  attempts: number;
-  rows: number;
-  exported: number;
-  rejected: number;
-}
-export interface Schedule extends ScheduleSettings {
-  id: string;
-  /** `next_window_ms` is the start of the next window. The newest run comes first. */
-  status: { author: string; next_window_ms: number; runs: ScheduleRun[] };
-}
-export interface Preset {
-  name: string;
-  description: string;
-  alarm: boolean;
-  script: string;
-}
-export interface Destination {
-  name: string;
-  url: string;
-  /** The server never returns header values. */
-  header_names: string[];
-}
+export type { ScheduleSettings, ScheduleRun, Schedule, Preset, Destination };
 
 const SCHEDULES = '/api/v1/pxl/schedules',
   DESTINATIONS = '/api/v1/pxl/destinations';

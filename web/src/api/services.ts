@@ -2,53 +2,24 @@
 import type { Range } from '../lib/timespec.ts';
 import type { Labels } from '../lib/series.ts';
 import { get, qs } from './http.ts';
+import type {
+  ServiceScope as Scope,
+  CallStats as Calls,
+  Service,
+  Operation,
+  ServiceEdge as Edge,
+  ServiceNode as Node,
+  ServiceGraph as Graph,
+  OperationEdge,
+  OperationGraph,
+} from './types.ts';
 
-export interface Calls {
-  calls: number;
-  per_s: number;
-  /** null without calls. */
-  failed_ratio: number | null;
-  p50_ms: number | null;
-  p95_ms: number | null;
-  p99_ms: number | null;
-}
-/** '' if a service has none. */
-export interface Scope {
-  namespace: string;
-  environment: string;
-}
+export type { Scope, Calls, Service, Operation, Edge, Node, Graph, OperationEdge, OperationGraph };
+
 /** An omitted field matches every value, and '' matches the services that have none. */
 export interface ScopeFilter {
   namespace?: string | undefined;
   environment?: string | undefined;
-}
-export interface Service extends Calls, Scope {
-  /** '' for spans that name no service, and for services beyond the limit of trends. */
-  name: string;
-}
-export interface Operation extends Calls {
-  name: string;
-  kind: string;
-  /** Names beyond the limit of trends, together. */
-  others: boolean;
-}
-export interface Edge extends Calls {
-  client: string;
-  server: string;
-  /** The `id` of each end's node. */
-  client_id: string;
-  server_id: string;
-  type: 'call' | 'message' | 'database';
-}
-export interface Node extends Calls, Scope {
-  /** Unique in a graph, unlike the name. */
-  id: string;
-  name: string;
-  kind: 'service' | 'user' | 'outside' | 'database' | 'queue';
-}
-export interface Graph {
-  nodes: Node[];
-  edges: Edge[];
 }
 
 const B = '/api/v1/belfry/services';
@@ -84,22 +55,6 @@ export const listOperations = async (
     )
   ).operations;
 
-export interface OperationEdge {
-  client: string;
-  client_operation: string;
-  server: string;
-  server_operation: string;
-  calls: number;
-  errors: number;
-  p95_ms: number;
-  /** The trace of the slowest call. */
-  trace: string;
-}
-export interface OperationGraph {
-  complete_from_ms: number;
-  edges: OperationEdge[];
-  more: boolean;
-}
 /** The calls from and to a service by operation, the busiest first. */
 export const getOperationGraph = (
   service: string,

@@ -1,17 +1,9 @@
 import { signal } from '@preact/signals';
 import { ask, csrf, get, needLogin } from './http.ts';
+import type { Session } from './types.ts';
 
-export interface Session {
-  authenticated: boolean;
-  user: string | null;
-  role: 'admin' | 'editor' | 'read' | 'ingest' | 'none';
-  tenant: string;
-  csrf: string | null;
-  auth: 'on' | 'off';
-  anonymous_read: boolean;
-  /** What the caller may do in this tenant. */
-  actions: string[];
-}
+export type { Session };
+
 export const session = signal<Session | null>(null);
 
 function take(s: Session): Session {

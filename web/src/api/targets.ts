@@ -1,5 +1,13 @@
 // What the server scrapes: Prometheus' own answers, and what Belfry adds to them.
 import { ask, get } from './http.ts';
+import type {
+  ScrapePool as Pool,
+  ScrapeJob as Job,
+  ScrapeJobDraft as JobDraft,
+  FoundExporter as Found,
+} from './types.ts';
+
+export type { Pool, Job, JobDraft, Found };
 
 export type Labels = Record<string, string>;
 export interface Target {
@@ -22,15 +30,6 @@ export interface Dropped {
   discoveredLabels: Labels;
   scrapePool: string;
 }
-export interface Pool {
-  name: string;
-  error: string;
-  interval_ms: number;
-  up: number;
-  down: number;
-  unknown: number;
-  dropped: number;
-}
 export interface Scraping {
   config_file: string;
   error: string;
@@ -52,29 +51,6 @@ export async function getScraping(signal?: AbortSignal): Promise<Scraping> {
   return { ...overview, targets: list.data.activeTargets, dropped: list.data.droppedTargets };
 }
 
-/** Targets that were added here, beside those of the configuration. */
-export interface Job {
-  id: string;
-  name: string;
-  targets: string[];
-  scheme: string;
-  path: string;
-  interval_ms: number;
-  labels: Labels;
-  username: string;
-  /** `***` for one that is stored; sent back, it stays. */
-  password: string;
-  token: string;
-  any_certificate: boolean;
-}
-export type JobDraft = Omit<Job, 'id'>;
-/** Something on the server's machine that listens where an exporter usually does. Nobody has asked it yet. */
-export interface Found {
-  address: string;
-  path: string;
-  title: string;
-  job: string;
-}
 const J = '/api/v1/belfry/scrape-jobs';
 export const listJobs = async (s?: AbortSignal): Promise<Job[]> =>
   (await get<{ jobs: Job[] }>(J, s)).jobs;

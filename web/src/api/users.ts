@@ -1,14 +1,8 @@
 import { ask, get } from './http.ts';
+import type { User } from './types.ts';
 
-export interface User {
-  id: string;
-  name: string;
-  enabled: boolean;
-  projects: Record<string, string[]>;
-  created_ms: number;
-  updated_ms: number;
-  password_changed_ms: number;
-}
+export type { User };
+
 interface Rights {
   project?: string;
   roles?: string[];

@@ -1,11 +1,8 @@
 // PxL for the editor: tokens for highlighting, and completion. Pure.
-import type { Column } from './table.ts';
+import type { PxlSchema as Schema } from '../../api/types.ts';
 
-export interface Schema {
-  tables: { name: string; description: string; columns: (Column & { description: string })[] }[];
-  functions: { name: string; kind: string; signatures: string[]; description: string }[];
-  entities: Partial<Record<'pods' | 'services' | 'namespaces' | 'nodes', string[]>>;
-}
+export type { Schema };
+
 export interface Token {
   kind: 'comment' | 'string' | 'number' | 'keyword' | 'function';
   from: number;

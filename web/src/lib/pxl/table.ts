@@ -3,20 +3,14 @@ import { inert } from '../logs/line.ts';
 import { clock, fullTime } from '../timespec.ts';
 import { fmt, THIN, type Unit } from '../units.ts';
 import { isObject, objectIn, type JsonObject } from './json.ts';
+import type {
+  PxlValue as Value,
+  PxlRow as Row,
+  PxlColumn as Column,
+  PxlTable as Table,
+} from '../../api/types.ts';
 
-export type Value = string | number | boolean | null;
-export type Row = readonly Value[];
-export interface Column {
-  name: string;
-  type: string;
-  semantic: string;
-}
-export interface Table {
-  name: string;
-  columns: readonly Column[];
-  rows: readonly Row[];
-  truncated: boolean;
-}
+export type { Value, Row, Column, Table };
 
 export const columnIndex = (t: Table, name: string): number =>
   t.columns.findIndex((c) => c.name === name);

@@ -4,6 +4,9 @@ import type { ChartRange } from './charts.ts';
 import type { Range } from '../timespec.ts';
 import { isObject, objectOf, objectsOf, textOf, textsOf, type JsonObject } from './json.ts';
 import type { Table } from './table.ts';
+import type { ScriptSource as Source } from '../../api/types.ts';
+
+export type { Source };
 
 export type Arguments = Readonly<Record<string, string>>;
 export interface Variable {
@@ -24,11 +27,6 @@ export interface Widget {
   /** In grid cells. */
   width: number;
   height: number;
-}
-/** A script with its layout, which is null if it has none. */
-export interface Source {
-  script: string;
-  vis: JsonObject | null;
 }
 
 const GRID_COLUMNS = 12,

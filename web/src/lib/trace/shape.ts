@@ -1,24 +1,8 @@
 // A large trace as columns of names and times. Its spans know no attributes, except for those that came with all they say. Pure.
-import type { Attribute, Resource, Span, SpanEvent, SpanLink, TraceData } from './types.ts';
+import type { Attribute, Span, SpanEvent, SpanLink, TraceData } from './types.ts';
+import type { TraceShape as Shape } from '../../api/types.ts';
 
-export interface Shape {
-  id: string;
-  resources: readonly Resource[];
-  names: readonly string[];
-  /** 16 hex digits for each span. */
-  ids: string;
-  /** -1: a root; -2: its parent is not there. */
-  parents: readonly number[];
-  start_ns: string;
-  after_ns: readonly number[];
-  durations_ns: readonly number[];
-  name: readonly number[];
-  resource: readonly number[];
-  /** A digit for each span, with OpenTelemetry's numbers. */
-  kinds: string;
-  statuses: string;
-  links: readonly (readonly [number, string, string])[];
-}
+export type { Shape };
 
 const ID_DIGITS = 16,
   KINDS = ['unspecified', 'internal', 'server', 'client', 'producer', 'consumer'],

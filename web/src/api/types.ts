@@ -1,0 +1,1833 @@
+// long file: generated from src/api/schema by `make api-types`. Do not edit.
+
+export type Agent = {
+  id: string;
+  name: string;
+  site: string;
+  version: string;
+  /** It captures traffic and runs its share of PxL scripts. */
+  scripts: boolean;
+  /** It runs the uptime monitors that are assigned to it. */
+  monitors: boolean;
+  state: "healthy" | "silent" | "unknown";
+  outdated: boolean;
+  address: string;
+  registered_ms: number;
+  /** 0 until this server has received a heartbeat. */
+  started_ms: number;
+  heartbeat_age_ms: number;
+  backlog_records: number;
+  backlog_age_ms: number;
+  /** Why forwarding fails. */
+  problem: string;
+  probes: {
+    name: string;
+    active: boolean;
+    reason: string;
+  }[];
+};
+
+export type AgentRegistry = {
+  server_version: string;
+  agents: Agent[];
+};
+
+export type Alarm = {
+  id: string;
+  source: string;
+  definition_id: string;
+  name: string;
+  description: string;
+  severity: Severity;
+  labels: Names;
+  annotations: Names;
+  state: AlarmState;
+  reason: string;
+  value: number | null;
+  unit?: string | null;
+  since_ms: number;
+  created_ms: number;
+  updated_ms: number;
+  actions_enabled: boolean;
+  lifecycle_state: string;
+  link: string;
+  /** Its condition holds, but its `for` period lasts until `until_ms`. */
+  pending?: {
+    since_ms: number;
+    until_ms: number;
+  } | null;
+  acknowledged: null | {
+    by: string;
+    reason: string;
+    at_ms: number;
+    until_ms: number | null;
+  };
+  muted_until_ms: number | null;
+  silenced_by: string[];
+};
+
+/** One condition in words. `join` is what stands before it; the first has none. */
+export type AlarmCondition = {
+  function: string;
+  metric: string;
+  dimensions: Names;
+  op: string;
+  threshold: number;
+  period_s: number;
+  times: number;
+  deterministic: boolean;
+  join?: "and" | "or" | null;
+};
+
+export type AlarmCounts = {
+  OK: number;
+  ALARM: number;
+  UNDETERMINED: number;
+};
+
+export type AlarmDefinition = {
+  id: string;
+  name: string;
+  description: string;
+  language: AlarmLanguage;
+  expression: string;
+  severity: Severity;
+  match_by: string[];
+  alarm_actions: string[];
+  ok_actions: string[];
+  undetermined_actions: string[];
+  actions_enabled: boolean;
+  interval_ms: number;
+  for_ms: number;
+  keep_firing_for_ms: number;
+  no_data: NoData;
+  labels: Names;
+  annotations: Names;
+  ready_made: boolean;
+  created_ms: number;
+  updated_ms: number;
+  alarms: AlarmCounts;
+  parts: AlarmCondition[] | null;
+  /** Why the last evaluation failed. */
+  last_error?: string;
+};
+
+export type AlarmDefinitionDraft = {
+  name: string;
+  description: string;
+  language: AlarmLanguage;
+  expression: string;
+  severity: Severity;
+  match_by: string[];
+  alarm_actions: string[];
+  ok_actions: string[];
+  undetermined_actions: string[];
+  actions_enabled: boolean;
+  interval_ms: number;
+  for_ms: number;
+  keep_firing_for_ms: number;
+  no_data: NoData;
+  labels: Names;
+  annotations: Names;
+};
+
+export type AlarmDetail = {
+  alarm: Alarm;
+  definition: AlarmDefinition | null;
+  metrics: {
+    name: string;
+    dimensions: Names;
+  }[];
+  sub_alarms: unknown[];
+  chart: {
+    query: string;
+    threshold: number | null;
+    op: string;
+    language?: "promql" | "traceql" | "logql";
+  } | null;
+  words: string;
+  siblings: {
+    total: number;
+    ringing: number;
+  };
+  notified: AlarmNotification[];
+};
+
+export type AlarmHistoryEntry = {
+  number: number;
+  at_ms: number;
+  kind: string;
+  old: AlarmState | null;
+  new: AlarmState | null;
+  reason: string;
+  by: string;
+  value: number | null;
+  notified: AlarmNotification[];
+};
+
+/** `promql` is TraceQL, too: the text tells. */
+export type AlarmLanguage = "monasca" | "promql" | "logql";
+
+export type AlarmList = {
+  version: number;
+  counts: AlarmCounts;
+  total: number;
+  alarms: Alarm[];
+};
+
+export type AlarmNotification = {
+  method: string;
+  type: string;
+  at_ms: number;
+  status: "sent" | "failed" | "pending" | "silenced";
+  detail?: string;
+};
+
+/** [from_ms, to_ms, state, reason] */
+export type AlarmSegment = [number, number, AlarmState, string];
+
+export type AlarmState = "OK" | "ALARM" | "UNDETERMINED";
+
+export type AlarmStrips = {
+  from_ms: number;
+  to_ms: number;
+  watch: AlarmSegment[];
+  strips: { [key: string]: AlarmSegment[] };
+};
+
+export type AnomalyMonitor = {
+  id?: string;
+  name: string;
+  query: string;
+  detector?: string;
+  status?: AnomalyStatus | null;
+  [key: string]: unknown;
+};
+
+export type AnomalyStatus = {
+  health: "unknown" | "ok" | "err";
+  last_error: string;
+  series_count: number;
+  weak: number;
+  strong: number;
+  soonest_s: number | null;
+};
+
+export type ApiKey = {
+  id: string;
+  name: string;
+  scope: KeyScope;
+  permissions?: string[];
+  created_ms?: number;
+  expires_ms?: number | null;
+  last_used_ms?: number | null;
+  tenant?: string;
+};
+
+export type Attribute = readonly [string, AttributeValue];
+
+export type AttributeValue = string | number | boolean | null | readonly AttributeValue[] | { [key: string]: AttributeValue };
+
+export type Backtest = {
+  from_ms: number;
+  to_ms: number;
+  series: number;
+  complete: boolean;
+  runs: BacktestRun[];
+  why?: string | null;
+};
+
+export type BacktestRun = {
+  threshold: number | null;
+  times: number;
+  total_ms: number;
+  segments: AlarmSegment[];
+};
+
+export type BandPreview = {
+  from_ms: number;
+  to_ms: number;
+  step_ms: number;
+  series_count: number;
+  series: BandSeries[];
+};
+
+export type BandSeries = {
+  labels: Names;
+  detector: string;
+  cycle: number;
+  anomalies: number;
+  times_ms: number[];
+  values: (number | null)[];
+  expected: (number | null)[];
+  lower: (number | null)[];
+  upper: (number | null)[];
+  levels: string[];
+};
+
+export type CallStats = {
+  calls: number;
+  per_s: number;
+  /** null without calls. */
+  failed_ratio: number | null;
+  p50_ms: number | null;
+  p95_ms: number | null;
+  p99_ms: number | null;
+};
+
+export type CaptureStatus = {
+  enabled: boolean;
+  probes: {
+    name: string;
+    active: boolean;
+    reason: string;
+    remedy?: string;
+  }[];
+  enable_command: string;
+  dropped_events: number;
+  discarded_exchanges: number;
+};
+
+export type Cardinality = {
+  now_ms: number;
+  tenant: string;
+  series: number;
+  metrics_count: number;
+  labels_count: number;
+  pairs_count: number;
+  created: Minutes;
+  refused: Minutes;
+  refused_total: number;
+  limits: {
+    key: string;
+    value: number;
+    used: number;
+    user: string;
+  }[];
+  metrics: MetricGrowth[];
+  growing: MetricGrowth[];
+  refused_metrics: MetricGrowth[];
+  labels: LabelGrowth[];
+  growing_labels: LabelGrowth[];
+  pairs: {
+    name: string;
+    value: string;
+    series: number;
+  }[];
+  receivers: ReceiverGrowth[];
+  created_examples: SeriesExample[];
+  refused_examples: SeriesExample[];
+  complete: boolean;
+  memory_bytes: number;
+};
+
+export type ClusterNode = {
+  node: number;
+  name: string;
+  address: string;
+  role: "leader" | "follower" | "learner" | "joining";
+  answers: boolean;
+  version?: string;
+  start_ms?: number;
+  disk_free_bytes?: number;
+  disk_total_bytes?: number;
+  /** Records of the log that it has not taken yet. */
+  behind?: number;
+  /** From the node that was asked; it has none to itself. */
+  link?: {
+    open: boolean;
+    error: string;
+    round_trip_ms: number;
+    clock_ahead_ms: number;
+  } | null;
+  if_lost: string;
+};
+
+export type ClusterNodes = {
+  /** Null: this server is alone. */
+  cluster: string | null;
+  self?: number;
+  /** 0: nobody leads. */
+  leader?: number;
+  voters?: number;
+  voters_there?: number;
+  /** Only in sharded mode. */
+  unavailable_shards?: number;
+  nodes: ClusterNode[];
+};
+
+export type ConsumerGroup = {
+  name: string;
+  state: string;
+  members: {
+    id: string;
+    client: string;
+    host: string;
+  }[];
+  positions: GroupOffset[];
+  lag: number;
+};
+
+export type DashboardHead = {
+  id: string;
+  title: string;
+  folder: string;
+  tags: string[];
+  panels: number;
+  version: number;
+  created_ms: number;
+  created_by: string;
+  updated_ms: number;
+  updated_by: string;
+};
+
+export type DefinitionCheck = {
+  valid: boolean;
+  error: null | {
+    message: string;
+    at?: number | null;
+  };
+  parts: AlarmCondition[] | null;
+  matching_series: number;
+  /** In sharded mode, the expression is evaluated on merged span metrics. */
+  merges_shards?: boolean;
+  alarms: number;
+  preview: {
+    labels: Names;
+    value: number | null;
+    state: AlarmState;
+  }[];
+};
+
+export type Delivery = {
+  id: number;
+  at_ms: number;
+  alarm_id: string;
+  alarm_name: string;
+  transition_id: string;
+  state: AlarmState;
+  method_id: string;
+  method: string;
+  type: string;
+  status: "sent" | "failed" | "pending" | "silenced";
+  attempts: number;
+  next_ms: number | null;
+  code: number | null;
+  detail: string;
+  took_ms: number | null;
+};
+
+export type Demo = {
+  running: boolean;
+  series: number;
+  since_ms: number | null;
+};
+
+export type ErrorResponse = {
+  status: "error";
+  errorType: string;
+  error: string;
+  code?: string;
+  line?: number;
+  column?: number;
+};
+
+export type ExportDestination = {
+  name: string;
+  url: string;
+  /** The server never returns header values. */
+  header_names: string[];
+};
+
+export type FetchStart = {
+  from?: "oldest" | "newest";
+  offset?: number;
+  time_ms?: number;
+};
+
+export type FieldShares = Shares & {
+  /** As TraceQL writes it: `name`, `.http.route`, `event.exception.type`. */
+  field: string;
+  /** By how much the shares differ for certain, 0 to 1. */
+  difference: number;
+  values_count: number;
+  values: readonly ValueShares[];
+};
+
+/** Something on the server's machine that listens where an exporter usually does. Nobody has asked it yet. */
+export type FoundExporter = {
+  address: string;
+  path: string;
+  title: string;
+  job: string;
+};
+
+export type Frame = {
+  version: string;
+  node: string;
+  role: string;
+  now_ms: number;
+  start_ms: number;
+  received_per_s: number;
+  queue_age_ms: number | null;
+  stored_to_ms: number | null;
+  tenants: string[];
+  alarms_ringing: number | null;
+  /** When the newest of them went to ALARM; 0 when none has. */
+  newest_alarm_ms?: number;
+  demo: boolean;
+};
+
+export type GroupOffset = {
+  topic: string;
+  partition: number;
+  offset: number;
+  end: number;
+  lag: number;
+  time_ms: number;
+};
+
+export type HostLive = {
+  host: string;
+  os: string;
+  kernel: string;
+  cores: number;
+  memory_bytes: number;
+  boot_ms: number;
+  step_ms: number;
+  times_ms: number[];
+  series: HostSeries[];
+  processes?: {
+    by_cpu: HostProcess[];
+    by_memory: HostProcess[];
+  };
+};
+
+export type HostProcess = {
+  pid: number;
+  name: string;
+  cpu_ratio: number;
+  memory_bytes: number;
+};
+
+export type HostSeries = {
+  id: string;
+  title: string;
+  unit: HostUnit;
+  values: (number | null)[];
+};
+
+export type HostUnit = "ratio" | "bytes" | "bytes_per_s" | "per_s" | "count" | "seconds";
+
+export type IngestionReceiver = {
+  id: string;
+  title: string;
+  listens_on: string;
+  records_total: number;
+  per_s: number;
+  senders: number;
+  last_ms: number | null;
+  refused_total: number;
+  history?: (number | null)[];
+  last_refusal: {
+    reason: string;
+    message: string;
+    sample: string;
+    ms: number;
+  } | null;
+};
+
+export type IngestionRejection = {
+  receiver: string;
+  reason: string;
+  total: number;
+  last_ms: number | null;
+  message: string;
+  sample: string;
+};
+
+export type KeyScope = "ingest" | "read" | "admin";
+
+export type LabelCount = {
+  name: string;
+  values_count: number;
+  top: {
+    value: string;
+    series: number;
+  }[];
+};
+
+export type LabelGrowth = {
+  name: string;
+  values: number;
+  series: number;
+  new_values: Minutes;
+  refused: number;
+  top: {
+    value: string;
+    series: number;
+  }[];
+  newest_values: string[];
+};
+
+export type LocationResult = {
+  name: string;
+  state: MonitorVerdict;
+  reason: string;
+  checked_ms?: number;
+  duration_ms?: number;
+  certificate_days?: number;
+  certificate_expiry_ms?: number;
+};
+
+export type MatchedSpan = {
+  id: string;
+  service: string;
+  name: string;
+  start_ms: number;
+  duration_ms: number;
+  attributes: readonly (readonly [string, AttributeValue])[];
+};
+
+export type Matcher = {
+  name: string;
+  op: "=" | "!=" | "=~" | "!~";
+  value: string;
+};
+
+/** Spans that were called in the same way, by operations from the root on. */
+export type MergedCall = {
+  /** Index of the call that made it, which comes before it; -1: none. */
+  parent: number;
+  service: string;
+  name: string;
+  count: number;
+  errors: number;
+  self_ms: number;
+  critical_ms: number;
+  longest_ms: number;
+  /** The longest span. */
+  trace: string;
+  span: string;
+};
+
+export type MethodDraft = {
+  name: string;
+  type: string;
+  address: string;
+  period_s: number;
+  options: Names;
+};
+
+export type MethodType = {
+  type: string;
+  address_hint: string;
+  options: {
+    name: string;
+    hint: string;
+    secret: boolean;
+    multiline: boolean;
+  }[];
+};
+
+export type Metric = {
+  name: string;
+  type: "counter" | "gauge" | "histogram" | "summary" | "unknown" | string;
+  unit: string;
+  help: string;
+  series: number;
+};
+
+export type MetricGrowth = {
+  name: string;
+  series: number;
+  created: Minutes;
+  refused: number;
+  refused_lately: Minutes;
+};
+
+export type Metrics = {
+  total_series: number;
+  metrics: Metric[];
+  truncated?: boolean;
+};
+
+/** Counts of the last minutes, the running one last. */
+export type Minutes = number[];
+
+export type MonitorResult = {
+  time_ms: number;
+  result: "success" | "failure";
+  reason: string;
+  location?: string;
+  duration_ms?: number;
+};
+
+/** Which optional fields a monitor has depends on its type. */
+export type MonitorSettings = {
+  name: string;
+  type: MonitorType;
+  enabled: boolean;
+  interval_ms: number;
+  target?: string;
+  timeout_ms?: number;
+  keyword?: string;
+  verify_tls?: boolean;
+  follow_redirects?: boolean;
+  certificate_days?: number;
+  locations?: string[];
+  retries?: number;
+  retry_interval_ms?: number;
+  accepted_statuses?: string[];
+  /** Header values, the password and the token are masked when read. */
+  headers?: { [key: string]: string };
+  username?: string;
+  password?: string;
+  bearer_token?: string;
+  grace_ms?: number;
+  schedule?: string;
+  time_zone?: string;
+};
+
+export type MonitorType = "http" | "tcp" | "ping" | "certificate" | "heartbeat";
+
+export type MonitorVerdict = "up" | "down" | "unknown";
+
+export type Names = { [key: string]: string };
+
+export type NewRecord = {
+  key?: unknown;
+  key_base64?: string;
+  value?: unknown;
+  value_base64?: string;
+  headers?: unknown;
+  partition?: number;
+  time_ms?: number;
+};
+
+export type NoData = "undetermined" | "keep" | "ok" | "alarm";
+
+export type NotificationMethod = {
+  id: string;
+  name: string;
+  type: string;
+  address: string;
+  period_s: number;
+  options: Names;
+  created_ms: number;
+  updated_ms: number;
+  health: ReceiverHealth | null;
+};
+
+export type OffsetCommit = {
+  topic: string;
+  partition?: number;
+  offset: number;
+};
+
+export type OpenTransaction = {
+  id: string;
+  changed_ms: number;
+  timeout_ms: number;
+  topics: string[];
+};
+
+export type Operation = CallStats & {
+  name: string;
+  kind: string;
+  /** Names beyond the limit of trends, together. */
+  others: boolean;
+};
+
+export type OperationEdge = {
+  client: string;
+  client_operation: string;
+  server: string;
+  server_operation: string;
+  calls: number;
+  errors: number;
+  p95_ms: number;
+  /** The trace of the slowest call. */
+  trace: string;
+};
+
+export type OperationGraph = {
+  complete_from_ms: number;
+  edges: OperationEdge[];
+  more: boolean;
+};
+
+export type OperationTimes = {
+  service: string;
+  name: string;
+  /** Self time and calls in the mean of a trace. */
+  selected_ms: number;
+  others_ms: number;
+  selected_calls: number;
+  others_calls: number;
+};
+
+export type Partition = {
+  begin: number;
+  end: number;
+  /** Behind it stand records of open transactions. */
+  committed_end: number;
+};
+
+export type PlacedEvent = SpanEvent & {
+  span: string;
+  service: string;
+  operation: string;
+};
+
+export type ProduceResult = {
+  written: {
+    partition: number;
+    offset: number;
+    records: number;
+  }[];
+};
+
+export type PxlColumn = {
+  name: string;
+  type: string;
+  semantic: string;
+};
+
+export type PxlRow = readonly PxlValue[];
+
+export type PxlSchema = {
+  tables: {
+    name: string;
+    description: string;
+    columns: (PxlColumn & {
+      description: string;
+    })[];
+  }[];
+  functions: {
+    name: string;
+    kind: string;
+    signatures: string[];
+    description: string;
+  }[];
+  entities: {
+    pods?: string[];
+    services?: string[];
+    namespaces?: string[];
+    nodes?: string[];
+  };
+};
+
+export type PxlTable = {
+  name: string;
+  columns: readonly PxlColumn[];
+  rows: readonly PxlRow[];
+  truncated: boolean;
+};
+
+export type PxlValue = string | number | boolean | null;
+
+/** What is no text comes in base64. */
+export type QueueRecord = {
+  partition: number;
+  offset: number;
+  time_ms: number;
+  key?: string | null;
+  key_base64?: string;
+  value?: string | null;
+  value_base64?: string;
+  headers: {
+    name: string;
+    value?: string | null;
+    value_base64?: string;
+  }[];
+};
+
+export type ReceiverGrowth = {
+  id: string;
+  series: number;
+  created: Minutes;
+  refused: number;
+  refused_lately: Minutes;
+};
+
+export type ReceiverHealth = {
+  pending: number;
+  failing_since_ms: number | null;
+  last_ok_ms: number | null;
+  last_error: string;
+};
+
+export type ReceiverTest = {
+  ok: boolean;
+  status: number;
+  took_ms: number;
+  detail: string;
+};
+
+export type Responses = {
+  "DELETE alarms/:id/ack": Alarm;
+  "DELETE alarms/:id/mute": Alarm;
+  "DELETE demo": Demo;
+  "GET agents": AgentRegistry;
+  "GET alarm-definitions": {
+    definitions: AlarmDefinition[];
+  };
+  "GET alarm-definitions/:id": AlarmDefinition;
+  "GET alarms": AlarmList;
+  "GET alarms/:id": AlarmDetail;
+  "GET alarms/:id/history": {
+    entries: AlarmHistoryEntry[];
+  };
+  "GET alarms/strips": AlarmStrips;
+  "GET anomaly-monitors": {
+    monitors: AnomalyMonitor[];
+  };
+  "GET anomaly-monitors/:id": AnomalyMonitor;
+  "GET blobs": {
+    blobs: SpanBlob[];
+    more: boolean;
+  };
+  "GET cardinality": Cardinality;
+  "GET dashboards": {
+    dashboards: DashboardHead[];
+  };
+  "GET dashboards/:id": StoredDashboard;
+  "GET dashboards/:id/export": { [key: string]: unknown };
+  "GET dashboards/:id/versions": {
+    versions: DashboardHead[];
+  };
+  "GET dashboards/:id/versions/:version": StoredDashboard;
+  "GET deliveries": {
+    deliveries: Delivery[];
+  };
+  "GET demo": Demo;
+  "GET frame": Frame;
+  "GET functions": {
+    functions: {
+      name: string;
+      kind: string;
+      signature: string;
+      experimental: boolean;
+      help: string;
+    }[];
+  };
+  "GET host/live": HostLive;
+  "GET keys": {
+    keys: ApiKey[];
+  };
+  "GET labels": {
+    series: number;
+    labels: LabelCount[];
+  };
+  "GET metrics": Metrics;
+  "GET monitors": {
+    monitors: UptimeMonitor[];
+  };
+  "GET monitors/:id": UptimeMonitor;
+  "GET monitors/:id/results": {
+    results: MonitorResult[];
+    truncated: boolean;
+  };
+  "GET nodes": ClusterNodes;
+  "GET notification-methods": {
+    methods: NotificationMethod[];
+  };
+  "GET notification-methods/:id": NotificationMethod;
+  "GET notification-methods/types": {
+    types: MethodType[];
+  };
+  "GET openapi.json": { [key: string]: unknown };
+  "GET queue/groups": {
+    groups: ConsumerGroup[];
+  };
+  "GET queue/topics": {
+    topics: Topic[];
+  };
+  "GET queue/topics/:topic": Topic;
+  "GET queue/topics/:topic/records": {
+    records: QueueRecord[];
+    next: number[];
+    truncated?: boolean;
+  };
+  "GET queue/topics/:topic/transactions": {
+    transactions: TopicTransaction[];
+    next?: unknown;
+  };
+  "GET queue/topics/:topic/transactions/:id": TopicTransaction & {
+    items: QueueRecord[];
+    complete: boolean;
+  };
+  "GET queue/transactions": {
+    transactions: OpenTransaction[];
+  };
+  "GET queue/transactions/:id": {
+    id: string;
+    epoch: number;
+    state: string;
+    changed_ms: number;
+    timeout_ms: number;
+  };
+  "GET receivers": {
+    address: string;
+    receivers: IngestionReceiver[];
+  };
+  "GET routes": {
+    routes: RouteDescription[];
+  };
+  "GET routing": Routing;
+  "GET rules": Rules;
+  "GET scrape": {
+    config_file: string;
+    error: string;
+    warnings: string[];
+    pools: ScrapePool[];
+  };
+  "GET scrape-jobs": {
+    jobs: ScrapeJob[];
+  };
+  "GET scrape-jobs/found": {
+    found: FoundExporter[];
+  };
+  "GET services": {
+    services: Service[];
+  };
+  "GET services/:service/operations": {
+    operations: Operation[];
+  };
+  "GET services/graph": ServiceGraph;
+  "GET session": Session;
+  "GET shards": ShardStatus;
+  "GET silences": {
+    silences: Silence[];
+  };
+  "GET silences/:id": Silence;
+  "GET snapshots": {
+    snapshots: {
+      name: string;
+      bytes: number;
+    }[];
+  };
+  "GET status": ServerStatus;
+  "GET traces": {
+    traces: TraceRow[];
+  } & TraceListing;
+  "GET traces/:id": TraceData | TraceShape | {
+    resourceSpans: unknown[];
+  };
+  "GET traces/:id/events": {
+    count: number;
+    events: PlacedEvent[];
+  };
+  "GET traces/:id/find": {
+    spans: string[];
+  };
+  "GET traces/attributes": {
+    attributes: SpanCount[];
+  };
+  "GET traces/attributes/:key/values": {
+    values: SpanCount[];
+  };
+  "GET traces/calls": {
+    traces: number;
+    complete_from_ms: number;
+    left_out: number;
+    calls: readonly MergedCall[];
+  };
+  "GET traces/databases": {
+    databases: SpanGroup[];
+    more: boolean;
+  };
+  "GET traces/difference": TraceDifference;
+  "GET traces/exceptions": {
+    exceptions: SpanGroup[];
+    more: boolean;
+  };
+  "GET traces/graph": OperationGraph;
+  "GET traces/operations": {
+    operations: SpanCount[];
+  };
+  "GET traces/outside": {
+    outside: SpanGroup[];
+    more: boolean;
+  };
+  "GET traces/overview": TraceOverview;
+  "GET traces/queues": {
+    queues: SpanGroup[];
+    more: boolean;
+  };
+  "GET traces/services": {
+    services: SpanCount[];
+  };
+  "GET traces/spans": {
+    spans: SpanRow[];
+  } & TraceListing;
+  "GET transforms": { [key: string]: unknown };
+  "GET users": {
+    users: User[];
+    roles: string[];
+  };
+  "GET /api/v1/capture/status": CaptureStatus;
+  "GET /api/v1/pxl/destinations": {
+    destinations: ExportDestination[];
+  };
+  "GET /api/v1/pxl/presets": {
+    presets: SchedulePreset[];
+  };
+  "GET /api/v1/pxl/schedules": {
+    schedules: Schedule[];
+  };
+  "GET /api/v1/pxl/schedules/:id": Schedule;
+  "GET /api/v1/pxl/schema": PxlSchema;
+  "GET /api/v1/pxl/script": Script;
+  "GET /api/v1/pxl/scripts": {
+    scripts: ScriptEntry[];
+  };
+  "POST agents/heartbeat": {
+    heartbeat_ms: number;
+    monitors: { [key: string]: unknown }[];
+  };
+  "POST alarm-definitions": AlarmDefinition;
+  "POST alarm-definitions/backtest": Backtest;
+  "POST alarm-definitions/check": DefinitionCheck;
+  "POST alarms/:id/ack": Alarm;
+  "POST alarms/:id/mute": Alarm;
+  "POST anomaly-monitors": AnomalyMonitor;
+  "POST anomaly-monitors/preview": BandPreview;
+  "POST dashboards": DashboardHead;
+  "POST demo": Demo;
+  "POST keys": {
+    id: string;
+    key: string;
+    tenant: string;
+  };
+  "POST login": Session;
+  "POST login_links": {
+    token?: string;
+    expires_ms?: number;
+  };
+  "POST monitors": UptimeMonitor;
+  "POST notification-methods": NotificationMethod;
+  "POST notification-methods/:id/test": ReceiverTest;
+  "POST queue/groups/:group/reset": {
+    positions: {
+      topic: string;
+      partition: number;
+      offset: number;
+      previous?: number | null;
+    }[];
+  };
+  "POST queue/topics": Topic;
+  "POST queue/topics/:topic/records": ProduceResult;
+  "POST queue/transactions/:id": {
+    id: string;
+    epoch: number;
+    timeout_ms: number;
+  };
+  "POST queue/transactions/:id/topics/:topic": ProduceResult;
+  "POST scrape-jobs": ScrapeJob;
+  "POST shards/adopt": ShardStatus;
+  "POST silences": Silence;
+  "POST silences/match": SilenceMatch;
+  "POST users": User;
+  "POST /api/v1/pxl": ScriptResult;
+  "POST /api/v1/pxl/schedules": Schedule;
+  "PUT alarm-definitions/:id": AlarmDefinition;
+  "PUT anomaly-monitors/:id": AnomalyMonitor;
+  "PUT dashboards/:id": DashboardHead;
+  "PUT monitors/:id": UptimeMonitor;
+  "PUT notification-methods/:id": NotificationMethod;
+  "PUT routing": Routing;
+  "PUT scrape-jobs/:id": ScrapeJob;
+  "PUT silences/:id": Silence;
+  "PUT transforms": { [key: string]: unknown };
+  "PUT users/:name": User;
+  "PUT /api/v1/pxl/schedules/:id": Schedule;
+  "PUT /api/v1/pxl/script": Script;
+};
+
+export type RouteDescription = {
+  method: string;
+  path: string;
+  access: "open" | "ingest" | "read" | "edit" | "change";
+  action: string;
+  action_description: string;
+  scope: "tenant" | "default_tenant" | "installation";
+  credential: "none" | "token" | "unless_local" | "always";
+  placement: "any_node" | "leader" | "this_node";
+};
+
+export type Routing = {
+  yaml: string;
+  from_file?: boolean;
+  warnings?: string[];
+  error: null | string | {
+    message: string;
+    line?: number | null;
+  };
+};
+
+export type Rule = {
+  type: "alerting" | "recording";
+  name: string;
+  expr: string;
+  line: number;
+  for_ms: number;
+  keep_firing_for_ms: number;
+  labels: { [key: string]: string };
+  annotations: { [key: string]: string };
+  state: RuleState;
+  health: "ok" | "err" | "unknown";
+  last_error: string;
+  duration_s: number;
+  samples: number;
+  evaluated_ms: number | null;
+  alerts_count: number;
+  alerts: RuleAlert[];
+};
+
+export type RuleAlert = {
+  labels: { [key: string]: string };
+  annotations: { [key: string]: string };
+  state: RuleState;
+  active_ms: number;
+  fired_ms: number | null;
+  kept: boolean;
+  value: string;
+};
+
+export type RuleGroup = {
+  name: string;
+  file: string;
+  interval_ms: number;
+  limit: number;
+  duration_s: number;
+  missed: number;
+  evaluated_ms: number | null;
+  rules: Rule[];
+};
+
+export type RuleState = "inactive" | "pending" | "firing";
+
+export type Rules = {
+  now_ms: number;
+  load: {
+    ok: boolean;
+    at_ms: number | null;
+    files: string[];
+    errors: string[];
+    warnings: string[];
+  };
+  groups: RuleGroup[];
+};
+
+export type Schedule = ScheduleSettings & {
+  id: string;
+  /** `next_window_ms` is the start of the next window. The newest run comes first. */
+  status: {
+    author: string;
+    next_window_ms: number;
+    runs: ScheduleRun[];
+  };
+};
+
+export type SchedulePreset = {
+  name: string;
+  description: string;
+  alarm: boolean;
+  script: string;
+};
+
+export type ScheduleRun = {
+  outcome: "ok" | "incomplete" | "retrying" | "skipped";
+  message: string;
+  from_ms: number;
+  to_ms: number;
+  ran_ms: number;
+  duration_ms: number;
+  attempts: number;
+  rows: number;
+  exported: number;
+  rejected: number;
+};
+
+export type ScheduleSettings = {
+  name: string;
+  script: string;
+  enabled: boolean;
+  interval_ms: number;
+  delay_ms: number;
+  /** Empty for Belfry's own stores. */
+  destination: string;
+  alarm: boolean;
+};
+
+/** Targets that were added here, beside those of the configuration. */
+export type ScrapeJob = {
+  id: string;
+  name: string;
+  targets: string[];
+  scheme: string;
+  path: string;
+  interval_ms: number;
+  labels: Names;
+  username: string;
+  /** `***` for one that is stored; sent back, it stays. */
+  password: string;
+  token: string;
+  any_certificate: boolean;
+};
+
+export type ScrapeJobDraft = {
+  name: string;
+  targets: string[];
+  scheme: string;
+  path: string;
+  interval_ms: number;
+  labels: Names;
+  username: string;
+  /** `***` for one that is stored; sent back, it stays. */
+  password: string;
+  token: string;
+  any_certificate: boolean;
+};
+
+export type ScrapePool = {
+  name: string;
+  error: string;
+  interval_ms: number;
+  up: number;
+  down: number;
+  unknown: number;
+  dropped: number;
+};
+
+export type Script = ScriptEntry & ScriptSource & {
+  version?: number;
+};
+
+export type ScriptEntry = {
+  name: string;
+  title: string;
+  description: string;
+  /** False for a script of the library. */
+  saved: boolean;
+};
+
+export type ScriptResult = {
+  tables: PxlTable[];
+  /** Nodes that did not respond. */
+  incomplete: string[];
+  /** Why nodes are missing, and anything else that makes the result partial. */
+  warnings?: string[];
+  /** Rows before this time, in nanoseconds, were evicted or never captured. */
+  since: string | null;
+  stats: {
+    rows_scanned?: number;
+    bytes_scanned?: number;
+  };
+};
+
+/** A script with its layout, which is null if it has none. */
+export type ScriptSource = {
+  script: string;
+  vis: { [key: string]: unknown } | null;
+};
+
+export type SeriesExample = {
+  time_ms: number;
+  series: string;
+  receiver: string;
+  limit: string;
+};
+
+export type ServerLogLine = {
+  ms: number;
+  level: string;
+  folder: string;
+  message: string;
+  fields?: { [key: string]: unknown };
+};
+
+export type ServerStatus = {
+  now_ms: number;
+  judgement: {
+    state: "ok" | "warn" | "error";
+    sentence: string;
+  };
+  /** Absent in the response of an older cluster node. */
+  checks?: {
+    id: string;
+    title: string;
+    level: "ok" | "notice" | "warning" | "error";
+    findings: string[];
+    what_to_do: string;
+  }[];
+  pipeline: {
+    received: {
+      per_s: number;
+      bytes_per_s: number;
+      senders: number;
+      refused_last_hour: number;
+      history?: (number | null)[];
+    };
+    log: {
+      oldest_waiting_ms: number;
+      bytes: number;
+      bytes_per_s: number;
+      syncs_per_s: number;
+      sync_p50_ms: number | null;
+      sync_p99_ms: number | null;
+      history?: (number | null)[];
+    };
+    consumers: {
+      behind_records: number;
+      count: number;
+      keep_up: number;
+      from_memory_ratio: number | null;
+      history?: (number | null)[];
+    };
+    stores: {
+      bytes_per_s: number;
+      bytes_per_sample: number | null;
+      days_to_full: number | null;
+      history?: (number | null)[];
+    };
+    alarms: null | {
+      round_ms: number;
+      count: number;
+      ringing: number;
+      history?: (number | null)[];
+    };
+  };
+  receivers: IngestionReceiver[];
+  refusals: IngestionRejection[];
+  consumers: WalConsumer[];
+  stores: StoreStatus[];
+  disk: {
+    total_bytes: number;
+    free_bytes: number;
+    belfry_bytes: number;
+    days_to_full: number | null;
+    guard: "ok" | "low" | "full";
+  };
+  memory: {
+    rss_bytes: number;
+    limit_bytes: number | null;
+    parts: {
+      title: string;
+      bytes: number;
+    }[];
+  };
+  cluster: null | {
+    nodes: {
+      node: string;
+      role: string;
+      position: number;
+      behind: number;
+      reply_ms: number | null;
+    }[];
+  };
+  work: {
+    title: string;
+    done_ratio: number | null;
+    left_ms: number | null;
+  }[];
+  own_log: ServerLogLine[];
+  config: {
+    key: string;
+    value: string;
+    default: string;
+    source: string;
+  }[];
+  limits: {
+    key: string;
+    value: number | null;
+    used: number | null;
+    unit: string;
+  }[];
+};
+
+export type Service = CallStats & ServiceScope & {
+  /** '' for spans that name no service, and for services beyond the limit of trends. */
+  name: string;
+};
+
+export type ServiceEdge = CallStats & {
+  client: string;
+  server: string;
+  /** The `id` of each end's node. */
+  client_id: string;
+  server_id: string;
+  type: "call" | "message" | "database";
+};
+
+export type ServiceGraph = {
+  nodes: ServiceNode[];
+  edges: ServiceEdge[];
+};
+
+export type ServiceNode = CallStats & ServiceScope & {
+  /** Unique in a graph, unlike the name. */
+  id: string;
+  name: string;
+  kind: "service" | "user" | "outside" | "database" | "queue";
+};
+
+export type ServicePart = {
+  name: string;
+  spans: number;
+  errors: number;
+  /** From the start of the trace to its first span, and from there to the end of its last. */
+  after_ms: number;
+  lasted_ms: number;
+};
+
+/** '' if a service has none. */
+export type ServiceScope = {
+  namespace: string;
+  environment: string;
+};
+
+export type Session = {
+  authenticated: boolean;
+  user: string | null;
+  role: "admin" | "editor" | "read" | "ingest" | "none";
+  tenant: string;
+  csrf: string | null;
+  auth: "on" | "off";
+  anonymous_read: boolean;
+  /** What the caller may do in this tenant. */
+  actions: string[];
+};
+
+export type Severity = "LOW" | "MEDIUM" | "HIGH" | "CRITICAL";
+
+export type Shard = {
+  shard: number | "adopted";
+  state: "serving" | "opening" | "failed" | "unassigned";
+  node?: number;
+  owner?: string;
+  error?: string;
+  lag_records?: number;
+  checkpoint_age_ms?: number;
+  stored_bytes?: number;
+  cached_bytes?: number;
+};
+
+export type ShardStatus = {
+  enabled: boolean;
+  problems: string[];
+  shards: Shard[];
+  /** The data from before sharding. */
+  adopted?: {
+    state: "serving" | "opening" | "failed" | "unassigned";
+    node?: number;
+    owner?: string;
+    error?: string;
+    lag_records?: number;
+    checkpoint_age_ms?: number;
+    stored_bytes?: number;
+    cached_bytes?: number;
+  };
+};
+
+export type Shares = {
+  selected: number;
+  others: number;
+};
+
+export type Silence = {
+  id: string;
+  matchers: Matcher[];
+  starts_ms: number;
+  ends_ms: number;
+  created_by: string;
+  comment: string;
+  status: "active" | "pending" | "expired";
+  alarms: number;
+};
+
+export type SilenceDraft = {
+  matchers: Matcher[];
+  starts_ms: number;
+  ends_ms: number;
+  comment: string;
+};
+
+export type SilenceMatch = {
+  total: number;
+  counts: AlarmCounts;
+  /** Of their definitions, at most ten. */
+  names: string[];
+};
+
+export type Span = {
+  id: string;
+  /** '' for a root. */
+  parent: string;
+  /** Index into the trace's resources. */
+  resource: number;
+  library: string;
+  name: string;
+  kind: string;
+  status: string;
+  message: string;
+  /** Since 1970, as text: a number of JavaScript cannot hold it. */
+  start_ns: string;
+  duration_ns: number;
+  attributes: readonly Attribute[];
+  events: readonly SpanEvent[];
+  links: readonly SpanLink[];
+  /** Of a span in a part of a trace: how many there are below it altogether. */
+  below?: number;
+  /** Attributes and events are not known yet. */
+  lean?: boolean;
+};
+
+export type SpanBlob = {
+  key: string;
+  span: string;
+  type: string;
+  content_type: string;
+  bytes: number;
+  time_ms: number;
+  text?: boolean;
+  preview?: string;
+};
+
+export type SpanCount = {
+  name: string;
+  spans: number;
+};
+
+export type SpanEvent = {
+  time_ns: string;
+  name: string;
+  attributes: readonly Attribute[];
+};
+
+/** The members between `service` and `count` are those of its kind. */
+export type SpanGroup = {
+  service: string;
+  type?: string;
+  message?: string;
+  system?: string;
+  database?: string;
+  query?: string;
+  queue?: string;
+  does?: string;
+  address?: string;
+  count: number;
+  errors: number;
+  total_ms: number;
+  p50_ms: number;
+  p95_ms: number;
+  p99_ms: number;
+  max_ms: number;
+  first_ms: number;
+  last_ms: number;
+  /** The last one. */
+  trace: string;
+  span: string;
+  stacktrace?: string;
+};
+
+export type SpanGroupQuery = TimeRangeQuery & {
+  service?: string;
+  limit?: number;
+};
+
+export type SpanLink = {
+  trace: string;
+  span: string;
+  attributes: readonly Attribute[];
+};
+
+export type SpanResource = {
+  service: string;
+  attributes: readonly Attribute[];
+};
+
+export type SpanRow = MatchedSpan & {
+  trace: string;
+  root_service: string;
+  root_name: string;
+  kind: string;
+  status: string;
+};
+
+export type StoreStatus = {
+  id: string;
+  title: string;
+  bytes: number;
+  bytes_per_day: number | null;
+  kept: string;
+  files: number;
+  series?: number;
+  samples?: number;
+  detail?: string;
+};
+
+export type StoredDashboard = DashboardHead & {
+  dashboard: unknown;
+};
+
+/** Unix seconds or RFC 3339. */
+export type TimeRangeQuery = {
+  start?: string;
+  end?: string;
+};
+
+export type Topic = {
+  name: string;
+  read_only: boolean;
+  partitions: Partition[];
+  settings: { [key: string]: string };
+};
+
+export type TopicTransaction = {
+  id: string;
+  partition: number;
+  state: string;
+  first: number;
+  end: number | null;
+  records: number;
+  time_ms: number;
+};
+
+export type TraceData = {
+  id: string;
+  resources: readonly SpanResource[];
+  spans: readonly Span[];
+  /** Of a part: what the whole trace adds up to. */
+  all?: {
+    spans: number;
+    errors: number;
+    start_ns: string;
+    duration_ns: number;
+  };
+  /** Who called whom and when, in numbers, when the server has said so. */
+  columns?: {
+    parents: readonly number[];
+    start_ns: string;
+    after_ns: readonly number[];
+    durations_ns: readonly number[];
+  };
+};
+
+export type TraceDifference = Shares & {
+  of: "traces" | "spans";
+  /** Older ones were not compared: there are too many. */
+  complete_from_ms: number;
+  fields: readonly FieldShares[];
+  operations: readonly OperationTimes[];
+};
+
+export type TraceListing = {
+  more: boolean;
+  /** How many match; unknown when only the newest were looked at. */
+  total?: number;
+};
+
+export type TraceOverview = {
+  from_ms: number;
+  column_ms: number;
+  rows_per_decade: number;
+  /** Traces before that were not counted: there are too many. */
+  complete_from_ms: number;
+  count: number;
+  errors: number;
+  /** Column, row (from 1 µs up), how many, how many of them with errors, the worst trace. */
+  cells: readonly (readonly [number, number, number, number, string])[];
+};
+
+/** `q` is TraceQL. */
+export type TraceQuery = TimeRangeQuery & {
+  q?: string;
+};
+
+export type TraceRow = {
+  id: string;
+  service: string;
+  name: string;
+  start_ms: number;
+  duration_ms: number;
+  spans: number;
+  errors: number;
+  services: readonly ServicePart[];
+  matched: readonly MatchedSpan[];
+  matched_spans: number;
+};
+
+export type TraceShape = {
+  id: string;
+  resources: readonly SpanResource[];
+  names: readonly string[];
+  /** 16 hex digits for each span. */
+  ids: string;
+  /** -1: a root; -2: its parent is not there. */
+  parents: readonly number[];
+  start_ns: string;
+  after_ns: readonly number[];
+  durations_ns: readonly number[];
+  name: readonly number[];
+  resource: readonly number[];
+  /** A digit for each span, with OpenTelemetry's numbers. */
+  kinds: string;
+  statuses: string;
+  links: readonly (readonly [number, string, string])[];
+};
+
+export type TraceSort = "newest" | "oldest" | "duration" | "spans" | "errors";
+
+export type UptimeMonitor = MonitorSettings & {
+  id: string;
+  status: {
+    state: MonitorVerdict | "paused";
+    reason: string;
+    /** Only editors and admins receive it. */
+    ping_path?: string;
+    last_ping_ms?: number;
+    /** The run of a cron schedule that is expected next. */
+    due_ms?: number;
+    locations: LocationResult[];
+  };
+};
+
+export type User = {
+  id: string;
+  name: string;
+  enabled: boolean;
+  projects: { [key: string]: string[] };
+  created_ms: number;
+  updated_ms: number;
+  password_changed_ms: number;
+};
+
+export type UserChange = {
+  password?: string;
+  enabled?: boolean;
+  project?: string;
+  roles?: string[];
+  projects?: { [key: string]: string[] };
+};
+
+/** Of a text, or of the numbers from `from` up to below `to`. */
+export type ValueShares = Shares & {
+  value?: string;
+  from?: number;
+  to?: number;
+};
+
+export type WalConsumer = {
+  id: string;
+  title: string;
+  topic: string;
+  position: number;
+  end: number;
+  behind: number;
+  lag_ms: number;
+  state: "in_step" | "behind" | "stopped";
+  error?: string;
+};
