@@ -253,21 +253,23 @@ Status Catalog::apply(std::span<const DefinitionRecord> records) {
     for (const DefinitionRecord& record : records) {
         if (record.offset < position) continue;
         position = record.offset + 1;
-        auto change = decode_change(record.bytes);
-        if (!change.ok()) {
+        const auto changes = decode_batch(record.bytes);
+        if (!changes.ok()) {
             definitions_rejected.add();
             log_error("catalog", "skipped a definition",
-                      {{"offset", record.offset}, {"error", change.error().message}});
+                      {{"offset", record.offset}, {"error", changes.error().message}});
             continue;
         }
-        if (is_superseded(*next, change->definition)) {
+        if (std::ranges::any_of(*changes, [&](const Change& one) { return is_superseded(*next, one.definition); })) {
             definitions_superseded.add();
             continue;
         }
-        if (auto stored = store(change->definition); !stored.ok()) return stored;
-        apply_to(*next, change->definition);
-        TRY(AuditTable::insert(db_, change->audit));
-        definitions_applied.add();
+        for (const Change& change : *changes) {
+            TRY(store(change.definition));
+            apply_to(*next, change.definition);
+            TRY(AuditTable::insert(db_, change.audit));
+            definitions_applied.add();
+        }
     }
     if (position == begin) return {};
     if (auto set = db_.execute("INSERT OR REPLACE INTO meta VALUES('applied_to', ?)", {static_cast<int64_t>(position)});

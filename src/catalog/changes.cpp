@@ -5,6 +5,7 @@ namespace {
 
 constexpr size_t KEY_ID_LETTERS = 10;
 constexpr size_t NAME_BYTES_MAX = 200;
+constexpr size_t BATCH_BYTES_MAX = size_t{32} << 20;  // half of the default size of a WAL block
 
 char scope_letter(Scope scope) {
     return to_string(scope)[0];
@@ -12,6 +13,35 @@ char scope_letter(Scope scope) {
 
 std::string id_key(std::string_view kind, std::string_view id) {
     return name_key(kind, id, "") + '\0';  // no name's
+}
+
+const Document* stored_document(const Snapshot& snapshot, std::string_view kind, std::string_view id) {
+    const auto documents = snapshot.documents(kind);
+    const auto found = documents->find(id);
+    return found == documents->end() ? nullptr : found->second.get();
+}
+
+bool is_outdated(const Definition& definition, const Snapshot& base, const Snapshot& current) {
+    if (const auto* gone = std::get_if<RemoveDocument>(&definition))
+        return stored_document(base, gone->kind, gone->id) != stored_document(current, gone->kind, gone->id);
+    const auto* saved = std::get_if<Document>(&definition);
+    if (saved == nullptr) return is_superseded(current, definition);
+    return stored_document(base, saved->kind, saved->id) != stored_document(current, saved->kind, saved->id) ||
+           base.document_named(saved->kind, saved->name, saved->tenant) !=
+               current.document_named(saved->kind, saved->name, saved->tenant);
+}
+
+/// A record is applied whole, so its first dashboard decides.
+Result<bool> was_skipped(const Catalog& catalog, const std::vector<Change>& changes) {
+    for (const Change& change : changes) {
+        if (const auto* saved = std::get_if<Dashboard>(&change.definition)) {
+            const auto kept = TRY(catalog.dashboard(saved->head.id, saved->head.version));
+            return !kept || kept->head.edit != saved->head.edit;
+        }
+        if (const auto* gone = std::get_if<RemoveDashboard>(&change.definition); gone != nullptr && gone->version != 0)
+            return catalog.snapshot()->dashboards.contains(gone->id);
+    }
+    return false;
 }
 
 }  // namespace
@@ -43,15 +73,49 @@ class Changes::Turn {
     const std::vector<std::string> keys_;
 };
 
-Status Changes::make(Definition definition, std::string_view by) {
-    Change change{.definition = std::move(definition), .at_ms = clock_.now_ms(), .by = std::string(by)};
-    if (auditor_) change.audit = auditor_(change);
-    auto offset = log_.submit(encode(change));
-    if (!offset.ok()) return std::move(offset).error().context("write the change to the WAL");
+Result<bool> Changes::write(std::vector<Definition> definitions, std::string_view by) {
+    std::vector<Change> changes;
+    for (Definition& definition : definitions)
+        changes.push_back({.definition = std::move(definition), .at_ms = clock_.now_ms(), .by = std::string(by)});
+    for (Change& change : changes)
+        if (auditor_) change.audit = auditor_(change);
+    std::string record = encode_batch(changes);
+    if (changes.size() > 1) {
+        TRY(log_.check_batch_support());
+        if (record.size() > BATCH_BYTES_MAX)
+            return make_error(Code::too_large,
+                              "the changes take {} bytes, and one transaction is limited to {}; apply them in parts",
+                              record.size(), BATCH_BYTES_MAX);
+    }
+    const uint64_t offset = TRY(log_.submit(std::move(record)).context("write the change to the WAL"));
     const int64_t wait_ms = catalog_.config().apply_wait_ms;
-    if (catalog_.wait_applied(*offset, wait_ms)) return {};
+    if (catalog_.wait_applied(offset, wait_ms)) return !TRY(was_skipped(catalog_, changes));
     return make_error(Code::timeout, "the change is saved and will be applied, but did not finish within {} ms",
                       wait_ms);
+}
+
+Status Changes::make(Definition definition, std::string_view by) {
+    std::vector<Definition> one;
+    one.push_back(std::move(definition));
+    TRY(write(std::move(one), by));
+    return {};
+}
+
+Result<bool> Changes::make_all(std::vector<Definition> definitions, const Snapshot& base, std::string_view by) {
+    std::vector<std::string> keys;
+    for (const Definition& definition : definitions) {
+        if (const auto* removed = std::get_if<RemoveDocument>(&definition)) {
+            keys.push_back(id_key(removed->kind, removed->id));
+        } else if (const auto* saved = std::get_if<Document>(&definition)) {
+            keys.push_back(id_key(saved->kind, saved->id));
+            if (!saved->name.empty()) keys.push_back(name_key(saved->kind, saved->tenant, saved->name));
+        }
+    }
+    const Turn turn(*this, std::move(keys));
+    const auto current = catalog_.snapshot();
+    for (const Definition& definition : definitions)
+        if (is_outdated(definition, base, *current)) return false;
+    return write(std::move(definitions), by);
 }
 
 Result<NewKey> Changes::create_key(const KeyRequest& request) {
@@ -90,12 +154,11 @@ Status Changes::ensure_user(const std::string& name) {
     return make(User{.name = name, .created_ms = clock_.now_ms()}, "start");
 }
 
-Result<DashboardChange> Changes::save_dashboard(const DashboardRequest& request) {
+Result<Dashboard> Changes::next_dashboard(const Snapshot& before, const DashboardRequest& request) const {
     const CatalogConfig& config = catalog_.config();
     Dashboard made = TRY(read_dashboard(request.body, config));
-    const auto before = catalog_.snapshot();
-    const auto found = before->dashboards.find(request.id);
-    const bool exists = found != before->dashboards.end();
+    const auto found = before.dashboards.find(request.id);
+    const bool exists = found != before.dashboards.end();
     const int64_t now_ms = clock_.now_ms();
     DashboardHead& head = made.head;
     head.id = request.id.empty() ? random_text(DASHBOARD_ID_LETTERS) : request.id;
@@ -106,23 +169,28 @@ Result<DashboardChange> Changes::save_dashboard(const DashboardRequest& request)
         return make_error(Code::invalid, "the id {} cannot be used; omit it", head.id);
     }
     if (!exists && request.version != 0) return make_error(Code::not_found, "there is no dashboard {}", head.id);
-    if (exists && found->second.version != request.version) return DashboardChange{true, found->second};
-    if (!exists && before->dashboards.size() >= config.dashboards_max) {
+    if (!exists && before.dashboards.size() >= config.dashboards_max) {
         return make_error(Code::exhausted, "there are already {} dashboards (catalog.dashboards_max); delete one",
                           config.dashboards_max);
     }
     head.tenant = request.tenant;
-    head.version = request.version + 1;
+    head.version = exists ? found->second.version + 1 : 1;
     head.created_ms = exists ? found->second.created_ms : now_ms;
     head.created_by = exists ? found->second.created_by : request.by;
     head.updated_ms = now_ms;
     head.updated_by = request.by;
     head.edit = random_text(DASHBOARD_ID_LETTERS);
-    const DashboardHead wanted = head;
-    if (auto done = make(std::move(made), request.by); !done.ok()) return done.error();
-    // The applier takes the first of two changes of one version; whose it was stands in the row.
-    const auto kept = TRY(catalog_.dashboard(wanted.id, wanted.version));
-    if (kept && kept->head.edit == wanted.edit) return DashboardChange{false, wanted};
+    return made;
+}
+
+Result<DashboardChange> Changes::save_dashboard(const DashboardRequest& request) {
+    const auto before = catalog_.snapshot();
+    Dashboard made = TRY(next_dashboard(*before, request));
+    if (const auto found = before->dashboards.find(request.id);
+        found != before->dashboards.end() && found->second.version != request.version)
+        return DashboardChange{true, found->second};
+    const DashboardHead wanted = made.head;
+    if (TRY(write({std::move(made)}, request.by))) return DashboardChange{false, wanted};
     const auto after = catalog_.snapshot();
     const auto theirs = after->dashboards.find(wanted.id);
     return DashboardChange{true, theirs == after->dashboards.end() ? DashboardHead{} : theirs->second};
@@ -144,6 +212,23 @@ Result<DashboardChange> Changes::remove_dashboard(const std::string& id,
     return DashboardChange{false, found->second};
 }
 
+Status Changes::check_revision(const Document& stored, std::optional<int64_t> expected_updated_ms) {
+    if (!expected_updated_ms || *expected_updated_ms == stored.updated_ms) return {};
+    return make_error(Code::conflict,
+                      "'{}' has changed since you loaded it; discard your changes, or save under another name",
+                      stored.name);
+}
+
+Status Changes::check_room(const Snapshot& before, const Document& document) const {
+    const auto of_kind = before.documents(document.kind);
+    if (!of_kind->contains(document.id) && of_kind->size() >= catalog_.config().documents_max)
+        return make_error(Code::exhausted, "there are already {} definitions of kind {} (catalog.documents_max)",
+                          of_kind->size(), document.kind);
+    const Document* const other = before.document_named(document.kind, document.name, document.tenant);
+    if (other == nullptr || other->id == document.id) return {};
+    return make_error(Code::conflict, "there is already a {} with the name {}", document.kind, document.name);
+}
+
 Result<Document> Changes::save_document(Document document,
                                         std::string_view by,
                                         std::optional<int64_t> expected_updated_ms) {
@@ -155,21 +240,11 @@ Result<Document> Changes::save_document(Document document,
     const auto found = of_kind->find(document.id);
     if (found != of_kind->end() && found->second->tenant != document.tenant)
         return make_error(Code::not_found, "there is no {} {}", document.kind, document.id);
-    if (found != of_kind->end() && expected_updated_ms && *expected_updated_ms != found->second->updated_ms)
-        return make_error(Code::conflict,
-                          "'{}' has changed since you loaded it; discard your changes, or save under another name",
-                          document.name);
-    if (found == of_kind->end() && of_kind->size() >= catalog_.config().documents_max) {
-        return make_error(Code::exhausted, "there are already {} definitions of kind {} (catalog.documents_max)",
-                          of_kind->size(), document.kind);
-    }
-    if (!document.name.empty()) {
-        const Document* const other = before->document_named(document.kind, document.name, document.tenant);
-        if (other != nullptr && other->id != document.id)
-            return make_error(Code::conflict, "there is already a {} with the name {}", document.kind, document.name);
-    }
+    if (found != of_kind->end()) TRY(check_revision(*found->second, expected_updated_ms));
+    TRY(check_room(*before, document));
     document.updated_ms = clock_.now_ms();
     if (document.updated_ms == expected_updated_ms) ++document.updated_ms;
+    if (document.name.empty() && found != of_kind->end()) document.name = found->second->name;
     document.created_ms = found == of_kind->end() ? document.updated_ms : found->second->created_ms;
     document.updated_by = by;
     if (auto done = make(document, by); !done.ok()) return done.error();

@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace belfry::catalog {
 
@@ -20,6 +21,8 @@ class ChangeLog {
     virtual ~ChangeLog() = default;
     /// Returns once the record is durable, with its offset.
     [[nodiscard]] virtual Result<uint64_t> submit(std::string record) = 0;
+    /// Fails while a reader of the log could not decode a batch.
+    [[nodiscard]] virtual Status check_batch_support() const { return {}; }
 };
 
 /// A key that was made just now: the only moment its text exists.
@@ -63,6 +66,14 @@ class Changes {
 
     /// Writes and waits. `timeout`: durable, but not applied yet.
     [[nodiscard]] Status make(Definition definition, std::string_view by);
+    /// Writes all in one record, and waits. False, with nothing changed, if one of these documents, names or dashboards is no
+    /// longer as in `base`. A dashboard may occur only once.
+    [[nodiscard]] Result<bool> make_all(std::vector<Definition> definitions, const Snapshot& base, std::string_view by);
+
+    /// Serializes writers that validate several documents against each other. Hold it from the snapshot to `make_all`.
+    [[nodiscard]] std::unique_lock<std::mutex> lock_for_transaction() { return std::unique_lock(transaction_mutex_); }
+    [[nodiscard]] const Catalog& catalog() const { return catalog_; }
+    [[nodiscard]] const Clock& clock() const { return clock_; }
 
     [[nodiscard]] Result<NewKey> create_key(const KeyRequest& request);
     [[nodiscard]] Status revoke_key(std::string_view id, std::string_view by);
@@ -77,6 +88,7 @@ class Changes {
                                                            std::string_view by);
     /// Makes or replaces a document: `created_ms`, `updated_ms`, `updated_by` are set here (the first kept from before).
     /// `conflict`: its name is another's. Two changes of one document, or of one name, go one after the other.
+    /// A document without a name keeps the stored one.
     /// Also `conflict` if it exists and has another `updated_ms` than the expected one.
     [[nodiscard]] Result<Document> save_document(Document document,
                                                  std::string_view by,
@@ -86,15 +98,24 @@ class Changes {
                                          std::string_view id,
                                          std::string_view tenant,
                                          std::string_view by);
+    // The checks of `save_dashboard` and `save_document`, for callers of `make_all`.
+    [[nodiscard]] Result<Dashboard> next_dashboard(const Snapshot& before, const DashboardRequest& request) const;
+    /// The document's name is free, and its kind is below the limit.
+    [[nodiscard]] Status check_room(const Snapshot& before, const Document& document) const;
+    [[nodiscard]] static Status check_revision(const Document& stored, std::optional<int64_t> expected_updated_ms);
     /// A tenant's name: 1-64 of letters, digits and _ - . (what goes into headers and labels unquoted).
     [[nodiscard]] static bool is_tenant_name(std::string_view name);
 
   private:
     class Turn;
+    /// False if the applier skipped them because of a concurrent change to a dashboard.
+    [[nodiscard]] Result<bool> write(std::vector<Definition> definitions, std::string_view by);
+
     ChangeLog& log_;    // outlives this
     Catalog& catalog_;  // outlives this
     Clock& clock_;      // outlives this
     Auditor auditor_;   // may be empty
+    std::mutex transaction_mutex_;
     std::mutex mutex_;  // guards busy_; not held while a change goes through the log
     std::condition_variable turn_ended_;
     std::set<std::string> busy_;  // ids and names from the check of a document to its appearance

@@ -6,6 +6,7 @@ namespace belfry::catalog {
 namespace {
 
 constexpr int64_t FORMAT_VERSION = 1;
+constexpr std::string_view BATCH_PREFIX = R"({"v":1,"kind":"batch","changes":)";
 
 void write_kind(JsonWriter& json, std::string_view kind) {
     json.field("kind", kind);
@@ -206,6 +207,28 @@ Result<Change> decode_change(std::string_view record) {
                   .by = parsed->string_or("by", "")};
     if (const JsonView entries = parsed->get("audit"); entries.is_array()) change.audit = entries.dump();
     return change;
+}
+
+std::string encode_batch(const std::vector<Change>& changes) {
+    if (changes.size() == 1) return encode(changes.front());
+    // As strings, so that a batch does not bring a document closer to the parser's depth limit.
+    JsonWriter json;
+    json.begin_array();
+    for (const Change& change : changes)
+        json.string(encode(change));
+    return fmt::format("{}{}}}", BATCH_PREFIX, json.end_array().text());
+}
+
+Result<std::vector<Change>> decode_batch(std::string_view record) {
+    std::vector<Change> out;
+    if (!record.starts_with(BATCH_PREFIX)) {
+        out.push_back(TRY(decode_change(record)));
+        return out;
+    }
+    const JsonView records = TRY(JsonView::parse(record).context("batch of definitions")).get("changes");
+    for (size_t i = 0; i < records.size(); ++i)
+        out.push_back(TRY(decode_change(records.at(i).as_string().value_or(""))));
+    return out;
 }
 
 }  // namespace belfry::catalog

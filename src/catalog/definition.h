@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 namespace belfry::catalog {
 
@@ -85,5 +86,11 @@ struct Change {
 
 [[nodiscard]] std::string encode(const Change& change);
 [[nodiscard]] Result<Change> decode_change(std::string_view record);
+
+/// One record whose changes are applied together or not at all: {"v":1,"kind":"batch","changes":["<record>",...]}. A single
+/// change is encoded on its own, which every release can read.
+[[nodiscard]] std::string encode_batch(const std::vector<Change>& changes);
+/// The changes of a batch, or of any other record.
+[[nodiscard]] Result<std::vector<Change>> decode_batch(std::string_view record);
 
 }  // namespace belfry::catalog

@@ -91,7 +91,8 @@ Greeting greeting_of(const ClusterNode& node, const config::Config& config) {
             .formats = FORMATS,
             .kafka = kafka_address(config.kafka, node.address),
             .transactions = kafka::TRANSACTION_VERSION,
-            .shards = config.shards.is_enabled() ? fmt::format("{:016x}", shards) : ""};
+            .shards = config.shards.is_enabled() ? fmt::format("{:016x}", shards) : "",
+            .reads_batches = true};
 }
 
 journal::JournalConfig journal_of_topics(const config::Config& config, const datapath::Layout& data) {

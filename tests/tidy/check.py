@@ -28,6 +28,7 @@ ROOMS = [
     ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
     ["events"],  # changes to entities, and error tracking
     ["entity"],  # an index that is derived from the query sources
+    ["resource"],  # the registry of kinds that users define
     ["query/analysis"],  # computations over the results of TraceQL
     ["query/promql", "query/pxl", "query/logql", "query/traceql"],
     ["query/vector"],  # what all of them calculate with

@@ -1,16 +1,31 @@
 #include "app/components/catalog.h"
 
+#include "app/exposure.h"
 #include "base/log.h"
+#include "cluster/startup.h"
 #include "consumer/decode_or_wait.h"
 #include "datapath/missing_data.h"
+#include "resource/service.h"
 
 namespace belfry::app {
 namespace {
 
 /// The catalog takes bytes, and passes over what it cannot read.
 Result<std::shared_ptr<const void>> check_change(std::string_view payload) {
-    TRY(catalog::decode_change(payload));
+    TRY(catalog::decode_batch(payload));
     return std::shared_ptr<const void>();
+}
+
+/// A node that cannot decode a batch would stop applying definitions, including revocations of keys.
+Status check_peers_read_batches(const cluster::ClusterNode* node) {
+    if (node == nullptr) return {};
+    for (const cluster::LinkState& link : node->parts->links->states())
+        if (link.greeting.node != 0 && !link.greeting.reads_batches)
+            return make_error(
+                Code::conflict,
+                "node {} runs an older version that cannot apply several changes atomically; upgrade it first",
+                link.node);
+    return {};
 }
 
 }  // namespace
@@ -26,8 +41,10 @@ Status CatalogComponent::open() {
         wal_, static_cast<uint32_t>(queue::Topic::definitions),
         shared_.leadership.alone() ? nullptr : consumer::decode_or_wait<check_change>);
     consumer_->add_stage(*stage_);
-    change_log_ = std::make_unique<QueueChanges>(wal_, shared_.leadership);
+    change_log_ = std::make_unique<QueueChanges>(wal_, shared_.leadership,
+                                                 [this] { return check_peers_read_batches(shared_.cluster); });
     changes_ = std::make_unique<catalog::Changes>(*change_log_, *catalog_, shared_.clock);
+    resources_ = std::make_shared<resource::Service>(*changes_, access_policy(shared_.config));
     sessions_ = TRY(catalog::Sessions::open(*catalog_, shared_.leadership.alone() ? nullptr : changes_.get())
                         .context("open the sessions"));
     return consumer_->start().context("start the catalog consumer");

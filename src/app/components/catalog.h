@@ -11,6 +11,10 @@
 
 #include <memory>
 
+namespace belfry::resource {
+class Service;
+}
+
 namespace belfry::app {
 
 /// Definitions, keys and users: their topic, and the catalog that is made of it.
@@ -21,6 +25,8 @@ class CatalogComponent final : public Component {
     [[nodiscard]] catalog::Catalog& catalog() { return *catalog_; }
     [[nodiscard]] catalog::Sessions& sessions() { return *sessions_; }
     [[nodiscard]] catalog::Changes& changes() { return *changes_; }
+    /// Components add their kinds while they open.
+    [[nodiscard]] resource::Service& resources() { return *resources_; }
     /// Somebody elsewhere could prove who he is.
     [[nodiscard]] bool has_keys() const;
 
@@ -40,6 +46,7 @@ class CatalogComponent final : public Component {
     std::unique_ptr<consumer::TopicConsumer> consumer_;
     std::unique_ptr<QueueChanges> change_log_;
     std::unique_ptr<catalog::Changes> changes_;
+    std::shared_ptr<resource::Service> resources_;  // shared_ptr accepts an incomplete type
 };
 
 }  // namespace belfry::app

@@ -56,6 +56,7 @@ std::string encode_greeting(const Greeting& greeting) {
     out.field("transactions", greeting.transactions);
     out.field("to", greeting.to).field("replaces", greeting.replaces).field("has_data", greeting.has_data);
     out.field("instance", greeting.instance).field("join_list", greeting.join_list).field("shards", greeting.shards);
+    if (greeting.reads_batches) out.field("reads_batches", true);
     out.key("removed").begin_array();
     for (const NodeId node : greeting.removed)
         out.unsigned_integer(node);
@@ -81,6 +82,7 @@ Result<Greeting> decode_greeting(std::string_view text) {
                  .to = static_cast<NodeId>(json.int_or("to", 0)),
                  .has_data = json.bool_or("has_data", false),
                  .replaces = static_cast<NodeId>(json.int_or("replaces", 0))};
+    out.reads_batches = json.bool_or("reads_batches", false);
     const JsonView removed = json.get("removed");
     for (size_t i = 0; i < removed.size(); ++i)
         out.removed.push_back(static_cast<NodeId>(removed.at(i).as_int().value_or(0)));

@@ -75,7 +75,8 @@ struct Greeting {
     bool has_data = false;  // its data directory is not empty
     NodeId replaces = 0;    // its former ID, if it lost its vote
 
-    std::string shards;  // a hash of the topic, bucket and count in sharded mode; otherwise empty
+    std::string shards;          // a hash of the topic, bucket and count in sharded mode; otherwise empty
+    bool reads_batches = false;  // of definitions (catalog/definition.h)
     friend bool operator==(const Greeting&, const Greeting&) = default;
 };
 

@@ -1,0 +1,338 @@
+#include "resource/difference.h"
+#include "resource/ownership.h"
+#include "resource/schema.h"
+#include "resource/secrets.h"
+#include "resource/service.h"
+#include "resource/transaction.h"
+
+#include <algorithm>
+#include <map>
+
+namespace belfry::resource {
+namespace {
+
+constexpr int APPLY_ATTEMPTS_MAX = 5;
+constexpr size_t SOURCE_BYTES_MAX = 1024;  // of a set's name or a file's path
+constexpr size_t UNCONFIRMED_PRUNE_MAX = 10;
+constexpr size_t UNCONFIRMED_PRUNE_PERCENT_MAX = 20;
+
+/// A resource that the request names or prunes.
+struct Target {
+    std::optional<size_t> index;  // none if it is pruned
+    const Kind* kind = nullptr;
+    http::Identity author = {};
+    std::string name = {};
+    std::optional<catalog::Document> before = {};
+    bool deletes = false;
+    Difference outcome = {};
+};
+
+/// Attributes a hook's error to the field that it begins with.
+FieldError attribute_error(const Kind& kind, const std::string& message) {
+    const size_t start = message.starts_with('"') ? 1 : 0;
+    const std::string path = message.substr(start, message.find_first_of("\": ", start) - start);
+    const std::string top = path.substr(0, path.find_first_of(".["));
+    if (top != "name" && std::ranges::count(kind.fields, top, &Field::name) == 0) return {"", message};
+    return {path, message.substr(std::min(message.find_first_not_of(": ", 2 * start + path.size()), message.size()))};
+}
+
+/// Stages one apply request. All references outlive this.
+class Planner {
+  public:
+    Planner(const Service& service,
+            const Kinds& kinds,
+            const ApplyRequest& request,
+            const http::Identity& caller,
+            Transaction& transaction)
+        : service_(service), kinds_(kinds), request_(request), caller_(caller), transaction_(transaction) {}
+
+    ApplyResult plan() {
+        for (size_t i = 0; i < request_.resources.size(); ++i) {
+            Target target{.index = i, .deletes = request_.resources[i].deletes};
+            if (identify(target)) targets_.push_back(std::move(target));
+        }
+        if (request_.prune && result_.errors.empty()) report({}, find_pruned());
+        for (const auto& kind : kinds_)
+            for (Target& target : targets_)
+                if (target.kind == kind.get() && !target.deletes) report(target, save(target));
+        for (auto kind = kinds_.rbegin(); kind != kinds_.rend() && result_.errors.empty(); ++kind)
+            for (Target& target : targets_)
+                if (target.kind == kind->get() && target.deletes) report(target, remove(target));
+        std::ranges::stable_sort(result_.errors, {}, [](const Problem& one) { return one.index.value_or(SIZE_MAX); });
+        if (result_.errors.empty())
+            for (Target& target : targets_)
+                result_.changes.push_back(std::move(target.outcome));
+        return std::move(result_);
+    }
+
+  private:
+    bool report(const Target& target, const Status& status, bool is_denied = false) {
+        if (status.ok()) return true;
+        FieldError error{"", status.error().message};
+        if (target.kind != nullptr && target.index) error = attribute_error(*target.kind, error.message);
+        if (target.kind != nullptr && !target.index)
+            error.message = fmt::format("cannot prune {} '{}': {}", target.kind->name, target.name, error.message);
+        result_.errors.push_back({target.index, error.field, error.message, status.error().code, is_denied});
+        return false;
+    }
+
+    bool report_fields(const Target& target, const std::vector<FieldError>& errors) {
+        for (const FieldError& error : errors)
+            result_.errors.push_back({target.index, error.field, error.message});
+        return errors.empty();
+    }
+
+    bool authorize(Target& target, const std::string& tenant) {
+        target.author = caller_;
+        target.author.tenant = tenant;
+        if ((!caller_.tenant_bound || tenant == caller_.tenant) && service_.may_write(*target.kind, caller_))
+            return true;
+        return report(target,
+                      make_error(Code::invalid, "permission denied: this requires {} in tenant {}",
+                                 target.kind->write.action().name, tenant),
+                      true);
+    }
+
+    [[nodiscard]] References references(const Target& target) const {
+        return {kinds_, transaction_.lookup(), target.author.tenant};
+    }
+
+    bool identify(Target& target) {
+        const JsonView& resource = request_.resources[*target.index].resource;
+        if (!resource.is_object()) return report_fields(target, {{"", "a resource must be a map with kind and name"}});
+        const auto kind = service_.kind(resource.string_or("kind", ""));
+        if (!kind.ok()) return report_fields(target, {{"kind", kind.error().message}});
+        target.kind = find_kind(kinds_, (*kind)->name);
+        const std::vector<Field> fields = common_fields(*target.kind);
+        JsonWriter given;
+        given.begin_object();
+        for (const Field& field : fields)
+            given.key(field.name).raw(resource.get(field.name).dump());
+        std::vector<FieldError> errors;
+        const JsonView head = check_fields(fields, json_view(given.end_object().text()), errors);
+        const std::string tenant = head.string_or("tenant", tenant_of(*target.kind, caller_.tenant));
+        if (!catalog::Changes::is_tenant_name(tenant))
+            errors.push_back({"tenant", "must have 1 to 64 characters from A-Z a-z 0-9 _ - ."});
+        else if (tenant != tenant_of(*target.kind, tenant))
+            errors.push_back({"tenant", "must be " + target.kind->fixed_tenant + " for this kind"});
+        target.name = head.string_or("name", "");
+        return report_fields(target, errors) && authorize(target, tenant) && report(target, load(target, head));
+    }
+
+    Status claim(const Target& target, const std::string& name) {
+        const auto [first, is_new] =
+            claimed_.try_emplace(catalog::name_key(target.kind->name, target.author.tenant, name), *target.index);
+        if (is_new) return {};
+        const std::string& file = request_.resources[first->second].file;
+        return make_error(Code::invalid, "name: {} '{}' is defined twice{}{}", target.kind->name, name,
+                          file.empty() ? "" : ", first in ", file);
+    }
+
+    Status load(Target& target, const JsonView& head) {
+        if (request_.resources[*target.index].file.size() > SOURCE_BYTES_MAX)
+            return make_error(Code::invalid, "the file's path is longer than {} bytes", SOURCE_BYTES_MAX);
+        TRY(claim(target, target.name));
+        target.before = TRY(transaction_.lookup().by_name(*target.kind, target.author.tenant, target.name));
+        if (const std::string former = head.string_or("renamed_from", ""); !target.before && !former.empty()) {
+            TRY(claim(target, former));
+            target.before = TRY(transaction_.lookup().by_name(*target.kind, target.author.tenant, former));
+        }
+        if (target.deletes && !target.before)
+            return make_error(Code::not_found, "there is no {} named '{}'", target.kind->name, target.name);
+        const int64_t current = target.before ? target.before->updated_ms : 0;
+        const int64_t expected = head.int_or("revision", current);
+        if (expected == current) return {};
+        return make_error(Code::conflict, "the {} '{}' {}", target.kind->name, target.name,
+                          expected == 0 ? "already exists" : "has changed since you loaded it");
+    }
+
+    [[nodiscard]] bool is_own(const OwnerRecord& owner) const {
+        return owner.set == request_.set && owner.set_tenant == caller_.tenant;
+    }
+
+    Status find_pruned() {
+        const Lookup lookup = transaction_.lookup();
+        const size_t named = targets_.size();
+        size_t owned = 0;
+        for (const auto records = lookup.snapshot.documents(OwnerRecord::KIND); const auto& entry : *records) {
+            const catalog::Document& record = *entry.second;
+            if (!is_own(OwnerRecord::from_document(record))) continue;
+            for (const auto& kind : kinds_) {
+                const std::string prefix =
+                    OwnerRecord::id_for({.kind = std::string(kind->document_kind()), .tenant = record.tenant});
+                if (!record.id.starts_with(prefix)) continue;
+                Target target{.kind = kind.get(), .deletes = true};
+                target.before = TRY(lookup.by_id(*kind, record.tenant, record.id.substr(prefix.size())));
+                if (!target.before || !OwnerRecord::find(lookup.snapshot, *target.before)) {
+                    TRY(transaction_.add({catalog::RemoveDocument{record.kind, record.id}}));
+                    continue;
+                }
+                if (caller_.tenant_bound && record.tenant != caller_.tenant) continue;
+                ++owned;
+                target.name = name_of(*kind, *target.before);
+                if (!claimed_.contains(catalog::name_key(kind->name, record.tenant, target.name)) &&
+                    authorize(target, record.tenant))
+                    targets_.push_back(std::move(target));
+            }
+        }
+        const size_t pruned = targets_.size() - named;
+        const bool is_large = pruned > UNCONFIRMED_PRUNE_MAX && pruned * 100 > owned * UNCONFIRMED_PRUNE_PERCENT_MAX;
+        if (request_.confirm_prune || request_.dry_run || pruned == 0 || (named > 0 && !is_large)) return {};
+        return make_error(Code::conflict,
+                          "pruning would delete {} of the {} resources in set '{}'; confirm with --yes (confirm_prune)",
+                          pruned, owned, request_.set);
+    }
+
+    void skip(Target& target, std::string_view operation) const {
+        target.outcome = {std::string(target.kind->name), target.author.tenant, target.name, operation};
+    }
+
+    void keep_manual_edit(Target& target) {
+        skip(target, "kept");
+        result_.warnings.push_back({target.index, "",
+                                    fmt::format("{} '{}' was edited by {} and is kept; use --force to discard the edit",
+                                                target.kind->name, target.name, editor_of(target))});
+    }
+
+    static std::string editor_of(const Target& target) {
+        return target.before->updated_by.empty() ? "a user" : target.before->updated_by;
+    }
+
+    /// False after reporting errors.
+    bool build(const Target& target, Draft& draft) {
+        const Kind& kind = *target.kind;
+        FieldEdits head = {{"kind", ""}};
+        for (const Field& field : common_fields(kind))
+            head.emplace_back(field.name, "");
+        std::vector<FieldError> errors;
+        const JsonView checked =
+            check_fields(kind.fields, with_fields(request_.resources[*target.index].resource, head), errors);
+        if (!report_fields(target, errors)) return false;
+        draft.spec =
+            with_fields(references(target).resolve(kind, checked, errors), {{"name", json_string(target.name)}});
+        restore_secrets(kind, draft, errors);
+        if (!report_fields(target, errors)) return false;
+        const Status built = build_document(kind, target.name, draft);
+        if (!report(target, built, draft.is_denied)) return false;
+        for (const std::string& warning : draft.warnings)
+            result_.warnings.push_back({target.index, "", warning});
+        const std::string stored_name = name_of(kind, draft.document);
+        return stored_name == target.name ||
+               report_fields(target, {{"name", fmt::format("must be written as '{}'", stored_name)}});
+    }
+
+    Status save(Target& target) {
+        const Kind& kind = *target.kind;
+        Draft draft = transaction_.draft(target.author, target.before);
+        if (!build(target, draft)) {
+            // Nothing will be written. A placeholder prevents a second error in everything that refers to this resource.
+            catalog::Document placeholder = new_document(kind, target.author.tenant, target.name);
+            placeholder.json = "{}";
+            if (!target.before) (void)transaction_.add({std::move(placeholder)});
+            return {};
+        }
+        const std::string wanted = fingerprint(kind, draft.document);
+        const std::string current = target.before ? fingerprint(kind, *target.before) : "";
+        const auto owner = target.before ? OwnerRecord::find(draft.catalog, *target.before) : std::nullopt;
+        if (owner && !request_.set.empty() && !request_.force) {
+            if (!is_own(*owner))
+                return make_error(Code::conflict, "it belongs to set '{}' ({}); use --force to take it over",
+                                  owner->set, owner->file);
+            if (current != owner->fingerprint && current != wanted) {
+                if (wanted != owner->fingerprint)
+                    return make_error(Code::conflict,
+                                      "the file has changed, and {} has also edited this resource; copy the edit into "
+                                      "the file, or use --force",
+                                      editor_of(target));
+                keep_manual_edit(target);
+                return {};
+            }
+        }
+        if (wanted == current && !draft.has_hidden_change) {
+            skip(target, "unchanged");
+            draft.document = *target.before;
+            TRY(transaction_.add(std::move(draft.related)));
+        } else {
+            if (target.before && name_of(kind, *target.before) != target.name) TRY(check_rename(target));
+            TRY(transaction_.save(kind, draft));
+            target.outcome = difference(references(target), kind, draft.before, &draft.document, true);
+        }
+        if (request_.set.empty()) return {};
+        const OwnerRecord record{request_.set, caller_.tenant, request_.resources[*target.index].file, wanted};
+        return transaction_.add({record.to_document(draft.document)});
+    }
+
+    /// References that store an ID follow a rename; the others would break.
+    [[nodiscard]] Status check_rename(const Target& target) const {
+        for (const auto& kind : kinds_)
+            for (const Field& field : kind->fields)
+                if (field.reference == target.kind->name && !field.stores_id)
+                    return check_unused(target, TRY(references(target).referrers(*target.kind)));
+        return {};
+    }
+
+    static Status check_unused(const Target& target, const std::map<std::string, std::string>& referrers) {
+        const auto found = referrers.find(name_of(*target.kind, *target.before));
+        if (found == referrers.end()) return {};
+        return make_error(Code::conflict, "it is still used by {}", found->second);
+    }
+
+    Status remove(Target& target) {
+        const Kind& kind = *target.kind;
+        Draft draft = transaction_.draft(target.author, target.before);
+        const auto owner = OwnerRecord::find(draft.catalog, *target.before);
+        if (!target.index && !request_.force && owner && owner->fingerprint != fingerprint(kind, *target.before)) {
+            keep_manual_edit(target);
+            return {};
+        }
+        const auto [referrers, is_first] = referrers_.try_emplace({&kind, target.author.tenant});
+        if (is_first) referrers->second = TRY(references(target).referrers(kind));
+        TRY(check_unused(target, referrers->second));
+        target.outcome = difference(references(target), kind, draft.before, nullptr, true);
+        draft.related.emplace_back(
+            catalog::RemoveDocument{std::string(OwnerRecord::KIND), OwnerRecord::id_for(*target.before)});
+        const Status removed = transaction_.remove(kind, draft);
+        report(target, removed, draft.is_denied);
+        return {};
+    }
+
+    const Service& service_;
+    const Kinds& kinds_;
+    const ApplyRequest& request_;
+    const http::Identity& caller_;
+    Transaction& transaction_;
+    std::vector<Target> targets_;
+    std::map<std::string, size_t> claimed_;  // the index of each input, by `name_key`
+    std::map<std::pair<const Kind*, std::string>, std::map<std::string, std::string>> referrers_;  // by kind and tenant
+    ApplyResult result_;
+};
+
+ApplyResult failed_apply(const Error& error) {
+    return {.errors = {{std::nullopt, "", error.message, error.code}}};
+}
+
+}  // namespace
+
+ApplyResult Service::apply(const ApplyRequest& request, const http::Identity& caller) const {
+    if (request.prune && request.set.empty()) return failed_apply({Code::invalid, "pruning requires a set"});
+    if (request.set.size() > SOURCE_BYTES_MAX)
+        return failed_apply(make_error(Code::invalid, "the set's name is longer than {} bytes", SOURCE_BYTES_MAX));
+    const Kinds all = kinds();
+    for (int attempt = 0; attempt < APPLY_ATTEMPTS_MAX; ++attempt) {
+        auto lock = request.dry_run ? std::unique_lock<std::mutex>() : changes_.lock_for_transaction();
+        Transaction transaction(changes_, caller);
+        ApplyResult result = Planner(*this, all, request, caller, transaction).plan();
+        if (!result.errors.empty() || request.dry_run || transaction.is_empty()) return result;
+        const Result<bool> committed = transaction.commit();
+        if (!committed.ok()) return failed_apply(committed.error());
+        if (!*committed) continue;
+        lock.unlock();
+        result.has_written = true;
+        if (const Status done = transaction.notify(); !done.ok())
+            result.warnings.push_back({std::nullopt, "", done.error().message});
+        return result;
+    }
+    return failed_apply({Code::conflict, "other requests keep changing these resources; retry"});
+}
+
+}  // namespace belfry::resource

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "resource/references.h"
+
+#include <string>
+
+namespace belfry::resource {
+
+/// Appends the fields that are not at their defaults to an open object, in the kind's order.
+void write_fields(JsonWriter& json, const Kind& kind, const JsonView& fields);
+/// Equal for documents with the same name, fields and secrets. It is derived from secrets, so no response contains it.
+[[nodiscard]] std::string fingerprint(const Kind& kind, const catalog::Document& document);
+/// One of the documents may be null. A changed secret is listed with a mask on both sides.
+[[nodiscard]] Difference difference(const References& references,
+                                    const Kind& kind,
+                                    const catalog::Document* before,
+                                    const catalog::Document* after,
+                                    bool is_writer);
+
+}  // namespace belfry::resource

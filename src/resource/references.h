@@ -1,0 +1,30 @@
+#pragma once
+
+#include "resource/documents.h"
+#include "resource/service.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace belfry::resource {
+
+/// Null if there is none.
+[[nodiscard]] const Kind* find_kind(const Kinds& kinds, std::string_view name);
+
+/// The references between the resources of one tenant. `kinds` outlives this.
+struct References {
+    const Kinds& kinds;
+    Lookup lookup;
+    std::string tenant;
+    bool keeps_unknown_ids = false;  // `with_names` otherwise drops them
+
+    /// Checks that the named resources exist, and substitutes their IDs where the kind stores IDs.
+    [[nodiscard]] JsonView resolve(const Kind& kind, const JsonView& spec, std::vector<FieldError>& errors) const;
+    /// The reverse.
+    [[nodiscard]] JsonView with_names(const Kind& kind, const JsonView& fields) const;
+    /// For each referenced resource of kind `target`, by name, one that refers to it: "alarm 'CPU'".
+    [[nodiscard]] Result<std::map<std::string, std::string>> referrers(const Kind& target) const;
+};
+
+}  // namespace belfry::resource
