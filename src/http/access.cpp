@@ -63,10 +63,11 @@ Verdict authorise(Policy required, const Identity& identity, const AccessPolicy&
     const Action& action = required.action();
     if (action.access == Access::open) return Verdict::allowed;
     if (action.credential == Credential::always && !has_credential(identity)) return Verdict::needs_login;
-    if (has_role_for(identity, action) && is_in_scope(action.scope, identity)) return Verdict::allowed;
+    const bool in_scope = is_in_scope(action.scope, identity);
+    if (in_scope && has_role_for(identity, action)) return Verdict::allowed;
     // who says who he is has the rights of that and no others, on this machine, too
     const bool nobody = identity.role == Role::none && identity.user.empty();
-    if (identity.loopback && (nobody || policy.auth_off) && loopback_may(action.access, policy))
+    if (in_scope && identity.loopback && (nobody || policy.auth_off) && loopback_may(action.access, policy))
         return Verdict::allowed;
     return identity.role == Role::none ? Verdict::needs_login : Verdict::forbidden;
 }

@@ -11,6 +11,7 @@
 #include "http/grpc.h"
 #include "http/live_body.h"
 #include "http/long_body.h"
+#include "http/origin_tenant.h"
 #include "http/refusal.h"
 #include "http/router.h"
 #include "http/static_files.h"
@@ -372,6 +373,13 @@ std::optional<Response> Dispatcher::identify(Request& request, Result<Identity> 
     request.identity = *std::move(identity);
     request.identity.loopback = loopback;
     if (parts_.policy.auth_off && loopback) request.identity.role = Role::admin;
+    if (request.identity.role == Role::none && request.identity.user.empty() &&
+        request.headers.contains(ORIGIN_TENANT_HEADER)) {
+        const std::string_view origin = request.header(ORIGIN_TENANT_HEADER);
+        if (!is_tenant_name(origin)) return unauthenticated_response("this monitor or receiver must send a key");
+        request.identity.tenant = origin;
+        request.identity.tenant_bound = true;
+    }
 
     const auto found = request.headers.find("x-scope-orgid");
     const bool is_named = found != request.headers.end();

@@ -68,7 +68,7 @@ void answer_join_group(Service& service, Call& call) {
     request.client_id = call.client_id;
     request.client_host = call.client.peer.host;
     request.needs_member_id = call.version >= 4;
-    const Groups::Joined joined = call.client.rights.reads
+    const Groups::Joined joined = call.client.rights.consumes()
                                       ? service.groups.join(request)
                                       : Groups::Joined{.fault = Fault::group_authorization_failed, .members = {}};
     // The member may leave before offset expiry sees it. A failed write is no reason to reject the member.
@@ -97,7 +97,7 @@ void answer_sync_group(Service& service, Call& call) {
     });
     call.in.end_struct();
     if (!call.in.ok()) return;
-    const Groups::Synced synced = call.client.rights.reads
+    const Groups::Synced synced = call.client.rights.consumes()
                                       ? service.groups.sync(member, assignments)
                                       : Groups::Synced{.fault = Fault::group_authorization_failed, .assignment = ""};
     if (call.version >= 1) call.out.i32(0);
@@ -110,7 +110,7 @@ void answer_heartbeat(Service& service, Call& call) {
     const Groups::Member member = read_member(call, 3);
     call.in.end_struct();
     if (call.version >= 1) call.out.i32(0);
-    call.out << (call.client.rights.reads ? service.groups.heartbeat(member) : Fault::group_authorization_failed);
+    call.out << (call.client.rights.consumes() ? service.groups.heartbeat(member) : Fault::group_authorization_failed);
     call.out.end_struct();
 }
 
@@ -135,7 +135,8 @@ void answer_leave_group(Service& service, Call& call) {
     if (!has_group_id) members.clear();
     std::vector<Fault> faults;
     for (const Groups::Member& member : members)
-        faults.push_back(call.client.rights.reads ? service.groups.leave(member) : Fault::group_authorization_failed);
+        faults.push_back(call.client.rights.consumes() ? service.groups.leave(member)
+                                                       : Fault::group_authorization_failed);
     ResponseWriter& out = call.out;
     if (call.version >= 1) out.i32(0);
     out << (!has_group_id ? Fault::invalid_group_id : call.version <= 2 ? faults.front() : Fault::none);
@@ -199,7 +200,7 @@ void answer_offset_commit(Service& service, Call& call) {
     if (call.version >= 2 && call.version <= 4) (void)in.i64();
     const SentPositions sent = read_positions(service, call, member.group, 6, call.version == 1);
     if (!in.ok()) return;
-    Fault fault = call.client.rights.reads ? service.groups.may_commit(member) : Fault::group_authorization_failed;
+    Fault fault = call.client.rights.consumes() ? service.groups.may_commit(member) : Fault::group_authorization_failed;
     if (fault == Fault::none)
         if (const Status saved = service.transactions.commit_offsets(member.group, sent.offsets); !saved.ok())
             fault = saved.error().code == Code::exhausted ? Fault::invalid_commit_offset_size

@@ -31,6 +31,11 @@ struct Rights {
     bool edits = false;  // removes topics and records, changes settings
     /// False once the credential is revoked or grants other rights. Any thread. Null: they never change.
     std::function<bool()> is_current = nullptr;
+    bool commits = true;  // with `reads`: joins consumer groups and commits offsets
+    /// Called with the key of a request whose response has an authorization error. May be null.
+    std::function<void(int16_t api_key, const net::Address& peer)> on_denied = nullptr;
+
+    [[nodiscard]] bool consumes() const { return reads && commits; }
 };
 struct Client;
 /// Without a name and a password: what is allowed to whoever connects from there.
@@ -188,6 +193,9 @@ struct SentPositions {
     const Service& service, Call& call, const GroupKey& group, int16_t epoch_from, bool has_time = false);
 
 inline ResponseWriter& operator<<(ResponseWriter& out, Fault fault) {
+    if (fault == Fault::topic_authorization_failed || fault == Fault::group_authorization_failed ||
+        fault == Fault::cluster_authorization_failed || fault == Fault::transactional_id_authorization_failed)
+        out.note_denial();
     return out.i16(static_cast<int16_t>(fault));
 }
 

@@ -55,6 +55,10 @@ void report_unauthenticated(const Client& client) {
                  {{"peer", client.peer.host}, {"suppressed", suppressed}});
 }
 
+void report_denial(const Client& client, int16_t api_key) {
+    if (client.rights.on_denied) client.rights.on_denied(api_key, client.peer);
+}
+
 }  // namespace
 
 void Session::publish_rights() {
@@ -112,6 +116,7 @@ bool Session::answer_first() {
     begin_response(response_, first.correlation, flexible);
     ResponseWriter out(response_, flexible);
     const bool written = answer_produce(first.produced, first.version, out);
+    if (out.has_denial()) report_denial(client_, PRODUCE);
     // Who wants no answers learns from the end of the connection that another node leads, or that something is wrong.
     const bool goes_on = first.produced.acks == 0 ? written : send(response_);
     pause(first.produced.throttle_ms);
@@ -124,6 +129,7 @@ bool Session::answer_now(const Api& api, Call& call, int32_t correlation) {
     // clients learn from this answer which encodings there are, so its head has the old one always
     begin_response(response_, correlation, call.version >= api.flexible_from && api.key != API_VERSIONS);
     api.answer(service_, call);
+    if (call.out.has_denial()) report_denial(client_, api.key);
     if (!call.in.ok()) {
         refused.at({"malformed"}).add();
         return false;
@@ -170,6 +176,7 @@ bool Session::take_request() {
     }
     const Rights& rights = client_.rights;
     if (rights.user.empty() && !rights.reads && !rights.writes && !is_for_authentication(key)) {
+        report_denial(client_, key);
         report_unauthenticated(client_);  // Kafka also closes the connection, and clients then point to SASL
         return false;
     }

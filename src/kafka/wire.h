@@ -156,10 +156,13 @@ class ResponseWriter {
         }
     }
     [[nodiscard]] std::string& out() { return out_; }
+    void note_denial() { has_denial_ = true; }
+    [[nodiscard]] bool has_denial() const { return has_denial_; }
 
   private:
     std::string& out_;
     const bool flexible_;
+    bool has_denial_ = false;
 };
 
 }  // namespace belfry::kafka

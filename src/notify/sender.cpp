@@ -5,7 +5,9 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "base/utf8.h"
+#include "http/origin_tenant.h"
 #include "http/redirect.h"
+#include "model/labels.h"
 #include "notify/clip.h"
 #include "notify/method_check.h"
 #include "notify/receiver.h"
@@ -166,7 +168,11 @@ Result<http::FetchResponse> post(const Telling& telling, const Post& what) {
     for (const auto& [name, value] : telling.method.method.options)
         if (name.starts_with(HEADER)) request.headers.emplace_back(name.substr(HEADER.size()), value);
     telling.line.configure(telling.method.connection);
-    auto answer = telling.line.fetch(what.url, request);
+    // A receiver of the routing configuration does not know its tenant, and neither does the alarm of a test.
+    std::string_view tenant = telling.method.method.tenant;
+    if ((tenant.empty() || tenant == model::DEFAULT_TENANT) && !telling.notice.events.empty())
+        tenant = telling.notice.events.front()->alarm.tenant;
+    auto answer = telling.line.fetch(what.url, http::with_origin_tenant(request, what.url, tenant));
     if (telling.method.option("follow_redirects") != "true") return answer;
     // Other redirects would turn the request into a GET without the notification.
     http::Url url = what.url;
@@ -177,7 +183,7 @@ Result<http::FetchResponse> post(const Telling& telling, const Post& what) {
         if (next.authority() != url.authority()) request.headers.resize(public_headers);
         url = std::move(next);
         request.target = std::move(target);
-        answer = telling.line.fetch(url, request);
+        answer = telling.line.fetch(url, http::with_origin_tenant(request, url, tenant));
     }
     return answer;
 }

@@ -34,7 +34,8 @@ Status Checker::check_http(const Monitor& monitor, CheckResult& result) const {
     HttpProbe request{.tls = monitor.verify_tls ? verified_ : unverified_,
                       .headers = monitor.request.request_headers(),
                       .timeout_ms = monitor.timeout_ms,
-                      .follows_redirects = monitor.follow_redirects};
+                      .follows_redirects = monitor.follow_redirects,
+                      .tenant = monitor.tenant};
     request.url = TRY(parse_probe_url(monitor.target));
     if (!monitor.keyword.empty()) request.pattern = TRY(model::Pattern::make(literal_pattern(monitor.keyword)));
     const Result<HttpOutcome> outcome = probe_http(clock_, request);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "codec/compress.h"
+#include "http/origin_tenant.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -125,6 +126,7 @@ Result<HttpOutcome> probe_http(Clock& clock, const HttpProbe& probe) {
         add_default_header(request, "Accept", "*/*");
         RedirectCookies& cookies = cookies_by_origin[at.server.scheme + "://" + at.server.authority()];
         cookies.add_to(request);
+        if (probe.tenant) request = http::with_origin_tenant(std::move(request), at.server, *probe.tenant);
         http::FetchConnection connection(clock, at.server, probe.tls);
         const http::FetchResponse response =
             TRY(probe_exchange(clock, connection, probe.pattern, std::move(request), deadline_ms));

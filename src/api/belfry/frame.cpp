@@ -26,7 +26,13 @@ http::Response frame(const BelfryParts& parts, const http::Request& request) {
         .field("start_ms", parts.server.start_ms)
         .field("received_per_s", std::round(parts.history.received().per_s * 10) / 10);
     json.field("queue_age_ms", queue_age_ms).field("stored_to_ms", now_ms - queue_age_ms).key("tenants").begin_array();
-    if (request.identity.tenant_bound) {
+    IdentityService* identities = request.identity.session_id.empty() ? nullptr : parts.authenticator.identities();
+    const auto account =
+        identities != nullptr ? identities->accounts().index()->find("", request.identity.user) : nullptr;
+    if (request.identity.tenant_bound && account) {
+        for (const auto& [tenant, roles] : account->projects)
+            json.string(tenant);
+    } else if (request.identity.tenant_bound) {
         json.string(request.identity.tenant);
     } else {
         std::set<std::string> tenants = {std::string(model::DEFAULT_TENANT)};

@@ -3,6 +3,43 @@
 #include "base/base64.h"
 
 namespace belfry::app {
+namespace {
+
+/// The requests that need more than data.read, by their key in the Kafka protocol.
+struct KafkaRequestAction {
+    int16_t key;
+    std::string_view name;
+    std::string_view action;
+};
+constexpr KafkaRequestAction KAFKA_REQUEST_ACTIONS[] = {
+    {0, "Produce", "telemetry.write"},          {19, "CreateTopics", "telemetry.write"},
+    {22, "InitProducerId", "telemetry.write"},  {24, "AddPartitionsToTxn", "telemetry.write"},
+    {25, "AddOffsetsToTxn", "telemetry.write"}, {26, "EndTxn", "telemetry.write"},
+    {28, "TxnOffsetCommit", "telemetry.write"}, {37, "CreatePartitions", "telemetry.write"},
+    {8, "OffsetCommit", "queue.consume"},       {11, "JoinGroup", "queue.consume"},
+    {12, "Heartbeat", "queue.consume"},         {13, "LeaveGroup", "queue.consume"},
+    {14, "SyncGroup", "queue.consume"},         {20, "DeleteTopics", "queue.manage"},
+    {21, "DeleteRecords", "queue.manage"},      {33, "AlterConfigs", "queue.manage"},
+    {42, "DeleteGroups", "queue.manage"},       {44, "IncrementalAlterConfigs", "queue.manage"},
+    {47, "OffsetDelete", "queue.manage"},
+};
+
+void audit_kafka_denial(const http::AccessPolicy& policy,
+                        const http::Identity& identity,
+                        int16_t api_key,
+                        const net::Address& peer) {
+    const auto* row = std::ranges::find(KAFKA_REQUEST_ACTIONS, api_key, &KafkaRequestAction::key);
+    const bool is_listed = row != std::end(KAFKA_REQUEST_ACTIONS);
+    http::Request request;
+    request.method = "KAFKA";
+    request.path = is_listed ? std::string(row->name) : fmt::format("API key {}", api_key);
+    request.remote_address = peer.host;
+    request.identity = identity;
+    const std::string_view action = is_listed ? row->action : "data.read";
+    http::audit_response(request, action, policy, http::empty_response(identity.user.empty() ? 401 : 403));
+}
+
+}  // namespace
 
 class KafkaAuth::ScramTalk final : public kafka::SignInTalk {
   public:
@@ -22,14 +59,16 @@ class KafkaAuth::ScramTalk final : public kafka::SignInTalk {
 };
 
 kafka::Rights KafkaAuth::rights_of(const http::Identity& identity) const {
-    const auto may = [&](http::Access access) {
+    const auto may = [&](http::Policy access) {
         return http::authorise(access, identity, parts_.policy) == http::Verdict::allowed;
     };
     return {.user = identity.user,
             .tenant = identity.tenant,
             .reads = may(http::Access::read),
             .writes = may(http::Access::ingest),
-            .edits = may(http::Access::edit)};
+            .edits = may("queue.manage"),
+            .commits = may("queue.consume"),
+            .on_denied = std::bind_front(audit_kafka_denial, std::cref(parts_.policy), identity)};
 }
 
 Result<kafka::Rights> KafkaAuth::grant(Identify identify) const {
@@ -40,7 +79,7 @@ Result<kafka::Rights> KafkaAuth::grant(Identify identify) const {
         if (!identity.ok()) return false;
         const kafka::Rights now = rights_of(*identity);
         return now.tenant == granted.tenant && now.reads == granted.reads && now.writes == granted.writes &&
-               now.edits == granted.edits;
+               now.edits == granted.edits && now.commits == granted.commits;
     };
     return out;
 }
