@@ -10,11 +10,14 @@ Response get_as_caller(const Router& router,
                        const Request& caller,
                        std::string path,
                        Params query,
-                       size_t body_bytes_max) {
-    RouteMatch match = router.find("GET", path);
+                       size_t body_bytes_max,
+                       std::string json_body) {
+    const std::string method = json_body.empty() ? "GET" : "POST";
+    RouteMatch match = router.find(method, path);
     if (match.route == nullptr) return error_response(404, "not_found", "unknown path: " + path);
     Request request;
-    request.method = "GET";
+    request.method = method;
+    request.body = std::move(json_body);
     request.path = std::move(path);
     request.path_params = std::move(match.path_params);
     request.query = std::move(query);

@@ -2,7 +2,9 @@
 
 #include "api/belfry/route_list.h"
 #include "api/belfry/routes.h"
+#include "api/mcp/tools.h"
 #include "app/demo/demo.h"
+#include "app/exposure.h"
 #include "app/process_stats.h"
 #include "http/route_table.h"
 
@@ -33,6 +35,7 @@ void OwnPagesComponent::add_routes(http::Router& router) {
                                     .authenticator = uses_.identity.authenticator(),
                                     .catalog = uses_.catalog.catalog(),
                                     .changes = uses_.catalog.changes()});
+    api::mcp::add_routes(router, access_policy(shared_.config), shared_.clock);
     api::add_route_list(router);
     const auto reload = [](OwnPagesComponent* self, const http::Request&) {
         return reload_answer(self->all_.reload());
