@@ -133,6 +133,26 @@ void FlagTree::add_users() {
     with_password(passwd);
 }
 
+void FlagTree::add_resources() {
+    CLI::App* get = command(app, "get", Command::get, "Print alarms, dashboards and other resources as YAML");
+    get->add_option("KIND", line.kind, "A kind of resource, or all; omit it to list the kinds");
+    get->add_option("NAME", line.resource_name, "The name of one resource");
+    CLI::App* apply = command(app, "apply", Command::apply, "Create and update resources from YAML files, all or none");
+    apply->add_option("PATH,-f,--filename", line.files, "Files or directories; - is standard input")->required();
+    apply->add_flag("--dry-run", line.dry_run, "Only validate and show the changes; exits with 1 if there are any");
+    apply->add_option("--set", line.resource_set, "The set that owns these resources; default: default")
+        ->type_name("NAME");
+    apply->add_flag("--prune", line.prune, "Delete the set's resources that the files no longer have");
+    apply->add_flag("--force", line.force,
+                    "Overwrite edits made outside the files, and take resources from other sets");
+    apply->add_flag("--yes", line.confirmed, "Confirm that --prune may delete a large part of the set");
+    for (CLI::App* sub : {get, apply}) {
+        sub->add_option("--tenant", line.tenant, "Tenant; default: that of the API key")->type_name("NAME");
+        add_client_flags(sub);
+    }
+    add_client_flags(command(app, "schema", Command::schema, "Print the JSON Schema of resource files"));
+}
+
 void FlagTree::add_agents() {
     CLI::App* agents = app.add_subcommand("agents", "List and retire the agents of a server");
     agents->require_subcommand(1);

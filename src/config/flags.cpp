@@ -18,6 +18,7 @@ FlagTree::FlagTree() {
     add_keys();
     add_users();
     add_agent();
+    add_resources();
     add_agents();
     add_shards();
     add_operator();

@@ -120,10 +120,12 @@ struct CommandLine {
 
     std::vector<std::string> files;  // check-rules, apply
 
-    // get (`kind`, `resource_name`; the output directory: `file`), apply (`dry_run`)
+    // get (`kind`, `resource_name`), apply (`dry_run`)
     std::string tenant;
-    std::string resource_set;
+    std::string resource_set = "default";
     bool prune = false;
+    bool force = false;
+    bool confirmed = false;
 
     uint32_t node = 0;    // cluster: a node's number
     bool remove = false;  // demo; shards adopt --delete-local

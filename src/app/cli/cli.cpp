@@ -43,6 +43,9 @@ Outcome run_with_server(const config::CommandLine& line) {
         case config::Command::keys_create: return keys_create_command(line, *remote, system_clock());
         case config::Command::keys_list: return keys_list_command(line, *remote);
         case config::Command::keys_revoke: return keys_revoke_command(line, *remote);
+        case config::Command::get: return get_command(line, *remote);
+        case config::Command::apply: return apply_command(line, *remote, stdin);
+        case config::Command::schema: return schema_command(line, *remote);
         case config::Command::agents_list: return agents_list_command(line, *remote);
         case config::Command::agents_retire: return agents_retire_command(line, *remote);
         case config::Command::shards_status: return shards_status_command(line, *remote);

@@ -54,6 +54,9 @@ namespace belfry::app {
 [[nodiscard]] Outcome px_show_command(const config::CommandLine& line, const Remote& remote);
 /// Uses the terminal on standard input and output until the user quits.
 [[nodiscard]] Outcome px_live_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome get_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome apply_command(const config::CommandLine& line, const Remote& remote, std::FILE* input);
+[[nodiscard]] Outcome schema_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome agents_list_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome agents_retire_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome shards_status_command(const config::CommandLine& line, const Remote& remote);

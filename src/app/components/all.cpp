@@ -28,6 +28,7 @@
 #include "app/components/own_pages.h"
 #include "app/components/pxl.h"
 #include "app/components/receivers.h"
+#include "app/components/resource_directory.h"
 #include "app/components/shard_backups.h"
 #include "app/components/shards.h"
 #include "app/components/socket_receivers.h"
@@ -128,6 +129,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open_at_leader<AgentComponent>(shared, AgentComponent::Uses{wal, forwarding, capture, pxl}));
 
     // the status page and housekeeping of all
+    TRY(all.open_at_leader<ResourceDirectoryComponent>(shared, catalog));
     TRY(all.open<ConfigurationComponent>(shared));
     TRY(all.open<IntegrityComponent>(shared));
     TRY(all.open<HealthComponent>(shared, all, HealthComponent::Uses{catalog, alarms, queries}));

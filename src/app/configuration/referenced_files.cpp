@@ -17,6 +17,7 @@
 #include "ingest/scrape/kubernetes_access.h"
 #include "kafka/client/properties.h"
 #include "notify/routing_file.h"
+#include "resource/files.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -76,6 +77,16 @@ Status read_ca_file(const Config&, const std::string& path, FileReport&) {
 
 Status read_web_dir(const Config&, const std::string& path, FileReport&) {
     return outcome_of(http::StaticFiles::directory(path));
+}
+
+/// Only the syntax, because fields and references depend on a running server.
+Status read_resource_dir(const Config&, const std::string& path, FileReport& out) {
+    TRY(resource::list_resource_files(path));
+    resource::ResourceFiles files;
+    files.read_path(path);
+    for (const std::string& error : files.errors)
+        out.findings.push_back({FileFinding::Kind::rejected, path, error});
+    return {};
 }
 
 Status read_api_keys(const Config& config, const std::string& path, FileReport&) {
@@ -295,6 +306,7 @@ std::vector<ReferencedFile> referenced_files(const Config& config, const std::st
          "The previous certificate is served, and a restart would fail."},
         {"server.ca_file", config.server.ca_file, on_use, read_ca_file, "Outgoing TLS connections fail."},
         {"server.web_dir", config.server.web_dir, on_use, read_web_dir, "The web UI is unavailable."},
+        {"server.resources_dir", config.server.resources_dir, on_reload, read_resource_dir},
         {"auth.admin_key_file", config.auth.admin_key_file, on_use, read_api_keys, OLD_KEYS},
         {"auth.ingest_key_file", config.auth.ingest_key_file, on_use, read_api_keys, OLD_KEYS},
         {"cluster.secret_file", config.cluster.secret_file, at_startup, read_cluster_secret, UNCHANGED},

@@ -1,0 +1,93 @@
+#include "app/components/resource_directory.h"
+
+#include "base/file_signature.h"
+#include "base/log.h"
+#include "resource/files.h"
+#include "resource/schema.h"
+#include "resource/service.h"
+
+namespace belfry::app {
+namespace {
+
+constexpr int64_t DIRECTORY_WATCH_MS = 2'000;
+constexpr int64_t DIRECTORY_RETRY_MS = 30'000;  // the cause may be outside the files, such as a missing receiver
+constexpr std::string_view DIRECTORY_SET = "directory";
+
+std::vector<FileFinding> directory_rejection(const std::string& directory, const std::string& error) {
+    return {
+        {FileFinding::Kind::rejected, directory, error,
+         fmt::format("The resources applied earlier stay in effect. For details, run `belfry apply --set {} --prune "
+                     "--dry-run {}`.",
+                     DIRECTORY_SET, directory)}};
+}
+
+}  // namespace
+
+void ResourceDirectoryComponent::ready() {
+    if (directory_.empty()) return;
+    (void)reload();  // reported by `add_status`
+    watcher_.emplace("resources", DIRECTORY_WATCH_MS, [this] { watch(); });
+}
+
+std::string ResourceDirectoryComponent::signature() const {
+    const Result<std::vector<std::string>> files = resource::list_resource_files(directory_);
+    return files.ok() ? signature_of_files(*files) + signature_of_files(referenced_) : files.error().message;
+}
+
+void ResourceDirectoryComponent::watch() {
+    std::unique_lock lock(apply_mutex_);
+    // Files must be unchanged for one interval, or a checkout in progress would prune what it has not written yet.
+    const std::string before = std::exchange(seen_signature_, signature());
+    const bool is_due = seen_signature_ != applied_signature_ || shared_.clock.monotonic_ms() >= retry_at_ms_;
+    if (before != seen_signature_ || !is_due) return;
+    lock.unlock();
+    (void)reload();
+}
+
+std::vector<FileFinding> ResourceDirectoryComponent::apply() {
+    const resource::Service& service = catalog_.resources();
+    resource::ResourceFiles files{.schema = resource::json_view(resource::json_schema(service.kinds()))};
+    files.read_path(directory_);
+    referenced_ = files.referenced;
+    if (!files.errors.empty()) return directory_rejection(directory_, files.errors.front());
+
+    resource::ApplyRequest request{.set = std::string(DIRECTORY_SET), .prune = true};
+    for (const resource::FileResource& one : files.resources)
+        request.resources.push_back({resource::json_view(one.json), one.file});
+    const resource::ApplyResult result =
+        service.apply(request, {.role = http::Role::admin, .user = "server.resources_dir"});
+    const auto describe = [&](const resource::Problem& problem) {
+        return files.describe(problem.index.value_or(SIZE_MAX), problem.field, problem.message);
+    };
+    if (!result.errors.empty()) return directory_rejection(directory_, describe(result.errors.front()));
+    if (result.has_written) log_info("app", "applied the resource directory", {{"directory", directory_}});
+
+    std::vector<FileFinding> out;
+    for (const resource::Problem& warning : result.warnings)
+        if (warning.index)
+            out.push_back({FileFinding::Kind::ignored, files.resources[*warning.index].path, describe(warning)});
+    return out;
+}
+
+Status ResourceDirectoryComponent::reload() {
+    if (directory_.empty()) return {};
+    const std::lock_guard applying(apply_mutex_);
+    applied_signature_ = signature();
+    const std::vector<FileFinding> findings = apply();
+    const bool is_rejected = !findings.empty() && findings[0].is_error();
+    retry_at_ms_ = is_rejected ? shared_.clock.monotonic_ms() + DIRECTORY_RETRY_MS : INT64_MAX;
+    const std::lock_guard lock(mutex_);
+    const std::vector<FileFinding> earlier = std::exchange(findings_, findings);
+    if (!is_rejected) return {};
+    if (earlier.empty() || earlier[0].cause != findings[0].cause)
+        log_warn("app", "a file is not in effect", {{"key", "server.resources_dir"}, {"error", findings[0].message()}});
+    return make_error(Code::invalid, "{}", findings[0].message());
+}
+
+void ResourceDirectoryComponent::add_status(api::StatusFacts& out) const {
+    const std::lock_guard lock(mutex_);
+    for (const FileFinding& finding : findings_)
+        add_file_problem(finding, out.problems);
+}
+
+}  // namespace belfry::app

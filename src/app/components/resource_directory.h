@@ -1,0 +1,45 @@
+#pragma once
+
+#include "app/component.h"
+#include "app/components/catalog.h"
+#include "app/configuration/file_report.h"
+#include "app/periodic.h"
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace belfry::app {
+
+/// Applies `server.resources_dir` when this node becomes the leader, when the files change, and on a reload.
+class ResourceDirectoryComponent final : public Component {
+  public:
+    ResourceDirectoryComponent(Shared& shared, CatalogComponent& catalog)
+        : shared_(shared), catalog_(catalog), directory_(shared.config.server.resources_dir) {}
+
+    void ready() override;
+    void add_status(api::StatusFacts& out) const override;
+    [[nodiscard]] Status reload() override;
+    void stop() override { watcher_.reset(); }
+
+  private:
+    void watch();
+    [[nodiscard]] std::string signature() const;
+    [[nodiscard]] std::vector<FileFinding> apply();
+
+    Shared& shared_;
+    CatalogComponent& catalog_;
+    const std::string directory_;
+    std::mutex apply_mutex_;  // guards the four below
+    std::vector<std::string> referenced_;
+    std::string seen_signature_;
+    std::string applied_signature_;
+    int64_t retry_at_ms_ = 0;
+    mutable std::mutex mutex_;  // guards findings_
+    std::vector<FileFinding> findings_;
+    std::optional<Periodic> watcher_;
+};
+
+}  // namespace belfry::app
