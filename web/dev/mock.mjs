@@ -926,6 +926,8 @@ export function startMock(o = {}) {
         cost,
       );
     }
+    if (path === '/api/v1/belfry/events') return ok({ events: [], changes: [], truncated: false });
+    if (path === '/api/v1/belfry/errors') return ok({ groups: [], truncated: false, ungrouped: 0 });
     return fail(404, `There is nothing at ${path}.`, 'not_found');
   }
 

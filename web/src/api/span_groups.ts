@@ -1,8 +1,8 @@
-// Spans put together: exceptions, and calls to databases, queues and whoever is not traced.
+// Spans put together: calls to databases, queues and whoever is not traced.
 import type { Range } from '../lib/timespec.ts';
 import { get, qs } from './http.ts';
 
-export type GroupKind = 'exceptions' | 'databases' | 'queues' | 'outside';
+export type GroupKind = 'databases' | 'queues' | 'outside';
 /** The members between `service` and `count` are those of its kind. */
 export interface SpanGroup {
   service: string;

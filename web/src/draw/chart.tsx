@@ -1,6 +1,6 @@
 // The chart of a query: uPlot for the lines; axes, cross-hair, tooltip, brush and words are ours.
 import { effect } from '@preact/signals';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { Mark } from '../lib/exemplars.ts';
 import { stack, summarize, type Matrix } from '../lib/series.ts';
@@ -10,6 +10,7 @@ import { fmt, plural, type Unit } from '../lib/units.ts';
 import { dark, token } from '../state/theme.ts';
 import { crossMs } from '../state/time.ts';
 import { nearest } from './mini.tsx';
+import { PageMarkers } from './page_markers.ts';
 import {
   colourOf,
   fade,
@@ -17,7 +18,7 @@ import {
   paintBrush,
   paintLimit,
   paintMark,
-  paintMarker,
+  paintMarkers,
   paintShade,
   placeOfMark,
   type Limit,
@@ -81,7 +82,9 @@ const labelRoom = (u: uPlot, labels: string[] | null): number => {
 
 const timeLabelCount = (widthPx: number): number => (widthPx < 280 ? 3 : widthPx < 500 ? 5 : 8);
 
-export function Chart(p: ChartProps) {
+export function Chart(props: ChartProps) {
+  const pageMarkers = useContext(PageMarkers),
+    p = { ...props, markers: props.markers ?? pageMarkers };
   const box = useRef<HTMLDivElement>(null),
     plot = useRef<uPlot | null>(null),
     latest = useRef(p);
@@ -300,7 +303,7 @@ export function Chart(p: ChartProps) {
           drawClear: [
             (c) => {
               for (const x of latest.current.shades ?? []) paintShade(c, x);
-              for (const x of latest.current.markers ?? []) paintMarker(c, x);
+              paintMarkers(c, latest.current.markers ?? []);
               const b = latest.current.brush;
               if (b) paintBrush(c, b);
             },

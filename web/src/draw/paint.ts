@@ -70,7 +70,13 @@ export function paintLimit(u: uPlot, l: Limit, unit: Unit): void {
   ctx.restore();
 }
 
-export function paintMarker(u: uPlot, m: Marker): void {
+/** A label that would overlap an earlier one is omitted. */
+export function paintMarkers(u: uPlot, markers: readonly Marker[]): void {
+  const labeled: [number, number][] = [];
+  for (const m of markers) paintMarker(u, m, labeled);
+}
+
+function paintMarker(u: uPlot, m: Marker, labeled: [number, number][]): void {
   const { ctx, bbox } = u,
     x = Math.round(u.valToPos(m.atMs, 'x', true)),
     dpr = devicePixelRatio,
@@ -87,7 +93,12 @@ export function paintMarker(u: uPlot, m: Marker): void {
   ctx.font = `${11 * dpr}px ${getComputedStyle(document.body).fontFamily}`;
   ctx.textAlign = onRight ? 'right' : 'left';
   ctx.textBaseline = 'bottom';
-  ctx.fillText(m.label, x + (onRight ? -4 : 4) * dpr, bbox.top + bbox.height - 2 * dpr);
+  const width = ctx.measureText(m.label).width + 8 * dpr,
+    left = onRight ? x - width : x;
+  if (labeled.every(([from, to]) => left >= to || left + width <= from)) {
+    labeled.push([left, left + width]);
+    ctx.fillText(m.label, x + (onRight ? -4 : 4) * dpr, bbox.top + bbox.height - 2 * dpr);
+  }
   ctx.restore();
 }
 

@@ -5,7 +5,6 @@ import { subjectOf } from '../../src/lib/alarm_subject.ts';
 import type { Alarm } from '../../src/lib/alarm_types.ts';
 import { listRows } from '../../src/lib/alarm_words.ts';
 import { defaultReceivers, defaultRouteYaml } from '../../src/lib/default_route.ts';
-import { serviceOfQueries } from '../../src/lib/service_of_queries.ts';
 import { passes, withFilters } from '../../src/lib/filters.ts';
 import { HOST_CHARTS, storedQuery } from '../../src/lib/host_shape.ts';
 import { splitCondition } from '../../src/lib/parse/condition.ts';
@@ -181,19 +180,6 @@ test('"Send all alarms here" changes only a configuration that it wrote', () => 
   assert.deepEqual(defaultReceivers(released), ['ops']);
   assert.equal(defaultReceivers('route: {receiver: ops}'), null);
   assert.equal(defaultReceivers(defaultRouteYaml(['ops']) + 'inhibit_rules: []\n'), null);
-});
-
-test('a chart shows deployments if its queries select exactly one service', () => {
-  for (const [queries, service] of [
-    [['rate(a{service="cart"}[5m]) / b{x="1", service="cart"}'], 'cart'],
-    [['a{job="shop/cart"}', 'b{job=~"(.*/)?(cart)"}'], 'cart'],
-    [['a{job="app", service=~"cart"}'], 'cart'],
-    [['{ kind = server && resource.service.name = "cart" } | rate()'], 'cart'],
-    [['a{service="cart"}', 'a{service="web"}'], ''],
-    [['a{service=~"cart|web"}'], ''],
-    [['a{service!="cart", other_service="web"}'], ''],
-  ] as const)
-    assert.equal(serviceOfQueries(queries), service, queries.join());
 });
 
 test('a new TraceQL alarm is OK without matching spans, unless it watches for too few', () => {

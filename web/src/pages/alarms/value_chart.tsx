@@ -4,7 +4,6 @@ import type { AlarmDetail } from '../../api/alarms.ts';
 import { Chart } from '../../draw/chart.tsx';
 import { timesInAlarm } from '../../lib/alarm_words.ts';
 import { Colours } from '../../lib/color.ts';
-import { serviceOfQueries } from '../../lib/service_of_queries.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import type { Stretch } from '../../lib/samples.ts';
@@ -20,7 +19,7 @@ import { LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Strip, useWidth } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { unitOf } from '../../state/catalog.ts';
-import { useDeploys } from '../../state/deploys.ts';
+import { useQueryMarkers } from '../../state/markers.tsx';
 import { now, range, setAbsolute, setRange } from '../../state/time.ts';
 import { useRange } from '../../state/query.ts';
 import { href, param, place } from '../../state/url.ts';
@@ -141,7 +140,7 @@ export function QueryChart({
     close = near === query,
     { l, again } = useRange(query, width || 600, close ? NEAR_MS : lastMs, ASK[language]),
     data = l.data,
-    deploys = useDeploys(serviceOfQueries([query])),
+    markers = useQueryMarkers([query]),
     span = lastMs || range.value.toMs - range.value.fromMs;
   // A server that has just begun has nothing at the steps of a day: the end of it is shown then, and said to be.
   useEffect(() => {
@@ -222,7 +221,7 @@ export function QueryChart({
             draw={prepared.m.series.length === 1 ? 'area' : 'lines'}
             limits={limits}
             shades={shades}
-            markers={deploys}
+            markers={markers}
             chosen={-1}
             onChoose={(i) => {
               if (i >= 0) setChosen(single(choice, drawn.entries[i]!.key));

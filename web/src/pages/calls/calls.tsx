@@ -1,5 +1,4 @@
-// Exceptions, and what services call: databases, queues, and whoever is not traced. Made of the spans of the range.
-import { useState } from 'preact/hooks';
+// What services call: databases, queues, and whoever is not traced. Made of the spans of the range.
 import {
   getSpanGroups,
   type GroupKind,
@@ -9,7 +8,7 @@ import {
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { wordsOfChips } from '../../lib/bar_filters.ts';
-import { isLiteral, writeWords } from '../../lib/filter_syntax.ts';
+import { isLiteral } from '../../lib/filter_syntax.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
@@ -22,16 +21,11 @@ import { chips, href, param, setParams } from '../../state/url.ts';
 
 const ROWS = 200;
 const KINDS: readonly (readonly [GroupKind, string])[] = [
-  ['exceptions', 'Exceptions'],
   ['databases', 'Databases'],
   ['queues', 'Queues'],
   ['outside', 'External'],
 ];
 const NOTHING: Record<GroupKind, { title: string; text: string }> = {
-  exceptions: {
-    title: 'No exceptions in this time range',
-    text: 'Exceptions recorded in spans or logs appear here.',
-  },
   databases: {
     title: 'No database calls in this time range',
     text: 'Database queries from traced services appear here with their latency.',
@@ -49,8 +43,6 @@ const NOTHING: Record<GroupKind, { title: string; text: string }> = {
 /** What stands large in a row, and small beside it. */
 const words = (kind: GroupKind, g: SpanGroup): [string, string] => {
   switch (kind) {
-    case 'exceptions':
-      return [g.type || 'Exception', g.message ?? ''];
     case 'databases':
       return [g.query ?? '', [g.system, g.database].filter(Boolean).join(', ')];
     case 'queues':
@@ -61,7 +53,7 @@ const words = (kind: GroupKind, g: SpanGroup): [string, string] => {
 };
 
 export default function CallsPage() {
-  const kind = KINDS.find(([id]) => id === param('kind'))?.[0] ?? 'exceptions',
+  const kind = KINDS.find(([id]) => id === param('kind'))?.[0] ?? 'databases',
     service = param('service'),
     bar = wordsOfChips(chips.value.filter((c) => c.name === 'service')),
     // The server knows one service; the rest is left out here.
@@ -81,12 +73,7 @@ export default function CallsPage() {
     <div class="page">
       <div class="head">
         <h1>Errors and dependencies</h1>
-        <Seg
-          label="Show"
-          value={kind}
-          options={KINDS}
-          onPick={(v) => setParams({ kind: v === 'exceptions' ? undefined : v })}
-        />
+        <Seg label="Show" value={kind} options={KINDS} onPick={(v) => setParams({ kind: v })} />
         {service && (
           <button
             type="button"
@@ -98,7 +85,7 @@ export default function CallsPage() {
           </button>
         )}
         <span class="sub" role="status">
-          {data && summary(kind, data)}
+          {data && summary(data)}
           {l.data && l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
       </div>
@@ -115,20 +102,13 @@ export default function CallsPage() {
   );
 }
 
-const summary = (kind: GroupKind, d: SpanGroups): string => {
+const summary = (d: SpanGroups): string => {
   const count = d.rows.reduce((sum, g) => sum + g.count, 0);
-  return kind === 'exceptions'
-    ? `${plural(count, 'exception')} of ${plural(d.rows.length, 'type')}`
-    : `${plural(count, 'call')}${d.more ? `, top ${ROWS} types shown` : ''}`;
+  return `${plural(count, 'call')}${d.more ? `, top ${ROWS} types shown` : ''}`;
 };
 
-/** The last one; a program without traces has its logs. */
-const example = (g: SpanGroup): string =>
-  g.trace
-    ? href(`/traces/${g.trace}`, { sel: g.span })
-    : href('/logs', {
-        w: writeWords([{ not: false, field: 'service', op: '', any: [g.service] }]),
-      });
+/** The last one. */
+const example = (g: SpanGroup): string => href(`/traces/${g.trace}`, { sel: g.span });
 
 type Column = 'count' | 'errors' | 'total_ms' | 'p50_ms' | 'p95_ms' | 'p99_ms' | 'last_ms';
 const COLUMNS: readonly (readonly [Column, string])[] = [
@@ -145,11 +125,10 @@ const COLUMNS: readonly (readonly [Column, string])[] = [
 const wide = (id: Column): string => (/errors|total|p50|p99/.test(id) ? ' only-l' : '');
 
 const Table = ({ kind, rows }: { kind: GroupKind; rows: SpanGroup[] }) => {
-  const [open, setOpen] = useState('');
   if (!rows.length)
     return (
       <Empty
-        icon={kind === 'exceptions' ? 'alert' : 'db'}
+        icon="db"
         title={NOTHING[kind].title}
         actions={
           <a class="ctl sm" href={href('/add')}>
@@ -161,17 +140,16 @@ const Table = ({ kind, rows }: { kind: GroupKind; rows: SpanGroup[] }) => {
       </Empty>
     );
   const by = COLUMNS.find(([id]) => id === param('by'))?.[0] ?? 'count',
-    columns = COLUMNS.filter(([id]) => kind !== 'exceptions' || !/total|p\d/.test(id)),
     sorted = [...rows].sort((a, b) => b[by] - a[by]);
   return (
     <table class="tbl fixed card-m calls">
       <thead>
         <tr>
-          <th scope="col">{kind === 'exceptions' ? 'Exception' : 'Call'}</th>
+          <th scope="col">Call</th>
           <th scope="col" class="cl only-l">
             Service
           </th>
-          {columns.map(([id, word]) => (
+          {COLUMNS.map(([id, word]) => (
             <th
               key={id}
               scope="col"
@@ -196,50 +174,26 @@ const Table = ({ kind, rows }: { kind: GroupKind; rows: SpanGroup[] }) => {
           const [large, small] = words(kind, g),
             key = JSON.stringify([g.service, large, small]);
           return (
-            <>
-              <tr key={key}>
-                <td>
-                  {g.stacktrace ? (
-                    <button
-                      type="button"
-                      class="link blk"
-                      aria-expanded={open === key}
-                      onClick={() => setOpen(open === key ? '' : key)}
-                    >
-                      <Mid class="mono" text={large} />
-                    </button>
-                  ) : (
-                    <a class="blk" href={example(g)}>
-                      <Mid class="mono" text={large} />
-                    </a>
-                  )}
-                  {small && <span class="faint small cut blk">{small}</span>}
-                </td>
-                <td class="only-l">
-                  <button
-                    type="button"
-                    class="link cut"
-                    onClick={() => setParams({ service: g.service })}
-                  >
-                    {g.service || 'unnamed'}
-                  </button>
-                </td>
-                {columns.map(([id]) => (
-                  <Cell key={id} g={g} id={id} />
-                ))}
-              </tr>
-              {open === key && (
-                <tr key={key + ' open'}>
-                  <td colSpan={columns.length + 2}>
-                    <pre class="code scroll">{g.stacktrace}</pre>
-                    <a class="ctl sm" href={example(g)}>
-                      <Ico n={g.trace ? 'traces' : 'list'} s />
-                      {g.trace ? 'Open trace' : 'Open logs'}
-                    </a>
-                  </td>
-                </tr>
-              )}
-            </>
+            <tr key={key}>
+              <td>
+                <a class="blk" href={example(g)}>
+                  <Mid class="mono" text={large} />
+                </a>
+                {small && <span class="faint small cut blk">{small}</span>}
+              </td>
+              <td class="only-l">
+                <button
+                  type="button"
+                  class="link cut"
+                  onClick={() => setParams({ service: g.service })}
+                >
+                  {g.service || 'unnamed'}
+                </button>
+              </td>
+              {COLUMNS.map(([id]) => (
+                <Cell key={id} g={g} id={id} />
+              ))}
+            </tr>
           );
         })}
       </tbody>

@@ -4,7 +4,6 @@ import { Chart, type Limit } from '../../draw/chart.tsx';
 import { HeatMap } from '../../draw/heat.tsx';
 import type { Panel } from '../../lib/dash/model.ts';
 import { Colours } from '../../lib/color.ts';
-import { serviceOfQueries } from '../../lib/service_of_queries.ts';
 import { keyOf, seriesNames, shares, summarize } from '../../lib/series.ts';
 import { lookOf, written } from '../../lib/dash/looks.ts';
 import { ALL_SHOWN, clicked, effective, isShown, isSingle, single } from '../../lib/shown.ts';
@@ -12,7 +11,7 @@ import { plural, raw, THIN, type Unit } from '../../lib/units.ts';
 import { LegendButton, LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Empty } from '../../parts/empty.tsx';
 import { unitOf } from '../../state/catalog.ts';
-import { useDeploys } from '../../state/deploys.ts';
+import { useQueryMarkers } from '../../state/markers.tsx';
 import { now, setAbsolute, setRange, spec } from '../../state/time.ts';
 import type { RangeSpec } from '../../lib/timespec.ts';
 import type { PanelData } from './panel_data.ts';
@@ -45,7 +44,7 @@ export function SeriesBody({
 }) {
   const palette = useRef(new Colours()),
     [chosen, setChosen] = useState(ALL_SHOWN),
-    deploys = useDeploys(serviceOfQueries(data.exprs)),
+    markers = useQueryMarkers(data.exprs),
     baseUnit: Unit = p.stack && p.share ? 'ratio' : data.unit;
   const made = useMemo(() => {
     const names = seriesNames(data.m.series, data.formats),
@@ -157,7 +156,7 @@ export function SeriesBody({
         low={p.stack && p.share ? 0 : p.min}
         high={p.stack && p.share ? 1 : p.max}
         limits={limits}
-        markers={deploys}
+        markers={markers}
         chosen={-1}
         onChoose={(i) => {
           if (i >= 0) setChosen(single(choice, shown.keys[i]!));

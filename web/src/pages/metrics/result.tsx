@@ -3,7 +3,6 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Chart } from '../../draw/chart.tsx';
 import { HeatMap } from '../../draw/heat.tsx';
 import { TakeAway } from '../../draw/take_away.tsx';
-import { serviceOfQueries } from '../../lib/service_of_queries.ts';
 import { seriesSheet } from '../../lib/csv.ts';
 import { fmt } from '../../lib/units.ts';
 import { Colours } from '../../lib/color.ts';
@@ -20,7 +19,7 @@ import { Pop } from '../../parts/pop.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { useWidth } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
-import { useDeploys } from '../../state/deploys.ts';
+import { useQueryMarkers } from '../../state/markers.tsx';
 import { metricOf, unitOf } from '../../state/catalog.ts';
 import { asTables } from '../../state/keyboard.ts';
 import { now, range, setAbsolute, setRange, spec } from '../../state/time.ts';
@@ -140,7 +139,7 @@ export function Result({
   };
   const title = metricsOf(query)[0] ?? 'Result',
     examples = useExamples(answer, drawing?.sub ?? null, width),
-    deploys = useDeploys(serviceOfQueries([answer?.query ?? '']));
+    markers = useQueryMarkers([answer?.query ?? '']);
   const native = useMemo(
     () =>
       answer?.native
@@ -371,7 +370,7 @@ export function Result({
                   onZoom={zoom}
                   onBack={back}
                   title={title}
-                  markers={deploys}
+                  markers={markers}
                   marks={shown === 'lines' ? examples : undefined}
                   onMark={(x) => go('/traces/' + x.trace, { sel: x.span || undefined })}
                 />
