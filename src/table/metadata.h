@@ -29,6 +29,7 @@ struct Workload {
     // As `model::EntityRef` has them, from OTEL_RESOURCE_ATTRIBUTES or Kubernetes.
     std::string service_namespace;
     std::string environment;
+    std::string dependency;  // the canonical name, if it is a known database or broker
 };
 
 struct Process {

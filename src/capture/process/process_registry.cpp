@@ -23,6 +23,7 @@ bool same_identity(const table::Process& known, const ProcessIdentity& identity)
     return known.name == identity.name && known.command_line == identity.command_line &&
            known.workload->pod_id == identity.workload.pod_id &&
            known.workload->container_name == identity.workload.container_name &&
+           known.workload->environment == identity.workload.environment &&
            known.workload->service_name == identity.workload.service_name;
 }
 

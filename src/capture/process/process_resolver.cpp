@@ -8,6 +8,7 @@
 #include "capture/process/secret_arguments.h"
 #include "ingest/host/decode.h"
 #include "ingest/host/proc_file.h"
+#include "model/entity.h"
 
 #include <algorithm>
 
@@ -44,6 +45,18 @@ std::string workload_name_part(std::string_view text) {
 std::string stable_workload_id(std::string_view kind, std::string_view node_name, std::string_view name) {
     const Hash128 hash = hash128(fmt::format("{}\n{}\n{}", kind, node_name, name));
     return table::to_text({.high = hash.high, .low = hash.low});
+}
+
+void adopt_declared_service(const DeclaredService& declared, table::Workload& out) {
+    if (!declared.name.empty()) {
+        out.service_name = out.namespace_name + "/" + printable_process_text(declared.name, WORKLOAD_NAME_BYTES_MAX);
+        out.service_id = stable_workload_id("service", "", out.service_name);
+    }
+    if (!declared.name_space.empty())
+        out.service_namespace = printable_process_text(declared.name_space, WORKLOAD_NAME_BYTES_MAX);
+    out.environment = printable_process_text(declared.environment, WORKLOAD_NAME_BYTES_MAX);
+    const std::string_view name = std::string_view(out.service_name).substr(out.namespace_name.size() + 1);
+    if (model::is_known_dependency(name)) out.dependency = model::canonical_dependency(name);
 }
 
 int64_t read_boot_time_ns(const HostPaths& paths) {
@@ -85,6 +98,7 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
     const uint32_t pid = table::pid_of(upid);
     const std::string cgroup_file = paths_.read_process_file(pid, "cgroup");
     const std::string arguments = paths_.read_process_file(pid, "cmdline").substr(0, REDACTED_COMMAND_LINE_BYTES_MAX);
+    const std::string variables = paths_.read_process_file(pid, "environ");
     // Read last: the start time then proves that the other files belong to this process.
     const std::string stat_file = paths_.read_process_file(pid, "stat");
     const std::optional<ingest::host::ProcessStat> stat = ingest::host::parse_process_stat(stat_file);
@@ -109,7 +123,7 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
     }
     ProcessIdentity out{.name = printable_process_text(name, WORKLOAD_NAME_BYTES_MAX),
                         .command_line = printable_process_text(command_line, COMMAND_LINE_BYTES_MAX),
-                        .workload = workload_of(upid, owner, program)};
+                        .workload = workload_of(upid, owner, program, declared_service(variables, words))};
     const uint32_t application = application_pid(pid, arguments, paths_.proc);
     if (application == pid) return out;
     if (auto parent = read(table::make_upid(0, application, start_ticks_of(application, paths_.proc)), cgroup_id))
@@ -126,9 +140,13 @@ ProcessIdentity ProcessResolver::infer(const table::Uint128& upid, uint64_t cgro
 
 table::Workload ProcessResolver::workload_of(const table::Uint128& upid,
                                              const CgroupOwner& owner,
-                                             std::string_view program) {
+                                             std::string_view program,
+                                             DeclaredService declared) {
+    // A database has no SDK, so it only inherited the variables.
+    if (model::is_known_dependency(program)) declared = {};
+    if (!owner.container_id.empty()) declared = container_service(owner.container_id, std::move(declared));
     std::string space = workload_name_part(owner.slice.empty() ? "host" : owner.slice);
-    std::string pod = workload_name_part(program);
+    std::string pod = workload_name_part(declared.name.empty() ? program : std::string_view(declared.name));
     std::string service = pod;
     if (!owner.container_id.empty()) {
         space = owner.runtime;
@@ -143,11 +161,16 @@ table::Workload ProcessResolver::workload_of(const table::Uint128& upid,
                         .node_name = node_name_,
                         .container_name = pod,
                         .unit = printable_process_text(owner.unit, WORKLOAD_NAME_BYTES_MAX)};
-    out.pod_id = stable_workload_id("pod", node_name_, out.pod_name + owner.container_id);
+    // One unit, such as a process manager, can run several services.
+    std::string instance = owner.container_id;
+    if (instance.empty() && declared != DeclaredService())
+        instance = fmt::format("\n{}\n{}\n{}", declared.name, declared.name_space, declared.environment);
+    out.pod_id = stable_workload_id("pod", node_name_, out.pod_name + instance);
     out.service_id = stable_workload_id("service", "", out.service_name);
     // Scripts group and join by container, so a workload outside a container is its own.
     out.container_id = owner.container_id.empty() ? out.pod_id : owner.container_id;
     add_pod_context(owner, out);
+    adopt_declared_service(declared, out);
     out.start_ns = clock_.now_ns();
     if (boot_ns_ != 0 && upid.low < static_cast<uint64_t>(std::max<int64_t>(out.start_ns - boot_ns_, 0) / PROC_TICK_NS))
         out.start_ns = boot_ns_ + static_cast<int64_t>(upid.low) * PROC_TICK_NS;
@@ -159,6 +182,7 @@ void ProcessResolver::add_pod_context(const CgroupOwner& owner, table::Workload&
     if (!pods || !pods->contains(owner.pod_uid)) return;
     const ingest::kubernetes::PodContext& pod = pods->at(owner.pod_uid);
     out.namespace_name = pod.name_space;
+    out.service_namespace = pod.name_space;
     out.pod_id = pod.uid;
     out.pod_name = pod.name_space + "/" + pod.name;
     out.service_name = pod.name_space + "/" + (pod.service.empty() ? pod.workload : pod.service);
@@ -166,6 +190,13 @@ void ProcessResolver::add_pod_context(const CgroupOwner& owner, table::Workload&
     out.unit = pod.workload_kind + "/" + pod.workload;
     if (const auto found = pod.containers.find(owner.container_id); found != pod.containers.end())
         out.container_name = found->second;
+}
+
+DeclaredService ProcessResolver::container_service(const std::string& container_id, DeclaredService declared) {
+    if (container_services_.size() >= CACHED_CONTAINER_NAMES_MAX) container_services_.clear();
+    DeclaredService& known = container_services_[container_id];
+    if (known.name.empty() && declared != DeclaredService()) known = std::move(declared);
+    return known;
 }
 
 const std::string& ProcessResolver::container_name(const CgroupOwner& owner) {

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "capture/process/cgroup.h"
+#include "capture/process/declared_service.h"
 #include "capture/process/host_files.h"
 #include "ingest/kubernetes/pod_index.h"
 #include "table/metadata.h"
@@ -49,7 +50,10 @@ class ProcessResolver {
   private:
     [[nodiscard]] table::Workload workload_of(const table::Uint128& upid,
                                               const CgroupOwner& owner,
-                                              std::string_view program);
+                                              std::string_view program,
+                                              DeclaredService declared = {});
+    /// A container is one workload, named by the first of its processes that declares a service.
+    [[nodiscard]] DeclaredService container_service(const std::string& container_id, DeclaredService declared);
     void add_pod_context(const CgroupOwner& owner, table::Workload& out) const;
     [[nodiscard]] const std::string& container_name(const CgroupOwner& owner);
 
@@ -60,7 +64,8 @@ class ProcessResolver {
     const ingest::kubernetes::PodSource pods_;
     const int64_t boot_ns_;
     CgroupIndex cgroups_;
-    std::unordered_map<std::string, std::string> container_names_;  // a cache, by ID
+    std::unordered_map<std::string, std::string> container_names_;         // a cache, by ID
+    std::unordered_map<std::string, DeclaredService> container_services_;  // likewise
 };
 
 }  // namespace belfry::capture

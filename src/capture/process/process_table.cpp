@@ -13,8 +13,9 @@ uint64_t estimated_bytes(const table::Process& process) {
 }
 
 uint64_t estimated_bytes(const table::Workload& workload) {
-    return 832 + workload.pod_name.size() + workload.service_name.size() + workload.node_name.size() +
-           workload.container_name.size() + workload.unit.size();
+    return 928 + workload.service_namespace.size() + workload.environment.size() + workload.pod_name.size() +
+           workload.service_name.size() + workload.node_name.size() + workload.container_name.size() +
+           workload.unit.size();
 }
 
 }  // namespace
@@ -50,6 +51,8 @@ ProcessTable::Group& ProcessTable::join(table::Workload workload) {
         bytes_ += group.bytes;
         group.workload = std::make_shared<const table::Workload>(std::move(workload));
     } else if (workload.start_ns < group.workload->start_ns || workload.service_name != group.workload->service_name ||
+               workload.environment != group.workload->environment ||
+               workload.service_namespace != group.workload->service_namespace ||
                workload.container_name != group.workload->container_name) {
         workload.start_ns = std::min(workload.start_ns, group.workload->start_ns);
         workload.ip = group.workload->ip;

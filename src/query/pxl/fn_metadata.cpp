@@ -72,6 +72,9 @@ constexpr WorkloadProperty PROPERTIES[] = {
     {"container_id", Semantic::none, &Workload::container_id},
     {"container_name", Semantic::container_name, &Workload::container_name},
     {"unit", Semantic::none, &Workload::unit},
+    {"service_namespace", Semantic::none, &Workload::service_namespace},
+    {"environment", Semantic::none, &Workload::environment},
+    {"dependency", Semantic::none, &Workload::dependency},
     // Outside Kubernetes, a service is its own deployment and replica set.
     {"deployment_id", Semantic::none, &Workload::service_id, nullptr, deployment_of},
     {"deployment_name", Semantic::none, &Workload::service_name, nullptr, deployment_of},

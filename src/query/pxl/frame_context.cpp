@@ -18,9 +18,11 @@ constexpr PropertyName CONTEXT_KEYS[] = {
     {"container", "container_name"},
     {"container_id", "container_id"},
     {"container_name", "container_name"},
+    {"dependency", "dependency"},
     {"deployment", "deployment_name"},
     {"deployment_id", "deployment_id"},
     {"deployment_name", "deployment_name"},
+    {"environment", "environment"},
     {"host", "hostname"},
     {"hostname", "hostname"},
     {"namespace", "namespace"},
@@ -38,6 +40,7 @@ constexpr PropertyName CONTEXT_KEYS[] = {
     {"service", "service_name"},
     {"service_id", "service_id"},
     {"service_name", "service_name"},
+    {"service_namespace", "service_namespace"},
 };
 
 /// In order of preference.
