@@ -25,7 +25,7 @@ constexpr FieldAliases ALIAS_TABLE[ENTITY_FIELD_COUNT] = {
     {"instance", {"service_instance_id", "instance"}},
     {"job", {"job"}},
     // In a pod, host.name is the name of the pod.
-    {"host", {"k8s_node_name", "host_name", "hostname", "host", "capture_node"}},
+    {"host", {"k8s_node_name", "host_name", "hostname", "host", "capture_node", "node"}},
     {"container", {"container", "k8s_container_name", "container_name"}},
     {"pod", {"k8s_pod_name", "pod", "pod_name", "kubernetes_pod_name"}},
     {"k8s_namespace", {"k8s_namespace_name", "k8s_namespace", "namespace", "kubernetes_namespace_name"}},
@@ -113,7 +113,7 @@ std::string EntityRef::display_name() const {
 }
 
 std::string EntityRef::page_path(std::string_view tab) const {
-    std::string out = type == EntityType::host ? "/hosts/" : "/services/";
+    std::string out = type == EntityType::dependency ? "/dependencies/" : "/" + std::string(to_string(type)) + "s/";
     append_url_component(out, name);
     char separator = '?';
     const auto add = [&](std::string_view key, std::string_view value) {
@@ -122,7 +122,6 @@ std::string EntityRef::page_path(std::string_view tab) const {
         out.append(key).append("=");
         append_url_component(out, value);
     };
-    if (type != EntityType::service && type != EntityType::host) add("type", to_string(type));
     add("env", environment);
     add("ns", name_space);
     add("tab", tab);
@@ -172,8 +171,11 @@ std::string_view EntityIdentity::service_namespace() const {
 }
 
 std::string_view EntityIdentity::host() const {
-    if (const std::string_view named = get(EntityField::host); !named.empty()) return host_without_port(named);
     const auto& [name, address] = source(EntityField::instance);
+    // Outside Kubernetes, exporters use `node` for NUMA nodes and cluster members.
+    const Label& named = source(EntityField::host);
+    const bool is_other_node = named.name == "node" && name == "instance" && get(EntityField::pod).empty();
+    if (!named.value.empty() && !is_other_node) return host_without_port(named.value);
     if (name != "instance" || is_generated_instance(address) || address.find('/') != address.npos) return {};
     return host_without_port(address);
 }

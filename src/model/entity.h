@@ -41,7 +41,7 @@ struct EntityRef {
 
     /// "checkout (production)", "shop/api", "web-1".
     [[nodiscard]] std::string display_name() const;
-    /// "/services/checkout?env=production&ns=shop&tab=errors", "/hosts/web-1", "/services/redis?type=dependency".
+    /// "/services/checkout?env=production&ns=shop&tab=errors", "/hosts/web-1", "/dependencies/redis".
     [[nodiscard]] std::string page_path(std::string_view tab = {}) const;
     /// Canonical labels, from which `identify(labels).entity(type)` returns this reference.
     [[nodiscard]] Labels labels() const;

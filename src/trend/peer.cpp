@@ -1,29 +1,14 @@
 #include "trend/peer.h"
 
+#include "model/peer_attributes.h"
+
 #include <array>
 #include <bit>
 
 namespace belfry::trend {
 namespace {
 
-/// The earlier an attribute stands, the better it names the other end.
-constexpr std::string_view NAMING[] = {
-    "service.peer.name",
-    "peer.service",
-    "messaging.destination.name",
-    "messaging.destination",
-    "server.address",
-    "net.peer.name",
-    "network.peer.address",
-    "net.sock.peer.name",
-    "net.peer.ip",
-    "http.host",
-    "messaging.system",
-    "db.namespace",
-    "db.name",
-    "db.system.name",
-    "db.system",
-};
+constexpr const auto& NAMING = model::PEER_ATTRIBUTES;
 
 constexpr size_t FIRST_QUEUE = 2;
 constexpr size_t FIRST_ADDRESS = 4;

@@ -15,6 +15,7 @@
 #include "app/components/data_path.h"
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
+#include "app/components/entities.h"
 #include "app/components/fleet.h"
 #include "app/components/forwarding.h"
 #include "app/components/health.h"
@@ -75,6 +76,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
+    TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules =

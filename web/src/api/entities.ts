@@ -1,48 +1,16 @@
-import { setAliases, type Aliases, type EntityRef, type EntityType } from '../lib/entity.ts';
+import { setAliases } from '../lib/entity.ts';
 import { ask, get } from './http.ts';
+import type {
+  Entity,
+  EntityDetail,
+  EntityList,
+  EntityRef,
+  EntityType,
+  Responses,
+} from './types.ts';
 
-export type { EntityRef, EntityType };
-export type Signal = 'metrics' | 'logs' | 'traces' | 'capture';
-
-export interface Entity extends EntityRef {
-  display_name: string;
-  /** Its page. */
-  path: string;
-  /** Empty for an entity that labels name but the index does not know. */
-  signals: Signal[];
-  /** The end of the newest scanned interval with data: an upper bound, not a health signal. */
-  last_seen_ms: number;
-}
-
-export interface Selectors {
-  /** PromQL selectors without a metric name, such as `{job="shop/api"}`. Its series are their union. */
-  metrics: string[];
-  /** Of a service: the selector for `belfry_service_*`. Otherwise ''. */
-  service_metrics: string;
-  /** A LogQL log query; pipeline stages can be appended. */
-  logs: string;
-  /** A TraceQL condition without braces; `&& …` can be appended. */
-  traces: string;
-  /** Arguments of PxL scripts, for captured requests and profiles: `service`, `pod`, `node`. */
-  capture: Record<string, string>;
-  /** The labels of its alarms and events, for routes and silences. */
-  alarms: Record<string, string>;
-}
-
-export interface EntityDetail extends Entity {
-  /** Other names in the data, such as the scrape address of a host. */
-  aliases: string[];
-  selectors: Selectors;
-  relations: { relation: 'runs_on' | 'runs' | 'calls' | 'called_by'; entity: Entity }[];
-  /** Entities of the same type and name in other namespaces or environments. */
-  alternatives: Entity[];
-}
-
-export interface EntityList {
-  entities: Entity[];
-  /** Before `limit`. */
-  total: number;
-}
+export type { Entity, EntityDetail, EntityList, EntityRef, EntityType };
+export type { EntitySelectors as Selectors, EntitySignal as Signal } from './types.ts';
 
 const BASE = '/api/v1/belfry';
 const search = (params: Record<string, string | number | undefined>): URLSearchParams =>
@@ -93,4 +61,4 @@ export const resolveEntities = async (
 
 /** The shell awaits this once before it shows a page; `lib/entity.ts` then reads labels synchronously. */
 export const loadAliases = async (): Promise<void> =>
-  setAliases((await get<{ aliases: Aliases }>(`${BASE}/entities/aliases`)).aliases);
+  setAliases((await get<Responses['GET entities/aliases']>(`${BASE}/entities/aliases`)).aliases);

@@ -1,15 +1,7 @@
 // References to entities, and reading labels with the server's alias table. Pure.
+import type { EntityRef, EntityType } from '../api/types.ts';
 
-export type EntityType = 'service' | 'dependency' | 'host' | 'container' | 'pod' | 'workload';
-
-export interface EntityRef {
-  type: EntityType;
-  name: string;
-  namespace: string;
-  /** Only services and dependencies have one. */
-  environment: string;
-}
-
+export type { EntityRef, EntityType };
 export type EntityField =
   | EntityType
   | 'service_namespace'
@@ -48,16 +40,3 @@ export const entityKey = (e: EntityRef): string =>
 /** "checkout (production)", "shop/api". */
 export const displayName = (e: EntityRef): string =>
   (e.namespace ? `${e.namespace}/` : '') + e.name + (e.environment ? ` (${e.environment})` : '');
-
-export function entityPath(e: EntityRef, tab = ''): string {
-  const query = Object.entries({
-    type: e.type === 'service' || e.type === 'host' ? '' : e.type,
-    env: e.environment,
-    ns: e.namespace,
-    tab,
-  })
-    .filter(([, value]) => value)
-    .map(([key, value]) => `${key}=${encodeURIComponent(value)}`)
-    .join('&');
-  return `/${e.type === 'host' ? 'hosts' : 'services'}/${encodeURIComponent(e.name)}${query && `?${query}`}`;
-}
