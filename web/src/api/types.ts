@@ -423,6 +423,63 @@ export type Demo = {
   since_ms: number | null;
 };
 
+export type Entity = EntityRef & {
+  display_name: string;
+  /** Its page. */
+  path: string;
+  /** Empty for an entity that labels name but the index does not know. */
+  signals: EntitySignal[];
+  /** The end of the newest scanned interval with data: an upper bound, not a health signal. */
+  last_seen_ms: number;
+};
+
+export type EntityDetail = Entity & {
+  /** Other names in the data, such as the scrape address of a host. */
+  aliases: string[];
+  selectors: EntitySelectors;
+  relations: {
+    relation: "runs_on" | "runs" | "calls" | "called_by";
+    entity: Entity;
+  }[];
+  /** Entities of the same type and name in other namespaces or environments. */
+  alternatives: Entity[];
+  warnings?: string[];
+};
+
+export type EntityList = {
+  entities: Entity[];
+  /** Before `limit`. */
+  total: number;
+  warnings?: string[];
+};
+
+export type EntityRef = {
+  type: EntityType;
+  name: string;
+  namespace: string;
+  /** Only services and dependencies have one. */
+  environment: string;
+};
+
+export type EntitySelectors = {
+  /** PromQL selectors without a metric name, such as `{job="shop/api"}`. Its series are their union. */
+  metrics: string[];
+  /** Of a service or dependency: the selector for `belfry_service_*`. Otherwise ''. */
+  service_metrics: string;
+  /** A LogQL log query; pipeline stages can be appended. */
+  logs: string;
+  /** A TraceQL condition without braces; `&& …` can be appended. */
+  traces: string;
+  /** Values of `df.ctx` in PxL, for captured requests and profiles. `service` lacks the prefix before its slash. */
+  capture: { [key: string]: string };
+  /** The labels of its alarms and events, for routes and silences. */
+  alarms: { [key: string]: string };
+};
+
+export type EntitySignal = "metrics" | "logs" | "traces" | "capture";
+
+export type EntityType = "service" | "dependency" | "host" | "container" | "pod" | "workload";
+
 export type ErrorResponse = {
   status: "error";
   errorType: string;
@@ -902,6 +959,15 @@ export type Responses = {
     deliveries: Delivery[];
   };
   "GET demo": Demo;
+  "GET entities": EntityList;
+  "GET entities/aliases": {
+    aliases: { [key: string]: string[] };
+  };
+  "GET entities/lookup": EntityDetail;
+  "GET environments": {
+    environments: string[];
+    warnings?: string[];
+  };
   "GET frame": Frame;
   "GET functions": {
     functions: {
@@ -1096,6 +1162,10 @@ export type Responses = {
   "POST anomaly-monitors/preview": BandPreview;
   "POST dashboards": DashboardHead;
   "POST demo": Demo;
+  "POST entities/resolve": {
+    results: Entity[][];
+    warnings?: string[];
+  };
   "POST keys": {
     id: string;
     key: string;
