@@ -1,5 +1,6 @@
 #include "notify/alarm_labels.h"
 
+#include "model/entity.h"
 #include "notify/notice.h"
 
 namespace belfry::notify {
@@ -36,6 +37,19 @@ model::Dimensions labels_of(const model::Alarm& alarm) {
 
 // FNV-1a over names and values, each closed by the byte 255, which no UTF-8 has (model/signature.go of
 // prometheus/common).
+std::string host_of(const model::Alarm& alarm) {
+    using Field = model::EntityField;
+    const model::EntityIdentity identity = model::identify_pairs(alarm.labels);
+    const model::Label& host = identity.source(Field::host);
+    const std::string_view instance = identity.get(Field::instance);
+    if (!host.value.empty() && (host.name != "node" || instance.empty())) return std::string(host.value);
+    if (!instance.empty()) return std::string(instance);
+    for (const model::AlarmMetric& metric : alarm.metrics)
+        if (const auto name = model::identify_pairs(metric.dimensions).get(Field::host); !name.empty())
+            return std::string(name);
+    return "";
+}
+
 std::string fingerprint_of(const model::Alarm& alarm) {
     uint64_t hash = 14695981039346656037U;
     const auto add = [&](uint8_t byte) { hash = (hash ^ byte) * 1099511628211U; };

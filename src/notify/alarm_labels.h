@@ -14,6 +14,8 @@ namespace belfry::notify {
 [[nodiscard]] model::Dimensions labels_of(const model::Alarm& alarm);
 /// Sixteen hex digits of these labels, as Prometheus and Alertmanager compute them.
 [[nodiscard]] std::string fingerprint_of(const model::Alarm& alarm);
+/// The host label of the alarm or of one of its metrics, or else its instance, as it was sent; "" if there is none.
+[[nodiscard]] std::string host_of(const model::Alarm& alarm);
 
 /// What matchers see of an alarm: its labels, and beside them names of Belfry's own, which are no labels because some
 /// change while it fires: alarm_id, alarm_severity, alarm_state, alarm_tenant; and alarmname, state, tenant where the

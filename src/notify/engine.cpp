@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "catalog/alarm_log.h"
+#include "notify/demo_alarms.h"
 #include "notify/failing_receivers.h"
 #include "notify/message.h"
 #include "notify/net_line.h"
@@ -61,6 +62,12 @@ Result<std::unique_ptr<Engine>> Engine::open(Parts parts) {
     std::shared_ptr<Store> store = parts.store;
     if (!store) store = TRY(Store::open(parts.path).context("open {}", parts.path));
     auto restored = TRY(store->load().context("read {}", parts.path));
+    if (parts.alarms)  // demo alarms are neither routed again nor inhibit others
+        parts.alarms = [all = parts.alarms, definitions = &parts.catalog](const auto& tenant) {
+            auto alarms = all(tenant);
+            std::erase_if(alarms, [&](const auto& alarm) { return is_demo_alarm(*definitions, *alarm); });
+            return alarms;
+        };
     std::unique_ptr<Engine> out(new Engine(std::move(parts), std::move(networks), std::move(store)));
     out->restore(std::move(restored));
     return out;
@@ -241,6 +248,13 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
     if (event.kind != Kind::transition) return;
     const EventPtr shared = with_start(event);
     const model::Alarm& alarm = shared->alarm;
+    if (is_demo_alarm(parts_.catalog, alarm)) {
+        const MethodPtr inbox = view_.method(alarm.tenant, DEMO_RECEIVER_ID);
+        if (inbox && alarm.state == model::AlarmState::alarm &&
+            !told_.contains(Store::told_key(event.id, inbox->method.id)))
+            tell(shared, inbox, place.offset, Why::transition);
+        return;
+    }
     const Moment now = Moment::of(parts_.clock);
     const RoutingPtr routing = view_.routing(alarm.tenant);
     inhibition_.note(routing, alarm);

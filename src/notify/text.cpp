@@ -1,5 +1,6 @@
 #include "notify/text.h"
 
+#include "notify/alarm_labels.h"
 #include "notify/message.h"
 #include "notify/sender.h"
 #include "notify/text_functions.h"
@@ -46,14 +47,6 @@ Value metrics_of(const model::Alarm& alarm) {
         out.emplace_back(std::move(one));
     }
     return Value(std::move(out));
-}
-
-std::string host_of(const model::Alarm& alarm) {
-    for (const char* name : {"hostname", "host", "instance"})
-        if (const auto value = value_of(alarm.labels, name); !value.empty()) return std::string(value);
-    for (const model::AlarmMetric& metric : alarm.metrics)
-        if (const auto value = value_of(metric.dimensions, "hostname"); !value.empty()) return std::string(value);
-    return "";
 }
 
 Time time_of(int64_t ms) {

@@ -113,12 +113,12 @@ async function buildDashboard(page) {
 async function investigate(page, server) {
   await promisify(execFile)(process.env.BELFRY, ['demo', '--data', server.data]);
   await click(page, 'Services');
-  await page.locator('[data-node="payment"]').click();
+  await page.locator('[data-node="demo-payment"]').click();
   await shows(page, /Inbound calls[^]*POST \/charge/, '.drawer');
   await guidePicture(page, 'services');
 
   await click(page, 'Traces');
-  await page.locator('.tq input').fill('service=checkout error');
+  await page.locator('.tq input').fill('service=demo-checkout error');
   await page.keyboard.press('Enter');
   await page.locator('.tq .chip').nth(1).waitFor();
   await page.reload(); // so that no unfiltered row remains

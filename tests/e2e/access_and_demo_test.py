@@ -118,12 +118,13 @@ def test_the_demo_fills_an_hour_survives_kill_9_and_goes_without_trace():
         run(s, "demo")
         deadline = time.monotonic() + 90
         while (
-            time.monotonic() < deadline and count(s, 'count_over_time(node_load1{instance="shop-1:9100"}[61m])') < 360
+            time.monotonic() < deadline
+            and count(s, 'count_over_time(node_load1{instance="demo-shop-1:9100"}[61m])') < 360
         ):
             time.sleep(0.1)
         check(count(s, 'count({demo="true"})') > 2000, "about two thousand series")
-        check("checkout" in json.loads(s.request("GET", "/api/v2/services")[1]), "traces of the shop")
-        check(count(s, 'count_over_time(node_load1{instance="shop-1:9100"}[61m])') >= 360, "an hour of them")
+        check("demo-checkout" in json.loads(s.request("GET", "/api/v2/services")[1]), "traces of the shop")
+        check(count(s, 'count_over_time(node_load1{instance="demo-shop-1:9100"}[61m])') >= 360, "an hour of them")
         wait("a consumer group of the demo topic", lambda: "belfry.demo.orders" in run(s, "queue", "lag"))
         check('"total_cents"' in run(s, "queue", "consume", "belfry.demo.orders"), "orders in the topic")
         s.kill()

@@ -1,5 +1,7 @@
 #include "app/components/demo.h"
 
+#include "model/demo_names.h"
+
 namespace belfry::app {
 namespace {
 
@@ -72,8 +74,7 @@ Status DemoComponent::tidy(std::string_view by) {
     TRY(desk.remove_orphans());
     for (const alarm::AlarmPtr& alarm : uses_.alarms.store().alarms(model::DEFAULT_TENANT)) {
         const bool of_demo = std::any_of(alarm->labels.begin(), alarm->labels.end(), [](const auto& label) {
-            return (label.first == "demo" && label.second == "true") ||
-                   (label.first == "instance" && Fleet::has_host(label.second));
+            return model::is_demo_label(label.first, label.second);
         });
         if (!of_demo) continue;
         if (Status gone = desk.remove(model::DEFAULT_TENANT, alarm->id, by);

@@ -7,6 +7,7 @@
 #include "catalog/alarm_definition.h"
 #include "catalog/notification.h"
 #include "catalog/scrape_job.h"
+#include "model/entity.h"
 #include "model/labels.h"
 
 namespace belfry::app {
@@ -15,7 +16,7 @@ namespace {
 constexpr int64_t MINUTE = 60'000;
 constexpr int64_t SILENCE_MS = 24 * 60 * MINUTE;
 model::Dimensions demo_labels() {
-    return {{"demo", "true"}};
+    return {{"demo", "true"}, {"environment", std::string(model::DEMO_ENVIRONMENT)}};
 }
 
 std::string id_of(int number) {
@@ -79,7 +80,7 @@ Result<catalog::Document> silence(int64_t now_ms) {
     catalog::Silence out;
     out.id = id_of(20);
     out.matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, "demo", "true")));
-    out.matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, "service", "recommendation")));
+    out.matchers.push_back(TRY(model::Matcher::make(model::Matcher::Op::equal, "service", "demo-recommendation")));
     out.starts_ms = now_ms;
     out.ends_ms = now_ms + SILENCE_MS;
     out.created_by = "demo";
@@ -127,7 +128,7 @@ groups:
     annotations:
       summary: "{{ $labels.mountpoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} left"
   - alert: DemoDatabaseBusy
-    expr: sum by (demo, instance) (rate(node_cpu_seconds_total{demo="true", instance=~"db-.*", mode!="idle"}[5m])) > 0.1
+    expr: sum by (demo, instance) (rate(node_cpu_seconds_total{demo="true", instance=~"demo-db-.*", mode!="idle"}[5m])) > 0.1
     for: 12h
     labels: {severity: info}
     annotations:

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "catalog/catalog.h"
 #include "catalog/changes.h"
+#include "notify/demo_alarms.h"
 
 #include <string>
 #include <string_view>
@@ -29,7 +30,7 @@ class DemoDefinitions {
     /// Removes all of it, also what only a part of `make` has created.
     [[nodiscard]] Status remove(std::string_view by);
 
-    static constexpr std::string_view METHOD_ID = "de300000-0000-4000-8000-000000000001";
+    static constexpr std::string_view METHOD_ID = notify::DEMO_RECEIVER_ID;
     /// Below the server's address: the demo's exporters (a name follows), and where its notifications go.
     static constexpr std::string_view EXPORTER_PATH = "/api/v1/belfry/demo/exporter/";
     static constexpr std::string_view INBOX_PATH = "/api/v1/belfry/demo/inbox";

@@ -1,6 +1,7 @@
 #include "app/demo/fleet.h"
 
 #include "app/demo/incidents.h"
+#include "model/entity.h"
 
 namespace belfry::app {
 namespace {
@@ -17,8 +18,9 @@ struct HostPlan {
     double memory_gib;
     bool silent;
 };
-constexpr HostPlan HOSTS[] = {{"shop-1", 0.42, 16, false}, {"shop-2", 0.38, 16, false}, {"shop-3", 0.35, 16, false},
-                              {"shop-4", 0.22, 16, false}, {"db-1", 0.55, 64, false},   {"backup-1", 0.08, 8, true}};
+constexpr HostPlan HOSTS[] = {{"demo-shop-1", 0.42, 16, false}, {"demo-shop-2", 0.38, 16, false},
+                              {"demo-shop-3", 0.35, 16, false}, {"demo-shop-4", 0.22, 16, false},
+                              {"demo-db-1", 0.55, 64, false},   {"demo-backup-1", 0.08, 8, true}};
 constexpr int CORES = 4;
 constexpr const char* MODES[] = {"idle", "user", "system", "iowait", "irq", "softirq", "nice", "steal"};
 constexpr double MODE_SHARES[] = {0, 0.66, 0.2, 0.08, 0.01, 0.04, 0.005, 0.005};  // of what is not idle
@@ -32,14 +34,14 @@ struct ServicePlan {
     bool database;
 };
 constexpr ServicePlan SERVICES[] = {
-    {"frontend", 8080, 60, 0.045, {"/", "/product/{id}", "/cart"}, false},
-    {"catalog", 8081, 85, 0.012, {"/products", "/products/{id}", "/search"}, true},
-    {"cart", 8082, 30, 0.008, {"/cart/{user}", "/cart/{user}/items", "/cart/{user}/merge"}, true},
-    {"checkout", 8083, 6, 0.16, {"/checkout", "/quote", "/orders/{id}"}, true},
-    {"payment", 8084, 5, 0.21, {"/charge", "/refund", "/methods"}, false},
-    {"shipping", 8085, 8, 0.03, {"/quote", "/ship", "/track/{id}"}, false},
-    {"recommendation", 8086, 40, 0.07, {"/related/{id}", "/trending", "/for-you"}, false},
-    {"inventory", 8087, 22, 0.015, {"/stock/{id}", "/reserve", "/release"}, true},
+    {"demo-frontend", 8080, 60, 0.045, {"/", "/product/{id}", "/cart"}, false},
+    {"demo-catalog", 8081, 85, 0.012, {"/products", "/products/{id}", "/search"}, true},
+    {"demo-cart", 8082, 30, 0.008, {"/cart/{user}", "/cart/{user}/items", "/cart/{user}/merge"}, true},
+    {"demo-checkout", 8083, 6, 0.16, {"/checkout", "/quote", "/orders/{id}"}, true},
+    {"demo-payment", 8084, 5, 0.21, {"/charge", "/refund", "/methods"}, false},
+    {"demo-shipping", 8085, 8, 0.03, {"/quote", "/ship", "/track/{id}"}, false},
+    {"demo-recommendation", 8086, 40, 0.07, {"/related/{id}", "/trending", "/for-you"}, false},
+    {"demo-inventory", 8087, 22, 0.015, {"/stock/{id}", "/reserve", "/release"}, true},
 };
 constexpr size_t CHECKOUT = 3;
 constexpr size_t PAYMENT = 4;
@@ -108,6 +110,7 @@ void Fleet::describe(std::string name, MetricType type, std::string unit, std::s
 void Fleet::add(std::string_view name, std::vector<Label> labels, Value value) {
     labels.push_back({model::METRIC_NAME, name});
     labels.push_back({"demo", "true"});
+    labels.push_back({model::ENTITY_ENVIRONMENT_LABEL, model::DEMO_ENVIRONMENT});
     series_.push_back(make(model::Labels::from(std::move(labels)), std::move(value), silent_host_));
 }
 
@@ -351,7 +354,7 @@ void Fleet::add_business() {
     describe("shop_revenue_cents_total", MetricType::counter, "", "Revenue in euro cents.");
     describe("shop_carts_open", MetricType::gauge, "", "Non-empty carts.");
     describe("shop_order_queue_depth", MetricType::gauge, "", "Orders waiting to be shipped.");
-    const std::vector<Label> job = {{"job", "shop/checkout"}, {"service", "checkout"}};
+    const std::vector<Label> job = {{"job", "shop/demo-checkout"}, {"service", "demo-checkout"}};
     add("shop_orders_total", with(job, {{"outcome", "placed"}}), counter(2.4, 9'000'001));
     add("shop_orders_total", with(job, {{"outcome", "abandoned"}}), counter(1.1, 9'000'002));
     add("shop_revenue_cents_total", job, counter(2.4 * 4'350, 9'000'003));

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/time.h"
 #include "codec/otlp_spans.h"
+#include "model/entity.h"
 #include "model/span_text.h"
 
 #include <cmath>
@@ -143,17 +144,17 @@ struct Statement {
     Line (*line)(const Moment&);
 };
 constexpr Statement STATEMENTS[] = {
-    {"frontend", model::SpanKind::server, "", request},
-    {"catalog", model::SpanKind::server, "GET /products", products},
-    {"catalog", model::SpanKind::server, "GET /products/{id}", product},
-    {"cart", model::SpanKind::server, "POST /cart/{user}/items", item_added},
-    {"inventory", model::SpanKind::server, "GET /stock/{id}", stock},
-    {"inventory", model::SpanKind::server, "POST /reserve", reserved},
-    {"checkout", model::SpanKind::server, "", order_placed},
-    {"payment", model::SpanKind::server, "", charged},
-    {"payment", model::SpanKind::client, "POST", bank},
-    {"recommendation", model::SpanKind::server, "GET /related/{id}", related},
-    {"shipping", model::SpanKind::consumer, "", shipped},
+    {"demo-frontend", model::SpanKind::server, "", request},
+    {"demo-catalog", model::SpanKind::server, "GET /products", products},
+    {"demo-catalog", model::SpanKind::server, "GET /products/{id}", product},
+    {"demo-cart", model::SpanKind::server, "POST /cart/{user}/items", item_added},
+    {"demo-inventory", model::SpanKind::server, "GET /stock/{id}", stock},
+    {"demo-inventory", model::SpanKind::server, "POST /reserve", reserved},
+    {"demo-checkout", model::SpanKind::server, "", order_placed},
+    {"demo-payment", model::SpanKind::server, "", charged},
+    {"demo-payment", model::SpanKind::client, "POST", bank},
+    {"demo-recommendation", model::SpanKind::server, "GET /related/{id}", related},
+    {"demo-shipping", model::SpanKind::consumer, "", shipped},
 };
 
 /// Lines that no request causes, in seconds since the shop's origin.
@@ -166,18 +167,24 @@ struct Periodic {
     std::string_view text;
 };
 constexpr Periodic PERIODIC[] = {
-    {300, 41, "postgres", "db-1", "info", "LOG:  checkpoint complete: wrote 812 buffers (5.0%); 0 WAL file(s) added"},
-    {600, 95, "postgres", "db-1", "info", "LOG:  automatic vacuum of table \"shop.public.carts\": index scans: 1"},
-    {60, 20, "inventory", "shop-4", "debug", "level=debug msg=\"stock counted again\" products=400"},
-    {INCIDENT_PERIOD_S, SLOW_DEPLOY.offset_s, "checkout", "shop-4", "info", "checkout 2.15.0 started"},
-    {INCIDENT_PERIOD_S, SLOW_DEPLOY.offset_s + 120, "postgres", "db-1", "warn",
+    {300, 41, "demo-postgres", "demo-db-1", "info",
+     "LOG:  checkpoint complete: wrote 812 buffers (5.0%); 0 WAL file(s) added"},
+    {600, 95, "demo-postgres", "demo-db-1", "info",
+     "LOG:  automatic vacuum of table \"shop.public.carts\": index scans: 1"},
+    {60, 20, "demo-inventory", "demo-shop-4", "debug", "level=debug msg=\"stock counted again\" products=400"},
+    {INCIDENT_PERIOD_S, SLOW_DEPLOY.offset_s, "demo-checkout", "demo-shop-4", "info", "checkout 2.15.0 started"},
+    {INCIDENT_PERIOD_S, SLOW_DEPLOY.offset_s + 120, "demo-postgres", "demo-db-1", "warn",
      "WARNING:  712 queries of discounts in a minute, usual are 30"},
-    {INCIDENT_PERIOD_S, SLOW_DEPLOY.offset_s + SLOW_DEPLOY.width_s, "checkout", "shop-4", "warn",
+    {INCIDENT_PERIOD_S, SLOW_DEPLOY.offset_s + SLOW_DEPLOY.width_s, "demo-checkout", "demo-shop-4", "warn",
      "checkout 2.14.3 started: version 2.15.0 was taken back"},
 };
 
 void begin(ingest::LineBuilder& to, std::string_view service, std::string_view host) {
-    to.begin_stream({{"service_name", service}, {"service_namespace", "shop"}, {"host_name", host}, {"demo", "true"}});
+    to.begin_stream({{"service_name", service},
+                     {"service_namespace", "shop"},
+                     {"host_name", host},
+                     {"demo", "true"},
+                     {"deployment_environment_name", model::DEMO_ENVIRONMENT}});
 }
 
 void add_line(ingest::LineBuilder& to, int64_t time_ns, const Line& line) {

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "codec/otlp_spans.h"
 #include "ingest/traces/span_builder.h"
+#include "model/entity.h"
 
 #include <cmath>
 #include <functional>
@@ -25,14 +26,14 @@ struct Service {
     int host;  // shop-1 ...; its second copy runs on the next one
     int port;
 };
-constexpr Service FRONTEND{"frontend", "nodejs", 0, 8080};
-constexpr Service CATALOG{"catalog", "go", 1, 8081};
-constexpr Service CART{"cart", "go", 2, 8082};
-constexpr Service CHECKOUT{"checkout", "java", 3, 8083};
-constexpr Service PAYMENT{"payment", "java", 0, 8084};
-constexpr Service SHIPPING{"shipping", "python", 1, 8085};
-constexpr Service RECOMMENDATION{"recommendation", "python", 2, 8086};
-constexpr Service INVENTORY{"inventory", "go", 3, 8087};
+constexpr Service FRONTEND{"demo-frontend", "nodejs", 0, 8080};
+constexpr Service CATALOG{"demo-catalog", "go", 1, 8081};
+constexpr Service CART{"demo-cart", "go", 2, 8082};
+constexpr Service CHECKOUT{"demo-checkout", "java", 3, 8083};
+constexpr Service PAYMENT{"demo-payment", "java", 0, 8084};
+constexpr Service SHIPPING{"demo-shipping", "python", 1, 8085};
+constexpr Service RECOMMENDATION{"demo-recommendation", "python", 2, 8086};
+constexpr Service INVENTORY{"demo-inventory", "go", 3, 8087};
 
 Attribute number(std::string_view key, int64_t value) {
     return {.key = key, .value = {.kind = model::ValueKind::integer, .integer = value}};
@@ -113,9 +114,10 @@ uint32_t Story::resource_of(const Service& service) {
     return out_.resource(
         service.name,
         {text_attribute("service.namespace", "shop"), text_attribute("service.version", is_new ? "2.15.0" : "2.14.3"),
-         text_attribute("service.instance.id", keep(fmt::format("shop-{}:{}", host, service.port))),
-         text_attribute("host.name", keep(fmt::format("shop-{}", host))),
-         text_attribute("telemetry.sdk.language", service.language), text_attribute("demo", "true")});
+         text_attribute("service.instance.id", keep(fmt::format("demo-shop-{}:{}", host, service.port))),
+         text_attribute("host.name", keep(fmt::format("demo-shop-{}", host))),
+         text_attribute("telemetry.sdk.language", service.language), text_attribute("demo", "true"),
+         text_attribute("deployment.environment.name", model::DEMO_ENVIRONMENT)});
 }
 
 model::SpanId Story::span(const What& what, const Inside& inside) {
@@ -210,7 +212,7 @@ void Story::query(const Service& from, const char* operation, const char* table,
                    text_attribute("db.query.text",
                                   keep(reads ? fmt::format("SELECT * FROM {} WHERE id = $1", table)
                                              : fmt::format("UPDATE {} SET state = $2 WHERE id = $1", table))),
-                   text_attribute("server.address", "db-1"), number("server.port", 5432)}});
+                   text_attribute("server.address", "demo-db-1"), number("server.port", 5432)}});
 }
 
 void Story::cached(const Service& from, const std::string& key) {
@@ -219,8 +221,8 @@ void Story::cached(const Service& from, const std::string& key) {
           .kind = SpanKind::client,
           .median_ms = 0.4,
           .tags = {text_attribute("db.system.name", "redis"), text_attribute("db.operation.name", "GET"),
-                   text_attribute("db.query.text", keep("GET " + key)), text_attribute("server.address", "cache-1"),
-                   number("server.port", 6379)}});
+                   text_attribute("db.query.text", keep("GET " + key)),
+                   text_attribute("server.address", "demo-cache-1"), number("server.port", 6379)}});
 }
 
 void Story::look_around() {

@@ -1,5 +1,7 @@
 // PAGERDUTY: Events API v2. An alarm is one incident: it is known again by dedup_key, and OK resolves it.
 #include "base/json.h"
+#include "model/entity.h"
+#include "notify/alarm_labels.h"
 #include "notify/clip.h"
 #include "notify/sender.h"
 
@@ -22,11 +24,9 @@ std::string_view severity_of(model::Severity severity) {
 }
 
 std::string source_of(const model::Alarm& alarm) {
-    for (const char* name : {"hostname", "host", "instance", "service"})
-        if (const auto value = value_of(alarm.labels, name); !value.empty()) return std::string(value);
-    for (const model::AlarmMetric& metric : alarm.metrics)
-        if (const auto value = value_of(metric.dimensions, "hostname"); !value.empty()) return std::string(value);
-    return "belfry";
+    if (std::string host = host_of(alarm); !host.empty()) return host;
+    const std::string_view service = model::identify_pairs(alarm.labels).service();
+    return std::string(service.empty() ? "belfry" : service);
 }
 
 std::string event_json(const Telling& telling) {

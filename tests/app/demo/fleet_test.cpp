@@ -107,7 +107,7 @@ TEST_CASE("the hour before the start holds a slow deploy and an error burst") {
         return (at(to) - at(from)) / static_cast<double>(to - from);
     };
     CHECK(errors(SINCE - 14 * MINUTE, SINCE - 10 * MINUTE) > 2 * errors(SINCE - 24 * MINUTE, SINCE - 20 * MINUTE));
-    CHECK(sum(fleet, "shop_order_queue_depth", "service", "checkout", SINCE - 12 * MINUTE) > 40);
+    CHECK(sum(fleet, "shop_order_queue_depth", "service", "demo-checkout", SINCE - 12 * MINUTE) > 40);
 }
 
 TEST_CASE("during the error burst, checkouts fail in the metrics as they do in the traces") {
@@ -131,13 +131,13 @@ TEST_CASE("one host falls silent, and who scrapes it sees it down") {
     const Fleet fleet(SINCE);
     const auto speaks = [&](int64_t t) {
         return std::count_if(fleet.series().begin(), fleet.series().end(), [&](const auto& s) {
-            return s.labels.get("instance") == "backup-1:9100" && fleet.value(s, t).has_value();
+            return s.labels.get("instance") == "demo-backup-1:9100" && fleet.value(s, t).has_value();
         });
     };
     CHECK(speaks(SINCE - Fleet::SILENT_MS - 1) > 50);
     CHECK(speaks(SINCE - Fleet::SILENT_MS) == 1);
-    CHECK(sum(fleet, "up", "instance", "backup-1:9100", SINCE - Fleet::SILENT_MS - 1) == 1);
-    CHECK(sum(fleet, "up", "instance", "backup-1:9100", SINCE) == 0);
+    CHECK(sum(fleet, "up", "instance", "demo-backup-1:9100", SINCE - Fleet::SILENT_MS - 1) == 1);
+    CHECK(sum(fleet, "up", "instance", "demo-backup-1:9100", SINCE) == 0);
 }
 
 TEST_CASE("an integral is the sum of its rate, and an incident counts its own seconds") {

@@ -78,9 +78,9 @@ TEST_CASE("what ails the shop shows in its logs") {
     const Read deploy(SINCE_MS - 40 * MINUTE_MS, SINCE_MS - 30 * MINUTE_MS);
     const Read errors(SINCE_MS - 14 * MINUTE_MS, SINCE_MS - 10 * MINUTE_MS);
     CHECK(quiet.count("error") <= 6);
-    CHECK(quiet.count("warn", "checkout") <= 4);
-    CHECK(deploy.count("warn", "checkout") > 30);
-    for (const std::string_view service : {"frontend", "checkout", "payment"})
+    CHECK(quiet.count("warn", "demo-checkout") <= 4);
+    CHECK(deploy.count("warn", "demo-checkout") > 30);
+    for (const std::string_view service : {"demo-frontend", "demo-checkout", "demo-payment"})
         CHECK_MESSAGE(errors.count("error", service) > 5, service);
 }
 
