@@ -1,10 +1,12 @@
+import { computed } from '@preact/signals';
 import { render } from 'preact';
-import { loadSession, login } from './api/session.ts';
+import { loadSession, login, session } from './api/session.ts';
 import { isAbort, messageOf, needLogin, ApiError } from './api/http.ts';
 import { App } from './shell/app.tsx';
 import { startKeyboard } from './state/keyboard.ts';
 import { startFrame } from './state/live.ts';
 import { toast } from './state/toast.ts';
+import { param } from './state/url.ts';
 
 // The login link's token is in the fragment, which no server and no Referer ever sees; it leaves the URL before anything else happens.
 const token = /^#t=(.+)$/.exec(location.hash)?.[1];
@@ -31,6 +33,10 @@ async function start(): Promise<void> {
   await loadSession().catch(() => undefined);
 }
 
+// A user's actions differ between tenants.
+computed(() => param('tenant')).subscribe(() => {
+  if (session.peek()) loadSession().catch(() => undefined);
+});
 startKeyboard();
 render(<App />, document.getElementById('app')!);
 void start().finally(startFrame);

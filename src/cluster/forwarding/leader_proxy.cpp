@@ -12,6 +12,14 @@ using http::Access;
 constexpr int64_t RETRY_MS = 20;
 constexpr int64_t TAKEOVER_MS = 3'000;  // an election and the start of the leader's components, on a busy machine
 
+/// Older releases assume that only an admin of the installation reaches a `change` route. For other callers, the forwarded
+/// pattern has this suffix, so that an older leader rejects the request instead of, for example, creating an admin key.
+constexpr const char* FOR_TENANT_ROLES = " for per-tenant roles";
+
+std::string forwarded_pattern(const http::Route& route, const http::Identity& caller) {
+    return route.access == Access::change && caller.tenant_bound ? route.pattern + FOR_TENANT_ROLES : route.pattern;
+}
+
 bool was_carried_out(const http::Response& response) {
     return response.status != 503 || !response.has_header(LeaderProxy::NOT_HERE);
 }
@@ -82,7 +90,7 @@ http::Handler LeaderProxy::wrap(const http::Route& route) {
             if (!is_fresh) mark_as_stale(route, here);
             if (was_carried_out(here)) return here;
         }
-        http::Response out = run_at_leader(route.pattern, inner, request, changes);
+        http::Response out = run_at_leader(forwarded_pattern(route, request.identity), inner, request, changes);
         if (was_carried_out(out) || !can_defer) return out;
         return http::defer(
             std::move(out),
@@ -136,8 +144,10 @@ http::Response LeaderProxy::forward(const std::string& pattern,
 }
 
 void LeaderProxy::serve_forwarded(const http::Router& router) {
-    for (const http::Route& route : router.routes())
+    for (const http::Route& route : router.routes()) {
         routes_[{route.method, route.pattern}] = &route;
+        if (route.access == Access::change) routes_[{route.method, route.pattern + FOR_TENANT_ROLES}] = &route;
+    }
     RpcServer& rpc = parts_.links.rpc_server();
     if (parts_.has_shards) rpc.start_ingestion_threads();
     for (const Call call : {Call::request, Call::ingest})

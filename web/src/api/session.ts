@@ -27,6 +27,9 @@ export async function logout(): Promise<void> {
 }
 /** Whether the server allows this browser the action, such as `dashboards.write`. */
 export const can = (action: string): boolean => session.value?.actions.includes(action) ?? false;
+/** The hint for a control that `can` disables. */
+export const deniedHint = (task: string): string =>
+  signedIn(session.value) ? `Your role does not allow you to ${task}` : `Sign in to ${task}`;
 /** Whether signing in would change anything: the server asks for it, and nobody has. */
 export const canSignIn = (s: Session | null): boolean => !!s && s.auth === 'on' && s.csrf === null;
 /** Whether a login stands behind this browser; on loopback the server lets everybody read without one. */

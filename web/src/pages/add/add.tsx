@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { createKey } from '../../api/keys.ts';
 import { messageOf } from '../../api/http.ts';
-import { can, session } from '../../api/session.ts';
+import { can, deniedHint, session } from '../../api/session.ts';
 import { getReceivers, type Receiver } from '../../api/status.ts';
 import { ago } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
@@ -327,7 +327,7 @@ export default function Add() {
                         type="button"
                         class="ctl sm"
                         disabled={busy || !can('keys.manage')}
-                        title={can('keys.manage') ? '' : 'Sign in to create a key'}
+                        title={can('keys.manage') ? '' : deniedHint('create a key')}
                         onClick={make}
                       >
                         <Ico n="key" s />

@@ -10,7 +10,7 @@ import {
   type Method,
   type Tested,
 } from '../../api/notify.ts';
-import { can } from '../../api/session.ts';
+import { can, deniedHint } from '../../api/session.ts';
 import { defaultReceivers } from '../../lib/default_route.ts';
 import { ago, lasted } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
@@ -152,7 +152,7 @@ export function Methods() {
           >
             {may
               ? 'A receiver is a destination for notifications, such as a webhook, email, Slack or PagerDuty.'
-              : 'Sign in to create one.'}
+              : deniedHint('create one.')}
           </Empty>
         )
       ) : (

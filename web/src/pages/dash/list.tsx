@@ -8,7 +8,7 @@ import {
   type DashboardHead,
 } from '../../api/dashboards.ts';
 import { messageOf } from '../../api/http.ts';
-import { can } from '../../api/session.ts';
+import { can, deniedHint } from '../../api/session.ts';
 import { fileName } from '../../lib/csv.ts';
 import { ago } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
@@ -249,7 +249,7 @@ export function List() {
                 >
                   {may
                     ? 'Create an empty dashboard, copy a built-in one, or import one from Grafana.'
-                    : 'Sign in to create dashboards: belfry open prints a login link. Anyone can view the built-in dashboards.'}
+                    : `${deniedHint('create dashboards')}. Anyone can view the built-in dashboards.`}
                 </Empty>
               </section>
             )}

@@ -8,7 +8,7 @@ import {
   type Stored,
 } from '../../api/dashboards.ts';
 import { ApiError, link, messageOf } from '../../api/http.ts';
-import { can } from '../../api/session.ts';
+import { can, deniedHint } from '../../api/session.ts';
 import {
   newDashboard,
   newPanel,
@@ -287,8 +287,8 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
     if (!may) {
       toast({
         kind: 'info',
-        text: 'Sign in to make changes',
-        detail: 'Run belfry open on the server and open the link it prints.',
+        text: deniedHint('make changes'),
+        detail: 'Editing requires the editor role, or a login link from belfry open.',
       });
       return;
     }

@@ -2,6 +2,7 @@
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import { getRecords, type Group, type QueueRecord, type Topic } from '../../api/queue.ts';
+import { can } from '../../api/session.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -161,7 +162,7 @@ const Partitions = ({ topic, groups }: { topic: Topic; groups: Group[] }) => {
         <span class="sub">
           retention {Math.round(Number(topic.settings['retention.ms']) / 3_600_000)} h
         </span>
-        {readers.length > 0 && (
+        {readers.length > 0 && can('queue.manage') && (
           <span class="r">
             <button type="button" class="ctl sm" onClick={() => setResetting(true)}>
               Reset offsets

@@ -1,6 +1,6 @@
 // Targets: what this server scrapes, a panel a job; what does not answer first, with its reason.
 import { useState } from 'preact/hooks';
-import { can } from '../../api/session.ts';
+import { can, deniedHint } from '../../api/session.ts';
 import {
   getScraping,
   listJobs,
@@ -139,7 +139,7 @@ export default function TargetsPage() {
           <section class="panel">
             <Empty
               icon="user"
-              title="Sign in to add a target"
+              title={deniedHint('add a target')}
               actions={
                 <button
                   type="button"

@@ -1,7 +1,7 @@
 // Uptime: monitors with their state, history and availability over the page's time range.
 import { useState } from 'preact/hooks';
 import { query, queryRange, type RangeResult } from '../../api/prom.ts';
-import { can } from '../../api/session.ts';
+import { can, deniedHint } from '../../api/session.ts';
 import { listMonitors, type Monitor } from '../../api/uptime.ts';
 import { inert } from '../../lib/logs/line.ts';
 import type { Range } from '../../lib/timespec.ts';
@@ -110,7 +110,7 @@ export default function UptimePage() {
       type="button"
       class="ctl sm primary"
       disabled={!may}
-      title={may ? undefined : 'Sign in as an admin to create monitors'}
+      title={may ? undefined : deniedHint('create monitors')}
       onClick={() => setForm({ before: null })}
     >
       <Ico n="add" s />
