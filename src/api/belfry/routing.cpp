@@ -2,17 +2,57 @@
 #include "api/belfry/notification_routes.h"
 #include "base/ascii.h"
 #include "base/json.h"
+#include "base/yaml.h"
 #include "http/route_table.h"
 #include "notify/routing_file.h"
 
 namespace belfry::api {
 namespace {
 
+/// Scalars stay strings, as the routing parser reads them, except for a route's `continue`.
+void write_route_node(JsonWriter& json, const YamlNode& node) {
+    if (node.is_map()) {
+        json.begin_object();
+        for (const auto& [key, value] : node.items()) {
+            json.key(key.text());
+            if (const auto flag = value.as_bool(); flag && key.text() == "continue")
+                json.boolean(*flag);
+            else
+                write_route_node(json, value);
+        }
+        json.end_object();
+    } else if (node.is_sequence()) {
+        json.begin_array();
+        for (size_t i = 0; i < node.size(); ++i)
+            write_route_node(json, node.at(i));
+        json.end_array();
+    } else if (node.is_scalar()) {
+        json.string(node.text());
+    } else {
+        json.null();
+    }
+}
+
+/// What the form shows: the route tree, and the names of the receivers that the configuration defines.
+void write_route_form(JsonWriter& json, const std::string& shown, const notify::Routing& routing) {
+    const auto document = parse_yaml_document(shown);
+    if (!document.ok()) return;
+    const YamlNode* route = document->find("route");
+    write_route_node(json.key("route"), route != nullptr ? *route : YamlNode());
+    json.key("receivers").begin_array();
+    for (const auto& receiver : routing.receivers)
+        json.string(receiver.first);
+    json.end_array();
+}
+
 http::Response show(const notify::RoutingSource& source,
                     const Result<notify::RoutingPtr>& routing,
                     std::vector<std::string> warnings) {
     JsonWriter json;
-    json.begin_object().field("yaml", notify::shown_yaml(source.yaml)).key("error");
+    const std::string shown = notify::shown_yaml(source.yaml);
+    json.begin_object().field("yaml", shown);
+    if (routing.ok()) write_route_form(json, shown, **routing);
+    json.key("error");
     if (routing.ok())
         json.null();
     else

@@ -1,5 +1,6 @@
 // Alarms in words and rows: states, severities, groups, conditions. Pure.
 import type { Alarm, AlarmState, Counts, Names, Part, Seg, Severity } from './alarm_types.ts';
+import { displayName } from './entity.ts';
 import type { Stretch } from './samples.ts';
 import { tellingLabels } from './series.ts';
 import { plural, unitFromName, unitFromWord, type Unit } from './units.ts';
@@ -12,10 +13,10 @@ export const shortOf = (s: AlarmState | null | undefined): Short =>
 export const lookOf = (a: Pick<Alarm, 'state' | 'pending'>): Short | 'pending' =>
   a.pending ? 'pending' : shortOf(a.state);
 export const stateWord = (a: Pick<Alarm, 'state' | 'pending'>): string =>
-  a.pending ? 'PENDING' : a.state;
+  a.pending ? 'PENDING' : WORD[a.state];
 export const WORD: Record<AlarmState, string> = {
-  ALARM: 'ALARM',
-  UNDETERMINED: 'UNDETERMINED',
+  ALARM: 'FIRING',
+  UNDETERMINED: 'NO DATA',
   OK: 'OK',
 };
 export const SEVERITIES: readonly Severity[] = ['LOW', 'MEDIUM', 'HIGH', 'CRITICAL'];
@@ -27,7 +28,7 @@ export const segsOf = (list: readonly Seg[] | undefined): Stretch[] =>
     fromMs,
     toMs,
     state: shortOf(s),
-    why: why || (s === 'OK' ? 'OK' : s),
+    why: why || WORD[s],
   }));
 
 const WORST_FIRST = ['alarm', 'undet', 'ok'] as const;
@@ -71,6 +72,16 @@ export const forText = (labels: Names, first: readonly string[] = []): string =>
     .sort(([a], [b]) => Number(first.includes(b)) - Number(first.includes(a)) || (a < b ? -1 : 1))
     .map(([k, v]) => `${k}=${v}`)
     .join(', ');
+/** The entity, and the labels that it does not already show. */
+export function whereText({ entity: e, labels }: Alarm, first?: readonly string[]): string {
+  if (!e) return forText(labels, first);
+  const rest = Object.entries(labels).filter(([, v]) => ![e.name, e.namespace, e.environment].includes(v));
+  return [displayName(e), forText(Object.fromEntries(rest), first)].filter(Boolean).join(', ');
+}
+export const causeText = ({ covered_by: c }: Alarm): string =>
+  c ? `Covered by “${c.name}”${c.entity ? ` on ${displayName(c.entity)}` : ''}` : '';
+/** A built-in alarm has the unit "none" if its summary states the value. */
+export const unitWord = (a: Alarm): string | undefined => a.unit ?? a.annotations.unit;
 export const unitOfAlarm = (a: Pick<Alarm, 'unit'>, metric: string): Unit =>
   unitFromWord(a.unit ?? undefined) ?? (metric ? unitFromName(metric) : 'count');
 
@@ -87,9 +98,16 @@ export function tellingOf(alarms: readonly Alarm[]): Map<string, string[]> {
   );
 }
 
-export type GroupBy = 'state' | 'name' | 'severity' | 'source' | 'none';
+const SOURCES: Record<string, string> = {
+  query: 'Indicators and queries',
+  threshold: 'Monasca expressions',
+  rule: 'Rule files',
+  outside: 'External alerts',
+};
+export type GroupBy = 'state' | 'entity' | 'name' | 'severity' | 'source' | 'none';
 export const GROUPS: readonly (readonly [GroupBy, string])[] = [
   ['state', 'state'],
+  ['entity', 'entity'],
   ['name', 'definition'],
   ['severity', 'severity'],
   ['source', 'source'],
@@ -104,12 +122,12 @@ export function listRows(alarms: readonly Alarm[], by: GroupBy, counts: Counts |
   const groups = new Map<string, Alarm[]>();
   const key = (a: Alarm): string =>
     by === 'state'
-      ? stateWord(a)
+      ? (a.pending ? 'PENDING' : a.state) : by === 'entity' ? (a.entity ? displayName(a.entity) : 'No entity')
       : by === 'name'
         ? a.name
         : by === 'severity'
           ? a.severity
-          : a.source || 'alarms';
+          : (SOURCES[a.source] ?? a.source);
   for (const a of alarms) {
     const k = key(a);
     const g = groups.get(k);
@@ -227,4 +245,4 @@ export const timesText = (p: Part): string =>
 
 /** How often a state timeline was in ALARM, for its label. */
 export const timesInAlarm = (segs: readonly Stretch[]): string =>
-  `${plural(segs.filter((s) => s.state === 'alarm').length, 'time')} in ALARM`;
+  `fired ${plural(segs.filter((s) => s.state === 'alarm').length, 'time')}`;

@@ -327,6 +327,7 @@ const UNIT_WORDS: Record<string, Unit> = {
   bits: 'bits',
   bytes_per_s: 'bytes_per_s',
   per_s: 'per_s',
+  '/s': 'per_s',
   count: 'count',
   '1': 'count',
   By: 'bytes',

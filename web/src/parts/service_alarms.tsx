@@ -1,24 +1,19 @@
 // Alarms about a service that fired in the time range, linked from its traces and charts.
-import { getStrips, listAlarms, type Alarm } from '../api/alarms.ts';
+import { alarmsOfEntity, getStrips } from '../api/alarms.ts';
 import { useAsk } from '../state/live.ts';
 import { range } from '../state/time.ts';
 import { href, param } from '../state/url.ts';
 import { Glyph } from './state.tsx';
 
-const LOOKED_AT = 200,
-  SHOWN = 3,
+const   SHOWN = 3,
   DUE_MS = 30_000;
-
-const isAbout = (a: Alarm, service: string): boolean =>
-  Object.values(a.labels).includes(service) || ` ${a.name} `.includes(` ${service} `);
 
 export function ServiceAlarms({ service }: { service: string }) {
   const r = range.value,
     fired =
       useAsk(
         async (s) => {
-          const { alarms } = await listAlarms({ q: service, limit: LOOKED_AT }, s),
-            mine = alarms.filter((a) => isAbout(a, service));
+          const { alarms: mine } = await alarmsOfEntity({ type: 'service', name: service, namespace: param('ns'), environment: param('env') }, s);
           if (!mine.length) return [];
           const { strips } = await getStrips(
             r.fromMs,

@@ -4,8 +4,8 @@ import type { ComponentChildren } from 'preact';
 export type State = 'ok' | 'alarm' | 'undet' | 'pending';
 const WORD: Record<State, string> = {
   ok: 'OK',
-  alarm: 'ALARM',
-  undet: 'UNDETERMINED',
+  alarm: 'FIRING',
+  undet: 'NO DATA',
   pending: 'PENDING',
 };
 

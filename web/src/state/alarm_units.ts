@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { listDefinitions } from '../api/definitions.ts';
 import { getRules } from '../api/rules.ts';
 import type { Alarm } from '../lib/alarm_types.ts';
+import { unitWord } from '../lib/alarm_words.ts';
 import { splitCondition } from '../lib/parse/condition.ts';
 import { unitFromQuery } from '../lib/query_unit.ts';
 import { fmt, unitFromName, unitFromWord, type Unit } from '../lib/units.ts';
@@ -50,5 +51,5 @@ export const alarmValue = (a: Alarm): string =>
     ? 'no data'
     : fmt(
         a.value,
-        unitFromWord(a.unit ?? undefined) ?? units.value.get(a.definition_id) ?? 'count',
+        unitFromWord(unitWord(a)) ?? units.value.get(a.definition_id) ?? 'count',
       );

@@ -1,4 +1,5 @@
 // The condition: in words, as Monasca's text, or as a query with its limit apart.
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Draft, Part } from '../../api/definitions.ts';
 import { newPart, OPS, partsText } from '../../lib/alarm_words.ts';
@@ -17,12 +18,13 @@ import { PartRow } from './part_row.tsx';
 import { MonascaText, NO_DATA } from './rings_when.tsx';
 import { chartUnit } from './value_chart.tsx';
 
-export type Mode = 'words' | 'text' | 'promql' | 'logql';
+export type Mode = 'indicator' | 'promql' | 'logql' | 'traceql' | 'words' | 'text';
 const MODES = [
-  ['words', 'Builder'],
-  ['text', 'Expression'],
-  ['promql', 'PromQL'],
-  ['logql', 'LogQL'],
+  ['indicator', 'Indicator', 'promql'],
+  ['promql', 'PromQL', 'promql'],
+  ['logql', 'LogQL', 'logql'],
+  ['traceql', 'TraceQL', 'promql'],
+  ['words', 'Monasca', 'monasca'],
 ] as const;
 
 export function ConditionPanel({
@@ -34,6 +36,10 @@ export function ConditionPanel({
   onParts,
   refused,
   at,
+  isSaved,
+  indicator,
+  words,
+  hasNoDataPolicy,
 }: {
   d: Draft;
   set: (c: Partial<Draft>) => void;
@@ -43,24 +49,25 @@ export function ConditionPanel({
   onParts: (p: Part[]) => void;
   refused: string;
   at: number | null;
+  /** The language of a saved definition cannot change. */
+  isSaved: boolean;
+  indicator: ComponentChildren;
+  words: ComponentChildren;
+  hasNoDataPolicy: boolean;
 }) {
-  const isQuery = mode === 'promql' || mode === 'logql',
+  const isQuery = d.language !== 'monasca',
     change = (i: number, p: Partial<Part>): void =>
       onParts(parts.map((x, j) => (j === i ? { ...x, ...p } : x)));
   return (
     <section class="panel" aria-labelledby="cd">
-      <header>
+      <header class="wrap-h">
         <h2 id="cd">Condition</h2>
-        <span class="sub">
-          {isQuery
-            ? 'compares the query result with a threshold'
-            : 'the builder and the expression edit the same condition'}
-        </span>
         <span class="r">
-          <Seg label="Editor mode" value={mode} options={MODES} onPick={onMode} />
+          <Seg label="Editor mode" value={mode === 'text' ? 'words' : mode} options={MODES.flatMap(([m, word, language]) => isSaved && language !== d.language ? [] : [[m, word] as const])} onPick={onMode} />
         </span>
       </header>
       <div class="pbox">
+{!isQuery && <div><Seg<Mode> label="Monasca editor" value={mode} options={[['words', 'Builder'], ['text', 'Expression']]} onPick={onMode} /></div>}
         {mode === 'words' && (
           <>
             {parts.map((p, i) => (
@@ -110,7 +117,7 @@ export function ConditionPanel({
             onInput={(e) => set({ expression: e.currentTarget.value })}
           />
         )}
-        {isQuery && <QueryCondition key={mode} d={d} set={set} />}
+        {indicator || (isQuery && <QueryCondition key={mode} d={d} set={set} traces={mode === 'traceql'} />)}
         {refused && (
           <p class="stale-note bad" role="alert">
             <Glyph s="alarm" />
@@ -157,7 +164,7 @@ export function ConditionPanel({
             />
           </div>
         )}
-        {isQuery && (
+        {isQuery && hasNoDataPolicy && (
           <div class="prow small">
             <span class="dim">State on no data</span>
             <Choose
@@ -169,6 +176,7 @@ export function ConditionPanel({
             <span class="faint">one alarm per series</span>
           </div>
         )}
+{isQuery && words && <div class="in-words" role="status"><span class="label">Fires when</span>{words}</div>}
       </div>
     </section>
   );
@@ -176,7 +184,7 @@ export function ConditionPanel({
 
 const LOGQL = logqlCompleter();
 
-function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void }) {
+function QueryCondition({ d, set, traces }: { d: Draft; traces: boolean; set: (c: Partial<Draft>) => void }) {
   const c = splitCondition(d.expression),
     [whole, setWhole] = useState(!!d.expression && !c),
     [held, setHeld] = useState(c ?? { query: d.expression, op: '>', threshold: 0 }),
@@ -198,7 +206,9 @@ function QueryCondition({ d, set }: { d: Draft; set: (c: Partial<Draft>) => void
   return (
     <>
       <div class="qb-in">
-        {d.language === 'logql' ? (
+        {traces ? (
+<textarea class="inp area mono" rows={2} aria-label={apart ? 'Query' : 'TraceQL condition'} placeholder="{ status = error } | rate() by (resource.service.name)" spellcheck={false} value={apart ? held.query : d.expression} onInput={(e) => typed(e.currentTarget.value)} />
+) : d.language === 'logql' ? (
           <CompletingInput
             multiline
             text={apart ? held.query : d.expression}

@@ -8,7 +8,7 @@ import {
 } from '../../api/definitions.ts';
 import { messageOf } from '../../api/http.ts';
 import { can } from '../../api/session.ts';
-import { severityLevel, shortOf, STATES } from '../../lib/alarm_words.ts';
+import { severityLevel, shortOf, STATES, WORD } from '../../lib/alarm_words.ts';
 import { ago } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Ask } from '../../parts/ask.tsx';
@@ -148,7 +148,7 @@ function List() {
             </a>
           }
         >
-          A definition specifies a condition and who to notify. Start from a template, or use “Alarm
+          A definition specifies a condition and who to notify. Start from a service or a host, or use “Alarm
           on this” on any chart.
         </Empty>
       ) : !found.length ? (
@@ -200,8 +200,8 @@ function List() {
                   </a>
                 </td>
                 <td class="only-l">
-                  <span class="blk" title={d.expression}>
-                    {d.language === 'monasca' ? (
+                  <span class="blk" title={d.condition ?? d.expression}>
+                    {d.condition ? <span class="cut dim blk">{d.condition}</span> : d.language === 'monasca' ? (
                       <MonascaText text={d.expression} />
                     ) : (
                       <PromqlText text={d.expression} />
@@ -219,7 +219,7 @@ function List() {
                           <span class={s === 'OK' ? 'faint' : ''} key={s}>
                             <Glyph s={shortOf(s)} />
                             {whole(d.alarms[s])}
-                            <span class="vh"> {s}</span>
+                            <span class="vh"> {WORD[s]}</span>
                           </span>
                         ),
                     )}

@@ -11,7 +11,7 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
-import { forText, lookOf, segsOf, stateWord, toldOfState } from '../../lib/alarm_words.ts';
+import { forText, lookOf, segsOf, stateWord, toldOfState, unitWord } from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Fault } from '../../parts/empty.tsx';
@@ -29,6 +29,7 @@ import { copy, toast } from '../../state/toast.ts';
 import { go, href } from '../../state/url.ts';
 import { AckDialog, MuteDialog } from './dialogs.tsx';
 import { History } from './history.tsx';
+import { Lead } from './lead.tsx';
 import { Moment } from './moment.tsx';
 import { fmt } from '../../lib/units.ts';
 import { RingsWhen } from './rings_when.tsx';
@@ -104,6 +105,9 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         </section>
       </aside>
     );
+  const firedMs = a.state === 'ALARM' ? a.since_ms : (history.data?.entries.find((e) => e.new === 'ALARM')?.at_ms ?? null),
+    // Such a definition covers every service, so its backtest says nothing about this one.
+    isServiceBuiltIn = !!d.definition?.indicator && d.definition.ready_made;
   return (
     <aside class="adetail" aria-label={`Alarm ${a.name}`}>
       <div class="head dhead">
@@ -132,11 +136,11 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
               </button>
             )
           )}
-          {a.state !== 'OK' && a.source === 'query' && a.reason.startsWith('No data') && (
+          {a.state !== 'OK' && a.source === 'query' && (isServiceBuiltIn || a.reason.startsWith('No data')) && (
             <button
               type="button"
               class="ctl sm"
-              title="Delete this alarm if its host or service was retired"
+              title="Delete this alarm if its host or service was retired, or to accept the new level"
               onClick={() => setOpen('delete')}
             >
               <Ico n="trash" s />
@@ -225,18 +229,19 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           {!narrow.value && back}
         </span>
       </div>
+      <Lead d={d} firedMs={firedMs} />
       <Sentence d={d} a={a} stale={l.error} />
       <ValueChart d={d} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
       <RingsWhen d={d} />
-      {d.definition && <Tried definition={d.definition} chart={d.chart} />}
+      {d.definition && !isServiceBuiltIn && <Tried definition={d.definition} chart={d.chart} unit={chartUnit(d.definition.expression, unitWord(a))} />}
       <div class="cols2">
         <History
           l={history}
           onMore={() => setMost(most * 4)}
           full={(history.data?.entries.length ?? 0) < most}
         />
-        <Moment d={d} entries={history.data?.entries ?? []} />
+        <Moment d={d} rang={firedMs} />
       </div>
       {open === 'ack' && (
         <AckDialog
@@ -284,17 +289,17 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
     sinceMs = (a.pending ?? a).since_ms,
     leftMs = (a.pending?.until_ms ?? 0) - serverNow(),
     told = toldOfState(d.notified, sinceMs);
-  const unit = d.chart ? chartUnit(d.chart.query, a.unit) : 'count',
+  const unit = d.chart ? chartUnit(d.chart.query, unitWord(a)) : 'count',
     value = a.value == null ? '' : a.unit || !d.chart ? alarmValue(a) : fmt(a.value, unit);
   return (
     <>
       <p class="dim small dsay" title={d.words || a.reason}>
         {stateWord(a)} since {clock(sinceMs, t)}, {lasted(serverNow() - sinceMs)}.{' '}
-        {a.pending &&
+        {a.pending && !a.covered_by &&
           `Fires ${leftMs >= 1000 ? `in ${lasted(leftMs)}` : 'at the next evaluation'} if the condition still holds. `}
         {value && (
           <>
-            {nameOfValue(d.chart) ?? 'The value'} is <b>{value}</b>
+            {(!d.definition?.indicator && nameOfValue(d.chart)) || 'The value'} is <b>{value}</b>
             {d.chart?.threshold != null ? `, the threshold is ${fmt(d.chart.threshold, unit)}` : ''}
             .{' '}
           </>
@@ -321,7 +326,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
           </>
         )}
         {told.length === 0 && a.state === 'ALARM' && (
-          <span class="faint"> No notifications were sent for this ALARM.</span>
+          <span class="faint"> No notifications were sent.</span>
         )}
       </p>
       <div class="tags">
@@ -336,7 +341,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         )}
       </div>
       {Object.entries(a.annotations)
-        .filter(([k, v]) => v && !/^(page$|unit$|__)/.test(k))
+        .filter(([k, v]) => v && v !== a.summary && !/^(page$|unit$|__)/.test(k))
         .map(([k, v]) => (
           <p key={k} class="small break dann">
             <span class="faint">{k === 'what_to_do' ? 'what to do' : k}</span> {v}

@@ -1,5 +1,6 @@
 // A definition while it is written, and what it may begin with. Pure.
-import type { Definition, Draft } from '../../api/definitions.ts';
+import type { Definition, Draft, Indicator } from '../../api/definitions.ts';
+import { displayName } from '../../lib/entity.ts';
 import { asksNumbers } from '../../lib/traceql.ts';
 
 export const emptyDraft = (): Draft => ({
@@ -29,10 +30,27 @@ export function draftOf(d: Definition): Draft {
     parts: _p,
     ready_made: _r,
     last_error: _e,
+    condition: _w,
     ...draft
   } = d;
   return draft;
 }
+
+export type Scope = NonNullable<Draft['entity']>;
+export const ANY_ENTITY: Scope = { name: '', namespace: '', environment: '' };
+export const NO_INDICATOR = { indicator: undefined, entity: undefined, threshold: undefined };
+export const scopeName = (type: Indicator['entity_type'], s: Scope): string =>
+  displayName({ ...s, type, name: s.name || `any ${type}` });
+export const fromIndicator = (i: Indicator, entity: Scope): Partial<Draft> => ({
+  language: 'promql',
+  expression: '',
+  match_by: [],
+  indicator: i.key,
+  entity,
+  threshold: i.threshold,
+  for_ms: i.for_ms,
+  no_data: i.no_data,
+});
 
 /** Without matching logs or spans an alarm is OK, unless it watches for too few. The same holds for PromQL that filters. */
 export function defaultNoData(d: Draft): Draft['no_data'] {
@@ -48,14 +66,14 @@ export function defaultNoData(d: Draft): Draft['no_data'] {
 /** Changes a new definition. Its `no_data` follows the expression while it has the default value. */
 export const edited = (d: Draft, change: Partial<Draft>): Draft => ({
   ...d,
-  ...(d.no_data === defaultNoData(d) && { no_data: defaultNoData({ ...d, ...change }) }),
+  ...(!d.indicator && d.no_data === defaultNoData(d) && { no_data: defaultNoData({ ...d, ...change }) }),
   ...change,
 });
 
 /** Why it cannot be saved yet; '' when it can. */
 export function missing(d: Draft): string {
   if (!d.name.trim()) return 'A name is required.';
-  if (!d.expression.trim()) return 'A condition is required.';
+  if (!d.indicator && !d.expression.trim()) return 'A condition is required.';
   if (d.language !== 'monasca' && d.interval_ms < 1000)
     return 'The interval must be at least one second.';
   return '';
@@ -87,42 +105,8 @@ const promql = (
     ...more,
   },
 });
+/** For applications that send HTTP metrics but no spans. */
 export const TEMPLATES: readonly Template[] = [
-  promql(
-    'High CPU usage',
-    'CPU usage above 90 % for 10 minutes',
-    'node_cpu_seconds_total',
-    '100 * (1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))) > 90',
-    { for_ms: 600_000 },
-  ),
-  promql(
-    'Low memory',
-    'Less than 10 % of memory available',
-    'node_memory_MemAvailable_bytes',
-    '100 * node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 10',
-    { severity: 'HIGH' },
-  ),
-  promql(
-    'Low disk space',
-    'Less than 10 % of disk space available',
-    'node_filesystem_avail_bytes',
-    '100 * node_filesystem_avail_bytes / node_filesystem_size_bytes < 10',
-    { severity: 'HIGH' },
-  ),
-  promql(
-    'Disk full in 3 days',
-    'Predicted from the last 6 hours',
-    'node_filesystem_avail_bytes',
-    'predict_linear(node_filesystem_avail_bytes[6h], 3 * 86400) < 0',
-    { severity: 'HIGH', for_ms: 1_800_000 },
-  ),
-  promql('High load', 'Load average stays above 8', 'node_load1', 'node_load1 > 8', {
-    severity: 'LOW',
-  }),
-  promql('Target down', 'A scrape target is unreachable', 'up', 'up < 1', {
-    severity: 'HIGH',
-    for_ms: 120_000,
-  }),
   promql(
     'High error rate',
     'More than 5 % of requests fail',
@@ -147,34 +131,4 @@ export const TEMPLATES: readonly Template[] = [
       { severity: 'HIGH' },
     ),
   ),
-  promql(
-    'Clock skew',
-    'Clock offset above 50 ms',
-    'node_timex_offset_seconds',
-    'abs(node_timex_offset_seconds) > 0.05',
-  ),
-  {
-    title: 'High CPU usage (Monasca)',
-    why: 'CPU idle time below 10 %',
-    needs: 'cpu.idle_perc',
-    draft: {
-      name: 'High CPU usage',
-      language: 'monasca',
-      expression: 'avg(cpu.idle_perc, 300) < 10 times 2',
-      match_by: ['hostname'],
-      severity: 'MEDIUM',
-    },
-  },
-  {
-    title: 'Host not reporting (Monasca)',
-    why: 'An agent has stopped reporting',
-    needs: 'host_alive_status',
-    draft: {
-      name: 'Host not reporting',
-      language: 'monasca',
-      expression: 'max(host_alive_status) > 0',
-      match_by: ['hostname'],
-      severity: 'HIGH',
-    },
-  },
 ];

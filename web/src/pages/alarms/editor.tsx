@@ -3,9 +3,11 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   checkDefinition,
   getDefinition,
+  listIndicators,
   saveDefinition,
   type Definition,
   type Draft,
+  type Indicator,
   type Part,
 } from '../../api/definitions.ts';
 import { messageOf } from '../../api/http.ts';
@@ -17,6 +19,7 @@ import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf, selector } from '../../lib/parse/promql.ts';
 import { parseValue } from '../../lib/series.ts';
 import { alarmQueryOf, suggestThreshold } from '../../lib/threshold.ts';
+import { asksNumbers } from '../../lib/traceql.ts';
 import { Fault } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
@@ -30,10 +33,12 @@ import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
 import { ConditionPanel, type Mode } from './condition.tsx';
-import { draftOf, edited, emptyDraft, missing } from './draft.ts';
+import { ANY_ENTITY, draftOf, edited, emptyDraft, fromIndicator, missing, NO_INDICATOR, scopeName } from './draft.ts';
 import { AboutPanel, TellPanel, TextsPanel } from './editor_more.tsx';
+import { IndicatorCondition } from './indicator_condition.tsx';
 import { useLate } from './late.ts';
 import { Matches } from './matches.tsx';
+import { Words } from './rings_when.tsx';
 import { Templates } from './templates.tsx';
 import { TriedPanel } from './tried.tsx';
 import { chartUnit, QueryChart } from './value_chart.tsx';
@@ -43,11 +48,11 @@ const DAY_MS = 86_400_000;
 const OF_LINES = { language: 'logql', for_ms: 0 } as const;
 
 export function Editor({ id }: { id: string | null; from: string }) {
-  const l = useAsk(id ? (s) => getDefinition(id, s) : null, [id]).value;
+  const l = useAsk((s) => Promise.all([id ? getDefinition(id, s) : null, listIndicators(s)]), [id]).value;
   useEffect(() => {
     void wantMetrics();
   }, []);
-  if (id && !l.data)
+  if (!l.data)
     return (
       <div class="page">
         <div class="head">
@@ -62,32 +67,43 @@ export function Editor({ id }: { id: string | null; from: string }) {
         </section>
       </div>
     );
-  return <Form key={id ?? 'new'} before={l.data} />;
+  return <Form key={id ?? 'new'} before={l.data[0]} indicators={l.data[1]} />;
 }
 
+/** The entity and indicator of a link from an entity's page, or else the error rate of any service. */
+function indicatorFromUrl(all: readonly Indicator[]): Partial<Draft> {
+  const i = all.find((x) => x.key === param('indicator')) ?? all.find((x) => x.entity_type === param('type')) ?? all[0]!,
+    name = i.entity_type === (param('type') || i.entity_type) ? param('entity') : '';
+  return fromIndicator(i, i.entity_type === 'host' ? { ...ANY_ENTITY, name } : { name, namespace: name && param('ns'), environment: param('env') });
+}
+
+const queryMode = (d: Draft): Mode =>
+  d.indicator ? 'indicator' : d.language === 'logql' ? 'logql' : asksNumbers(d.expression) ? 'traceql' : 'promql';
+
 /** What a chart hands over: its query, its title, the limit a person pointed at. */
-function fromUrl(): { draft: Draft; given: boolean } {
+function fromUrl(indicators: readonly Indicator[]): { draft: Draft; given: boolean } {
   const limit = param('limit'),
     q = limit ? param('q') : alarmQueryOf(param('q')),
-    d = emptyDraft();
-  if (!q) return { draft: d, given: false };
+    d = emptyDraft(),
+ language = param('language') === 'logql' ? OF_LINES : ({ language: 'promql', for_ms: 300_000 } as const);
+  if (!q) return { draft: edited(d, param('language') ? language : indicatorFromUrl(indicators)), given: false };
   const c = splitCondition(q),
     suggested = suggestThreshold(q, chartUnit(q), []);
   return {
     given: true,
     draft: edited(d, {
-      ...(param('language') === 'logql' ? OF_LINES : { language: 'promql', for_ms: 300_000 }),
+      ...language,
       name: param('name'),
       expression: c ? q : `${q} ${suggested.op} ${limit || suggested.threshold}`,
     }),
   };
 }
 
-function Form({ before }: { before: Definition | null }) {
-  const first = useMemo(() => (before ? { draft: draftOf(before), given: false } : fromUrl()), []);
+function Form({ before, indicators }: { before: Definition | null; indicators: Indicator[] }) {
+  const first = useMemo(() => (before ? { draft: draftOf(before), given: false } : fromUrl(indicators)), []);
   const [d, setD] = useState<Draft>(first.draft),
     [mode, setMode] = useState<Mode>(
-      d.language !== 'monasca' ? d.language : before && !before.parts?.length ? 'text' : 'words',
+      d.language !== 'monasca' ? queryMode(d) : before && !before.parts?.length ? 'text' : 'words',
     );
   const [parts, setParts] = useState<Part[]>(before?.parts?.length ? before.parts : [newPart()]),
     [busy, setBusy] = useState(false),
@@ -137,23 +153,21 @@ function Form({ before }: { before: Definition | null }) {
     return () => stop.abort();
   }, []);
 
-  const key = JSON.stringify([d.language, d.expression, d.match_by]),
-    late = useLate(d, key),
+  const conditionKey = (x: Draft): string =>
+      JSON.stringify([x.language, x.expression, x.match_by, x.indicator, x.entity, x.threshold, x.for_ms]),
+    late = useLate(d, conditionKey(d) + d.keep_firing_for_ms + d.no_data),
     check = useAsk(
-      late.expression.trim()
-        ? async (s) => ({
-            ...(await checkDefinition(
-              { language: late.language, expression: late.expression, match_by: late.match_by },
-              s,
-            )),
-            of: late.language + late.expression,
-          })
+      late.indicator || late.expression.trim()
+        ? async (s) => ({ ...(await checkDefinition(late, s)), of: conditionKey(late) })
         : null,
-      [late.language, late.expression, late.match_by.join('\n')],
+      [conditionKey(late)],
     ).value,
-    c = check.data;
-  const fresh = late.expression === d.expression && late.language === d.language;
-  const split = d.language !== 'monasca' ? splitCondition(d.expression) : null,
+    c = check.data,
+    fresh = conditionKey(late) === conditionKey(d),
+    indicator = indicators.find((i) => i.key === d.indicator),
+    suggestedName = indicator ? `${indicator.title} of ${scopeName(indicator.entity_type, d.entity ?? ANY_ENTITY)}` : '',
+    name = d.name.trim() || suggestedName;
+  const split = d.language !== 'monasca' && !indicator ? splitCondition(d.expression) : null,
     lone =
       mode === 'words'
         ? parts.length === 1
@@ -162,11 +176,13 @@ function Form({ before }: { before: Definition | null }) {
         : c?.parts?.length === 1 && d.language === 'monasca'
           ? c.parts[0]!
           : null;
-  const threshold = split?.threshold ?? lone?.threshold ?? null,
-    metric = lone?.metric ?? (d.language === 'logql' ? '' : (metricsOf(d.expression)[0] ?? ''));
-  const chartQ = split?.query ?? (lone?.metric ? chartOfPart(lone, c?.merges_shards) : ''),
+  const threshold = d.threshold ?? split?.threshold ?? lone?.threshold ?? null,
+    metric = lone?.metric ?? (mode !== 'promql' && mode !== 'text' ? '' : (metricsOf(d.expression)[0] ?? ''));
+  const chartQ = (indicator ? c?.value_query : split?.query) ?? (lone?.metric ? chartOfPart(lone, c?.merges_shards) : ''),
+    unit = chartUnit(chartQ, indicator?.unit),
     keepLimit = (t: number): void => {
-      if (split) set({ expression: `${split.query} ${split.op} ${t}` });
+      if (indicator) set({ threshold: t });
+ else if (split) set({ expression: `${split.query} ${split.op} ${t}` });
       else if (mode === 'words' && lone) words([{ ...lone, threshold: t }]);
       else if (lone) {
         const p = [{ ...lone, threshold: t }];
@@ -175,18 +191,18 @@ function Form({ before }: { before: Definition | null }) {
       }
     };
 
-  const why = missing(d) || form.wrong,
+  const why = missing({ ...d, name }) || form.wrong,
     refused = fresh && c && !c.valid ? (c.error?.message ?? 'The expression is invalid.') : '';
   const save = (): void => {
     if (busy || why || !may) return;
     setBusy(true);
     setError('');
-    saveDefinition({ ...d, name: d.name.trim() }, before?.id).then(
+    saveDefinition({ ...d, name }, before?.id).then(
       (saved) => {
         leave.free();
         toast({
           kind: 'ok',
-          text: before ? `Definition “${d.name.trim()}” saved` : `Alarm “${d.name.trim()}” created`,
+          text: before ? `Definition “${name}” saved` : `Alarm “${name}” created`,
           detail: before
             ? ''
             : told
@@ -195,7 +211,7 @@ function Form({ before }: { before: Definition | null }) {
         });
         go(
           before ? '/alarms/definitions' : '/alarms',
-          before ? {} : { q: saved?.name ?? d.name.trim(), made: String(d.interval_ms) },
+          before ? {} : { q: saved?.name ?? name, made: String(d.interval_ms) },
         );
       },
       (e: unknown) => {
@@ -213,16 +229,22 @@ function Form({ before }: { before: Definition | null }) {
   });
   const switchMode = (m: Mode): void => {
     if (m === mode) return;
+    if (m === 'indicator') {
+      set(indicatorFromUrl(indicators));
+      setMode(m);
+      return;
+    }
+    if (indicator) set({ ...NO_INDICATOR, ...(!before && { no_data: 'undetermined' }) });
     if (m === 'logql') {
       set({ ...OF_LINES, expression: '' });
       setMode(m);
       return;
     }
-    if (m === 'promql') {
+    if (m === 'promql' || m === 'traceql') {
       set({
         language: 'promql',
         expression:
-          d.language === 'monasca' && lone?.metric
+m === 'traceql' ? '' : before && indicator ? (c?.expression ?? '') : d.language === 'monasca' && lone?.metric
             ? `${chartOfPart(lone, c?.merges_shards)} ${lone.op} ${lone.threshold}`
             : '',
         for_ms: d.for_ms || (lone ? lone.period_s * lone.times * 1000 : 300_000),
@@ -278,22 +300,6 @@ function Form({ before }: { before: Definition | null }) {
         )}
         <div class="edit-cols">
           <div class="stack">
-            {!before && !first.given && (
-              <Templates
-                onPick={(t) => {
-                  // who is notified is not the template's matter
-                  const next = {
-                    ...emptyDraft(),
-                    alarm_actions: d.alarm_actions,
-                    ok_actions: d.ok_actions,
-                    undetermined_actions: d.undetermined_actions,
-                    ...t,
-                  };
-                  setD(next);
-                  setMode(next.language === 'monasca' ? 'text' : next.language);
-                }}
-              />
-            )}
             <ConditionPanel
               d={d}
               set={set}
@@ -303,8 +309,13 @@ function Form({ before }: { before: Definition | null }) {
               onParts={words}
               refused={refused}
               at={fresh ? (c?.error?.at ?? null) : null}
-            />
-            <AboutPanel d={d} set={set} />
+isSaved={!!before}
+hasNoDataPolicy={!indicator?.built_in}
+indicator={indicator && <IndicatorCondition d={d} set={set} indicator={indicator} all={indicators} />}
+words={c?.valid && !check.error && (indicator ? c.condition : d.expression) && <Words d={{ ...late, parts: null, condition: c.condition }} />}
+/>
+{!before && mode === 'promql' && !d.expression && <Templates onPick={set} />}
+            <AboutPanel d={d} set={set} suggested={suggestedName} />
             <TellPanel
               d={d}
               set={set}
@@ -320,6 +331,8 @@ function Form({ before }: { before: Definition | null }) {
               }
             />
             <TextsPanel d={d} set={set} />
+{!before && <p class="small dim">
+The alarm list also shows the alarms of <a class="link" href={href('/uptime')}>uptime monitors</a>, <a class="link" href={href('/alarms/definitions', { tab: 'anomalies' })}>anomaly monitors</a>, <a class="link" href={href('/schedules')}>PxL schedules</a> and <a class="link" href={href('/rules')}>rule files</a>.</p>}
           </div>
           <div class="stack">
             {chartQ && (
@@ -330,9 +343,9 @@ function Form({ before }: { before: Definition | null }) {
                 </header>
                 <QueryChart
                   query={chartQ}
-                  language={d.language === 'logql' ? 'logql' : 'promql'}
+                  language={d.language === 'logql' ? 'logql' : asksNumbers(chartQ) ? 'traceql' : 'promql'}
                   limit={threshold}
-                  unit={chartUnit(chartQ)}
+                  unit={unit}
                   segs={[]}
                   title="Value"
                   height={190}
@@ -341,16 +354,17 @@ function Form({ before }: { before: Definition | null }) {
             )}
             <Matches
               l={check}
-              empty={!d.expression.trim()}
+              empty={!indicator && !d.expression.trim()}
               match={d.match_by}
-              unit={chartUnit(chartQ)}
+              unit={unit}
             />
             <TriedPanel
-              d={late}
+              d={late.indicator ? { ...late, expression: c?.expression ?? '', interval_ms: Math.max(60_000, late.interval_ms) } : late}
+unit={unit}
               threshold={threshold}
               metric={metric}
               onPick={keepLimit}
-              ready={!!c?.valid && c.of === late.language + late.expression}
+              ready={!!c?.valid && c.of === conditionKey(late)}
             />
           </div>
         </div>

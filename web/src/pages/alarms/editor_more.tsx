@@ -2,7 +2,7 @@
 import type { Draft } from '../../api/definitions.ts';
 import { getRouting, listMethods } from '../../api/notify.ts';
 import { useEffect } from 'preact/hooks';
-import { SEVERITIES, severityWord, shortOf, STATES } from '../../lib/alarm_words.ts';
+import { SEVERITIES, severityWord, shortOf, STATES, WORD } from '../../lib/alarm_words.ts';
 import { defaultReceivers } from '../../lib/default_route.ts';
 import { Fld } from '../../parts/ask.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -24,7 +24,7 @@ const FIELD = {
   UNDETERMINED: 'undetermined_actions',
 } as const;
 
-export const AboutPanel = ({ d, set }: P) => (
+export const AboutPanel = ({ d, set, suggested }: P & { suggested: string }) => (
   <section class="panel" aria-labelledby="ab">
     <header>
       <h2 id="ab">Name and severity</h2>
@@ -35,7 +35,7 @@ export const AboutPanel = ({ d, set }: P) => (
           class="inp"
           value={d.name}
           maxLength={255}
-          placeholder="Checkout slow"
+          placeholder={suggested || 'Checkout slow'}
           onInput={(e) => set({ name: e.currentTarget.value })}
         />
       </Fld>
@@ -163,7 +163,7 @@ export function TellPanel({
                 <th scope="col" class="tc" key={s}>
                   <span class="prow mid0">
                     <Glyph s={shortOf(s)} />
-                    {s}
+                    {WORD[s]}
                   </span>
                 </th>
               ))}
@@ -180,7 +180,7 @@ export function TellPanel({
                   <td class="tc" key={s}>
                     <input
                       type="checkbox"
-                      aria-label={`Notify ${x.name} on ${s}`}
+                      aria-label={`Notify ${x.name} on ${WORD[s]}`}
                       checked={d[FIELD[s]].includes(x.id)}
                       onChange={() => flip(s, x.id)}
                     />
@@ -198,7 +198,7 @@ export function TellPanel({
             <b>This alarm sends no notifications.</b>{' '}
             <span class="dim">
               {d.actions_enabled
-                ? 'Select a receiver in the ALARM column, or watch the Alarms page.'
+                ? 'Select a receiver in the FIRING column, or watch the Alarms page.'
                 : 'Notifications are disabled above.'}
             </span>
           </span>

@@ -49,11 +49,11 @@ export function Head({ tab, children }: { tab: Tab; children?: ComponentChildren
           type="button"
           class={'ctl sm icon hide-s' + (noticesOn() ? ' on' : '')}
           aria-pressed={noticesOn()}
-          aria-label="Desktop notifications for new ALARMs"
+          aria-label="Desktop notifications for firing alarms"
           title={
             noticesDenied()
               ? 'Desktop notifications are blocked for this site in the browser'
-              : 'Desktop notifications for new ALARMs'
+              : 'Desktop notifications for firing alarms'
           }
           onClick={() => void setNotices(!noticesOn())}
         >

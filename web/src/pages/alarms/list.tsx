@@ -157,7 +157,7 @@ export function AlarmList({
             <div role="rowgroup">
               <div class="arow ahead" role="row">
                 <span role="columnheader">Alarm</span>
-                <span role="columnheader">Labels</span>
+                <span role="columnheader">Where</span>
                 <span role="columnheader">Severity</span>
                 <span role="columnheader">Last 24 hours</span>
                 <span role="columnheader" class="num">

@@ -1,6 +1,6 @@
 // What a condition matches now: how many series, which alarms, in which state each would be.
 import type { Check } from '../../api/definitions.ts';
-import { forText, shortOf } from '../../lib/alarm_words.ts';
+import { forText, shortOf, WORD } from '../../lib/alarm_words.ts';
 import { fmt, plural, type Unit } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Glyph } from '../../parts/state.tsx';
@@ -31,7 +31,7 @@ export function Matches({
       </header>
       {empty ? (
         <Empty icon="metrics" title="No condition yet">
-          Choose a metric and a threshold, or a template.
+          Enter a query and a threshold, or choose an indicator.
         </Empty>
       ) : l.error ? (
         <Fault l={l} what="the matching series" />
@@ -68,7 +68,7 @@ export function Matches({
                 <td>
                   <span class="st">
                     <Glyph s={shortOf(p.state)} />
-                    <span class={p.state === 'ALARM' ? 'c-alarm' : 'dim'}>{p.state}</span>
+                    <span class={p.state === 'ALARM' ? 'c-alarm' : 'dim'}>{WORD[p.state]}</span>
                   </span>
                 </td>
               </tr>

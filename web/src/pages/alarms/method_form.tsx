@@ -183,7 +183,7 @@ function Fields({
             label="Repeat interval"
             ms={period}
             none="no repeat"
-            hint="while the alarm is in ALARM"
+            hint="while the alarm is firing"
             onChange={setPeriod}
           />
         </div>

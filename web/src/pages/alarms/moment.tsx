@@ -1,34 +1,24 @@
 // The last time it went to ALARM: what to look at, each with the time set to it.
-import { getStrips, listAlarms, type AlarmDetail, type HistoryEntry } from '../../api/alarms.ts';
-import { logLabelValues } from '../../api/logs.ts';
-import { servicesSeen } from '../../api/traces.ts';
-import { subjectOf } from '../../lib/alarm_subject.ts';
-import { forText, shortOf } from '../../lib/alarm_words.ts';
+import { getStrips, listAlarms, type AlarmDetail } from '../../api/alarms.ts';
+import { shortOf, whereText } from '../../lib/alarm_words.ts';
 import { lineQueryOf } from '../../lib/logs/logql.ts';
-import { writeWords } from '../../lib/filter_syntax.ts';
 import { selector } from '../../lib/parse/promql.ts';
 import { clock, lasted } from '../../lib/timespec.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Glyph } from '../../parts/state.tsx';
-import { useHostIdentity } from '../../state/host_identity.ts';
 import { useAsk } from '../../state/live.ts';
 import { now } from '../../state/time.ts';
-import { href, toHost } from '../../state/url.ts';
+import { href } from '../../state/url.ts';
+import { incidentRange } from './lead.tsx';
 import { nameOfValue, pageOf } from './value_chart.tsx';
 
-const BEFORE_MS = 1_800_000,
-  AFTER_MS = 900_000,
-  NEAR_MS = 300_000,
-  MINUTE_MS = 60_000,
+const   NEAR_MS = 300_000,
   LOOKED_AT = 200,
   SHOWN = 4;
-const around = (t: number): string => `${Math.round(t - BEFORE_MS)}..${Math.round(t + AFTER_MS)}`;
 
-export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly HistoryEntry[] }) {
-  const a = d.alarm,
-    rang =
-      a.state === 'ALARM' ? a.since_ms : (entries.find((e) => e.new === 'ALARM')?.at_ms ?? null);
+export function Moment({ d, rang }: { d: AlarmDetail; rang: number | null }) {
+  const a = d.alarm;
   const near =
     useAsk(
       rang == null
@@ -57,36 +47,19 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
           },
       [a.id, rang],
     ).value.data ?? [];
-  const q = d.chart?.query,
-    services =
-      useAsk(
-        rang == null || !(a.labels.job || /\bjob\s*=/.test(q ?? ''))
-          ? null
-          : async (s) => {
-              const r = { fromMs: rang - BEFORE_MS, toMs: rang + AFTER_MS },
-                [traced, logged] = await Promise.all([
-                  servicesSeen(r, s),
-                  logLabelValues('service_name', '', r, s),
-                ]);
-              return [...traced.map((x) => x.name), ...logged];
-            },
-        [a.id, rang],
-      ).value.data ?? [],
-    { service, host } = subjectOf(a.labels, q ?? '', services),
-    identity = useHostIdentity(rang == null ? '' : host, rang ?? 0);
+  const q = d.chart?.query;
   if (rang == null)
     return (
       <section class="panel oh" aria-labelledby="mo">
         <header>
           <h2 id="mo">Context of the last firing</h2>
         </header>
-        <Empty icon="check" title="Never in ALARM">
-          No ALARM in the retained history.
+        <Empty icon="check" title="Never fired">
+          It has not fired in the retained history.
         </Empty>
       </section>
     );
-  const t = around(rang),
-    minute = `${Math.round(rang - MINUTE_MS)}..${Math.round(rang + MINUTE_MS)}`,
+  const t = incidentRange(d, rang),
     metric = nameOfValue(d.chart),
     lines = d.chart?.language === 'logql' ? lineQueryOf(d.chart.query) : '';
   const names = [...new Set(d.metrics.map((m) => m.name))].filter((n) => n !== metric);
@@ -122,50 +95,13 @@ export function Moment({ d, entries }: { d: AlarmDetail; entries: readonly Histo
             b="another metric in this alarm"
           />
         ))}
-        {service && (
-          <Link
-            icon="traces"
-            to={href('/traces', {
-              q: `{ resource.service.name = ${JSON.stringify(service)} }`,
-              t: minute,
-            })}
-            a={`Traces for ${service}`}
-            b="1 minute before to 1 minute after"
-          />
-        )}
-        {Object.entries({ service, host }).map(
-          ([field, value]) =>
-            value && (
-              <Link
-                key={field}
-                icon="logs"
-                to={href('/logs', {
-                  w: writeWords([
-                    { not: false, field, op: '', any: field === 'host' ? identity.names : [value] },
-                  ]),
-                  t: minute,
-                  f: undefined,
-                })}
-                a={`Logs for ${value}`}
-                b="1 minute before to 1 minute after"
-              />
-            ),
-        )}
-        {host && (
-          <Link
-            icon="hosts"
-            to={toHost(host, rang, t)}
-            a={host}
-            b="host metrics and alarms at that time"
-          />
-        )}
         {near.slice(0, SHOWN).map(({ alarm, at }) => (
           <li key={alarm.id}>
             <a class="feed-a" href={href(`/alarms/${encodeURIComponent(alarm.id)}`)}>
               <Glyph s={shortOf(alarm.state)} />
               <span class="two">
                 <span>{alarm.name}</span>
-                <span class="faint">{`${forText(alarm.labels)} in ALARM ${Math.abs(at - rang) < 1000 ? 'at the same time' : `${lasted(Math.abs(at - rang))} ${at < rang ? 'before' : 'after'}`}`}</span>
+                <span class="faint">{`${whereText(alarm)} fired ${Math.abs(at - rang) < 1000 ? 'at the same time' : `${lasted(Math.abs(at - rang))} ${at < rang ? 'before' : 'after'}`}`}</span>
               </span>
               <Ico n="right" s />
             </a>

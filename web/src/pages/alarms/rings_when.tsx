@@ -13,10 +13,10 @@ import { Chip } from '../../parts/state.tsx';
 import { href } from '../../state/url.ts';
 
 export const NO_DATA: readonly (readonly [NoData, string])[] = [
-  ['undetermined', 'UNDETERMINED'],
+  ['undetermined', 'NO DATA'],
   ['keep', 'unchanged'],
   ['ok', 'OK'],
-  ['alarm', 'ALARM'],
+  ['alarm', 'FIRING'],
 ];
 
 /** A number a limit shows: with its unit where the name tells one. */
@@ -76,8 +76,9 @@ export const PartWords = ({ p }: { p: Part }) => (
 export function Words({
   d,
 }: {
-  d: Pick<Definition, 'language' | 'expression' | 'parts' | 'for_ms'>;
+  d: Pick<Definition, 'language' | 'expression' | 'parts' | 'for_ms' | 'condition'>;
 }) {
+  if (d.condition) return <p class="break">{d.condition}</p>;
   if (d.parts?.length && (d.language === 'monasca' || d.parts.every((p) => p.metric)))
     return (
       <div class={'words' + (d.language !== 'monasca' ? ' row' : '')}>
@@ -190,18 +191,18 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
             <span>{def.language !== 'monasca' ? 'series' : 'series combined'}</span>
           )}
           <span class="faint">
-            {whole(d.siblings.total)} total, {whole(d.siblings.ringing)} in ALARM
+            {whole(d.siblings.total)} total, {whole(d.siblings.ringing)} firing
           </span>
           <span class="grow" />
           {def.for_ms > 0 && <span class="dim">pending period {lasted(def.for_ms)}</span>}
-          <span class="dim">
+          {!(def.indicator && def.ready_made) && <span class="dim">
             On no data:{' '}
             <b>
               {def.language === 'monasca' && def.parts?.every((p) => p.deterministic)
                 ? 'OK'
                 : (NO_DATA.find(([k]) => k === def.no_data)?.[1] ?? def.no_data)}
             </b>
-          </span>
+          </span>}
         </div>
       </div>
     </section>

@@ -1,16 +1,20 @@
-// Routing: Alertmanager's routes as YAML. Empty by default, so that only a definition's own actions count.
+// Routing: Alertmanager's routes as a form or as YAML. Empty by default, so that only a definition's own actions count.
 import { useRef, useState } from 'preact/hooks';
 import { messageOf } from '../../api/http.ts';
 import { getRouting, listMethods, saveRouting, type Routing } from '../../api/notify.ts';
 import { can } from '../../api/session.ts';
+import { canReplaceRoute, replaceRoute, type Route } from '../../lib/route_yaml.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
+import { Seg } from '../../parts/seg.tsx';
 import { Chip, Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
+import { href } from '../../state/url.ts';
+import { RouteForm } from './route_form.tsx';
 
 const EXAMPLE = `route:
   receiver: on-call webhook
@@ -50,13 +54,18 @@ export function RoutingPanel() {
       )}
     </section>
   ) : (
-    <Yaml r={l.data} />
+    <RoutingEditor r={l.data} />
   );
 }
 
-function Yaml({ r }: { r: Routing }) {
+function RoutingEditor({ r }: { r: Routing }) {
   const [text, setText] = useState(r.yaml),
-    [kept, setKept] = useState(r.yaml),
+    [saved, setSaved] = useState(r),
+kept = saved.yaml,
+// null: there is no route. undefined: the text has changed since the server parsed it.
+[route, setRoute] = useState(r.route as Route | null | undefined),
+hasForm = route !== undefined && canReplaceRoute(kept, !!saved.route),
+[view, setView] = useState<'form' | 'yaml'>(hasForm ? 'form' : 'yaml'),
     [error, setError] = useState<Routing['error']>(r.error),
     [warnings, setWarnings] = useState(r.warnings ?? []),
     [busy, setBusy] = useState(false),
@@ -66,6 +75,17 @@ function Yaml({ r }: { r: Routing }) {
   const line = lineOf(error),
     words = !error ? '' : typeof error === 'string' ? error : error.message,
     lines = text.split('\n');
+  const receivers = [...new Set([...methods.map((m) => m.name), ...(saved.receivers ?? [])])],
+    edit = (next: Route): void => {
+      setRoute(next);
+      setText(replaceRoute(kept, next));
+    },
+    show = (x: Routing): void => {
+      setSaved(x);
+      setText(x.yaml);
+      setRoute(x.route as Route | null | undefined);
+      setError(x.error);
+    };
   const leave = useLeaveGuard(may && text !== kept, 'the routing configuration');
   const save = (): void => {
     if (!may || busy) return;
@@ -81,7 +101,7 @@ function Yaml({ r }: { r: Routing }) {
             kind: 'ok',
             text: text.trim() ? 'Routing configuration applied' : 'Routing configuration removed',
           });
-          setKept(text);
+          if (x) show(x);
           setWarnings(x?.warnings ?? []);
           setBusy(false);
         }
@@ -105,17 +125,15 @@ function Yaml({ r }: { r: Routing }) {
       <header class="wrap-h">
         <h2 id="ro">Routing</h2>
         <span class="sub">
-          Alertmanager format: route, inhibit_rules, time_intervals; refer to receivers by name
+          {view === 'form' ? 'an alarm takes the first route that matches, or else the default route' : 'Alertmanager format: route, inhibit_rules, time_intervals; refer to receivers by name'}
         </span>
         <span class="r">
+<Seg label="Routing editor" value={view} options={[['form', 'Form'], ['yaml', 'YAML']] as const} onPick={setView} />
           {text !== kept && (
             <button
               type="button"
               class="ctl sm ghost"
-              onClick={() => {
-                setText(kept);
-                setError(kept === r.yaml ? r.error : null);
-              }}
+              onClick={() => show(saved)}
             >
               Undo
             </button>
@@ -131,7 +149,9 @@ function Yaml({ r }: { r: Routing }) {
         </span>
       </header>
       <div class="pbox">
-        <div class="yaml">
+{view === 'form' && !hasForm && <p class="dim">{route === undefined ? 'Save valid YAML or undo your changes to use the form.' : 'The form cannot rewrite this YAML, because it has anchors or is not in block style.'}</p>}
+{view === 'form' && hasForm && route && <fieldset class="routes" disabled={!may}><RouteForm route={route} receivers={receivers} onChange={edit} /></fieldset>}
+{view === 'yaml' && <div class="yaml">
           <pre class="ln" aria-hidden="true">
             {lines.map((_, i) => (
               <span key={i} class={i + 1 === line ? 'bad' : ''}>
@@ -150,7 +170,7 @@ function Yaml({ r }: { r: Routing }) {
             spellcheck={false}
             readOnly={!may}
             value={text}
-            onInput={(e) => setText(e.currentTarget.value)}
+            onInput={(e) => { setText(e.currentTarget.value); setRoute(undefined); }}
             onKeyDown={(e) => {
               if ((e.ctrlKey || e.metaKey) && e.key === 's') {
                 e.preventDefault();
@@ -159,12 +179,12 @@ function Yaml({ r }: { r: Routing }) {
               }
             }}
           />
-        </div>
+        </div>}
         {words && (
           <p class="stale-note bad" role="alert">
             <Glyph s="alarm" />
             <span class="break">{words}</span>
-            {line && (
+            {line && view === 'yaml' && (
               <button type="button" class="ctl sm ghost" onClick={jump}>
                 Line {line}
               </button>
@@ -177,7 +197,7 @@ function Yaml({ r }: { r: Routing }) {
             <span class="break">{w}</span>
           </p>
         ))}
-        {methods.length > 0 && (
+        {view === 'yaml' && methods.length > 0 && (
           <div class="prow small">
             <span class="faint">Receivers</span>
             {methods.map((m) => (
@@ -185,14 +205,16 @@ function Yaml({ r }: { r: Routing }) {
             ))}
           </div>
         )}
-        {!text.trim() && (
+        {(view === 'form' ? hasForm && !route : !text.trim()) && (
           <>
-            <Empty icon="share" title="No routing configured">
+            <Empty icon="share" title="No routing configured" actions={may && view === 'form' && (receivers.length ?
+<button type="button" class="ctl sm primary" onClick={() => edit({ receiver: receivers[0], group_by: ['alertname'], group_wait: '10s', group_interval: '30s' })}>Add a default route</button>
+: <a class="ctl sm" href={href('/alarms/notifications', { new: 'method' })}>Add a receiver</a>)}>
               Without routing, each definition notifies its own receivers immediately, once per
               alarm. Routes can group notifications, and also handle alerts from rule files and
               external systems.
             </Empty>
-            <Copyable text={EXAMPLE} what="Example" />
+            {view === 'yaml' && <Copyable text={EXAMPLE} what="Example" />}
           </>
         )}
       </div>

@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks';
 import type { Alarm } from '../../api/alarms.ts';
-import { forText, lookOf, stateWord, timesInAlarm } from '../../lib/alarm_words.ts';
+import { causeText, forText, lookOf, stateWord, timesInAlarm, whereText } from '../../lib/alarm_words.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
 import { whole } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
@@ -73,7 +73,7 @@ export const AlarmRow = ({
         class="name"
         data-id={a.id}
         href={to(a)}
-        title={[a.name, a.description, a.reason].filter(Boolean).join('\n')}
+        title={[a.name, a.description, a.summary || causeText(a) || a.reason].filter(Boolean).join('\n')}
       >
         <Glyph s={lookOf(a)} />
         <span class="vh">{stateWord(a)}</span>
@@ -82,7 +82,7 @@ export const AlarmRow = ({
       </a>
     </span>
     <span role="cell" class="faint cut" title={forText(a.labels)}>
-      {forText(a.labels, telling)}
+      {[whereText(a, telling), causeText(a)].filter(Boolean).join(' · ')}
     </span>
     <span role="cell">
       <Sev s={a.severity} />
@@ -121,7 +121,7 @@ export const AlarmCard = ({ a }: { a: Alarm }) => (
         <span class="grow" />
         <b>{alarmValue(a)}</b>
       </div>
-      <div class="small faint cut">{forText(a.labels) || a.source}</div>
+      <div class="small faint cut">{whereText(a) || a.source}</div>
       <RowStrip a={a} />
     </a>
   </div>

@@ -230,7 +230,7 @@ function Matched({ l }: { l: Loaded<SilenceMatch> }) {
       {m.total ? (
         <>
           <b>Matches {plural(m.total, 'alarm')}</b>
-          {firing > 0 && `, ${firing} in ALARM`}
+          {firing > 0 && `, ${firing} firing`}
           <span class="faint">
             : {m.names.slice(0, 3).join(', ')}
             {m.names.length > 3 ? ' and others' : ''}

@@ -13,7 +13,7 @@ export function Templates({ onPick }: { onPick: (d: Partial<Draft>) => void }) {
     <section class="panel" aria-labelledby="tp">
       <header>
         <h2 id="tp">Templates</h2>
-        <span class="sub">or write your own below</span>
+        <span class="sub">for applications with HTTP metrics</span>
       </header>
       <div class="pbox tags tpl">
         {list.map((t) => (

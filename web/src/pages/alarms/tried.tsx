@@ -5,7 +5,7 @@ import { backtest, type Definition, type Draft, type Run } from '../../api/defin
 import { neighbours, segsOf } from '../../lib/alarm_words.ts';
 import { fullOf } from '../../lib/threshold.ts';
 import { lasted } from '../../lib/timespec.ts';
-import { fmt, plural } from '../../lib/units.ts';
+import { fmt, plural, type Unit } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Strip } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -18,19 +18,21 @@ import { chartUnit } from './value_chart.tsx';
 const WEEK_MS = 7 * 86_400_000;
 export const runText = (r: Run): string =>
   r.times === 0
-    ? 'never in ALARM'
-    : `${plural(r.times, 'time')} in ALARM, ${lasted(r.total_ms)} in total`;
+    ? 'never fired'
+    : `fired ${plural(r.times, 'time')}, ${lasted(r.total_ms)} in total`;
 
 export function Tried({
   definition: d,
   chart,
+  unit,
 }: {
   definition: Definition;
   chart: AlarmDetail['chart'];
+  unit: Unit;
 }) {
   const threshold = chart?.threshold ?? d.parts?.[0]?.threshold ?? null,
     metric = d.parts?.[0]?.metric || metricsOf(d.expression)[0] || '';
-  return <TriedPanel d={d} threshold={threshold} metric={metric} />;
+  return <TriedPanel d={d} threshold={threshold} metric={metric} unit={unit} />;
 }
 
 /** `onPick` offers the neighbouring limits for keeping; without it they are only looked at. */
@@ -40,18 +42,20 @@ export function TriedPanel({
   metric,
   onPick,
   ready = true,
+  unit = chartUnit(d.expression),
 }: {
   d: Draft | Definition;
   threshold: number | null;
   metric: string;
   onPick?: (t: number) => void;
   ready?: boolean;
+  unit?: Unit;
 }) {
   // A query may convert what its metric counts, so a limit has the unit of the result.
   const limit = (v: number): string =>
-    d.language === 'monasca' ? limitText(metric, v) : fmt(v, chartUnit(d.expression));
+    d.language === 'monasca' ? limitText(metric, v) : fmt(v, unit);
   const also =
-      threshold == null ? [] : neighbours(threshold, fullOf(d.expression, chartUnit(d.expression))),
+      threshold == null ? [] : neighbours(threshold, d.indicator && unit === 'ratio' ? 1 : fullOf(d.expression, unit)),
     [shown, setShown] = useState<number | null>(null),
     [turn, setTurn] = useState(0);
   const l = useAsk(
@@ -132,7 +136,7 @@ export function TriedPanel({
           )
         ) : b.series === 0 ? (
           <Empty icon="clock" title="No stored series match">
-            No series had this name and these labels in the last 7 days.
+ The query returned no series in the last 7 days.
           </Empty>
         ) : (
           <Strip

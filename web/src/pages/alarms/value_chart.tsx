@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import { Chart } from '../../draw/chart.tsx';
-import { timesInAlarm } from '../../lib/alarm_words.ts';
+import { timesInAlarm, unitWord } from '../../lib/alarm_words.ts';
 import { Colours } from '../../lib/color.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
@@ -68,7 +68,7 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
     <section class="panel" aria-labelledby="vl">
       <header>
         <h2 id="vl">Value and threshold</h2>
-        <span class="sub mono">{nameOfValue(d.chart) ?? d.metrics[0]?.name ?? ''}</span>
+        <span class="sub mono">{d.definition?.indicator ? '' : (nameOfValue(d.chart) ?? d.metrics[0]?.name ?? '')}</span>
         <span class="r">
           {lastMs > 0 && (
             <a
@@ -90,7 +90,7 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
           query={q}
           language={d.chart!.language}
           limit={d.chart!.threshold}
-          unit={chartUnit(q, d.alarm.unit)}
+          unit={chartUnit(q, unitWord(d.alarm))}
           segs={segs}
           title={`Value of ${d.alarm.name}`}
           lastMs={lastMs}

@@ -217,8 +217,7 @@ function Active({
               >
                 <td>
                   <StateBadge
-                    s={alert.state === 'firing' ? 'alarm' : 'undet'}
-                    word={alert.state === 'firing' ? 'FIRING' : 'PENDING'}
+                    s={alert.state === 'firing' ? 'alarm' : 'pending'}
                   />
                 </td>
                 <td class="name-c">
@@ -326,9 +325,9 @@ function Row({ r, now }: { r: Rule; now: number }) {
     r.health === 'err' ? (
       <StateBadge s="undet" word="FAILED" />
     ) : r.state === 'firing' ? (
-      <StateBadge s="alarm" word="FIRING" />
+      <StateBadge s="alarm" />
     ) : r.state === 'pending' ? (
-      <StateBadge s="undet" word="PENDING" />
+      <StateBadge s="pending" />
     ) : r.health === 'unknown' ? (
       <span class="faint small">not yet</span>
     ) : (
