@@ -92,4 +92,6 @@ def test_a_healthy_deployment_low_traffic_and_batch_jobs_stay_silent(site):
         site.stay_silent(45)
         del services["mailer"], services["export"], services["admin"]
         site.stay_silent(300)
-        check([alarm_of(site, name, "shop")["state"] for name in (ERRORS, LATENCY, GONE)] == ["OK"] * 3, "it is watched")
+        check(
+            [alarm_of(site, name, "shop")["state"] for name in (ERRORS, LATENCY, GONE)] == ["OK"] * 3, "it is watched"
+        )

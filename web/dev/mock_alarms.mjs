@@ -497,6 +497,23 @@ export function mockAlarms(o, hostile, { ok, fail }) {
         notified: a.state === 'ALARM' ? told(a) : [],
       });
     }
+    if (what === 'alarm-indicators')
+      return ok({
+        indicators: [
+          ['error_rate', 'service', 'Error rate', 0.05],
+          ['host_cpu', 'host', 'CPU usage', 0.9],
+        ].map(([key, entity_type, title, threshold]) => ({
+          key,
+          entity_type,
+          title,
+          threshold,
+          unit: 'ratio',
+          op: '>',
+          for_ms: 120_000,
+          no_data: 'keep',
+          built_in: false,
+        })),
+      });
     if (what === 'alarm-definitions') {
       if (id === 'check') {
         const d = j(),

@@ -10,7 +10,9 @@ class KeyError extends Error {
   name = 'KeyError';
 }
 
-const processor = new BatchSpanProcessor(new OTLPTraceExporter({ url: `${process.argv[2]}/v1/traces`, timeoutMillis: 60_000 })),
+const processor = new BatchSpanProcessor(
+    new OTLPTraceExporter({ url: `${process.argv[2]}/v1/traces`, timeoutMillis: 60_000 }),
+  ),
   tracers = new Map(),
   owed = new Map();
 
@@ -23,7 +25,13 @@ function tracerOf(key, { name = key, version = '1.4.0', environment = 'productio
       'deployment.environment.name': environment,
     };
   if (!tracers.has(id))
-    tracers.set(id, new BasicTracerProvider({ resource: resourceFromAttributes(attributes), spanProcessors: [processor] }).getTracer('drill'));
+    tracers.set(
+      id,
+      new BasicTracerProvider({
+        resource: resourceFromAttributes(attributes),
+        spanProcessors: [processor],
+      }).getTracer('drill'),
+    );
   return tracers.get(id);
 }
 
@@ -51,7 +59,11 @@ function handle(services, key, atMs, parent) {
   if (result.failed) span.recordException(new KeyError('coupon'), startTime);
   else if (calls) {
     const attributes = { 'server.address': `${calls}.internal` },
-      call = tracer.startSpan('POST', { kind: SpanKind.CLIENT, startTime, attributes }, trace.setSpan(parent, span));
+      call = tracer.startSpan(
+        'POST',
+        { kind: SpanKind.CLIENT, startTime, attributes },
+        trace.setSpan(parent, span),
+      );
     result = finish(call, handle(services, calls, atMs, trace.setSpan(parent, call)));
   }
   return finish(span, { ...result, endMs: result.endMs + latency_ms });
@@ -61,7 +73,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   const { from_ms, to_ms, services } = JSON.parse(line);
   for (const [key, { rate = 0 }] of Object.entries(services)) {
     const count = due(key, (rate * (to_ms - from_ms)) / 1000);
-    for (let i = 0; i < count; i++) handle(services, key, from_ms + ((to_ms - from_ms) * i) / count, ROOT_CONTEXT);
+    for (let i = 0; i < count; i++)
+      handle(services, key, from_ms + ((to_ms - from_ms) * i) / count, ROOT_CONTEXT);
   }
   await processor.forceFlush();
   console.log('sent');

@@ -1,4 +1,5 @@
 // Alarms as they are now, what they were, and what people do about them.
+import type { EntityRef } from '../lib/entity.ts';
 import { ask, get, qs } from './http.ts';
 import type {
   AlarmList,
@@ -21,12 +22,21 @@ export const listAlarms = (
     q?: string;
     definition_id?: string;
     source?: string;
+    entity_type?: string;
+    entity?: string;
+    namespace?: string;
+    environment?: string;
     sort?: string;
     offset?: number;
     limit?: number;
   },
   s?: AbortSignal,
 ): Promise<AlarmList> => get(A + qs(p), s);
+export const alarmsOfEntity = (e: EntityRef, s?: AbortSignal): Promise<AlarmList> =>
+  listAlarms(
+    { entity_type: e.type, entity: e.name, namespace: e.namespace, environment: e.environment },
+    s,
+  );
 export const getStrips = (
   fromMs: number,
   toMs: number,

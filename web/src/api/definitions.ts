@@ -2,6 +2,7 @@
 import { ask, get } from './http.ts';
 import type {
   AlarmLanguage as Language,
+  AlarmIndicator as Indicator,
   NoData,
   AlarmDefinition as Definition,
   AlarmDefinitionDraft as Draft,
@@ -16,6 +17,7 @@ import type {
 
 export type {
   Language,
+  Indicator,
   NoData,
   Definition,
   Draft,
@@ -35,6 +37,8 @@ const list = <T>(r: T[] | Record<string, unknown>, ...keys: string[]): T[] =>
   Array.isArray(r) ? r : ((keys.map((k) => r[k]).find(Array.isArray) as T[] | undefined) ?? []);
 export const listDefinitions = async (s?: AbortSignal): Promise<Definition[]> =>
   list<Definition>(await get(D, s), 'definitions', 'alarm_definitions', 'elements');
+export const listIndicators = async (s?: AbortSignal): Promise<Indicator[]> =>
+  (await get<{ indicators: Indicator[] }>('/api/v1/belfry/alarm-indicators', s)).indicators;
 export const getDefinition = async (id: string, s?: AbortSignal): Promise<Definition> => {
   const r = await get<Definition | { definition: Definition }>(`${D}/${encodeURIComponent(id)}`, s);
   return 'definition' in r ? r.definition : r;
@@ -52,10 +56,8 @@ export const deleteDefinition = async (id: string): Promise<void> => {
   await ask(`${D}/${encodeURIComponent(id)}`, { method: 'DELETE' });
 };
 // Asking with a body changes nothing here; both are POST because an expression does not fit every URL.
-export const checkDefinition = async (
-  d: Pick<Draft, 'language' | 'expression' | 'match_by'>,
-  s?: AbortSignal,
-): Promise<Check> => (await ask<Check>(`${D}/check`, { method: 'POST', body: d, signal: s })).body;
+export const checkDefinition = async (d: Partial<Draft>, s?: AbortSignal): Promise<Check> =>
+  (await ask<Check>(`${D}/check`, { method: 'POST', body: d, signal: s })).body;
 export const backtest = async (
   d: Draft | Definition,
   fromMs: number,

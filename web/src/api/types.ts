@@ -64,6 +64,18 @@ export type Alarm = {
   };
   muted_until_ms: number | null;
   silenced_by: string[];
+  /** What fails, in words; empty unless it is firing. */
+  summary?: string;
+  /** What it is about: the first of `entities`. */
+  entity?: AlarmEntity | null;
+  entities?: AlarmEntity[];
+  /** The alarm that reports its cause, and so keeps it pending. */
+  covered_by?: {
+    id: string;
+    name: string;
+    entity: AlarmEntity | null;
+    entities: AlarmEntity[];
+  } | null;
 };
 
 /** One condition in words. `join` is what stands before it; the first has none. */
@@ -110,6 +122,17 @@ export type AlarmDefinition = {
   parts: AlarmCondition[] | null;
   /** Why the last evaluation failed. */
   last_error?: string;
+  /** A key of `alarm-indicators`. The language and the expression are then derived. */
+  indicator?: string;
+  /** An empty field matches any value. */
+  entity?: {
+    name: string;
+    namespace: string;
+    environment: string;
+  };
+  threshold?: number;
+  /** The indicator's condition in words. */
+  condition?: string;
 };
 
 export type AlarmDefinitionDraft = {
@@ -129,6 +152,15 @@ export type AlarmDefinitionDraft = {
   no_data: NoData;
   labels: Names;
   annotations: Names;
+  /** A key of `alarm-indicators`. The language and the expression are then derived. */
+  indicator?: string;
+  /** An empty field matches any value. */
+  entity?: {
+    name: string;
+    namespace: string;
+    environment: string;
+  };
+  threshold?: number;
 };
 
 export type AlarmDetail = {
@@ -153,6 +185,13 @@ export type AlarmDetail = {
   notified: AlarmNotification[];
 };
 
+export type AlarmEntity = {
+  type: "service" | "dependency" | "host" | "container" | "pod" | "workload";
+  name: string;
+  namespace: string;
+  environment: string;
+};
+
 export type AlarmHistoryEntry = {
   number: number;
   at_ms: number;
@@ -163,6 +202,20 @@ export type AlarmHistoryEntry = {
   by: string;
   value: number | null;
   notified: AlarmNotification[];
+};
+
+export type AlarmIndicator = {
+  key: string;
+  entity_type: "service" | "host";
+  title: string;
+  /** With `none`, the threshold is fixed. */
+  unit: string;
+  op: string;
+  threshold: number;
+  for_ms: number;
+  no_data: NoData;
+  /** Every service has an alarm on it. */
+  built_in: boolean;
 };
 
 /** `promql` is TraceQL, too: the text tells. */
@@ -391,6 +444,10 @@ export type DefinitionCheck = {
   matching_series: number;
   /** In sharded mode, the expression is evaluated on merged span metrics. */
   merges_shards?: boolean;
+  /** These three derive from an indicator. */
+  expression?: string;
+  value_query?: string;
+  condition?: string;
   alarms: number;
   preview: {
     labels: Names;
@@ -931,6 +988,9 @@ export type Responses = {
     definitions: AlarmDefinition[];
   };
   "GET alarm-definitions/:id": AlarmDefinition;
+  "GET alarm-indicators": {
+    indicators: AlarmIndicator[];
+  };
   "GET alarms": AlarmList;
   "GET alarms/:id": AlarmDetail;
   "GET alarms/:id/history": {
@@ -1229,6 +1289,9 @@ export type RouteDescription = {
 
 export type Routing = {
   yaml: string;
+  /** The parsed `route` section and the names in `receivers`, if the YAML is valid. */
+  route?: { [key: string]: unknown } | null;
+  receivers?: string[];
   from_file?: boolean;
   warnings?: string[];
   error: null | string | {

@@ -75,7 +75,9 @@ export const forText = (labels: Names, first: readonly string[] = []): string =>
 /** The entity, and the labels that it does not already show. */
 export function whereText({ entity: e, labels }: Alarm, first?: readonly string[]): string {
   if (!e) return forText(labels, first);
-  const rest = Object.entries(labels).filter(([, v]) => ![e.name, e.namespace, e.environment].includes(v));
+  const rest = Object.entries(labels).filter(
+    ([, v]) => ![e.name, e.namespace, e.environment].includes(v),
+  );
   return [displayName(e), forText(Object.fromEntries(rest), first)].filter(Boolean).join(', ');
 }
 export const causeText = ({ covered_by: c }: Alarm): string =>
@@ -122,12 +124,18 @@ export function listRows(alarms: readonly Alarm[], by: GroupBy, counts: Counts |
   const groups = new Map<string, Alarm[]>();
   const key = (a: Alarm): string =>
     by === 'state'
-      ? (a.pending ? 'PENDING' : a.state) : by === 'entity' ? (a.entity ? displayName(a.entity) : 'No entity')
-      : by === 'name'
-        ? a.name
-        : by === 'severity'
-          ? a.severity
-          : (SOURCES[a.source] ?? a.source);
+      ? a.pending
+        ? 'PENDING'
+        : a.state
+      : by === 'entity'
+        ? a.entity
+          ? displayName(a.entity)
+          : 'No entity'
+        : by === 'name'
+          ? a.name
+          : by === 'severity'
+            ? a.severity
+            : (SOURCES[a.source] ?? a.source);
   for (const a of alarms) {
     const k = key(a);
     const g = groups.get(k);

@@ -14,7 +14,9 @@ export interface Route {
 }
 
 const scalar = (v: unknown): string =>
-  typeof v === 'string' && /^([a-z_][\w-]*|(\d+[a-z]+)+)$/i.test(v) && !/^(null|true|false|yes|no|on|off|y|n)$/i.test(v)
+  typeof v === 'string' &&
+  /^([a-z_][\w-]*|(\d+[a-z]+)+)$/i.test(v) &&
+  !/^(null|true|false|yes|no|on|off|y|n)$/i.test(v)
     ? v
     : typeof v === 'string' && /^[ -~]*$/.test(v)
       ? `'${v.replaceAll("'", "''")}'`
@@ -23,19 +25,27 @@ const inline = (v: unknown): string =>
   Array.isArray(v)
     ? `[${v.map(inline).join(', ')}]`
     : v && typeof v === 'object'
-      ? `{${Object.entries(v).map(([k, x]) => `${scalar(k)}: ${inline(x)}`).join(', ')}}`
+      ? `{${Object.entries(v)
+          .map(([k, x]) => `${scalar(k)}: ${inline(x)}`)
+          .join(', ')}}`
       : scalar(v);
 
 function routeLines({ routes, ...fields }: Route): string[] {
-  const lines = Object.entries(fields).flatMap(([k, v]) => (v === undefined ? [] : [`${scalar(k)}: ${inline(v)}`]));
+  const lines = Object.entries(fields).flatMap(([k, v]) =>
+    v === undefined ? [] : [`${scalar(k)}: ${inline(v)}`],
+  );
   if (routes?.length)
-    lines.push('routes:', ...routes.flatMap((r) => routeLines(r).map((l, i) => (i ? '    ' : '  - ') + l)));
+    lines.push(
+      'routes:',
+      ...routes.flatMap((r) => routeLines(r).map((l, i) => (i ? '    ' : '  - ') + l)),
+    );
   return lines.length ? lines : ['{}'];
 }
 
 /** From `route:` to the last indented line before the next top-level key. */
 const SECTION = /(?<=^\uFEFF?)route *:.*(?:(?:\r?\n(?:#.*)?)*\r?\n[ \t].*)*/m;
-const withoutStrings = (line: string): string => line.replace(/"(\\.|[^"\\])*"|(?<!\w)'[^']*'/g, (s) => '_'.repeat(s.length));
+const withoutStrings = (line: string): string =>
+  line.replace(/"(\\.|[^"\\])*"|(?<!\w)'[^']*'/g, (s) => '_'.repeat(s.length));
 
 /** False for JSON, and for anchors, which other sections may refer to. */
 export function canReplaceRoute(yaml: string, hasRoute: boolean): boolean {

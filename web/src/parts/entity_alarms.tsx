@@ -34,7 +34,9 @@ export default function EntityAlarms({ entity: e }: { entity: EntityRef }) {
       <header>
         <h2 id="ea">Alarms</h2>
         {l.data && l.data.total > l.data.alarms.length && (
-          <span class="sub">first {l.data.alarms.length} of {l.data.total}</span>
+          <span class="sub">
+            first {l.data.alarms.length} of {l.data.total}
+          </span>
         )}
       </header>
       {l.error ? (

@@ -5,7 +5,7 @@ import { range } from '../state/time.ts';
 import { href, param } from '../state/url.ts';
 import { Glyph } from './state.tsx';
 
-const   SHOWN = 3,
+const SHOWN = 3,
   DUE_MS = 30_000;
 
 export function ServiceAlarms({ service }: { service: string }) {
@@ -13,7 +13,10 @@ export function ServiceAlarms({ service }: { service: string }) {
     fired =
       useAsk(
         async (s) => {
-          const { alarms: mine } = await alarmsOfEntity({ type: 'service', name: service, namespace: param('ns'), environment: param('env') }, s);
+          const { alarms: mine } = await alarmsOfEntity(
+            { type: 'service', name: service, namespace: param('ns'), environment: param('env') },
+            s,
+          );
           if (!mine.length) return [];
           const { strips } = await getStrips(
             r.fromMs,

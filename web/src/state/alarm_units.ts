@@ -49,7 +49,4 @@ export function wantAlarmUnits(): void {
 export const alarmValue = (a: Alarm): string =>
   a.value == null
     ? 'no data'
-    : fmt(
-        a.value,
-        unitFromWord(unitWord(a)) ?? units.value.get(a.definition_id) ?? 'count',
-      );
+    : fmt(a.value, unitFromWord(unitWord(a)) ?? units.value.get(a.definition_id) ?? 'count');

@@ -1,7 +1,6 @@
 // Suggested thresholds, their units, pending alarms, links and routing.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { subjectOf } from '../../src/lib/alarm_subject.ts';
 import type { Alarm } from '../../src/lib/alarm_types.ts';
 import { listRows } from '../../src/lib/alarm_words.ts';
 import { defaultReceivers, defaultRouteYaml } from '../../src/lib/default_route.ts';
@@ -146,20 +145,8 @@ test('pending alarms are listed between the firing and the OK ones', () => {
     listRows(alarms, 'state', { ALARM: 1, UNDETERMINED: 0, OK: 9 }).flatMap((r) =>
       'head' in r ? [`${r.head} ${r.n}`] : [],
     ),
-    ['ALARM 1', 'PENDING 1', 'OK 8'],
+    ['FIRING 1', 'PENDING 1', 'OK 8'],
   );
-});
-
-test('an alarm links to its service and host with the labels of node_exporter and OpenTelemetry', () => {
-  const uuid = '627cc493-f310-47de-96bd-71410b7dec09';
-  for (const [labels, query, service, host] of [
-    [{ instance: 'db-1:9100', job: 'node' }, 'node_load1', '', 'db-1'],
-    [{ job: 'shop/front', instance: uuid }, 'x', 'front', ''],
-    [{}, 'sum(rate(x{job="front"}[5m]))', 'front', ''],
-    [{}, 'sum(rate({service_name="cart"} | host_name="web-1" [5m]))', 'cart', 'web-1'],
-    [{ 'resource.service.name': 'cart' }, '', 'cart', ''],
-  ] as const)
-    assert.deepEqual(subjectOf(labels, query, ['front']), { service, host });
 });
 
 test('the filter service= also finds what OpenTelemetry stores as job', () => {

@@ -52,7 +52,7 @@ test('ALARM comes first, then UNDETERMINED, then OK, with the counts of all', ()
   );
   assert.deepEqual(
     rows.map((r) => ('alarm' in r ? r.alarm.id : `${r.head} ${r.n}`)),
-    ['ALARM 2', 'b', 'd', 'UNDETERMINED 1', 'c', 'OK 900', 'a'],
+    ['FIRING 2', 'b', 'd', 'NO DATA 1', 'c', 'OK 900', 'a'],
   );
   assert.deepEqual(
     rows.flatMap((r) => ('alarm' in r ? [r.at] : [])),
@@ -182,7 +182,7 @@ test('strips and labels', () => {
       [2, 3, 'OK', 'fine'],
     ]),
     [
-      { fromMs: 1, toMs: 2, state: 'undet', why: 'UNDETERMINED' },
+      { fromMs: 1, toMs: 2, state: 'undet', why: 'NO DATA' },
       { fromMs: 2, toMs: 3, state: 'ok', why: 'fine' },
     ],
   );

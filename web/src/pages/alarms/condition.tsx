@@ -63,11 +63,30 @@ export function ConditionPanel({
       <header class="wrap-h">
         <h2 id="cd">Condition</h2>
         <span class="r">
-          <Seg label="Editor mode" value={mode === 'text' ? 'words' : mode} options={MODES.flatMap(([m, word, language]) => isSaved && language !== d.language ? [] : [[m, word] as const])} onPick={onMode} />
+          <Seg
+            label="Editor mode"
+            value={mode === 'text' ? 'words' : mode}
+            options={MODES.flatMap(([m, word, language]) =>
+              isSaved && language !== d.language ? [] : [[m, word] as const],
+            )}
+            onPick={onMode}
+          />
         </span>
       </header>
       <div class="pbox">
-{!isQuery && <div><Seg<Mode> label="Monasca editor" value={mode} options={[['words', 'Builder'], ['text', 'Expression']]} onPick={onMode} /></div>}
+        {!isQuery && (
+          <div>
+            <Seg<Mode>
+              label="Monasca editor"
+              value={mode}
+              options={[
+                ['words', 'Builder'],
+                ['text', 'Expression'],
+              ]}
+              onPick={onMode}
+            />
+          </div>
+        )}
         {mode === 'words' && (
           <>
             {parts.map((p, i) => (
@@ -117,7 +136,8 @@ export function ConditionPanel({
             onInput={(e) => set({ expression: e.currentTarget.value })}
           />
         )}
-        {indicator || (isQuery && <QueryCondition key={mode} d={d} set={set} traces={mode === 'traceql'} />)}
+        {indicator ||
+          (isQuery && <QueryCondition key={mode} d={d} set={set} traces={mode === 'traceql'} />)}
         {refused && (
           <p class="stale-note bad" role="alert">
             <Glyph s="alarm" />
@@ -176,7 +196,12 @@ export function ConditionPanel({
             <span class="faint">one alarm per series</span>
           </div>
         )}
-{isQuery && words && <div class="in-words" role="status"><span class="label">Fires when</span>{words}</div>}
+        {isQuery && words && (
+          <div class="in-words" role="status">
+            <span class="label">Fires when</span>
+            {words}
+          </div>
+        )}
       </div>
     </section>
   );
@@ -184,7 +209,15 @@ export function ConditionPanel({
 
 const LOGQL = logqlCompleter();
 
-function QueryCondition({ d, set, traces }: { d: Draft; traces: boolean; set: (c: Partial<Draft>) => void }) {
+function QueryCondition({
+  d,
+  set,
+  traces,
+}: {
+  d: Draft;
+  traces: boolean;
+  set: (c: Partial<Draft>) => void;
+}) {
   const c = splitCondition(d.expression),
     [whole, setWhole] = useState(!!d.expression && !c),
     [held, setHeld] = useState(c ?? { query: d.expression, op: '>', threshold: 0 }),
@@ -207,8 +240,16 @@ function QueryCondition({ d, set, traces }: { d: Draft; traces: boolean; set: (c
     <>
       <div class="qb-in">
         {traces ? (
-<textarea class="inp area mono" rows={2} aria-label={apart ? 'Query' : 'TraceQL condition'} placeholder="{ status = error } | rate() by (resource.service.name)" spellcheck={false} value={apart ? held.query : d.expression} onInput={(e) => typed(e.currentTarget.value)} />
-) : d.language === 'logql' ? (
+          <textarea
+            class="inp area mono"
+            rows={2}
+            aria-label={apart ? 'Query' : 'TraceQL condition'}
+            placeholder="{ status = error } | rate() by (resource.service.name)"
+            spellcheck={false}
+            value={apart ? held.query : d.expression}
+            onInput={(e) => typed(e.currentTarget.value)}
+          />
+        ) : d.language === 'logql' ? (
           <CompletingInput
             multiline
             text={apart ? held.query : d.expression}

@@ -148,8 +148,8 @@ function List() {
             </a>
           }
         >
-          A definition specifies a condition and who to notify. Start from a service or a host, or use “Alarm
-          on this” on any chart.
+          A definition specifies a condition and who to notify. Start from a service or a host, or
+          use “Alarm on this” on any chart.
         </Empty>
       ) : !found.length ? (
         <Empty
@@ -201,7 +201,9 @@ function List() {
                 </td>
                 <td class="only-l">
                   <span class="blk" title={d.condition ?? d.expression}>
-                    {d.condition ? <span class="cut dim blk">{d.condition}</span> : d.language === 'monasca' ? (
+                    {d.condition ? (
+                      <span class="cut dim blk">{d.condition}</span>
+                    ) : d.language === 'monasca' ? (
                       <MonascaText text={d.expression} />
                     ) : (
                       <PromqlText text={d.expression} />

@@ -11,7 +11,14 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
-import { forText, lookOf, segsOf, stateWord, toldOfState, unitWord } from '../../lib/alarm_words.ts';
+import {
+  forText,
+  lookOf,
+  segsOf,
+  stateWord,
+  toldOfState,
+  unitWord,
+} from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Fault } from '../../parts/empty.tsx';
@@ -105,7 +112,10 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         </section>
       </aside>
     );
-  const firedMs = a.state === 'ALARM' ? a.since_ms : (history.data?.entries.find((e) => e.new === 'ALARM')?.at_ms ?? null),
+  const firedMs =
+      a.state === 'ALARM'
+        ? a.since_ms
+        : (history.data?.entries.find((e) => e.new === 'ALARM')?.at_ms ?? null),
     // Such a definition covers every service, so its backtest says nothing about this one.
     isServiceBuiltIn = !!d.definition?.indicator && d.definition.ready_made;
   return (
@@ -136,17 +146,19 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
               </button>
             )
           )}
-          {a.state !== 'OK' && a.source === 'query' && (isServiceBuiltIn || a.reason.startsWith('No data')) && (
-            <button
-              type="button"
-              class="ctl sm"
-              title="Delete this alarm if its host or service was retired, or to accept the new level"
-              onClick={() => setOpen('delete')}
-            >
-              <Ico n="trash" s />
-              Dismiss…
-            </button>
-          )}
+          {a.state !== 'OK' &&
+            a.source === 'query' &&
+            (isServiceBuiltIn || a.reason.startsWith('No data')) && (
+              <button
+                type="button"
+                class="ctl sm"
+                title="Delete this alarm if its host or service was retired, or to accept the new level"
+                onClick={() => setOpen('delete')}
+              >
+                <Ico n="trash" s />
+                Dismiss…
+              </button>
+            )}
           {a.muted_until_ms ? (
             <button
               type="button"
@@ -234,7 +246,13 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       <ValueChart d={d} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
       <RingsWhen d={d} />
-      {d.definition && !isServiceBuiltIn && <Tried definition={d.definition} chart={d.chart} unit={chartUnit(d.definition.expression, unitWord(a))} />}
+      {d.definition && !isServiceBuiltIn && (
+        <Tried
+          definition={d.definition}
+          chart={d.chart}
+          unit={chartUnit(d.definition.expression, unitWord(a))}
+        />
+      )}
       <div class="cols2">
         <History
           l={history}
@@ -295,7 +313,8 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
     <>
       <p class="dim small dsay" title={d.words || a.reason}>
         {stateWord(a)} since {clock(sinceMs, t)}, {lasted(serverNow() - sinceMs)}.{' '}
-        {a.pending && !a.covered_by &&
+        {a.pending &&
+          !a.covered_by &&
           `Fires ${leftMs >= 1000 ? `in ${lasted(leftMs)}` : 'at the next evaluation'} if the condition still holds. `}
         {value && (
           <>

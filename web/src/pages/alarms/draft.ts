@@ -66,7 +66,8 @@ export function defaultNoData(d: Draft): Draft['no_data'] {
 /** Changes a new definition. Its `no_data` follows the expression while it has the default value. */
 export const edited = (d: Draft, change: Partial<Draft>): Draft => ({
   ...d,
-  ...(!d.indicator && d.no_data === defaultNoData(d) && { no_data: defaultNoData({ ...d, ...change }) }),
+  ...(!d.indicator &&
+    d.no_data === defaultNoData(d) && { no_data: defaultNoData({ ...d, ...change }) }),
   ...change,
 });
 

@@ -33,7 +33,16 @@ import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
 import { ConditionPanel, type Mode } from './condition.tsx';
-import { ANY_ENTITY, draftOf, edited, emptyDraft, fromIndicator, missing, NO_INDICATOR, scopeName } from './draft.ts';
+import {
+  ANY_ENTITY,
+  draftOf,
+  edited,
+  emptyDraft,
+  fromIndicator,
+  missing,
+  NO_INDICATOR,
+  scopeName,
+} from './draft.ts';
 import { AboutPanel, TellPanel, TextsPanel } from './editor_more.tsx';
 import { IndicatorCondition } from './indicator_condition.tsx';
 import { useLate } from './late.ts';
@@ -48,7 +57,10 @@ const DAY_MS = 86_400_000;
 const OF_LINES = { language: 'logql', for_ms: 0 } as const;
 
 export function Editor({ id }: { id: string | null; from: string }) {
-  const l = useAsk((s) => Promise.all([id ? getDefinition(id, s) : null, listIndicators(s)]), [id]).value;
+  const l = useAsk(
+    (s) => Promise.all([id ? getDefinition(id, s) : null, listIndicators(s)]),
+    [id],
+  ).value;
   useEffect(() => {
     void wantMetrics();
   }, []);
@@ -72,21 +84,40 @@ export function Editor({ id }: { id: string | null; from: string }) {
 
 /** The entity and indicator of a link from an entity's page, or else the error rate of any service. */
 function indicatorFromUrl(all: readonly Indicator[]): Partial<Draft> {
-  const i = all.find((x) => x.key === param('indicator')) ?? all.find((x) => x.entity_type === param('type')) ?? all[0]!,
+  const i =
+      all.find((x) => x.key === param('indicator')) ??
+      all.find((x) => x.entity_type === param('type')) ??
+      all[0]!,
     name = i.entity_type === (param('type') || i.entity_type) ? param('entity') : '';
-  return fromIndicator(i, i.entity_type === 'host' ? { ...ANY_ENTITY, name } : { name, namespace: name && param('ns'), environment: param('env') });
+  return fromIndicator(
+    i,
+    i.entity_type === 'host'
+      ? { ...ANY_ENTITY, name }
+      : { name, namespace: name && param('ns'), environment: param('env') },
+  );
 }
 
 const queryMode = (d: Draft): Mode =>
-  d.indicator ? 'indicator' : d.language === 'logql' ? 'logql' : asksNumbers(d.expression) ? 'traceql' : 'promql';
+  d.indicator
+    ? 'indicator'
+    : d.language === 'logql'
+      ? 'logql'
+      : asksNumbers(d.expression)
+        ? 'traceql'
+        : 'promql';
 
 /** What a chart hands over: its query, its title, the limit a person pointed at. */
 function fromUrl(indicators: readonly Indicator[]): { draft: Draft; given: boolean } {
   const limit = param('limit'),
     q = limit ? param('q') : alarmQueryOf(param('q')),
     d = emptyDraft(),
- language = param('language') === 'logql' ? OF_LINES : ({ language: 'promql', for_ms: 300_000 } as const);
-  if (!q) return { draft: edited(d, param('language') ? language : indicatorFromUrl(indicators)), given: false };
+    language =
+      param('language') === 'logql' ? OF_LINES : ({ language: 'promql', for_ms: 300_000 } as const);
+  if (!q)
+    return {
+      draft: edited(d, param('language') ? language : indicatorFromUrl(indicators)),
+      given: false,
+    };
   const c = splitCondition(q),
     suggested = suggestThreshold(q, chartUnit(q), []);
   return {
@@ -100,7 +131,10 @@ function fromUrl(indicators: readonly Indicator[]): { draft: Draft; given: boole
 }
 
 function Form({ before, indicators }: { before: Definition | null; indicators: Indicator[] }) {
-  const first = useMemo(() => (before ? { draft: draftOf(before), given: false } : fromUrl(indicators)), []);
+  const first = useMemo(
+    () => (before ? { draft: draftOf(before), given: false } : fromUrl(indicators)),
+    [],
+  );
   const [d, setD] = useState<Draft>(first.draft),
     [mode, setMode] = useState<Mode>(
       d.language !== 'monasca' ? queryMode(d) : before && !before.parts?.length ? 'text' : 'words',
@@ -154,7 +188,15 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
   }, []);
 
   const conditionKey = (x: Draft): string =>
-      JSON.stringify([x.language, x.expression, x.match_by, x.indicator, x.entity, x.threshold, x.for_ms]),
+      JSON.stringify([
+        x.language,
+        x.expression,
+        x.match_by,
+        x.indicator,
+        x.entity,
+        x.threshold,
+        x.for_ms,
+      ]),
     late = useLate(d, conditionKey(d) + d.keep_firing_for_ms + d.no_data),
     check = useAsk(
       late.indicator || late.expression.trim()
@@ -165,7 +207,9 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
     c = check.data,
     fresh = conditionKey(late) === conditionKey(d),
     indicator = indicators.find((i) => i.key === d.indicator),
-    suggestedName = indicator ? `${indicator.title} of ${scopeName(indicator.entity_type, d.entity ?? ANY_ENTITY)}` : '',
+    suggestedName = indicator
+      ? `${indicator.title} of ${scopeName(indicator.entity_type, d.entity ?? ANY_ENTITY)}`
+      : '',
     name = d.name.trim() || suggestedName;
   const split = d.language !== 'monasca' && !indicator ? splitCondition(d.expression) : null,
     lone =
@@ -177,12 +221,16 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
           ? c.parts[0]!
           : null;
   const threshold = d.threshold ?? split?.threshold ?? lone?.threshold ?? null,
-    metric = lone?.metric ?? (mode !== 'promql' && mode !== 'text' ? '' : (metricsOf(d.expression)[0] ?? ''));
-  const chartQ = (indicator ? c?.value_query : split?.query) ?? (lone?.metric ? chartOfPart(lone, c?.merges_shards) : ''),
+    metric =
+      lone?.metric ??
+      (mode !== 'promql' && mode !== 'text' ? '' : (metricsOf(d.expression)[0] ?? ''));
+  const chartQ =
+      (indicator ? c?.value_query : split?.query) ??
+      (lone?.metric ? chartOfPart(lone, c?.merges_shards) : ''),
     unit = chartUnit(chartQ, indicator?.unit),
     keepLimit = (t: number): void => {
       if (indicator) set({ threshold: t });
- else if (split) set({ expression: `${split.query} ${split.op} ${t}` });
+      else if (split) set({ expression: `${split.query} ${split.op} ${t}` });
       else if (mode === 'words' && lone) words([{ ...lone, threshold: t }]);
       else if (lone) {
         const p = [{ ...lone, threshold: t }];
@@ -244,9 +292,13 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
       set({
         language: 'promql',
         expression:
-m === 'traceql' ? '' : before && indicator ? (c?.expression ?? '') : d.language === 'monasca' && lone?.metric
-            ? `${chartOfPart(lone, c?.merges_shards)} ${lone.op} ${lone.threshold}`
-            : '',
+          m === 'traceql'
+            ? ''
+            : before && indicator
+              ? (c?.expression ?? '')
+              : d.language === 'monasca' && lone?.metric
+                ? `${chartOfPart(lone, c?.merges_shards)} ${lone.op} ${lone.threshold}`
+                : '',
         for_ms: d.for_ms || (lone ? lone.period_s * lone.times * 1000 : 300_000),
       });
       setMode(m);
@@ -309,12 +361,22 @@ m === 'traceql' ? '' : before && indicator ? (c?.expression ?? '') : d.language 
               onParts={words}
               refused={refused}
               at={fresh ? (c?.error?.at ?? null) : null}
-isSaved={!!before}
-hasNoDataPolicy={!indicator?.built_in}
-indicator={indicator && <IndicatorCondition d={d} set={set} indicator={indicator} all={indicators} />}
-words={c?.valid && !check.error && (indicator ? c.condition : d.expression) && <Words d={{ ...late, parts: null, condition: c.condition }} />}
-/>
-{!before && mode === 'promql' && !d.expression && <Templates onPick={set} />}
+              isSaved={!!before}
+              hasNoDataPolicy={!indicator?.built_in}
+              indicator={
+                indicator && (
+                  <IndicatorCondition d={d} set={set} indicator={indicator} all={indicators} />
+                )
+              }
+              words={
+                c?.valid &&
+                !check.error &&
+                (indicator ? c.condition : d.expression) && (
+                  <Words d={{ ...late, parts: null, condition: c.condition }} />
+                )
+              }
+            />
+            {!before && mode === 'promql' && !d.expression && <Templates onPick={set} />}
             <AboutPanel d={d} set={set} suggested={suggestedName} />
             <TellPanel
               d={d}
@@ -331,8 +393,27 @@ words={c?.valid && !check.error && (indicator ? c.condition : d.expression) && <
               }
             />
             <TextsPanel d={d} set={set} />
-{!before && <p class="small dim">
-The alarm list also shows the alarms of <a class="link" href={href('/uptime')}>uptime monitors</a>, <a class="link" href={href('/alarms/definitions', { tab: 'anomalies' })}>anomaly monitors</a>, <a class="link" href={href('/schedules')}>PxL schedules</a> and <a class="link" href={href('/rules')}>rule files</a>.</p>}
+            {!before && (
+              <p class="small dim">
+                The alarm list also shows the alarms of{' '}
+                <a class="link" href={href('/uptime')}>
+                  uptime monitors
+                </a>
+                ,{' '}
+                <a class="link" href={href('/alarms/definitions', { tab: 'anomalies' })}>
+                  anomaly monitors
+                </a>
+                ,{' '}
+                <a class="link" href={href('/schedules')}>
+                  PxL schedules
+                </a>{' '}
+                and{' '}
+                <a class="link" href={href('/rules')}>
+                  rule files
+                </a>
+                .
+              </p>
+            )}
           </div>
           <div class="stack">
             {chartQ && (
@@ -343,7 +424,9 @@ The alarm list also shows the alarms of <a class="link" href={href('/uptime')}>u
                 </header>
                 <QueryChart
                   query={chartQ}
-                  language={d.language === 'logql' ? 'logql' : asksNumbers(chartQ) ? 'traceql' : 'promql'}
+                  language={
+                    d.language === 'logql' ? 'logql' : asksNumbers(chartQ) ? 'traceql' : 'promql'
+                  }
                   limit={threshold}
                   unit={unit}
                   segs={[]}
@@ -359,8 +442,16 @@ The alarm list also shows the alarms of <a class="link" href={href('/uptime')}>u
               unit={unit}
             />
             <TriedPanel
-              d={late.indicator ? { ...late, expression: c?.expression ?? '', interval_ms: Math.max(60_000, late.interval_ms) } : late}
-unit={unit}
+              d={
+                late.indicator
+                  ? {
+                      ...late,
+                      expression: c?.expression ?? '',
+                      interval_ms: Math.max(60_000, late.interval_ms),
+                    }
+                  : late
+              }
+              unit={unit}
               threshold={threshold}
               metric={metric}
               onPick={keepLimit}

@@ -1,6 +1,6 @@
 // What happened to an alarm, newest first, and who was told of it.
 import type { HistoryEntry, Told } from '../../api/alarms.ts';
-import { shortOf } from '../../lib/alarm_words.ts';
+import { shortOf, WORD } from '../../lib/alarm_words.ts';
 import { clock, fullTime } from '../../lib/timespec.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -92,7 +92,7 @@ export const History = ({
                   )}
                   <span class="two">
                     <span>
-                      <b>{moved ? e.new : (TITLE[e.kind] ?? e.kind)}</b>
+                      <b>{moved ? WORD[e.new!] : (TITLE[e.kind] ?? e.kind)}</b>
                       {e.by && <span class="faint"> by {e.by}</span>}
                     </span>
                     <span class={failed ? 'c-warn' : 'faint'}>

@@ -12,7 +12,12 @@ import { chartUnit } from './value_chart.tsx';
 const keyOf = ({ name, namespace, environment }: Scope): string =>
   JSON.stringify({ name, namespace, environment });
 
-export function IndicatorCondition({ d, set, indicator, all }: {
+export function IndicatorCondition({
+  d,
+  set,
+  indicator,
+  all,
+}: {
   d: Draft;
   set: (c: Partial<Draft>) => void;
   indicator: Indicator;
@@ -33,8 +38,18 @@ export function IndicatorCondition({ d, set, indicator, all }: {
         <Choose
           label="Entity type"
           value={type}
-          options={[['service', 'Service'], ['host', 'Host']]}
-          onPick={(t) => set(fromIndicator(all.find((i) => i.entity_type === t)!, ANY_ENTITY))}
+          options={[
+            ['service', 'Service'],
+            ['host', 'Host'],
+          ]}
+          onPick={(t) =>
+            set(
+              fromIndicator(
+                all.find((i) => i.entity_type === t)!,
+                ANY_ENTITY,
+              ),
+            )
+          }
         />
         <Choose
           label="Entity"
@@ -42,7 +57,11 @@ export function IndicatorCondition({ d, set, indicator, all }: {
           options={[...scopes]}
           onPick={(key) => set({ entity: JSON.parse(key) as Scope })}
         />
-        {l.error && <span class="small c-warn">Could not list the {type}s: {l.error}</span>}
+        {l.error && (
+          <span class="small c-warn">
+            Could not list the {type}s: {l.error}
+          </span>
+        )}
         {l.data && l.data.total > l.data.entities.length && (
           <span class="small faint">For one that is not listed, start from its page.</span>
         )}
@@ -52,7 +71,14 @@ export function IndicatorCondition({ d, set, indicator, all }: {
           label="Indicator"
           value={indicator.key}
           options={all.filter((i) => i.entity_type === type).map((i) => [i.key, i.title] as const)}
-          onPick={(key) => set(fromIndicator(all.find((i) => i.key === key)!, scope))}
+          onPick={(key) =>
+            set(
+              fromIndicator(
+                all.find((i) => i.key === key)!,
+                scope,
+              ),
+            )
+          }
         />
         {indicator.unit !== 'none' && (
           <>
@@ -64,7 +90,8 @@ export function IndicatorCondition({ d, set, indicator, all }: {
               format={{
                 id: unit,
                 // The field shows percentages, so "5" means 5 %.
-                read: (text) => parseQuantity(unit === 'ratio' ? text.replace(/%?\s*$/, '%') : text, unit),
+                read: (text) =>
+                  parseQuantity(unit === 'ratio' ? text.replace(/%?\s*$/, '%') : text, unit),
                 write: (v) => quantityText(v, unit),
               }}
               onChange={(threshold) => threshold !== null && set({ threshold })}

@@ -13,7 +13,7 @@ import { href } from '../../state/url.ts';
 import { incidentRange } from './lead.tsx';
 import { nameOfValue, pageOf } from './value_chart.tsx';
 
-const   NEAR_MS = 300_000,
+const NEAR_MS = 300_000,
   LOOKED_AT = 200,
   SHOWN = 4;
 

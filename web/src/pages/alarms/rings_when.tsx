@@ -195,14 +195,16 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
           </span>
           <span class="grow" />
           {def.for_ms > 0 && <span class="dim">pending period {lasted(def.for_ms)}</span>}
-          {!(def.indicator && def.ready_made) && <span class="dim">
-            On no data:{' '}
-            <b>
-              {def.language === 'monasca' && def.parts?.every((p) => p.deterministic)
-                ? 'OK'
-                : (NO_DATA.find(([k]) => k === def.no_data)?.[1] ?? def.no_data)}
-            </b>
-          </span>}
+          {!(def.indicator && def.ready_made) && (
+            <span class="dim">
+              On no data:{' '}
+              <b>
+                {def.language === 'monasca' && def.parts?.every((p) => p.deterministic)
+                  ? 'OK'
+                  : (NO_DATA.find(([k]) => k === def.no_data)?.[1] ?? def.no_data)}
+              </b>
+            </span>
+          )}
         </div>
       </div>
     </section>

@@ -13,7 +13,12 @@ const TIMES = [
 const SHOWN = ['receiver', 'matchers', 'group_by', 'continue', 'routes', ...TIMES.map(([k]) => k)];
 
 /** Shows what was typed while it has the focus, and the stored value otherwise. */
-function Text({ label, value, placeholder, onInput }: {
+function Text({
+  label,
+  value,
+  placeholder,
+  onInput,
+}: {
   label: string;
   value: string;
   placeholder: string;
@@ -38,7 +43,14 @@ function Text({ label, value, placeholder, onInput }: {
   );
 }
 
-export function RouteForm({ route, number = '', receivers, onChange, onRemove, onRaise }: {
+export function RouteForm({
+  route,
+  number = '',
+  receivers,
+  onChange,
+  onRemove,
+  onRaise,
+}: {
   route: Route;
   /** "2.1"; empty for the root. */
   number?: string;
@@ -70,13 +82,25 @@ export function RouteForm({ route, number = '', receivers, onChange, onRemove, o
           />
           {number && (
             <label class="chk">
-              <input type="checkbox" checked={!!route.continue} onChange={(e) => set({ continue: e.currentTarget.checked || undefined })} />
+              <input
+                type="checkbox"
+                checked={!!route.continue}
+                onChange={(e) => set({ continue: e.currentTarget.checked || undefined })}
+              />
               continue with the next routes
             </label>
           )}
           <span class="grow" />
-          {onRaise && <button type="button" class="ctl sm ghost" onClick={onRaise}>Move up</button>}
-          {onRemove && <button type="button" class="ctl sm ghost" onClick={onRemove}>Remove</button>}
+          {onRaise && (
+            <button type="button" class="ctl sm ghost" onClick={onRaise}>
+              Move up
+            </button>
+          )}
+          {onRemove && (
+            <button type="button" class="ctl sm ghost" onClick={onRemove}>
+              Remove
+            </button>
+          )}
           <button
             type="button"
             class={number ? 'ctl sm ghost' : 'ctl sm'}
@@ -89,7 +113,10 @@ export function RouteForm({ route, number = '', receivers, onChange, onRemove, o
         {number && (
           <Text
             label="Matchers"
-            value={[route.matchers ?? []].flat().map((m) => m.replace(/^\{(.*)\}$/, '$1')).join(', ')}
+            value={[route.matchers ?? []]
+              .flat()
+              .map((m) => m.replace(/^\{(.*)\}$/, '$1'))
+              .join(', ')}
             placeholder={'none; for example service="checkout", environment="production"'}
             onInput={(text) => set({ matchers: text ? [text] : undefined })}
           />
@@ -113,7 +140,10 @@ export function RouteForm({ route, number = '', receivers, onChange, onRemove, o
         </div>
         {hidden.map((k) => (
           <p key={k} class="small dim break">
-            Preserved; edit it in YAML: <code>{k}: {JSON.stringify(route[k])}</code>
+            Preserved; edit it in YAML:{' '}
+            <code>
+              {k}: {JSON.stringify(route[k])}
+            </code>
           </p>
         ))}
       </fieldset>

@@ -61,11 +61,11 @@ export function RoutingPanel() {
 function RoutingEditor({ r }: { r: Routing }) {
   const [text, setText] = useState(r.yaml),
     [saved, setSaved] = useState(r),
-kept = saved.yaml,
-// null: there is no route. undefined: the text has changed since the server parsed it.
-[route, setRoute] = useState(r.route as Route | null | undefined),
-hasForm = route !== undefined && canReplaceRoute(kept, !!saved.route),
-[view, setView] = useState<'form' | 'yaml'>(hasForm ? 'form' : 'yaml'),
+    kept = saved.yaml,
+    // null: there is no route. undefined: the text has changed since the server parsed it.
+    [route, setRoute] = useState(r.route as Route | null | undefined),
+    hasForm = route !== undefined && canReplaceRoute(kept, !!saved.route),
+    [view, setView] = useState<'form' | 'yaml'>(hasForm ? 'form' : 'yaml'),
     [error, setError] = useState<Routing['error']>(r.error),
     [warnings, setWarnings] = useState(r.warnings ?? []),
     [busy, setBusy] = useState(false),
@@ -125,16 +125,24 @@ hasForm = route !== undefined && canReplaceRoute(kept, !!saved.route),
       <header class="wrap-h">
         <h2 id="ro">Routing</h2>
         <span class="sub">
-          {view === 'form' ? 'an alarm takes the first route that matches, or else the default route' : 'Alertmanager format: route, inhibit_rules, time_intervals; refer to receivers by name'}
+          {view === 'form'
+            ? 'an alarm takes the first route that matches, or else the default route'
+            : 'Alertmanager format: route, inhibit_rules, time_intervals; refer to receivers by name'}
         </span>
         <span class="r">
-<Seg label="Routing editor" value={view} options={[['form', 'Form'], ['yaml', 'YAML']] as const} onPick={setView} />
+          <Seg
+            label="Routing editor"
+            value={view}
+            options={
+              [
+                ['form', 'Form'],
+                ['yaml', 'YAML'],
+              ] as const
+            }
+            onPick={setView}
+          />
           {text !== kept && (
-            <button
-              type="button"
-              class="ctl sm ghost"
-              onClick={() => show(saved)}
-            >
+            <button type="button" class="ctl sm ghost" onClick={() => show(saved)}>
               Undo
             </button>
           )}
@@ -149,37 +157,52 @@ hasForm = route !== undefined && canReplaceRoute(kept, !!saved.route),
         </span>
       </header>
       <div class="pbox">
-{view === 'form' && !hasForm && <p class="dim">{route === undefined ? 'Save valid YAML or undo your changes to use the form.' : 'The form cannot rewrite this YAML, because it has anchors or is not in block style.'}</p>}
-{view === 'form' && hasForm && route && <fieldset class="routes" disabled={!may}><RouteForm route={route} receivers={receivers} onChange={edit} /></fieldset>}
-{view === 'yaml' && <div class="yaml">
-          <pre class="ln" aria-hidden="true">
-            {lines.map((_, i) => (
-              <span key={i} class={i + 1 === line ? 'bad' : ''}>
-                {i + 1}
-                {'\n'}
-              </span>
-            ))}
-          </pre>
-          <textarea
-            ref={area}
-            class="mono"
-            rows={Math.max(10, Math.min(40, lines.length + 1))}
-            aria-label="Routing as YAML"
-            aria-invalid={!!error}
-            wrap="off"
-            spellcheck={false}
-            readOnly={!may}
-            value={text}
-            onInput={(e) => { setText(e.currentTarget.value); setRoute(undefined); }}
-            onKeyDown={(e) => {
-              if ((e.ctrlKey || e.metaKey) && e.key === 's') {
-                e.preventDefault();
-                e.stopPropagation();
-                save();
-              }
-            }}
-          />
-        </div>}
+        {view === 'form' && !hasForm && (
+          <p class="dim">
+            {route === undefined
+              ? 'Save valid YAML or undo your changes to use the form.'
+              : 'The form cannot rewrite this YAML, because it has anchors or is not in block style.'}
+          </p>
+        )}
+        {view === 'form' && hasForm && route && (
+          <fieldset class="routes" disabled={!may}>
+            <RouteForm route={route} receivers={receivers} onChange={edit} />
+          </fieldset>
+        )}
+        {view === 'yaml' && (
+          <div class="yaml">
+            <pre class="ln" aria-hidden="true">
+              {lines.map((_, i) => (
+                <span key={i} class={i + 1 === line ? 'bad' : ''}>
+                  {i + 1}
+                  {'\n'}
+                </span>
+              ))}
+            </pre>
+            <textarea
+              ref={area}
+              class="mono"
+              rows={Math.max(10, Math.min(40, lines.length + 1))}
+              aria-label="Routing as YAML"
+              aria-invalid={!!error}
+              wrap="off"
+              spellcheck={false}
+              readOnly={!may}
+              value={text}
+              onInput={(e) => {
+                setText(e.currentTarget.value);
+                setRoute(undefined);
+              }}
+              onKeyDown={(e) => {
+                if ((e.ctrlKey || e.metaKey) && e.key === 's') {
+                  e.preventDefault();
+                  e.stopPropagation();
+                  save();
+                }
+              }}
+            />
+          </div>
+        )}
         {words && (
           <p class="stale-note bad" role="alert">
             <Glyph s="alarm" />
@@ -207,9 +230,34 @@ hasForm = route !== undefined && canReplaceRoute(kept, !!saved.route),
         )}
         {(view === 'form' ? hasForm && !route : !text.trim()) && (
           <>
-            <Empty icon="share" title="No routing configured" actions={may && view === 'form' && (receivers.length ?
-<button type="button" class="ctl sm primary" onClick={() => edit({ receiver: receivers[0], group_by: ['alertname'], group_wait: '10s', group_interval: '30s' })}>Add a default route</button>
-: <a class="ctl sm" href={href('/alarms/notifications', { new: 'method' })}>Add a receiver</a>)}>
+            <Empty
+              icon="share"
+              title="No routing configured"
+              actions={
+                may &&
+                view === 'form' &&
+                (receivers.length ? (
+                  <button
+                    type="button"
+                    class="ctl sm primary"
+                    onClick={() =>
+                      edit({
+                        receiver: receivers[0],
+                        group_by: ['alertname'],
+                        group_wait: '10s',
+                        group_interval: '30s',
+                      })
+                    }
+                  >
+                    Add a default route
+                  </button>
+                ) : (
+                  <a class="ctl sm" href={href('/alarms/notifications', { new: 'method' })}>
+                    Add a receiver
+                  </a>
+                ))
+              }
+            >
               Without routing, each definition notifies its own receivers immediately, once per
               alarm. Routes can group notifications, and also handle alerts from rule files and
               external systems.

@@ -1,6 +1,13 @@
 import { useEffect } from 'preact/hooks';
 import type { Alarm } from '../../api/alarms.ts';
-import { causeText, forText, lookOf, stateWord, timesInAlarm, whereText } from '../../lib/alarm_words.ts';
+import {
+  causeText,
+  forText,
+  lookOf,
+  stateWord,
+  timesInAlarm,
+  whereText,
+} from '../../lib/alarm_words.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
 import { whole } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
@@ -73,7 +80,9 @@ export const AlarmRow = ({
         class="name"
         data-id={a.id}
         href={to(a)}
-        title={[a.name, a.description, a.summary || causeText(a) || a.reason].filter(Boolean).join('\n')}
+        title={[a.name, a.description, a.summary || causeText(a) || a.reason]
+          .filter(Boolean)
+          .join('\n')}
       >
         <Glyph s={lookOf(a)} />
         <span class="vh">{stateWord(a)}</span>

@@ -55,7 +55,9 @@ export function TriedPanel({
   const limit = (v: number): string =>
     d.language === 'monasca' ? limitText(metric, v) : fmt(v, unit);
   const also =
-      threshold == null ? [] : neighbours(threshold, d.indicator && unit === 'ratio' ? 1 : fullOf(d.expression, unit)),
+      threshold == null
+        ? []
+        : neighbours(threshold, d.indicator && unit === 'ratio' ? 1 : fullOf(d.expression, unit)),
     [shown, setShown] = useState<number | null>(null),
     [turn, setTurn] = useState(0);
   const l = useAsk(
@@ -136,7 +138,7 @@ export function TriedPanel({
           )
         ) : b.series === 0 ? (
           <Empty icon="clock" title="No stored series match">
- The query returned no series in the last 7 days.
+            The query returned no series in the last 7 days.
           </Empty>
         ) : (
           <Strip

@@ -68,7 +68,9 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
     <section class="panel" aria-labelledby="vl">
       <header>
         <h2 id="vl">Value and threshold</h2>
-        <span class="sub mono">{d.definition?.indicator ? '' : (nameOfValue(d.chart) ?? d.metrics[0]?.name ?? '')}</span>
+        <span class="sub mono">
+          {d.definition?.indicator ? '' : (nameOfValue(d.chart) ?? d.metrics[0]?.name ?? '')}
+        </span>
         <span class="r">
           {lastMs > 0 && (
             <a

@@ -216,9 +216,7 @@ function Active({
                   .join('\n')}
               >
                 <td>
-                  <StateBadge
-                    s={alert.state === 'firing' ? 'alarm' : 'pending'}
-                  />
+                  <StateBadge s={alert.state === 'firing' ? 'alarm' : 'pending'} />
                 </td>
                 <td class="name-c">
                   <span class="two">
