@@ -1,5 +1,6 @@
 #include "alarm/desk/health_checks.h"
 #include "alarm/desk/ready_made.h"
+#include "alarm/rules/indicators.h"
 #include "base/ascii.h"
 #include "query/promql/print.h"
 #include "support/golden_file.h"
@@ -47,9 +48,15 @@ TEST_CASE("the reference page of the built-in alarms is current") {
     page += HEAD;
     for (const ReadyMade& entry : ready_made())
         if (!entry.expression.starts_with(HEALTH_METRIC))
-            page += table_row(entry, fmt::format("`{}`", entry.expression));
+            page += table_row(entry, entry.indicator.empty()
+                                         ? fmt::format("`{}`", entry.expression)
+                                         : condition_in_words({.indicator = std::string(entry.indicator)}));
     page += fmt::format("\n## Health checks\n\nEach fires on `{}{{check=\"...\"}} >= 2`.\n\n{}", HEALTH_METRIC, HEAD);
     for (const HealthCheckSpec& spec : health_checks())
         page += table_row(built_in(spec.alarm_key), fmt::format("`{}`: Belfry {}", spec.id, spec.failure));
+    page += "\n## Indicators\n\n| Key | Entity | Unit | Default condition |\n|---|---|---|---|\n";
+    for (const Indicator& one : indicators())
+        page += fmt::format("| `{}` | {} | {} | {} |\n", one.key, one.entity_type, one.unit,
+                            condition_in_words({.for_ms = one.for_ms, .indicator = std::string(one.key)}));
     CHECK(tests::golden_file("../../docs/reference/generated/alarms.md", page) == page);
 }

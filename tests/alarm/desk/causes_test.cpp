@@ -174,3 +174,39 @@ TEST_CASE("a device with several mount points has one alarm") {
     fleet.set(*root, model::AlarmState::alarm);
     CHECK(mount("/dev/sda1", "/home") == Review::hold);
 }
+
+TEST_CASE("a service's alarm is covered by the failing service that it calls, and names it") {
+    Fleet fleet;
+    std::map<std::string, TenantEvidence::Service> services = {
+        {"web", {.callees = {"cart"}, .has_failed_calls = true}},
+        {"cart", {.callers = {"web"}, .callees = {"stock"}, .has_failed_calls = true}},
+        {"stock", {.callers = {"cart"}}}};
+    fleet.evidence.services = [&] { return services; };
+    const auto stock = fleet.add("service_errors", {{"environment", "production"}, {"service", "stock"}});
+    stock->id = "root";
+    const int64_t since_ms = fleet.wait(1);
+    fleet.wait(5);
+    fleet.set(*stock, model::AlarmState::alarm);
+    const auto cause_of = [&](std::string_view key, std::string_view service,
+                              std::string_view environment = "production") {
+        fleet.clock.advance_ms(2'000);
+        const model::Labels labels{{"environment", environment}, {"service", service}};
+        std::string id;
+        const Review review =
+            fleet.causes.review({*fleet.definitions.at(key), labels.view(), {}, false, true, since_ms, false, &id});
+        CHECK((review == Review::hold) == !id.empty());
+        return id;
+    };
+    CHECK(cause_of("service_errors", "cart") == "root");
+    CHECK(cause_of("service_errors", "web") == "root");
+    CHECK(cause_of("service_latency", "stock") == "root");
+    CHECK(cause_of("service_errors", "cart", "staging").empty());
+    CHECK(cause_of("service_errors", "mailer").empty());
+    services["cart"].has_failed_calls = false;
+    CHECK(cause_of("service_errors", "cart").empty());
+
+    services["mailer"].hosts = {"db-1"};
+    fleet.host->id = "host";
+    fleet.set(*fleet.host, model::AlarmState::alarm);
+    CHECK(cause_of("service_silent", "mailer") == "host");
+}

@@ -92,7 +92,94 @@ catalog::AlarmDefinition definition(std::string_view expression) {
     return out;
 }
 
+/// One service under a built-in alarm.
+struct ServiceWorld : World {
+    static catalog::AlarmDefinition built_in(std::string_view key, bool knows_indicators) {
+        const auto all = ready_made();
+        catalog::AlarmDefinition out = to_definition(*std::ranges::find(all, key, &ReadyMade::key));
+        out.id = "d1";
+        out.interval_ms = 30'000;
+        if (!knows_indicators) out.indicator.clear();
+        return out;
+    }
+    explicit ServiceWorld(std::string_view key, bool knows_indicators = true)
+        : World(built_in(key, knows_indicators)) {}
+
+    /// Returns "F" for each firing and "R" for each resolution. The counts are per minute.
+    std::string serve(int minutes, double requests, double errors = 0, bool has_samples = true) {
+        for (int step = 0; step < 2 * minutes; ++step) {
+            clock.advance_ms(30'000);
+            totals["error"] += errors / 2;
+            totals["success"] += (requests - errors) / 2;
+            for (const auto& [outcome, total] : totals)
+                if (has_samples)
+                    source.add(
+                        model::Labels{
+                            {"__name__", "belfry_service_requests_total"}, {"outcome", outcome}, {"service", "cart"}},
+                        clock.now_ms(), total);
+            schedule->run_due();
+        }
+        std::string out;
+        for (const std::string& line : std::exchange(alarms.lines, {})) {
+            if (line.find("->ALARM") != std::string::npos) out += "F";
+            if (line.find("ALARM->") != std::string::npos || line.starts_with("deleted")) out += "R";
+        }
+        return out;
+    }
+    std::string vanish(int minutes) { return serve(minutes, 0, 0, false); }
+
+    std::map<std::string, double> totals;
+};
+
 }  // namespace
+
+TEST_CASE("a service's jump in errors resolves only when it is back at its earlier level") {
+    ServiceWorld w("service_errors");
+    CHECK(w.serve(10, 100, 4).empty());
+    CHECK(w.serve(10, 100, 8).empty());
+    CHECK(w.serve(5, 100, 30) == "F");
+    CHECK(w.serve(70, 100, 30).empty());
+    w.open();
+    CHECK(w.serve(5, 100, 30).empty());
+    CHECK(w.serve(5, 2, 1).empty());
+    CHECK(w.vanish(15).empty());
+    w.clock.advance_ms(2 * w.config.forget_ms);
+    CHECK(w.vanish(2).empty());
+    CHECK(w.serve(5, 100, 8) == "R");
+}
+
+TEST_CASE("a service that fails from its start fires, unless it has little traffic") {
+    CHECK(ServiceWorld("service_errors").serve(5, 100, 16) == "F");
+    CHECK(ServiceWorld("service_errors").serve(20, 6, 6).empty());
+}
+
+TEST_CASE("a node without indicators evaluates the stored expressions of a service's alarms") {
+    ServiceWorld errors("service_errors", false);
+    CHECK(errors.serve(10, 100).empty());
+    CHECK(errors.serve(5, 100, 16) == "F");
+    ServiceWorld silent("service_silent", false);
+    CHECK(silent.serve(10, 100).empty());
+    CHECK(silent.serve(4, 0) == "F");
+}
+
+TEST_CASE("a service that has disappeared fires until it returns") {
+    ServiceWorld w("service_silent");
+    CHECK(w.serve(70, 60).empty());
+    CHECK(w.serve(5, 0) == "F");
+    CHECK(w.vanish(90).empty());
+    CHECK(w.serve(2, 60) == "R");
+}
+
+TEST_CASE("a service that runs in batches has not disappeared") {
+    for (const int pause : {5, 120}) {
+        ServiceWorld w("service_silent");
+        for (const int minutes : {2, 10, 10}) {
+            CHECK(w.serve(minutes, 600).empty());
+            CHECK(w.serve(10, 0).empty());
+            CHECK(w.vanish(pause).empty());
+        }
+    }
+}
 
 TEST_CASE("every series of the compared side is an alarm with a state") {
     auto d = definition("x > 5");
