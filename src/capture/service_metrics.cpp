@@ -18,6 +18,8 @@ constexpr size_t SERVERS_MAX = 500;
 constexpr size_t ENDPOINTS_MAX = 10'000;
 constexpr uint64_t ROWS_MAX = 2000;  // of each family; a row has 25 to 43 series
 constexpr int64_t IDLE_MS = 600'000;
+constexpr int64_t FIRST_SPANS_MS = 15'000;  // SDKs export every 5 s, and a collector adds its own batching
+constexpr size_t OVERFLOW_LABEL = 4;        // its position in the span and edge families
 
 /// Without its namespace.
 std::string_view service_name_of(const table::Process* process) {
@@ -70,6 +72,7 @@ ServiceMetrics::ServiceMetrics(
       edge_budget_{.max = ROWS_MAX},
       spans_(trend::span_family(), span_budget_),
       edges_(trend::edge_family(), edge_budget_),
+      untraced_calls_(trend::untraced_call_family(), edge_budget_),
       writer_(std::move(sink), INTERVAL_MS, start_ms) {}
 
 bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange) {
@@ -85,6 +88,7 @@ bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
     queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
                                 queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
                                 exchange.failed, exchange.may_lack_route});
+    queue_->requests.back().status_unknown = exchange.status_unknown && !exchange.failed;
     if (exchange.request_count > 1) {
         constexpr uint64_t REPEATS_MAX = 1'000'000;  // the count comes from the wire, and costs CPU
         const uint64_t repeats = std::min(exchange.request_count - 1, REPEATS_MAX - queue_->repeats);
@@ -128,9 +132,17 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     std::map<table::Uint128, Party> parties = {{table::Uint128{}, Party()}};
     const auto party_of = [&](const table::Uint128& upid) -> Party& {
         const auto [entry, is_new] = parties.try_emplace(upid);
-        if (is_new) entry->second.name = service_name_of(names.process(upid).get());
-        if (is_new) entry->second.service = find_service(entry->second.name, now_ms);
-        return entry->second;
+        Party& party = entry->second;
+        if (!is_new) return party;
+        const auto process = names.process(upid);
+        party.identity.name = service_name_of(process.get());
+        if (process != nullptr) {
+            party.identity.name_space = process->workload->service_namespace;
+            party.identity.environment = process->workload->environment;
+        }
+        party.scope_hash = hash64(party.identity.name_space, hash64(party.identity.environment));
+        party.service = find_service(party.identity.name, now_ms);
+        return party;
     };
     for (const ObservedRequest& request : queued->requests) {
         Party& own = party_of(request.upid);
@@ -155,12 +167,16 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
 trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest& request) {
     const auto row_named = [&](std::string_view operation) {
         const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
-        return row_of(spans_, {server.name, operation, trend::kind_label(model::SpanKind::server), status,
-                               operation.empty() ? "true" : "", node_});
+        return row_of(
+            spans_, {server.identity.name, operation, trend::kind_label(model::SpanKind::server), status,
+                     operation.empty() ? "true" : "", server.identity.name_space, server.identity.environment, node_});
     };
     Service& service = *server.service;
     if (!service.is_server && server_count_ >= SERVERS_MAX) return nullptr;
-    if (!std::exchange(service.is_server, true)) ++server_count_;
+    if (!std::exchange(service.is_server, true)) {
+        ++server_count_;
+        service.first_served_ms = service.active_ms;
+    }
     operation_ = request.operation;
     if (request.may_lack_route) {  // a scanner's paths must not create routes
         (operation_ += ' ') += service.routes.route_of(request.path);
@@ -171,6 +187,7 @@ trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest&
     if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return row_named("");
     Operation& operation = service.operations[operation_];
     operation.active_ms = service.active_ms;
+    if (std::exchange(operation.scope_hash, server.scope_hash) != server.scope_hash) operation.rows = {};
     trend::Row*& row = operation.rows[request.failed];
     if (row == nullptr) row = row_named(operation_);
     return row != nullptr ? row : row_named("");
@@ -185,7 +202,7 @@ trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list
         table.keep_known(labels, key_);
         return row;
     }
-    const bool is_overflow = !std::prev(labels.end(), 2)->empty();
+    const bool is_overflow = !labels.begin()[OVERFLOW_LABEL].empty();
     return (is_overflow ? table.has_room_for_overflow() : table.has_room(key_)) ? &table.at(key_) : nullptr;
 }
 
@@ -193,8 +210,9 @@ void ServiceMetrics::count_served(Party& server, const Party& client, const Obse
     const bool is_captured = client.service != nullptr;
     if (!is_captured || client.service->instrumented_until_ms <= now_ms) {
         if (std::exchange(server.last_client, &client) != &client)
-            server.last_edge = is_captured ? edge_row({client.name, server.name, "", ""}, now_ms)
-                                           : edge_row({"user", server.name, "virtual_node", "client"}, now_ms);
+            server.last_edge = is_captured
+                                   ? edge_row(edges_, client.identity, server.identity, "", "", now_ms)
+                                   : edge_row(edges_, {"user"}, server.identity, "virtual_node", "client", now_ms);
         trend::Row* edge = server.last_edge;
         if (edge != nullptr && is_captured && request.remote_traced)  // the client's side counts the call
             trend::add_server_duration(*edge, request.duration_ns);
@@ -205,6 +223,7 @@ void ServiceMetrics::count_served(Party& server, const Party& client, const Obse
     trend::Row* row = span_row(server, request);
     if (row == nullptr) return capture_uncounted_requests.add();
     trend::count_span(*row, request.duration_ns);
+    row->adjustment.unknown += request.status_unknown;
     row->changed_ms = now_ms;
 }
 
@@ -214,12 +233,12 @@ void ServiceMetrics::count_call(
     if (to == nullptr) return;
     const bool is_captured = to->connection_type.empty();
     // The server's own span already counts as a call from `user`.
-    if (is_captured && is_instrumented(to->server, now_ms)) return;
+    const bool is_traced = is_captured && is_instrumented(to->server.name, now_ms);
     trend::CallOutcome call{.failed = request.failed};
     if (request.connect_error == 0) call.client_ns = request.duration_ns;
-    if (!is_captured || (!request.remote_traced && !request.failed)) call.server_ns = call.client_ns;
-    if (trend::Row* edge =
-            edge_row({client.name, to->server, to->connection_type, is_captured ? "" : "server"}, now_ms))
+    if (!is_captured || is_traced || (!request.remote_traced && !request.failed)) call.server_ns = call.client_ns;
+    if (trend::Row* edge = edge_row(is_traced ? untraced_calls_ : edges_, client.identity, to->server,
+                                    to->connection_type, is_captured ? "" : "server", now_ms))
         trend::count_call(*edge, call);
 }
 
@@ -239,20 +258,26 @@ const ServiceMetrics::Destination* ServiceMetrics::destination_of(const Observed
                        : destinations_.size() < ENDPOINTS_MAX ? destinations_[key]
                                                               : unlisted_;
     out.active_ms = now_ms;
-    if (!server.name.empty()) {
-        if (out.server != server.name) out.server = server.name;
+    if (!server.identity.name.empty()) {
+        if (out.server != server.identity) out.server = server.identity;
         out.connection_type = {};
     } else if (request.connect_error == 0 &&
                !(request.failed && was_captured)) {  // a hung server accepts no connection
-        out.server = external_name(request, names);
+        out.server = {external_name(request, names)};
         out.connection_type = connection_type(request.protocol);
     }
     return &out;
 }
 
-trend::Row* ServiceMetrics::edge_row(std::array<std::string_view, 4> labels, int64_t now_ms) {
-    trend::Row* row = row_of(edges_, {labels[0], labels[1], labels[2], labels[3], "", node_});
-    if (row == nullptr) row = row_of(edges_, {"", "", "", "", "true", node_});
+trend::Row* ServiceMetrics::edge_row(trend::RowTable& table,
+                                     const Identity& client,
+                                     const Identity& server,
+                                     std::string_view connection_type,
+                                     std::string_view virtual_node,
+                                     int64_t now_ms) {
+    trend::Row* row = row_of(table, {client.name, server.name, connection_type, virtual_node, "", client.name_space,
+                                     client.environment, server.name_space, server.environment, node_});
+    if (row == nullptr) row = row_of(table, {"", "", "", "", "true", "", "", "", "", node_});
     if (row != nullptr) row->changed_ms = now_ms;
     return row;
 }
@@ -263,7 +288,16 @@ void ServiceMetrics::drop_instrumented(trend::RowTable& table, int64_t now_ms) {
         if (is_instrumented(table.owner_of(key), now_ms) ||
             (&table == &edges_ && is_instrumented(captured_server_of(key), now_ms)))
             row.changed_ms = 0;
-    table.forget_before(now_ms - IDLE_MS);
+    table.forget_before(now_ms - IDLE_MS - table.family().window_ms);
+}
+
+/// A request is captured before its span is exported, so the first requests of a service wait for its first spans.
+void ServiceMetrics::hold_new_services(trend::RowTable& table, int64_t now_ms) {
+    for (auto& [key, row] : table.rows()) {
+        if (row.written && !row.is_held) continue;
+        const auto service = services_.find(table.owner_of(key));
+        row.is_held = service != services_.end() && std::abs(now_ms - service->second.first_served_ms) < FIRST_SPANS_MS;
+    }
 }
 
 void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t now_ms) {
@@ -274,10 +308,15 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
     for (const std::string& name : instrumented)
         if (const auto service = services_.find(name); service != services_.end())
             service->second.instrumented_until_ms = now_ms + IDLE_MS;
-    for (trend::RowTable* table : {&spans_, &edges_}) {
-        drop_instrumented(*table, now_ms);
-        writer_.write(model::DEFAULT_TENANT, *table, now_ms);
+    requests_.collect(spans_, now_ms);
+    std::vector<trend::RowTable*> tables = {&spans_, &edges_, &untraced_calls_};
+    for (trend::RowTable* table : requests_.tables()) {
+        hold_new_services(*table, now_ms);
+        tables.push_back(table);
     }
+    for (trend::RowTable* table : tables)
+        drop_instrumented(*table, now_ms);
+    writer_.write(model::DEFAULT_TENANT, tables, now_ms);
     const int64_t idle_ms = now_ms - IDLE_MS;
     std::erase_if(services_, [&](const auto& entry) {
         const Service& service = entry.second;

@@ -5,6 +5,7 @@
 #include "table/metadata.h"
 #include "trend/row_table.h"
 #include "trend/row_writer.h"
+#include "trend/service_requests.h"
 
 #include <deque>
 #include <map>
@@ -26,9 +27,10 @@ struct ObservedRequest : ExchangeSide {
     bool may_lack_route = false;
     int connect_error = 0;  // the client could not even connect
     uint32_t repeats = 0;   // further requests with the same outcome
+    bool status_unknown = false;
 };
 
-/// Counts captured requests under the names of the span metrics and the service graph, with the label `capture_node`.
+/// Counts captured requests in the service metrics, the span metrics and the service graph, with the label `capture_node`.
 /// A service that sends spans is left to them, so that it is not counted twice.
 class ServiceMetrics {
   public:
@@ -56,28 +58,37 @@ class ServiceMetrics {
     void write(const std::vector<std::string>& instrumented, int64_t now_ms);
 
   private:
+    struct Identity {
+        std::string name;
+        std::string name_space = {};
+        std::string environment = {};
+        friend bool operator==(const Identity&, const Identity&) = default;
+    };
     struct Operation {
         int64_t active_ms = 0;
         std::array<trend::Row*, 2> rows{};  // by failure; a cache that `write` empties
+        uint64_t scope_hash = 0;            // of those rows
     };
     struct Service {
         model::RouteSet routes;
         std::unordered_map<std::string, Operation, trend::RowTable::Hash> operations;  // with series of their own
         int64_t active_ms = 0;
+        int64_t first_served_ms = 0;
         int64_t instrumented_until_ms = 0;
         int64_t exporting_until_ms = 0;  // to any backend
         bool is_server = false;          // only servers are limited, and kept while idle
     };
     /// The server that last responded at an address.
     struct Destination {
-        std::string server;
+        Identity server;
         std::string_view connection_type;  // static; empty if the server is captured
         int64_t active_ms = 0;
     };
     /// A process of the queued requests.
     struct Party {
-        std::string name;            // empty if it is not captured
+        Identity identity;           // empty if it is not captured
         Service* service = nullptr;  // likewise null
+        uint64_t scope_hash = 0;
         const Party* last_client = nullptr;
         trend::Row* last_edge = nullptr;  // from that client
     };
@@ -102,10 +113,16 @@ class ServiceMetrics {
                                                     const Names& names,
                                                     int64_t now_ms);
     /// Null if there are too many.
-    [[nodiscard]] trend::Row* edge_row(std::array<std::string_view, 4> labels, int64_t now_ms);
+    [[nodiscard]] trend::Row* edge_row(trend::RowTable& table,
+                                       const Identity& client,
+                                       const Identity& server,
+                                       std::string_view connection_type,
+                                       std::string_view virtual_node,
+                                       int64_t now_ms);
     [[nodiscard]] bool is_instrumented(std::string_view name, int64_t now_ms) const;
-    /// The last two labels are `metric_overflow` and `capture_node`.
+    /// `labels` are those of the table's family, and `capture_node`.
     [[nodiscard]] trend::Row* row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels);
+    void hold_new_services(trend::RowTable& table, int64_t now_ms);
     void drop_instrumented(trend::RowTable& table, int64_t now_ms);
 
     const std::string node_;
@@ -123,6 +140,8 @@ class ServiceMetrics {
     trend::RowBudget edge_budget_;
     trend::RowTable spans_;
     trend::RowTable edges_;
+    trend::RowTable untraced_calls_;
+    trend::ServiceRequests requests_{trend::captured_request_family()};
     trend::RowWriter writer_;
     std::string key_;
     std::string operation_;

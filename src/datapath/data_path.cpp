@@ -1,6 +1,7 @@
 #include "datapath/data_path.h"
 
 #include "datapath/wal_status.h"
+#include "trend/runner.h"
 
 namespace belfry::datapath {
 namespace {
@@ -52,6 +53,10 @@ Status DataPath::open_span_metrics(const Environment& with) {
                              .watermark_ms = with.watermark_ms})
                             .context("open the span metrics"));
     return {};
+}
+
+int64_t DataPath::span_metrics_written_ms() const {
+    return span_metrics_->written_ms();
 }
 
 void DataPath::start() {

@@ -5,10 +5,13 @@
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
 #include "queue/queue.h"
-#include "trend/runner.h"
 
 #include <array>
 #include <memory>
+
+namespace belfry::trend {
+class TrendRunner;
+}
 
 namespace belfry::datapath {
 
@@ -31,7 +34,7 @@ class DataPath {
     [[nodiscard]] Logs& logs() { return logs_; }
     [[nodiscard]] Blobs& blobs() { return blobs_; }
     [[nodiscard]] const std::array<StoreComponent*, 4>& stores() const { return stores_; }
-    [[nodiscard]] int64_t span_metrics_written_ms() const { return span_metrics_->written_ms(); }
+    [[nodiscard]] int64_t span_metrics_written_ms() const;
 
     /// Once the stores have replayed the WAL. Writes may follow.
     void start();

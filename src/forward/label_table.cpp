@@ -11,13 +11,30 @@ constexpr uint64_t PLACE_BYTES = 48;  // an entry of the map, about
 
 /// Beyla, Tempo and the OpenTelemetry Collector use the same metric names, but add labels of their own.
 bool is_own_span_metric(model::LabelsView labels) {
-    static constexpr std::string_view OWN[] = {
-        "",       "__name__",        "service",      "span_name",       "span_kind", "status_code", "client",
-        "server", "connection_type", "virtual_node", "metric_overflow", "late",      "le"};
+    static constexpr std::string_view OWN[] = {"",
+                                               "__name__",
+                                               "service",
+                                               "span_name",
+                                               "span_kind",
+                                               "status_code",
+                                               "client",
+                                               "server",
+                                               "connection_type",
+                                               "virtual_node",
+                                               "metric_overflow",
+                                               "late",
+                                               "le",
+                                               "service_namespace",
+                                               "environment",
+                                               "client_service_namespace",
+                                               "client_environment",
+                                               "server_service_namespace",
+                                               "server_environment"};
     const std::string_view name = labels.get(model::METRIC_NAME);
     // The receiver's own log counts lack the shard's label, so they would not replace these.
     if (!labels.get(model::SHARD_LABEL).empty()) return true;
     if (!model::is_span_metric(name)) return false;
+    if (name.starts_with("belfry_")) return labels.get("capture_node").empty();
     for (const model::Label& label : labels)
         if (std::find(std::begin(OWN), std::end(OWN), label.name) == std::end(OWN)) return false;
     return true;

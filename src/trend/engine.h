@@ -5,6 +5,7 @@
 #include "model/span.h"
 #include "trend/row_writer.h"
 #include "trend/service_graph.h"
+#include "trend/service_requests.h"
 #include "trend/span_dedup.h"
 #include "trend/span_metrics.h"
 #include "trend/trend_config.h"
@@ -56,26 +57,29 @@ class TrendEngine {
     [[nodiscard]] uint64_t row_count() const { return span_rows_.used + edge_rows_.used; }
 
   private:
+    static constexpr size_t TABLE_COUNT = 7;
     struct Tenant {
-        Tenant(RowBudget& span_rows, RowBudget& edge_rows, WindowBudget& waiting)
-            : spans(span_rows), graph(edge_rows, waiting) {}
-        std::array<RowTable*, 3> tables() { return {&spans.table(), &graph.table(), &graph.corrections()}; }
+        explicit Tenant(TrendEngine& engine);
         SpanMetrics spans;
         ServiceGraph graph;
+        ServiceRequests requests;
+        RowTable info;
+        const std::array<RowTable*, TABLE_COUNT> tables;  // of the members above, by family number
     };
     Tenant& tenant(std::string_view name);
     [[nodiscard]] int64_t begin_of(int64_t time_ms) const { return time_ms - time_ms % config_.interval_ms; }
     [[nodiscard]] bool waits() const;
     void settle(int64_t time_ms, bool counting);
     void write(int64_t time_ms);
-    void write_late();
-    /// Calls `write_table` for every table, on several threads if there are many tenants. Returns whether all calls succeeded.
-    bool write_tables(const std::function<bool(RowWriter&, std::string_view tenant, RowTable&)>& write_table);
+    void write_late(int64_t time_ms);
+    /// Calls `write_tenant` for every tenant, on several threads if there are many. Returns whether all calls succeeded.
+    bool write_tenants(const std::function<bool(RowWriter&, std::string_view name, Tenant&)>& write_tenant);
     [[nodiscard]] bool read(std::string_view body, uint32_t version, Position& position);
 
     const TrendConfig config_;
     RowBudget span_rows_;
     RowBudget edge_rows_;
+    RowBudget info_rows_;
     WindowBudget waiting_;
     const ingest::MetricSink sink_;
     RowWriter writer_;

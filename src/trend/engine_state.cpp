@@ -8,12 +8,15 @@ namespace {
 
 constexpr size_t SUM_BYTES = 4;
 constexpr uint64_t WRITTEN = 1;
+constexpr uint64_t MIGRATED = 2;
 
 void save_counts(const Counts& counts, std::string& out) {
     put_varint(out, counts.cells.size());
     for (const uint64_t cell : counts.cells)
         put_varint(out, cell);
     counts.sketch.save(out);
+    counts.adjustment.excluded.save(out);
+    put_zigzag(out, static_cast<int64_t>(counts.adjustment.errors));
 }
 
 bool load_counts(ByteReader& in, uint32_t version, Counts& counts) {
@@ -21,7 +24,11 @@ bool load_counts(ByteReader& in, uint32_t version, Counts& counts) {
     if (!in.varint(&cells) || cells > counts.cells.size()) return false;
     for (uint64_t i = 0; i < cells; ++i)  // an older program has fewer
         if (!in.varint(&counts.cells[i])) return false;
-    return version < 2 || counts.sketch.load(in);
+    if (version >= 2 && !counts.sketch.load(in)) return false;
+    int64_t errors = 0;
+    if (version >= 3 && (!counts.adjustment.excluded.load(in) || !in.zigzag64(&errors))) return false;
+    counts.adjustment.errors = static_cast<uint64_t>(errors);
+    return true;
 }
 
 void save_table(const RowTable& table, int64_t time_ms, std::string& out) {
@@ -30,7 +37,8 @@ void save_table(const RowTable& table, int64_t time_ms, std::string& out) {
     for (const auto& [key, row] : table.rows()) {
         put_sized(out, key);
         put_zigzag(out, time_ms - row.changed_ms);
-        put_varint(out, row.written ? WRITTEN : 0);
+        put_varint(out, (row.written ? WRITTEN : 0) | (row.is_migrated ? MIGRATED : 0));
+        if (row.is_migrated) put_zigzag(out, row.superseded_ms);
         save_counts(row, out);
         put_varint(out, row.late.size());
         for (const auto& [slot, counts] : row.late) {
@@ -44,12 +52,15 @@ bool load_table(ByteReader& in, uint32_t version, int64_t time_ms, RowTable& tab
     uint64_t rows = 0;
     if (!in.varint(&rows)) return false;
     for (; rows > 0; --rows) {
-        std::string_view key;
+        std::string_view stored;
         int64_t age_ms = 0;
         uint64_t flags = 0;
-        if (!in.sized(&key) || !is_key(table.family(), key) || !in.zigzag64(&age_ms) || !in.varint(&flags))
-            return false;
+        if (!in.sized(&stored) || !in.zigzag64(&age_ms) || !in.varint(&flags)) return false;
+        const std::string key = std::string(stored).append(version < 3 ? table.family().scope_labels : 0, '\0');
+        if (!is_key(table.family(), key)) return false;
         Row& row = table.at(key);
+        row.is_migrated = version < 3 || (flags & MIGRATED) != 0;
+        if ((flags & MIGRATED) != 0 && !in.zigzag64(&row.superseded_ms)) return false;
         row.written = (flags & WRITTEN) != 0;
         if (__builtin_sub_overflow(time_ms, age_ms, &row.changed_ms)) return false;
         uint64_t slots = 0;
@@ -74,11 +85,9 @@ std::string TrendEngine::save(Position position, bool with_waiting_spans) const 
     put_varint(out, tenants_.size());
     for (const auto& [name, tenant] : tenants_) {
         put_sized(out, name);
-        const bool corrected = !tenant.graph.corrections().rows().empty();
-        put_varint(out, corrected ? 3 : 2);
-        save_table(tenant.spans.table(), time_ms_, out);
-        save_table(tenant.graph.table(), time_ms_, out);
-        if (corrected) save_table(tenant.graph.corrections(), time_ms_, out);
+        put_varint(out, TABLE_COUNT);
+        for (const RowTable* table : tenant.tables)
+            save_table(*table, time_ms_, out);
     }
     put_varint(out, late_sequence_);
     dedup_.save(out);
@@ -120,15 +129,13 @@ bool TrendEngine::read(std::string_view body, uint32_t version, Position& positi
         if (!in.sized(&name) || !in.varint(&tables)) return false;
         for (; tables > 0; --tables) {
             uint64_t family = 0;
-            if (!in.varint(&family) || family > correction_family().number) return false;
-            Tenant& to = tenant(name);
-            RowTable* const by_family[] = {&to.spans.table(), &to.graph.table(), &to.graph.corrections()};
-            if (!load_table(in, version, time_ms_, *by_family[family])) return false;
+            if (!in.varint(&family) || family >= TABLE_COUNT) return false;
+            if (!load_table(in, version, time_ms_, *tenant(name).tables[family])) return false;
         }
     }
     if (version >= 2 && (!in.varint(&late_sequence_) || !dedup_.load(in))) return false;
     for (std::string_view name; !in.done();)
-        if (!in.sized(&name) || !tenant(name).graph.load_waiting(in)) return false;
+        if (!in.sized(&name) || !tenant(name).graph.load_waiting(in, version)) return false;
     return true;
 }
 

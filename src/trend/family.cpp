@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "model/service_metrics.h"
 
 #include <bit>
 
@@ -14,7 +15,8 @@ constexpr std::string_view BOUNDS[BUCKET_COUNT] = {"0.0005", "0.001", "0.002", "
                                                    "0.032",  "0.064", "0.128", "0.256",  "0.512",  "1.024",
                                                    "2.048",  "4.096", "8.192", "16.384", "32.768", "+Inf"};
 
-constexpr std::string_view SPAN_LABELS[] = {"service", "span_name", "span_kind", "status_code", "metric_overflow"};
+constexpr std::string_view SPAN_LABELS[] = {"service",         "span_name",         "span_kind",  "status_code",
+                                            "metric_overflow", "service_namespace", "environment"};
 constexpr Measure SPAN_MEASURES[] = {
     {"traces_spanmetrics_calls_total", model::MetricType::counter, SPAN_CALLS, "", "Spans."},
     {"traces_spanmetrics_latency", model::MetricType::histogram, SPAN_LATENCY, "seconds", "Span duration."},
@@ -30,7 +32,15 @@ constexpr Measure SPAN_MEASURES[] = {
      "Durations of the spans since the previous sample, for accurate percentiles."},
 };
 
-constexpr std::string_view EDGE_LABELS[] = {"client", "server", "connection_type", "virtual_node", "metric_overflow"};
+constexpr std::string_view EDGE_LABELS[] = {"client",
+                                            "server",
+                                            "connection_type",
+                                            "virtual_node",
+                                            "metric_overflow",
+                                            "client_service_namespace",
+                                            "client_environment",
+                                            "server_service_namespace",
+                                            "server_environment"};
 constexpr Measure EDGE_MEASURES[] = {
     {"traces_service_graph_request_total", model::MetricType::counter, EDGE_CALLS, "", "Calls between services."},
     {"traces_service_graph_request_failed_total", model::MetricType::counter, EDGE_FAILED, "",
@@ -43,7 +53,7 @@ constexpr Measure EDGE_MEASURES[] = {
      "Server durations of the calls since the previous sample, for accurate percentiles."},
 };
 
-constexpr std::string_view CORRECTION_LABELS[] = {"service", "span_kind"};
+constexpr std::string_view CORRECTION_LABELS[] = {"service", "span_kind", "service_namespace", "environment"};
 constexpr Measure CORRECTION_MEASURES[] = {
     {"traces_spanmetrics_wrapper_calls_total", model::MetricType::counter, WRAPPER_CALLS, "",
      "Server and consumer spans that have a child of the same kind and service."},
@@ -53,13 +63,73 @@ constexpr Measure CORRECTION_MEASURES[] = {
      "Spans whose error status was reported separately from the span."},
 };
 
+constexpr std::string_view OUTCOMES[OUTCOME_COUNT] = {"success", "error", "unknown"};
+constexpr std::string_view REQUEST_LABELS[] = {"service", "service_namespace", "environment", "operation"};
+constexpr std::array<Measure, 2> request_measures(size_t outcomes) {
+    return {
+        {{model::SERVICE_REQUESTS_METRIC, model::MetricType::counter, REQUESTS, "", "Requests of a service by outcome.",
+          outcomes},
+         {"belfry_service_request_duration_seconds", model::MetricType::histogram, 0, "seconds", "Request duration."}}};
+}
+constexpr auto REQUEST_MEASURES = request_measures(OUTCOME_COUNT - 1);
+constexpr auto CAPTURED_REQUEST_MEASURES = request_measures(OUTCOME_COUNT);
+constexpr int8_t REQUEST_SCHEMA = 3;  // buckets are 9% wide; every sample of a counter repeats all of them
+
+constexpr std::string_view ROLLUP_LABELS[] = {"service", "service_namespace", "environment"};
+constexpr Measure MINUTE_MEASURES[] = {{model::MINUTE_ROLLUP.metric, model::MetricType::gauge_histogram, 0, "seconds",
+                                        "Durations of a service's requests in the preceding minute."}};
+constexpr Measure QUARTER_MEASURES[] = {{model::QUARTER_ROLLUP.metric, model::MetricType::gauge_histogram, 0, "seconds",
+                                         "Durations of a service's requests in the preceding 15 minutes."}};
+constexpr int8_t ROLLUP_SCHEMA = 5;  // buckets are 2.2% wide
+
+constexpr std::string_view INFO_LABELS[] = {"service",       "service_namespace", "environment",    "version",
+                                            "k8s_namespace", "workload",          "instance",       "host",
+                                            "pod",           "container",         "metric_overflow"};
+constexpr Measure INFO_MEASURES[] = {
+    {"belfry_service_info", model::MetricType::gauge, 0, "", "1 for each instance of a service that sends spans."}};
+
+constexpr Measure UNTRACED_MEASURES[] = {
+    {"belfry_service_untraced_calls_total", model::MetricType::counter, EDGE_CALLS, "",
+     "Captured calls from a process without spans to a service with spans."},
+    {"belfry_service_untraced_calls_failed_total", model::MetricType::counter, EDGE_FAILED, "",
+     "Failed calls from a process without spans to a service with spans."},
+    {"belfry_service_untraced_calls_distribution", model::MetricType::gauge_histogram, 0, "seconds",
+     "Durations of the untraced calls since the previous sample."},
+};
+
 constexpr std::string_view KINDS[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL", "SPAN_KIND_SERVER",
                                       "SPAN_KIND_CLIENT",      "SPAN_KIND_PRODUCER", "SPAN_KIND_CONSUMER"};
 
 constexpr Family FAMILIES[] = {
-    {0, SPAN_LABELS, SPAN_MEASURES, SPAN_SPREAD + SPREAD_CELLS, SPAN_LATENCY, SPAN_SPREAD},
-    {1, EDGE_LABELS, EDGE_MEASURES, EDGE_CLIENT + HISTOGRAM_CELLS, EDGE_SERVER},
-    {2, CORRECTION_LABELS, CORRECTION_MEASURES, LATE_ERRORS + 1},
+    {0, SPAN_LABELS, SPAN_MEASURES, SPAN_SPREAD + SPREAD_CELLS, SPAN_LATENCY, SPAN_SPREAD, 2},
+    {1, EDGE_LABELS, EDGE_MEASURES, EDGE_CLIENT + HISTOGRAM_CELLS, EDGE_SERVER, 0, 4},
+    {2, CORRECTION_LABELS, CORRECTION_MEASURES, LATE_ERRORS + 1, 0, 0, 2},
+    {.number = 3,
+     .labels = REQUEST_LABELS,
+     .measures = REQUEST_MEASURES,
+     .cells = REQUESTS_EXACT + OUTCOME_COUNT,
+     .schema = REQUEST_SCHEMA,
+     .is_cumulative = true},
+    {.number = 4,
+     .labels = ROLLUP_LABELS,
+     .measures = MINUTE_MEASURES,
+     .cells = 1,
+     .schema = ROLLUP_SCHEMA,
+     .window_ms = model::MINUTE_ROLLUP.window_ms},
+    {.number = 5,
+     .labels = ROLLUP_LABELS,
+     .measures = QUARTER_MEASURES,
+     .cells = RANK_SEEN_MS + model::REQUEST_RANKS,
+     .schema = ROLLUP_SCHEMA,
+     .window_ms = model::QUARTER_ROLLUP.window_ms},
+    {.number = 6, .labels = INFO_LABELS, .measures = INFO_MEASURES, .cells = 1, .window_ms = 60'000},
+    {.number = 7,
+     .labels = REQUEST_LABELS,
+     .measures = CAPTURED_REQUEST_MEASURES,
+     .cells = REQUESTS_EXACT + OUTCOME_COUNT,
+     .schema = REQUEST_SCHEMA,
+     .is_cumulative = true},
+    {8, EDGE_LABELS, UNTRACED_MEASURES, EDGE_CLIENT + HISTOGRAM_CELLS},
 };
 
 std::vector<Column> make_columns(const Family& family) {
@@ -67,7 +137,10 @@ std::vector<Column> make_columns(const Family& family) {
     std::vector<Column> out;
     for (const Measure& measure : family.measures) {
         const std::string name(measure.name);
-        if (measure.type == model::MetricType::gauge_histogram) {
+        for (size_t i = 0; i < measure.outcomes; ++i)
+            out.push_back({Reads::counter, measure.cell + i, 0, name, {}, OUTCOMES[i]});
+        if (measure.outcomes > 0) continue;
+        if (measure.type == model::MetricType::gauge_histogram || family.is_cumulative) {
             out.push_back({Reads::sketch, 0, 0, name, {}});
             continue;
         }
@@ -79,8 +152,9 @@ std::vector<Column> make_columns(const Family& family) {
                            {}});
             continue;
         }
-        if (measure.type == model::MetricType::counter) {
-            out.push_back({Reads::counter, measure.cell, 0, name, {}});
+        if (measure.type != model::MetricType::histogram) {
+            out.push_back(
+                {measure.type == model::MetricType::counter ? Reads::counter : Reads::one, measure.cell, 0, name, {}});
             continue;
         }
         for (size_t i = 0; i < BUCKET_COUNT; ++i)
@@ -108,6 +182,7 @@ class Decoder final : public ingest::LabelDecoder {
         const Column& column = columns_of(FAMILIES[number])[place];
         labels.push_back({model::METRIC_NAME, column.metric});
         if (!column.bound.empty()) labels.push_back({"le", column.bound});
+        if (!column.outcome.empty()) labels.push_back({"outcome", column.outcome});
         for (const std::string_view name : FAMILIES[number].labels) {
             std::string_view value;
             if (!in.sized(&value)) return make_error(Code::invalid, "span metrics labels are truncated");
@@ -146,6 +221,30 @@ const Family& correction_family() {
     return FAMILIES[2];
 }
 
+const Family& request_family() {
+    return FAMILIES[3];
+}
+
+const Family& minute_rollup_family() {
+    return FAMILIES[4];
+}
+
+const Family& quarter_rollup_family() {
+    return FAMILIES[5];
+}
+
+const Family& info_family() {
+    return FAMILIES[6];
+}
+
+const Family& captured_request_family() {
+    return FAMILIES[7];
+}
+
+const Family& untraced_call_family() {
+    return FAMILIES[8];
+}
+
 std::string_view kind_label(model::SpanKind kind) {
     return KINDS[static_cast<size_t>(kind)];
 }
@@ -179,6 +278,7 @@ double value_of(const Column& column, std::span<const uint64_t> cells) {
         case Column::Reads::count: return up_to(BUCKET_COUNT);
         case Column::Reads::extreme: return static_cast<double>(cells[column.cell] - 1) / NS_PER_S;
         case Column::Reads::squares: return std::bit_cast<double>(cells[column.cell]);
+        case Column::Reads::one: return 1;
         case Column::Reads::sketch: break;
     }
     return 0;

@@ -3,6 +3,7 @@
 #include "ingest/metric/wire_batch.h"
 #include "model/metric_batch.h"
 #include "model/span.h"
+#include "trend/latency_sketch.h"
 
 #include <array>
 #include <cstdint>
@@ -36,6 +37,7 @@ struct Measure {
     size_t cell = 0;  // its first
     std::string_view unit;
     std::string_view help;
+    size_t outcomes = 0;  // a counter has this many cells, and a series with the label `outcome` for each
 };
 
 struct Family {
@@ -46,6 +48,11 @@ struct Family {
     size_t example_cell = 0;  // the histogram whose buckets have exemplars
     /// These two begin anew with each sample: see SPREAD_CELLS. 0: there are none.
     size_t spread_cell = 0;
+    size_t scope_labels = 0;  // the last labels, which checkpoints before version 3 lack
+    int8_t schema = LatencySketch::SCHEMA;
+    bool is_cumulative = false;  // the sketch is a counter, and is the family's histogram
+    /// If set, a row has one sample per window with activity. Its first cell is the end of the open window, or 0.
+    int64_t window_ms = 0;
 };
 
 /// The names are those of Tempo's metrics generator, so that Grafana's views of it work.
@@ -66,17 +73,33 @@ inline constexpr size_t WRAPPER_CALLS = 1;
 inline constexpr size_t WRAPPER_ERRORS = 2;
 inline constexpr size_t LATE_ERRORS = 3;
 
+/// Belfry's own service metrics. Only captured requests can have an unknown outcome.
+[[nodiscard]] const Family& request_family();
+[[nodiscard]] const Family& captured_request_family();
+inline constexpr size_t OUTCOME_COUNT = 3;  // success, error, unknown
+inline constexpr size_t REQUESTS = 1;       // by outcome, as written
+inline constexpr size_t REQUESTS_EXACT =
+    REQUESTS + OUTCOME_COUNT;  // signed; lower after the correction of a written request
+/// The latency of a whole service for each minute and each quarter of an hour.
+[[nodiscard]] const Family& minute_rollup_family();
+[[nodiscard]] const Family& quarter_rollup_family();
+inline constexpr size_t RANK_SEEN_MS = 1;  // of the latter: the time of the last span of each `request_rank`
+[[nodiscard]] const Family& info_family();
+/// Captured calls to a service that sends spans, which the service graph attributes to `user`. Has the cells of an edge.
+[[nodiscard]] const Family& untraced_call_family();
+
 /// The value of the label `span_kind`.
 [[nodiscard]] std::string_view kind_label(model::SpanKind kind);
 
 /// One series of a row.
 struct Column {
-    enum class Reads : uint8_t { counter, bucket, sum, count, extreme, squares, sketch };
+    enum class Reads : uint8_t { counter, bucket, sum, count, extreme, squares, sketch, one };
     Reads reads = Reads::counter;
     size_t cell = 0;         // of the counter or the histogram
     size_t bucket = 0;       // Reads::bucket
     std::string metric;      // as written
     std::string_view bound;  // its label `le`; "" has none
+    std::string_view outcome = {};
 };
 [[nodiscard]] std::span<const Column> columns_of(const Family& family);
 /// Whether it has a float value now: extremes have none when nothing came since the last sample, and a sketch never has.

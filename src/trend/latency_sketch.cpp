@@ -47,8 +47,57 @@ void LatencySketch::fill_gaps() {
     buckets_ = std::move(all);
 }
 
-model::Histogram LatencySketch::histogram() const {
-    for (int shift = 0;; ++shift) {
+uint64_t LatencySketch::count() const {
+    uint64_t out = zeros_;
+    for (const Bucket& bucket : buckets_)
+        out += bucket.count;
+    return out;
+}
+
+bool LatencySketch::is_nearly_full() const {
+    return sum_ns_ > UINT64_MAX / 2 ||
+           std::any_of(buckets_.begin(), buckets_.end(), [](const Bucket& b) { return b.count > UINT32_MAX / 2; });
+}
+
+void LatencySketch::merge(const LatencySketch& other, int8_t schema) {
+    zeros_ += other.zeros_;
+    sum_ns_ += other.sum_ns_;
+    const int32_t low_bits = (1 << (SCHEMA - schema)) - 1;
+    auto at = buckets_.begin();
+    for (const Bucket& bucket : other.buckets_) {
+        if (bucket.count == 0) continue;
+        const int32_t index = ((bucket.index - 1) | low_bits) + 1;  // has the upper bound of the wider bucket
+        while (at != buckets_.end() && at->index < index)
+            ++at;
+        if (at == buckets_.end() || at->index != index) at = buckets_.insert(at, {index, 0});
+        used_ += at->count == 0;
+        at->count += bucket.count;
+    }
+}
+
+void LatencySketch::cancel(LatencySketch& other) {
+    if (other.empty()) return;
+    const auto cancel_counts = [](auto& a, auto& b) {
+        const auto common = std::min(a, b);
+        a -= common;
+        b -= common;
+    };
+    cancel_counts(zeros_, other.zeros_);
+    cancel_counts(sum_ns_, other.sum_ns_);
+    auto at = buckets_.begin();
+    for (Bucket& bucket : other.buckets_) {
+        while (at != buckets_.end() && at->index < bucket.index)
+            ++at;
+        if (at != buckets_.end() && at->index == bucket.index) cancel_counts(at->count, bucket.count);
+    }
+    for (LatencySketch* sketch : {this, &other}) {
+        std::erase_if(sketch->buckets_, [](const Bucket& bucket) { return bucket.count == 0; });
+        sketch->used_ = sketch->buckets_.size();
+    }
+}
+
+model::Histogram LatencySketch::histogram(int8_t schema) const {
+    for (int shift = SCHEMA - schema;; ++shift) {
         model::Histogram out;
         out.schema = static_cast<int8_t>(SCHEMA - shift);
         out.reset_hint = model::Histogram::ResetHint::gauge;

@@ -19,7 +19,14 @@ class LatencySketch {
     void add(int64_t duration_ns);
     [[nodiscard]] bool empty() const { return buckets_.empty() && zeros_ == 0; }
     /// A gauge histogram in seconds. Past BUCKETS_MAX it has a lower resolution.
-    [[nodiscard]] model::Histogram histogram() const;
+    [[nodiscard]] model::Histogram histogram(int8_t schema = SCHEMA) const;
+    [[nodiscard]] uint64_t count() const;
+    /// Whether a bucket or the sum has used half of its range.
+    [[nodiscard]] bool is_nearly_full() const;
+    /// Adds `other` at the resolution of `schema`, which takes fewer buckets.
+    void merge(const LatencySketch& other, int8_t schema);
+    /// Removes from both sketches what they have in common.
+    void cancel(LatencySketch& other);
 
     void save(std::string& out) const;
     [[nodiscard]] bool load(ByteReader& in);

@@ -86,12 +86,30 @@ void RowTable::keep_known(std::span<const std::string_view> labels, std::string_
     known_[place_of(labels, known_.size())] = &*rows_.find(key);
 }
 
+Row* RowTable::find_by_id(uint64_t id) {
+    const auto found = by_id_.find(id);
+    return found == by_id_.end() ? nullptr : found->second;
+}
+
+void RowTable::supersede_unscoped(std::string_view key) {
+    ByteReader in(key);
+    std::string unscoped;
+    std::string_view value;
+    for (size_t i = family_.scope_labels; i < family_.labels.size() && in.sized(&value); ++i)
+        put_sized(unscoped, value);
+    Row* row = find(unscoped.append(family_.scope_labels, '\0'));
+    if (row != nullptr && row->is_migrated && row->superseded_ms == 0) row->superseded_ms = row->changed_ms;
+}
+
 Row& RowTable::at(std::string_view key) {
     if (Row* row = find(key)) return *row;
+    if (family_.scope_labels > 0) supersede_unscoped(key);
     ++budget_.used;
     ++owned_[std::string(owner_of(key))];
     Row& row = rows_[std::string(key)];
     row.cells.resize(family_.cells);
+    row.id = hash64(key);
+    if (&family_ == &span_family()) by_id_[row.id] = &row;
     return row;
 }
 
@@ -101,6 +119,7 @@ void RowTable::forget_before(int64_t time_ms) {
         if (row.second.changed_ms >= time_ms || !row.second.late.empty()) return false;
         const auto owner = owned_.find(owner_of(row.first));
         if (--owner->second == 0) owned_.erase(owner);
+        by_id_.erase(row.second.id);
         return true;
     });
 }

@@ -37,10 +37,24 @@ struct Example {
     int64_t time_ms = 0;
 };
 
+/// How the requests of a span row differ from the spans in its sketch.
+struct RequestAdjustment {
+    LatencySketch excluded;  // spans that are not requests; they may be in an earlier sample
+    uint64_t errors = 0;     // signed: added to the number of failed spans
+    uint64_t unknown = 0;    // captured requests without a status
+};
+
 struct Counts {
     std::vector<uint64_t> cells;  // the first is the number of spans or calls
-    LatencySketch sketch;         // since the last sample
+    LatencySketch sketch;         // since the last sample, unless the family is cumulative
+    RequestAdjustment adjustment;
 };
+
+/// Unless a window is open, schedules a sample for the first multiple of `window_ms` at or after `time_ms`.
+inline void open_window(Counts& counts, int64_t time_ms, int64_t window_ms) {
+    if (counts.cells[0] == 0)
+        counts.cells[0] = static_cast<uint64_t>((time_ms + window_ms - 1) / window_ms * window_ms);
+}
 
 /// Adds a span to the counts of the span family, except for its size.
 inline void count_span(Counts& counts, int64_t duration_ns) {
@@ -77,6 +91,12 @@ struct Row : Counts {
     int64_t example_at_ms = 0;  // when that was
     /// On a follower, the time of the leading zeros. The leader may fail before it has written them.
     int64_t unconfirmed_zero_ms = 0;
+    uint64_t id = 0;       // the hash of the key
+    bool is_held = false;  // its counts may still be dropped, so its samples are zeros
+    /// From a checkpoint without scope labels. A row with a scope supersedes it, and it has no further samples unless it
+    /// changes: an older leader has kept increasing its series, so its values would look like a counter reset.
+    bool is_migrated = false;
+    int64_t superseded_ms = 0;  // `changed_ms` at that time
 };
 
 /// The rows of one family. A service never takes more rows than its tenant has left, and a tenant never more than all tenants
@@ -110,6 +130,8 @@ class RowTable {
         const auto at = rows_.find(key);
         return at == rows_.end() ? nullptr : &at->second;
     }
+    /// Only in the span family. Null when there is none.
+    [[nodiscard]] Row* find_by_id(uint64_t id);
     /// For a new row with that key.
     [[nodiscard]] bool has_room(std::string_view key) const;
     /// For rows that others are counted in once there is no room: a tenth more.
@@ -134,9 +156,12 @@ class RowTable {
     [[nodiscard]] const Rows& rows() const { return rows_; }
 
   private:
+    void supersede_unscoped(std::string_view key);
+
     const Family& family_;
     RowBudget& budget_;  // outlives this
     Rows rows_;
+    std::unordered_map<uint64_t, Row*> by_id_;
     std::unordered_map<std::string, uint64_t, Hash, std::equal_to<>> owned_;  // rows of each service
     std::vector<Rows::value_type*> known_;  // by a hash of the labels; the latest of those that share a place
     int64_t described_ms_ = 0;

@@ -17,7 +17,8 @@ constexpr std::string_view DATABASE = "database";
 constexpr std::string_view VIRTUAL = "virtual_node";
 constexpr std::string_view USER = "user";
 constexpr std::string_view OTHER = "(other)";
-constexpr int COVERED_LEVELS_MAX = 4;  // bounds the recursion
+constexpr int COVERED_LEVELS_MAX = 4;   // bounds the recursion
+constexpr int WRAPPER_LEVELS_MAX = 64;  // likewise
 
 bool calls(SpanKind kind) {
     return kind == SpanKind::client || kind == SpanKind::producer;
@@ -72,11 +73,18 @@ bool shares_id(const model::SpanBatch& batch, const model::Span& span) {
 
 }  // namespace
 
-Node* ServiceGraph::use(std::string_view name) {
-    Node*& node = recent_nodes_[sampled_hash(name) % recent_nodes_.size()];
-    if (node == nullptr || node->name != name) {
-        auto at = nodes_.find(name);
-        if (at == nodes_.end()) at = nodes_.try_emplace(std::string(name), Node{std::string(name), 0}).first;
+Node* ServiceGraph::use(std::string_view name, ServiceScope scope) {
+    std::string_view key = name;
+    if (!scope.name_space.empty() || !scope.environment.empty())
+        key = key_.assign(name).append(1, '\0').append(scope.name_space).append(1, '\0').append(scope.environment);
+    Node*& node = recent_nodes_[sampled_hash(key) % recent_nodes_.size()];
+    if (node == nullptr || node->key != key) {
+        auto at = nodes_.find(key);
+        if (at == nodes_.end()) {
+            Node added{std::string(name), 0, std::string(scope.name_space), std::string(scope.environment),
+                       std::string(key)};
+            at = nodes_.try_emplace(std::string(key), std::move(added)).first;
+        }
         node = &at->second;
     }
     ++node->uses;
@@ -85,21 +93,33 @@ Node* ServiceGraph::use(std::string_view name) {
 
 void ServiceGraph::release(Node* node) {
     if (node == nullptr || --node->uses > 0) return;
-    recent_nodes_[sampled_hash(node->name) % recent_nodes_.size()] = nullptr;
-    nodes_.erase(nodes_.find(node->name));
+    recent_nodes_[sampled_hash(node->key) % recent_nodes_.size()] = nullptr;
+    nodes_.erase(nodes_.find(node->key));
 }
 
 void ServiceGraph::count(const Call& call) {
     if (!counting_) return;
     const auto make_key = [&](const Call& of, std::string_view overflow) {
         key_.clear();
-        put_label(key_, of.client);
-        put_label(key_, of.server);
+        put_label(key_, of.client.name);
+        put_label(key_, of.server.name);
         put_sized(key_, of.type);
         put_sized(key_, of.virtual_node);
         put_sized(key_, overflow);
+        for (const ServiceScope& scope : {of.client.scope, of.server.scope}) {
+            put_label(key_, scope.name_space);
+            put_label(key_, scope.environment);
+        }
     };
-    const std::string_view labels[] = {call.client, call.server, call.type, call.virtual_node, ""};
+    const std::string_view labels[] = {call.client.name,
+                                       call.server.name,
+                                       call.type,
+                                       call.virtual_node,
+                                       "",
+                                       call.client.scope.name_space,
+                                       call.client.scope.environment,
+                                       call.server.scope.name_space,
+                                       call.server.scope.environment};
     Row* known = table_.find_known(labels);
     if (known == nullptr) {
         make_key(call, "");
@@ -107,9 +127,9 @@ void ServiceGraph::count(const Call& call) {
             trend_overflow_calls.add();
             // The service that reached its limit keeps its name, so its totals stay correct.
             if (call.virtual_node == "client")
-                make_key({.client = OTHER, .server = call.server, .type = VIRTUAL, .virtual_node = "client"}, "true");
+                make_key({.client = {OTHER}, .server = call.server, .type = VIRTUAL, .virtual_node = "client"}, "true");
             else
-                make_key({.client = call.client, .server = OTHER, .type = VIRTUAL, .virtual_node = "server"}, "true");
+                make_key({.client = call.client, .server = {OTHER}, .type = VIRTUAL, .virtual_node = "server"}, "true");
             if (table_.find(key_) == nullptr && !table_.has_room_for_overflow()) make_key({}, "true");
         }
         known = &table_.at(key_);
@@ -124,6 +144,8 @@ void ServiceGraph::correct(const WaitingSpan& span, size_t cell) {
     key_.clear();
     put_label(key_, span.service->name);
     put_sized(key_, kind_label(span.kind));
+    put_label(key_, span.service->name_space);
+    put_label(key_, span.service->environment);
     if (corrections_.find(key_) == nullptr && !corrections_.has_room(key_)) return;
     Row& row = corrections_.at(key_);
     Counts& counts = corrections_.counts_of(row, span.late_slot);
@@ -132,16 +154,39 @@ void ServiceGraph::correct(const WaitingSpan& span, size_t cell) {
     row.changed_ms = time_ms_;
 }
 
+RequestAdjustment* ServiceGraph::adjustment_of(const WaitingSpan& span) {
+    Row* row = counting_ && span_rows_ != nullptr ? span_rows_->find_by_id(span.row_id) : nullptr;
+    return row == nullptr ? nullptr : &span_rows_->counts_of(*row, span.late_slot).adjustment;
+}
+
+void ServiceGraph::add_request_errors(const WaitingSpan& span, int64_t errors) {
+    if (RequestAdjustment* adjustment = adjustment_of(span)) adjustment->errors += static_cast<uint64_t>(errors);
+}
+
+void ServiceGraph::move_request(WaitingSpan& span, uint64_t row_id, int levels) {
+    if (span.row_id == row_id || levels == 0) return;
+    const bool has_error = answers(span.kind) && span.failed && !span.inner_failed;
+    if (has_error) add_request_errors(span, -1);
+    const uint64_t previous = std::exchange(span.row_id, row_id);
+    if (has_error) add_request_errors(span, 1);
+    window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
+        if (outer.row_id == previous && (outer.wrapper || outer.above_server)) move_request(outer, row_id, levels - 1);
+        return false;
+    });
+}
+
 bool ServiceGraph::add_error(WaitingSpan& span, WaitingSpan& part) {
-    if (part.service != span.service && part.service->name != model::UNKNOWN_SERVICE) return false;
+    if (part.service->name != span.service->name && part.service->name != model::UNKNOWN_SERVICE) return false;
     if ((calls(part.kind) || answers(part.kind)) && part.kind != span.kind) return false;
     part.has_caller = true;
     if (span.failed) return true;
     span.failed = true;
     if (!span.inner_failed) correct(span, LATE_ERRORS);
+    if (!span.inner_failed && !span.above_server) add_request_errors(span, 1);
     window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
         if (wraps(outer, span)) nest_answer(outer, span);
-        if (span.kind == SpanKind::server && leads_to_server(outer, span)) nest_across_internal(outer, true);
+        if (span.kind == SpanKind::server && leads_to_server(outer, span))
+            nest_across_internal(outer, true, span.row_id);
         return false;
     });
     return true;
@@ -150,18 +195,26 @@ bool ServiceGraph::add_error(WaitingSpan& span, WaitingSpan& part) {
 /// The inner spans are the calls, because one `receive` span may have many `process` spans. An error that only the outer span
 /// reports still counts.
 void ServiceGraph::nest_answer(WaitingSpan& outer, const WaitingSpan& inner) {
-    if (!outer.wrapper) correct(outer, WRAPPER_CALLS);
-    if (outer.failed && inner.failed && !outer.inner_failed) correct(outer, WRAPPER_ERRORS);
+    if (!outer.wrapper) {
+        correct(outer, WRAPPER_CALLS);
+        if (RequestAdjustment* adjustment = adjustment_of(outer)) adjustment->excluded.add(outer.duration_ns);
+        move_request(outer, inner.row_id, WRAPPER_LEVELS_MAX);
+    }
+    if (outer.failed && inner.failed && !outer.inner_failed) {
+        correct(outer, WRAPPER_ERRORS);
+        add_request_errors(outer, -1);
+    }
     outer.wrapper = true;
     outer.inner_failed = outer.inner_failed || inner.failed;
     outer.delegated = outer.delegated || inner.linked;
 }
 
-void ServiceGraph::nest_across_internal(WaitingSpan& parent, bool failed) {
+void ServiceGraph::nest_across_internal(WaitingSpan& parent, bool failed, uint64_t row_id) {
     for (WaitingSpan* next = &parent; next != nullptr;) {
         WaitingSpan& span = *std::exchange(next, nullptr);
-        if (span.kind == SpanKind::server) return nest_answer(span, {.failed = failed});
+        if (span.kind == SpanKind::server) return nest_answer(span, {.row_id = row_id, .failed = failed});
         if (!is_internal(span.kind) || (span.above_server && (span.above_failed || !failed))) return;
+        span.row_id = row_id;
         span.above_server = true;
         span.above_failed = failed;
         window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
@@ -197,7 +250,7 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     if (called.error_part) return add_error(caller, called);
     if (wraps(caller, called)) nest_answer(caller, called);
     if (leads_to_server(caller, called))
-        nest_across_internal(caller, called.above_server ? called.above_failed : called.failed);
+        nest_across_internal(caller, called.above_server ? called.above_failed : called.failed, called.row_id);
     const bool by_call = calls(caller.kind);
     // A gateway or a service without server spans: the caller's child is in another service, but does not answer.
     const bool indirect = by_call && !answers(called.kind);
@@ -220,8 +273,8 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     if (called.eponymous) called.counted = true;
     const bool is_own_call = !by_call && calls(called.kind);  // the child is the whole call; its parent does more
     const bool message = caller.kind == SpanKind::producer || called.kind == SpanKind::consumer;
-    count({.client = caller.service->name,
-           .server = called.service->name,
+    count({.client = end_of(caller.service),
+           .server = end_of(called.service),
            .type = message ? MESSAGING : "",
            .virtual_node = "",
            .failed = called.failed || (caller.failed && !is_own_call),
@@ -241,7 +294,7 @@ void ServiceGraph::find_others(WaitingSpan& span) {
 }
 
 /// A request without a caller is counted here.
-WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span& span, std::string_view service) {
+WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span& span, const Node* service) {
     WaitingSpan out{.id = id_of(span.trace_id, span.span_id),
                     .time_ms = time_ms_,
                     .duration_ns = model::duration_ns_of(span),
@@ -256,15 +309,21 @@ WaitingSpan ServiceGraph::read(const model::SpanBatch& batch, const model::Span&
         out.database = out.answered = peer.kind == Peer::Kind::database;
         // Datadog gives a database call the service name of the database, and its caller is the parent's service. Without
         // such a parent, the service and its database just share a name, and the system tells them apart.
-        out.eponymous = out.database && peer.name == service;
+        out.eponymous = out.database && peer.name == service->name;
         if (peer.kind != Peer::Kind::unknown)
             out.peer = use(out.eponymous && !peer.system.empty() ? peer.system : peer.name);
     } else if (answers(span.kind)) {
         const Peer peer = peer_of_answer(batch, span);
         if (out.caller == 0 && span.kind == SpanKind::server) {
             out.has_caller = true;
-            count({peer.name.empty() ? USER : peer.name, service, VIRTUAL, "client", out.failed, std::nullopt,
-                   out.duration_ns, out.late_slot});
+            count({{peer.name.empty() ? USER : peer.name},
+                   end_of(service),
+                   VIRTUAL,
+                   "client",
+                   out.failed,
+                   std::nullopt,
+                   out.duration_ns,
+                   out.late_slot});
         } else if (!peer.name.empty()) {
             out.peer = use(peer.name);  // a root consumer waits too: its child may link to the producer
         } else if (out.caller == 0 && span.links.count == 0) {
@@ -318,6 +377,14 @@ void ServiceGraph::add(const model::SpanBatch& batch,
                        int64_t time_ms,
                        bool counting,
                        std::span<const uint8_t> skipped) {
+    add(batch, {senders_of(batch), std::vector<uint64_t>(batch.spans.size())}, time_ms, counting, skipped);
+}
+
+void ServiceGraph::add(const model::SpanBatch& batch,
+                       const ResolvedSpans& resolved,
+                       int64_t time_ms,
+                       bool counting,
+                       std::span<const uint8_t> skipped) {
     time_ms_ = time_ms;
     counting_ = counting;
     uint32_t scope = UINT32_MAX;
@@ -329,11 +396,13 @@ void ServiceGraph::add(const model::SpanBatch& batch,
         if (is_part && span.status != model::SpanStatus::error) continue;
         if (span.scope != scope) {
             scope = span.scope;
-            release(std::exchange(service, use(model::service_of(batch, span))));
+            const Sender& sender = resolved.senders[batch.scopes[scope].resource];
+            release(std::exchange(service, use(sender.service, sender.scope)));
             is_excluded = has_opted_out(batch, span);
         }
         if (is_excluded) continue;
-        WaitingSpan waiting = is_part ? error_part_of(span, time_ms) : read(batch, span, service->name);
+        WaitingSpan waiting = is_part ? error_part_of(span, time_ms) : read(batch, span, service);
+        waiting.row_id = resolved.row_ids[i];
         waiting.service = service;
         ++service->uses;
         if (span.kind == SpanKind::consumer && !is_part) read_links(batch, span, waiting);
@@ -358,8 +427,8 @@ void ServiceGraph::let_wait() {
         find_others(added);
         if (!added.database || added.delegated || added.counted || added.eponymous) continue;
         added.counted = true;
-        count({added.service->name, added.peer->name, DATABASE, "", added.failed, added.duration_ns, added.duration_ns,
-               added.late_slot});
+        count({end_of(added.service), end_of(added.peer), DATABASE, "", added.failed, added.duration_ns,
+               added.duration_ns, added.late_slot});
     }
     read_.clear();
 }
@@ -372,15 +441,15 @@ void ServiceGraph::settle_oldest() {
         if (span.peer == nullptr) {
             if (counting_) (client ? trend_unpaired_clients : trend_unpaired_servers).add();
         } else if (client) {
-            count({span.service->name, span.peer->name, span.kind == SpanKind::producer ? MESSAGING : VIRTUAL, "server",
-                   span.failed, span.duration_ns, span.duration_ns, span.late_slot});
+            count({end_of(span.service), end_of(span.peer), span.kind == SpanKind::producer ? MESSAGING : VIRTUAL,
+                   "server", span.failed, span.duration_ns, span.duration_ns, span.late_slot});
         } else {
-            count({span.peer->name, span.service->name, span.kind == SpanKind::consumer ? MESSAGING : VIRTUAL, "client",
-                   span.failed, std::nullopt, span.duration_ns, span.late_slot});
+            count({end_of(span.peer), end_of(span.service), span.kind == SpanKind::consumer ? MESSAGING : VIRTUAL,
+                   "client", span.failed, std::nullopt, span.duration_ns, span.late_slot});
         }
     }
     if (span.eponymous && !span.delegated && !span.counted)  // no parent in another service came
-        count({span.service->name, span.peer->name, DATABASE, "", span.failed, span.duration_ns, span.duration_ns,
+        count({end_of(span.service), end_of(span.peer), DATABASE, "", span.failed, span.duration_ns, span.duration_ns,
                span.late_slot});
     window_.pop();
     --budget_.used;

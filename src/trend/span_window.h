@@ -13,6 +13,9 @@ namespace belfry::trend {
 struct Node {
     std::string name;
     uint32_t uses = 0;
+    std::string name_space;
+    std::string environment;
+    std::string key;  // of all three names
 };
 
 /// What the service graph needs of a span while spans that belong to it may still come. waiting_state.cpp stores every field.
@@ -23,6 +26,7 @@ struct WaitingSpan {
     int64_t duration_ns = 0;
     Node* service = nullptr;
     Node* peer = nullptr;    // who is at the other end, as the span says; null: it does not say
+    uint64_t row_id = 0;     // of its span row; of a wrapper, that of the request inside it
     uint32_t late_slot = 0;  // see late_spans.h
     model::SpanKind kind = model::SpanKind::unspecified;
     bool failed : 1 = false;
@@ -78,7 +82,10 @@ class SpanWindow {
     void prefetch_places(const WaitingSpan& span) {
         if (lists_.empty()) return;
         for (const uint32_t at : {lists_[slot(span.id)].of_caller, lists_[slot(span.caller)].of_id})
-            if (at != NONE) prefetch_line(&place(at));
+            if (at != NONE) {
+                prefetch_line(&place(at));
+                prefetch_line(&place(at).next_of_caller);
+            }
     }
     /// Valid until the next `push`.
     WaitingSpan& push(const WaitingSpan& span);
@@ -100,8 +107,7 @@ class SpanWindow {
     static constexpr size_t LISTS_MIN = 256;
     static constexpr uint32_t CHUNK_SPANS = 1'024;
     static constexpr uint32_t POP_AHEAD = 16;
-    /// One line of the processor's cache.
-    struct alignas(64) Place {
+    struct Place {
         WaitingSpan span;
         uint32_t next_of_id = NONE;
         uint32_t next_of_caller = NONE;

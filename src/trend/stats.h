@@ -14,6 +14,9 @@ inline Counter trend_late_overflow(
 inline Counter trend_overflow_spans("belfry_trend_overflow_spans_total", "Spans counted under metric_overflow.");
 inline Counter trend_overflow_calls("belfry_trend_overflow_calls_total",
                                     "Calls between services counted under metric_overflow.");
+inline Counter trend_overflow_resources(
+    "belfry_trend_overflow_resources_total",
+    "Span resources without their own belfry_service_info series, because of its cardinality limit.");
 inline Counter trend_unpaired_clients(
     "belfry_trend_unpaired_spans_total",
     "Client or server spans with no matching span and no attribute that identifies the peer.",

@@ -46,18 +46,26 @@ void ServiceGraph::save_waiting(std::string& out) const {
         for (const Node* node : {span.service, span.peer}) {
             const auto [entry, is_new] = numbers.try_emplace(node, numbers.size());
             put_varint(out, entry->second);
-            if (is_new) put_sized(out, node->name);
+            if (!is_new) continue;
+            put_sized(out, node->name);
+            put_sized(out, node->name_space);
+            put_sized(out, node->environment);
         }
+        put_le(out, span.row_id);
     });
 }
 
-bool ServiceGraph::load_waiting(ByteReader& in) {
-    std::vector<std::string_view> names;
+bool ServiceGraph::load_waiting(ByteReader& in, uint32_t version) {
+    std::vector<End> names;
     const auto read_node = [&](Node*& node) {
         uint64_t number = 0;
         if (!in.varint(&number) || number > names.size() + 1) return false;
-        if (number > names.size() && !in.sized(&names.emplace_back())) return false;
-        node = number == 0 ? nullptr : use(names[number - 1]);
+        if (number > names.size()) {
+            End& end = names.emplace_back();
+            if (!in.sized(&end.name)) return false;
+            if (version >= 3 && (!in.sized(&end.scope.name_space) || !in.sized(&end.scope.environment))) return false;
+        }
+        node = number == 0 ? nullptr : use(names[number - 1].name, names[number - 1].scope);
         return true;
     };
     uint64_t count = 0;
@@ -69,7 +77,7 @@ bool ServiceGraph::load_waiting(ByteReader& in) {
         uint64_t flags = 0;
         if (!in.le(&span.id) || !in.le(&span.caller) || !in.zigzag64(&step_ms) || !in.zigzag64(&span.duration_ns) ||
             !in.varint(&slot) || !in.varint(&kind) || !in.varint(&flags) || !read_node(span.service) ||
-            !read_node(span.peer))
+            !read_node(span.peer) || (version >= 3 && !in.le(&span.row_id)))
             return false;
         update_flags(span, [&](bool) { return (std::exchange(flags, flags >> 1) & 1) != 0; });
         if (span.service == nullptr || (span.eponymous && span.peer == nullptr) ||

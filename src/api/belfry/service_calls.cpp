@@ -1,7 +1,10 @@
 #include "api/belfry/service_calls.h"
 
+#include "api/belfry/service_queries.h"
 #include "base/number.h"
+#include "model/service_metrics.h"
 
+#include <algorithm>
 #include <cmath>
 
 namespace belfry::api {
@@ -22,17 +25,27 @@ std::string label_list(const std::vector<std::string_view>& by) {
     return out;
 }
 
-/// A text as PromQL quotes it.
-std::string quoted(std::string_view text) {
-    std::string out = "\"";
-    for (const char c : text) {
-        if (c == '"' || c == '\\') out.push_back('\\');
-        if (c == '\n')
-            out += "\\n";
-        else
-            out.push_back(c);
-    }
-    return out + "\"";
+constexpr std::string_view SPAN_CALLS_METRIC = "traces_spanmetrics_calls_total";
+
+const std::vector<std::string_view>& edge_labels() {
+    static const std::vector<std::string_view> labels = {"client",
+                                                         "server",
+                                                         "connection_type",
+                                                         "virtual_node",
+                                                         "client_service_namespace",
+                                                         "client_environment",
+                                                         "server_service_namespace",
+                                                         "server_environment"};
+    return labels;
+}
+
+model::Matcher label_equals(std::string_view name, std::string_view value) {
+    return model::Matcher::make(model::Matcher::Op::equal, std::string(name), std::string(value)).value();
+}
+
+bool needs_coarse_buckets(const TrendReader::Counts& counts) {
+    return std::any_of(counts.begin(), counts.end(),
+                       [](const auto& entry) { return !entry.second.has_fine_buckets(); });
 }
 
 std::string increase_query(std::string_view metric,
@@ -64,7 +77,8 @@ void add_buckets(const model::Histogram& histogram, std::map<double, double>& to
         index += span.offset;
         for (uint32_t i = 0; i < span.length; ++i, ++index, ++bucket) {
             const double middle = std::exp2(std::ldexp(static_cast<double>(index) - 0.5, -histogram.schema));
-            if (histogram.positive_buckets[bucket] > 0) to[middle] += histogram.positive_buckets[bucket];
+            if (histogram.positive_buckets[bucket] > 0)
+                to.try_emplace(to.end(), middle)->second += histogram.positive_buckets[bucket];
         }
     }
 }
@@ -100,11 +114,12 @@ CallCount& CallCount::operator+=(const CallCount& other) {
 }
 
 bool CallCount::has_fine_buckets() const {
-    return !fine.empty() && (up_to.empty() || total_of(fine) >= 0.9 * up_to.rbegin()->second);
+    return !fine.empty() && total_of(fine) >= 0.9 * (up_to.empty() ? calls : up_to.rbegin()->second);
 }
 
 double CallCount::quantile(double q) const {
-    if (has_fine_buckets()) return std::fmin(std::fmax(fine_quantile(fine, q), shortest_s), longest_s);
+    if (!fine.empty() && (up_to.empty() || has_fine_buckets()))
+        return std::fmin(std::fmax(fine_quantile(fine, q), shortest_s), longest_s);
     if (up_to.empty() || up_to.rbegin()->second <= 0) return std::nan("");
     const double rank = q * up_to.rbegin()->second;
     double lower = 0;
@@ -170,6 +185,12 @@ Status TrendReader::fine_durations(std::string_view metric,
                                    Counts& out) const {
     const std::string text = fmt::format("sum by ({}) (sum_over_time({}{{{}}}[{}ms]))", label_list(by), metric,
                                          matchers, range_.to_ms - range_.from_ms);
+    return add_histograms(text, by, out);
+}
+
+Status TrendReader::add_histograms(const std::string& text,
+                                   const std::vector<std::string_view>& by,
+                                   Counts& out) const {
     const auto found = engine_.run_instant(text, range_.to_ms, {}, fine_context_);
     if (!found) return found.error().code == Code::exhausted ? Status() : Status(found.error());
     for (const query::ResultSeries& series : found->series) {
@@ -195,26 +216,31 @@ Status TrendReader::extremes(std::string_view matchers, const std::vector<std::s
 
 Result<TrendReader::Counts> TrendReader::spans(const std::vector<std::string_view>& by,
                                                std::string_view service) const {
+    return matching_spans(by, service.empty() ? "" : matcher_for("service", service));
+}
+
+Result<TrendReader::Counts> TrendReader::matching_spans(const std::vector<std::string_view>& by,
+                                                        std::string_view matchers) const {
     Counts out;
-    const std::string matchers = service.empty() ? "" : "service=" + quoted(service);
     std::vector<std::string_view> with_status = by;
     with_status.emplace_back("status_code");
-    TRY(sum("traces_spanmetrics_calls_total", matchers, with_status, [&](const model::Labels& labels, double value) {
+    TRY(sum(SPAN_CALLS_METRIC, matchers, with_status, [&](const model::Labels& labels, double value) {
         CallCount& count = out[key_of(labels, by)];
         count.calls += value;
         if (labels.get("status_code") == "STATUS_CODE_ERROR") count.failed += value;
     }));
-    TRY(durations("traces_spanmetrics_latency_bucket", matchers, by, out));
+    if (out.empty()) return out;
     TRY(fine_durations("traces_spanmetrics_latency_distribution", matchers, by, out));
+    if (needs_coarse_buckets(out)) TRY(durations("traces_spanmetrics_latency_bucket", matchers, by, out));
     TRY(extremes(matchers, by, out));
     return out;
 }
 
-Result<TrendReader::Counts> TrendReader::calls() const {
-    static const std::vector<std::string_view> by = {"service", "span_kind"};
-    Counts out = TRY(spans(by, ""));
+Result<TrendReader::Counts> TrendReader::calls(std::string_view matchers) const {
+    static const std::vector<std::string_view> by = {"service", "span_kind", "service_namespace", "environment"};
+    Counts out = TRY(matching_spans(by, matchers));
     const auto correct = [&](std::string_view metric, double CallCount::*member, double sign) {
-        return sum(metric, "", by, [&](const model::Labels& labels, double value) {
+        return sum(metric, matchers, by, [&](const model::Labels& labels, double value) {
             if (const auto count = out.find(key_of(labels, by)); count != out.end())
                 count->second.*member += sign * value;
         });
@@ -229,15 +255,91 @@ Result<TrendReader::Counts> TrendReader::calls() const {
     return out;
 }
 
-Result<TrendReader::Counts> TrendReader::edges() const {
-    static const std::vector<std::string_view> by = {"client", "server", "connection_type", "virtual_node"};
+Result<TrendReader::Counts> TrendReader::requests() const {
+    static const std::vector<std::string_view> by = {"service", "service_namespace", "environment"};
     Counts out;
-    TRY(sum("traces_service_graph_request_total", "", by,
+    TRY(sum(model::SERVICE_REQUESTS_METRIC, "", {by[0], by[1], by[2], "outcome"},
+            [&](const model::Labels& labels, double value) {
+                CallCount& count = out[key_of(labels, by)];
+                count.calls += value;
+                if (labels.get("outcome") == "error") count.failed += value;
+            }));
+    if (const std::string text = latency_rollup_query("", range_); !text.empty()) TRY(add_histograms(text, by, out));
+    return out;
+}
+
+Result<std::vector<model::Labels>> TrendReader::request_series(const std::set<std::string>& services) const {
+    if (services.empty()) return std::vector<model::Labels>();
+    model::Matchers matchers = {label_equals(model::METRIC_NAME, model::SERVICE_REQUESTS_METRIC),
+                                label_equals("outcome", "success")};
+    if (services.size() == 1) matchers.push_back(label_equals("service", *services.begin()));
+    const query::LabelQuery wanted{{range_.from_ms, std::max(range_.to_ms, now_ms_) + 1}, {matchers}};
+    std::vector<model::Labels> out = TRY(engine_.source().series(context_, wanted));
+    std::erase_if(out,
+                  [&](const model::Labels& labels) { return !services.contains(std::string(labels.get("service"))); });
+    return out;
+}
+
+Result<std::set<std::string>> TrendReader::span_label_values(std::string_view label,
+                                                             model::Matchers matchers,
+                                                             int64_t to_ms) const {
+    matchers.push_back(label_equals(model::METRIC_NAME, SPAN_CALLS_METRIC));
+    const query::LabelQuery wanted{{range_.from_ms, to_ms}, {matchers}};
+    const std::vector<std::string> values = TRY(engine_.source().label_values(context_, label, wanted));
+    return std::set<std::string>(values.begin(), values.end());
+}
+
+Result<std::set<std::string>> TrendReader::services_with_spans() const {
+    return span_label_values("service", {}, range_.to_ms + 1);
+}
+
+Result<std::set<std::string>> TrendReader::services_before_upgrade() const {
+    const int64_t length_ms = range_.to_ms - range_.from_ms;
+    std::set<std::string> writers = TRY(span_label_values("capture_node", {}, range_.to_ms + 1));
+    writers.emplace();  // the server
+    TRY(evaluate(fmt::format(R"(count by (capture_node) ({}{{outcome="error",late=""}} offset {}ms))",
+                             model::SERVICE_REQUESTS_METRIC, length_ms),
+                 [&](const model::Labels& labels, double) { writers.erase(std::string(labels.get("capture_node"))); }));
+    std::map<std::string, int64_t> upgraded_ms;
+    for (const std::string& matcher : matchers_for("capture_node", writers)) {
+        const std::string text =
+            fmt::format(R"(min by (capture_node) (ts_of_first_over_time({}{{outcome="error",late="",{}}}[{}ms])))",
+                        model::SERVICE_REQUESTS_METRIC, matcher, length_ms);
+        TRY(evaluate(text, [&](const model::Labels& labels, double seconds) {
+            upgraded_ms[std::string(labels.get("capture_node"))] = std::llround(seconds * 1e3);
+        }));
+    }
+    std::set<std::string> out;
+    for (const std::string& writer : writers) {
+        const int64_t to_ms = upgraded_ms.try_emplace(writer, range_.to_ms + 1).first->second;
+        out.merge(TRY(span_label_values("service", {label_equals("capture_node", writer)}, to_ms)));
+    }
+    if (!out.empty()) out.emplace();  // the services past the cardinality limit
+    return out;
+}
+
+Result<TrendReader::Counts> TrendReader::edge_counts(const std::string& prefix) const {
+    const std::vector<std::string_view>& by = edge_labels();
+    Counts out;
+    TRY(sum(prefix + "_total", "", by,
             [&](const model::Labels& labels, double value) { out[key_of(labels, by)].calls += value; }));
-    TRY(sum("traces_service_graph_request_failed_total", "", by,
+    TRY(sum(prefix + "_failed_total", "", by,
             [&](const model::Labels& labels, double value) { out[key_of(labels, by)].failed += value; }));
-    TRY(durations("traces_service_graph_request_server_seconds_bucket", "", by, out));
+    return out;
+}
+
+Result<TrendReader::Counts> TrendReader::untraced_calls() const {
+    Counts out = TRY(edge_counts("belfry_service_untraced_calls"));
+    if (!out.empty()) TRY(fine_durations("belfry_service_untraced_calls_distribution", "", edge_labels(), out));
+    return out;
+}
+
+Result<TrendReader::Counts> TrendReader::edges() const {
+    const std::vector<std::string_view>& by = edge_labels();
+    Counts out = TRY(edge_counts("traces_service_graph_request"));
     TRY(fine_durations("traces_service_graph_request_server_seconds_distribution", "", by, out));
+    if (!needs_coarse_buckets(out)) return out;
+    TRY(durations("traces_service_graph_request_server_seconds_bucket", "", by, out));
     TRY(sum("traces_service_graph_request_server_seconds_sum", "", by,
             [&](const model::Labels& labels, double value) { out[key_of(labels, by)].total_s += value; }));
     return out;

@@ -9,6 +9,7 @@
 #include <cmath>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,7 @@ struct CallCount {
     double shortest_s = NAN;         // of spans; NaN when unknown
     double longest_s = NAN;
     double total_s = 0;  // of edges, which have no extremes
-    /// The same calls in buckets about 1% wide: the middle of a bucket in seconds -> its calls. Older releases wrote none.
+    /// The same calls in buckets 1% or 2% wide: the middle of a bucket in seconds -> its calls. Older releases wrote none.
     std::map<double, double> fine;
 
     CallCount& operator+=(const CallCount& other);
@@ -43,20 +44,41 @@ class TrendReader {
     TrendReader(const promql::Engine& engine,
                 model::TimeRange range,
                 query::Context& context,
-                query::Context& fine_context)
-        : engine_(engine), range_(range), context_(context), fine_context_(fine_context) {}
+                query::Context& fine_context,
+                int64_t now_ms = 0)
+        : engine_(engine), range_(range), now_ms_(now_ms), context_(context), fine_context_(fine_context) {}
 
     /// The values of labels, in the order in which they were asked for.
     using Key = std::vector<std::string>;
     using Counts = std::map<Key, CallCount>;
     /// Spans by these labels and status_code. `service`: only of this one; "" of all.
     [[nodiscard]] Result<Counts> spans(const std::vector<std::string_view>& by, std::string_view service) const;
-    /// Calls by service and span_kind: the spans without wrappers, and with the errors that were reported separately.
-    [[nodiscard]] Result<Counts> calls() const;
-    /// Calls between services by client, server, connection_type and virtual_node.
+    /// Calls by service, span_kind, namespace and environment: the spans without wrappers, and with the errors that were
+    /// reported separately.
+    [[nodiscard]] Result<Counts> calls(std::string_view matchers = "") const;
+    /// Calls between services by client, server, connection_type, virtual_node, and the namespace and environment of each end.
     [[nodiscard]] Result<Counts> edges() const;
+    /// Captured calls to services that send spans, with the keys of `edges`.
+    [[nodiscard]] Result<Counts> untraced_calls() const;
+    /// The service metrics by service, namespace and environment. Durations are those of the range's whole minutes.
+    [[nodiscard]] Result<Counts> requests() const;
+    /// The request counters of these services, from the start of the range until now.
+    [[nodiscard]] Result<std::vector<model::Labels>> request_series(const std::set<std::string>& services) const;
+    [[nodiscard]] Result<std::set<std::string>> services_with_spans() const;
+    /// Services with span metrics from a server or capture agent that did not write service metrics yet.
+    [[nodiscard]] Result<std::set<std::string>> services_before_upgrade() const;
 
   private:
+    [[nodiscard]] Result<Counts> matching_spans(const std::vector<std::string_view>& by,
+                                                std::string_view matchers) const;
+    /// The counters `prefix_total` and `prefix_failed_total` of edges.
+    [[nodiscard]] Result<Counts> edge_counts(const std::string& prefix) const;
+    [[nodiscard]] Result<std::set<std::string>> span_label_values(std::string_view label,
+                                                                  model::Matchers matchers,
+                                                                  int64_t to_ms) const;
+    [[nodiscard]] Status add_histograms(const std::string& text,
+                                        const std::vector<std::string_view>& by,
+                                        Counts& out) const;
     using Use = std::function<void(const model::Labels& labels, double value)>;
     [[nodiscard]] Status evaluate(const std::string& text, const Use& use) const;
     /// Only series that increased.
@@ -78,6 +100,7 @@ class TrendReader {
 
     const promql::Engine& engine_;  // these outlive this
     const model::TimeRange range_;
+    const int64_t now_ms_;
     query::Context& context_;
     query::Context& fine_context_;
 };

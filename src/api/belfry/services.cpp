@@ -1,10 +1,11 @@
 #include "api/belfry/services.h"
 
-#include "api/belfry/service_calls.h"
+#include "api/belfry/service_map.h"
 #include "api/prometheus/params.h"
 #include "api/query_context.h"
 #include "base/json.h"
 #include "http/route_table.h"
+#include "model/entity.h"
 
 namespace belfry::api {
 namespace {
@@ -14,28 +15,30 @@ using Handle = Answer (*)(const http::Request& request, const TrendReader& trend
 
 constexpr int64_t RANGE_MS_DEFAULT = 3'600'000;
 
-/// What a service was asked: the spans that answer somebody. A program without such spans is measured by its own work, and
-/// one that only calls others by its calls.
-class Asked {
+/// The parameters `namespace` and `environment`. An empty one selects the services that have none.
+class ScopeFilter {
   public:
-    void add(std::string_view kind, const CallCount& count) {
-        const bool answers = kind == "SPAN_KIND_SERVER" || kind == "SPAN_KIND_CONSUMER";
-        const bool calls = kind == "SPAN_KIND_CLIENT" || kind == "SPAN_KIND_PRODUCER";
-        by_rank_[answers ? 0 : calls ? 2 : 1] += count;
+    explicit ScopeFilter(const http::Request& request)
+        : namespace_(request.param("namespace")), environment_(request.param("environment")) {}
+
+    [[nodiscard]] bool selects(const ServiceKey& key) const {
+        return has_namespace(key) && (!environment_ || *environment_ == key[2]);
     }
-    [[nodiscard]] const CallCount& count() const {
-        return by_rank_[0].calls > 0 ? by_rank_[0] : by_rank_[1].calls > 0 ? by_rank_[1] : by_rank_[2];
+    /// In lists, an environment hides only other environments.
+    [[nodiscard]] bool shows_environment(const ServiceKey& key) const {
+        return !environment_ || *environment_ == key[2] || (key[2].empty() && *environment_ != model::DEMO_ENVIRONMENT);
     }
+    [[nodiscard]] bool has_namespace(const ServiceKey& key) const { return !namespace_ || *namespace_ == key[1]; }
+    [[nodiscard]] bool shows(const ServiceKey& key) const { return has_namespace(key) && shows_environment(key); }
 
   private:
-    std::array<CallCount, 3> by_rank_;
+    std::optional<std::string> namespace_;
+    std::optional<std::string> environment_;
 };
 
-Result<std::map<std::string, Asked>> services_of(const TrendReader& trends) {
-    std::map<std::string, Asked> out;
-    for (const auto& [key, count] : TRY(trends.calls()))
-        out[key[0]].add(key[1], count);
-    return out;
+/// The name is "" for the services past the cardinality limit.
+JsonWriter& begin_service(JsonWriter& json, const ServiceKey& key) {
+    return json.begin_object().field("name", key[0]).field("namespace", key[1]).field("environment", key[2]);
 }
 
 JsonWriter begin(model::TimeRange range) {
@@ -44,12 +47,14 @@ JsonWriter begin(model::TimeRange range) {
     return json;
 }
 
-Answer list(const http::Request&, const TrendReader& trends, model::TimeRange range) {
+Answer list(const http::Request& request, const TrendReader& trends, model::TimeRange range) {
     JsonWriter json = begin(range);
     json.key("services").begin_array();
-    for (const auto& [name, asked] : TRY(services_of(trends))) {
-        json.begin_object().field("name", name);  // "": services past the cardinality limit
-        asked.count().write(json, range);
+    const ScopeFilter filter(request);
+    const ServiceList found = TRY(read_services(trends));
+    for (const auto& [key, count] : found.services) {
+        if (!filter.shows(key)) continue;
+        count.write(begin_service(json, key), range);
         json.end_object();
     }
     json.end_array().end_object();
@@ -65,9 +70,17 @@ std::string kind_word(std::string_view kind) {
 
 Answer operations(const http::Request& request, const TrendReader& trends, model::TimeRange range) {
     const std::string& service = request.path_params.at("service");
+    const ScopeFilter filter(request);
+    ServiceAliases aliases;
+    TRY(aliases.add(trends, {service}));
+    const std::vector<std::string_view> by = {"span_name", "span_kind", "metric_overflow", "service_namespace",
+                                              "environment"};
+    TrendReader::Counts selected;
+    for (const auto& [key, count] : TRY(trends.spans(by, service)))
+        if (filter.selects(aliases.resolve({service, key[3], key[4]}))) selected[{key[0], key[1], key[2]}] += count;
     JsonWriter json = begin(range);
     json.field("service", service).key("operations").begin_array();
-    for (const auto& [key, count] : TRY(trends.spans({"span_name", "span_kind", "metric_overflow"}, service))) {
+    for (const auto& [key, count] : selected) {
         json.begin_object().field("name", key[0]).field("kind", kind_word(key[1]));
         json.field("others", key[2] == "true");  // names past the limit of trends, together
         count.write(json, range);
@@ -77,45 +90,45 @@ Answer operations(const http::Request& request, const TrendReader& trends, model
     return json.take();
 }
 
-/// What an edge of Tempo's connection_type leads over, in words.
-std::string_view type_word(std::string_view type) {
-    if (type == "messaging_system") return "message";
-    if (type == "database") return "database";
-    return "call";
+/// "name", or "name|namespace|environment".
+std::string map_node_id(const ServiceKey& key) {
+    std::string out;
+    for (const std::string& part : std::span(key).first(key[1].empty() && key[2].empty() ? 1 : 3)) {
+        for (const char c : part)
+            out.append(c == '|' || c == '\\' ? 1 : 0, '\\').push_back(c);
+        out += '|';
+    }
+    out.pop_back();
+    return out;
 }
 
-struct GraphNode {
-    std::string_view kind = "service";
-    CallCount count;  // of a service: what it was asked; of others: what edges say
-};
-
-Answer graph(const http::Request&, const TrendReader& trends, model::TimeRange range) {
-    std::map<std::string, GraphNode> nodes;
-    for (const auto& [name, asked] : TRY(services_of(trends)))
-        if (!name.empty()) nodes[name].count = asked.count();
-    const TrendReader::Counts edges = TRY(trends.edges());
-    std::set<std::string> services;
-    for (const auto& [name, node] : nodes)
-        services.insert(name);
+Answer graph(const http::Request& request, const TrendReader& trends, model::TimeRange range) {
+    const ScopeFilter filter(request);
+    const ServiceMap map = TRY(read_service_map(trends));
+    const auto is_selected = [&](const ServiceKey& key) {
+        return map.nodes.at(key).kind == "service" && filter.shows(key);
+    };
+    std::set<ServiceKey> connected;
     JsonWriter json = begin(range);
     json.key("edges").begin_array();
-    for (const auto& [key, count] : edges) {
-        const std::string& client = key[0];
-        const std::string& server = key[1];
-        if (client.empty() || server.empty()) continue;  // past the limit of trends
-        if (!services.contains(client))
-            nodes[client].kind = client == "user" ? "user" : key[2] == "messaging_system" ? "queue" : "outside";
-        if (!services.contains(server)) {
-            nodes[server].kind = key[2] == "database" ? "database" : key[2] == "messaging_system" ? "queue" : "outside";
-            nodes[server].count += count;
-        }
-        json.begin_object().field("client", client).field("server", server).field("type", type_word(key[2]));
+    for (const auto& [key, count] : map.edges) {
+        const auto& [client, server, type] = key;
+        // A call between two environments is shown in both.
+        const bool crosses = !client[2].empty() && !server[2].empty();
+        const bool is_shown = crosses ? filter.shows_environment(client) || filter.shows_environment(server)
+                                      : filter.shows_environment(client) && filter.shows_environment(server);
+        if (!is_shown || (!filter.has_namespace(client) && !filter.has_namespace(server))) continue;
+        connected.insert(client);
+        connected.insert(server);
+        json.begin_object().field("client", client[0]).field("server", server[0]).field("type", type);
+        json.field("client_id", map_node_id(client)).field("server_id", map_node_id(server));
         count.write(json, range);
         json.end_object();
     }
     json.end_array().key("nodes").begin_array();
-    for (const auto& [name, node] : nodes) {
-        json.begin_object().field("name", name).field("kind", node.kind);
+    for (const auto& [key, node] : map.nodes) {
+        if (!connected.contains(key) && !is_selected(key)) continue;
+        begin_service(json, key).field("id", map_node_id(key)).field("kind", node.kind);
         node.count.write(json, range);
         json.end_object();
     }
@@ -138,7 +151,7 @@ auto with_trends(Handle handle) {
         const model::TimeRange range = TRY(range_of(request, api.clock));
         query::Context context = query_context(request, api.limits, api.clock);
         query::Context fine_context = query_context(request, api.limits, api.clock);
-        const TrendReader trends(api.engine, range, context, fine_context);
+        const TrendReader trends(api.engine, range, context, fine_context, api.clock.now_ms());
         return http::json_response(TRY(handle(request, trends, range)));
     };
 }
