@@ -23,8 +23,10 @@ struct ResourceFields {
 
 constexpr ResourceFields RESOURCE_FIELDS[] = {
     {"keys", "name scope tenant expires_ms permissions", "id created_ms created_by last_used_ms", true},
-    {"users", "name password enabled project projects role roles", "id created_ms updated_ms password_changed_ms",
+    {"users", "name password enabled project projects role roles", "id created_ms updated_ms password_changed_ms sso",
      true},
+    {"members", "role", "name", true},
+    {"invitations", "role note expires_ms", "", true},
     {"alarm-definitions",
      "name description language expression severity no_data match_by alarm_actions ok_actions undetermined_actions "
      "actions_enabled interval_ms for_ms keep_firing_for_ms labels annotations",

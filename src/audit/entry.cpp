@@ -10,7 +10,6 @@ namespace {
 constexpr size_t NAME_BYTES_MAX = 300;
 constexpr size_t VALUE_BYTES_MAX = 2'000;
 constexpr size_t FIELDS_MAX = 100;
-constexpr size_t DIFFERENCE_BYTES_MAX = 4 << 20;  // of one WAL record, which also holds the change itself
 
 std::string truncated(const std::string& text, size_t bytes_max) {
     if (text.size() <= bytes_max) return text;
@@ -20,7 +19,7 @@ std::string truncated(const std::string& text, size_t bytes_max) {
 }
 
 void write_changes(JsonWriter& json, const std::vector<FieldChange>& changes) {
-    const size_t kept = json.text().size() > DIFFERENCE_BYTES_MAX ? 0 : std::min(changes.size(), FIELDS_MAX);
+    const size_t kept = std::min(changes.size(), FIELDS_MAX);
     json.key("changes").begin_array();
     for (const FieldChange& change : std::span(changes).first(kept)) {
         json.begin_object().field("field", truncated(change.field, NAME_BYTES_MAX));

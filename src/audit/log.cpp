@@ -79,6 +79,11 @@ void Log::close_window_locked() {
     detailed_.clear();
 }
 
+bool Log::needs_flush() {
+    const std::lock_guard lock(mutex_);
+    return !pending_.empty() || (!detailed_.empty() && clock_.monotonic_ms() - window_start_ms_ >= WINDOW_MS);
+}
+
 Status Log::flush() {
     const std::lock_guard one_writer(flush_mutex_);
     std::unique_lock lock(mutex_);

@@ -30,6 +30,7 @@ class Log {
     void record(Entry entry);
     /// Makes the next `flush` include the current minute's counts.
     void close_window();
+    [[nodiscard]] bool needs_flush();
     /// Writes nothing if nothing is pending.
     [[nodiscard]] Status flush();
     /// Sets the time and the ID.

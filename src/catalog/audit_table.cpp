@@ -38,6 +38,12 @@ std::string AuditTable::record_of(std::string entries) {
     return encode(Change{.definition = RemoveSetting{"audit"}, .audit = std::move(entries)});
 }
 
+bool AuditTable::has_only_entries(std::string_view record) {
+    const Result<Change> change = decode_change(record);
+    const auto* const removal = change.ok() ? std::get_if<RemoveSetting>(&change->definition) : nullptr;
+    return removal != nullptr && removal->name == "audit";
+}
+
 Result<std::vector<AuditTable::Stored>> AuditTable::read(const Range& range, int64_t limit) const {
     std::vector<Stored> out;
     const std::string sql =

@@ -23,6 +23,7 @@ class AuditTable {
     [[nodiscard]] static Status insert(Database& db, std::string_view entries);
     /// A record of topic `definitions` that has only audit entries. Older nodes apply it without effect.
     [[nodiscard]] static std::string record_of(std::string entries);
+    [[nodiscard]] static bool has_only_entries(std::string_view record);
 
     struct Stored {
         std::string id;

@@ -119,8 +119,8 @@ void FlagTree::add_users() {
     named(add);
     add->add_option("--project", line.project, "Project (tenant); default: default")->type_name("P");
     add->add_option("--role", line.roles,
-                    "Role: monasca-user, monasca-agent, monasca-read-only-user, admin, pxl-payloads, pxl-trace, "
-                    "pxl-export or a custom role; may be repeated")
+                    "Role: viewer, editor, tenant-admin, admin (all tenants), monasca-user, monasca-agent, "
+                    "monasca-read-only-user, pxl-payloads, pxl-trace, pxl-export or a custom role; may be repeated")
         ->type_name("R")
         ->required();
     with_password(add);

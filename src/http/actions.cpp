@@ -64,6 +64,7 @@ constexpr Action ACTION_TABLE[] = {
     {"telemetry.delete", Access::change, TENANT_ADMIN, "Delete series, logs and archived traces"},
 
     {"users.manage", Access::change, ADMIN_ONLY, "Manage all users, admin keys and login links", Scope::installation},
+    {"backups.download", Access::change, ADMIN_ONLY, "Download a backup of all data", Scope::installation},
     {"scrape.write", Access::change, ADMIN_ONLY, "Change scrape jobs", Scope::installation},
     {"destinations.write", Access::change, ADMIN_ONLY, "Change PxL export destinations", Scope::installation,
      Credential::always},

@@ -3,6 +3,7 @@
 #include "api/request_fields.h"
 #include "base/json.h"
 #include "catalog/key_permissions.h"
+#include "http/access.h"
 #include "http/permission.h"
 #include "http/route_table.h"
 
@@ -17,11 +18,17 @@ void time_or_null(JsonWriter& json, std::string_view name, std::optional<int64_t
         json.null();
 }
 
-http::Response list(const BelfryParts& parts, const http::Request&) {
+/// An admin key belongs to the installation, whatever its default tenant is.
+bool manages_key(const http::Identity& caller, const catalog::ApiKey& key) {
+    return http::may(caller, key.scope == catalog::Scope::admin ? "users.manage" : "keys.manage", key.tenant);
+}
+
+http::Response list(const BelfryParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object().key("keys").begin_array();
     const auto snapshot = parts.catalog.snapshot();
     for (const auto& [id, key] : snapshot->keys) {
+        if (!manages_key(request.identity, key)) continue;
         json.begin_object()
             .field("id", id)
             .field("name", key.name)
@@ -76,6 +83,8 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
         return http::error_response(make_error(Code::invalid, "expires_ms must be a Unix timestamp in milliseconds"));
     const auto permissions = read_permissions(body->get("permissions"), *scope);
     if (!permissions.ok()) return http::error_response(permissions.error());
+    if (*scope == catalog::Scope::admin || !permissions->empty())
+        if (auto denied = http::authorize(request, "users.manage")) return *std::move(denied);
     const Result<std::string> tenant = tenant_of_key(body->get("tenant"), request);
     if (!tenant.ok()) return http::error_response(tenant.error());
     auto made = catalog::create_key_with(parts.changes,
@@ -97,10 +106,12 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
 }
 
 http::Response revoke(const BelfryParts& parts, const http::Request& request) {
-    const auto id = request.path_params.find("id");
-    auto done =
-        catalog::revoke_key_and_permissions(*parts.catalog.snapshot(), parts.changes,
-                                            id == request.path_params.end() ? "" : id->second, request.identity.user);
+    const std::string& id = request.path_params.at("id");
+    const auto snapshot = parts.catalog.snapshot();
+    const auto found = snapshot->keys.find(id);
+    if (found == snapshot->keys.end() || !manages_key(request.identity, found->second))
+        return http::error_response(make_error(Code::not_found, "there is no key {}", id));
+    auto done = catalog::revoke_key_and_permissions(*snapshot, parts.changes, id, request.identity.user);
     return done.ok() ? http::empty_response() : http::error_response(done.error());
 }
 

@@ -1,5 +1,9 @@
 // Login by one-time link or by name and password, the session and its end.
+#include "api/belfry/session.h"
+
 #include "api/belfry/routes.h"
+#include "api/identity/login_audit.h"
+#include "audit/requests.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "http/access.h"
@@ -9,6 +13,7 @@ namespace belfry::api {
 namespace {
 
 constexpr const char* ADMIN = "admin";  // whom a login link stands for
+constexpr size_t USER_AGENT_BYTES_MAX = 200;
 
 std::string_view text(http::Role role) {
     switch (role) {
@@ -21,8 +26,25 @@ std::string_view text(http::Role role) {
     return "";
 }
 
+/// A login link has no roles, which tells it from an account named "admin".
+std::shared_ptr<const catalog::Account> account_of_session(Authenticator& auth, const http::Identity& identity) {
+    if (identity.session_id.empty() || identity.roles.empty() || auth.identities() == nullptr) return nullptr;
+    return auth.identities()->accounts().index()->find("", identity.user);
+}
+
+void write_sign_in_options(JsonWriter& json, Authenticator& auth, const http::Identity& identity) {
+    if (auth.identities() != nullptr && !auth.identities()->sso_name().empty())
+        json.field("sso", auth.identities()->sso_name());
+    const auto account = account_of_session(auth, identity);
+    if (!account) return;
+    json.field("account", account->issuer.empty() ? "local" : "sso").key("tenants").begin_array();
+    for (const auto& [tenant, roles] : account->projects)
+        json.string(tenant);
+    json.end_array();
+}
+
 /// `secret`: of the cookie session, "" without.
-http::Response session_answer(const Authenticator& auth, const http::Identity& identity, std::string_view secret) {
+http::Response session_answer(Authenticator& auth, const http::Identity& identity, std::string_view secret) {
     const bool everybody = auth.off() && identity.loopback;
     const http::Role role = everybody ? http::Role::admin : identity.role;
     JsonWriter json;
@@ -42,6 +64,7 @@ http::Response session_answer(const Authenticator& auth, const http::Identity& i
     for (const http::Action& action : http::all_actions())
         if (http::authorise(action, identity, policy) == http::Verdict::allowed) json.string(action.name);
     json.end_array();
+    write_sign_in_options(json, auth, identity);
     json.field("auth", auth.off() ? "off" : "on");
     json.field("anonymous_read", identity.loopback && (auth.off() || auth.config().loopback_reads)).end_object();
     http::Response response = http::json_response(json.take());
@@ -53,16 +76,55 @@ http::Response session(const BelfryParts& parts, const http::Request& request) {
     return session_answer(parts.authenticator, request.identity, parts.authenticator.session_secret(request));
 }
 
-/// The secret of a new session. `not_found`: neither the link nor the password is right.
-Result<std::string> begin_session(Authenticator& auth, const JsonView& body, std::string_view address) {
+catalog::SessionClient session_client(const http::Request& request) {
+    return {.address = request.remote_address,
+            .user_agent = std::string(request.header("user-agent").substr(0, USER_AGENT_BYTES_MAX))};
+}
+
+audit::Log* audit_log_of(Authenticator& auth) {
+    return auth.identities() == nullptr ? nullptr : auth.identities()->audit_log();
+}
+
+http::Response new_session_response(Authenticator& auth,
+                                    const http::Request& request,
+                                    const std::string& secret,
+                                    int64_t cookie_age_ms) {
+    const auto session = auth.sessions().find(secret);
+    if (!session) return http::error_response(make_error(Code::internal, "the new session has already expired"));
+    log_info("api", "login", {{"user", session->user}, {"session", session->id}, {"from", request.remote_address}});
+    if (audit::Log* log = audit_log_of(auth)) (void)log->flush();  // a full disk must not lock out the administrator
+    http::Identity identity;
+    identity.loopback = request.identity.loopback;
+    if (!auth.describe_session(*session, request.header("x-scope-orgid"), identity)) {
+        auth.sessions().logout(secret);
+        return http::error_response(401, "unauthorized", "this user does not belong to any project");
+    }
+    http::Response response = session_answer(auth, identity, secret);
+    const bool encrypted = request.header("x-forwarded-proto") == "https";
+    response.set_header(
+        "Set-Cookie", fmt::format("{}={}; Path=/; HttpOnly; SameSite=Strict; Max-Age={}{}", auth.cookie_name(), secret,
+                                  cookie_age_ms / 1000, encrypted ? "; Secure" : ""));
+    return response;
+}
+
+/// `not_found`: neither the link nor the password is right.
+Result<http::Response> begin_session(const BelfryParts& parts, const http::Request& request, const JsonView& body) {
+    Authenticator& auth = parts.authenticator;
+    const int64_t cookie_age_ms = parts.catalog.config().session_ms;
     const std::string user = body.string_or("user", "");
-    if (user.empty() || auth.identities() == nullptr) return auth.sessions().login(body.string_or("token", ""));
+    if (user.empty() || auth.identities() == nullptr) {
+        const auto secret = auth.sessions().login(body.string_or("token", ""), session_client(request));
+        audit_login(auth.identities(), {.via = "link",
+                                        .address = request.remote_address,
+                                        .user = ADMIN,
+                                        .failure = secret.ok() ? "" : secret.error().message});
+        if (!secret.ok()) return secret.error();
+        return new_session_response(auth, request, *secret, cookie_age_ms);
+    }
     NamedThing named;
     named.name = user;
-    const auto account = auth.identities()->log_in(named, body.string_or("password", ""), address);
-    if (account.ok())
-        return auth.sessions().begin(
-            fmt::format("{}{}/{}", Authenticator::ACCOUNT_SESSION, (*account)->name, (*account)->id));
+    const auto account = auth.identities()->log_in(named, body.string_or("password", ""), request.remote_address);
+    if (account.ok()) return sign_in_account(auth, request, **account, cookie_age_ms);
     if (account.error().code != Code::invalid) return account.error();
     return make_error(Code::not_found, "unknown user or wrong password");
 }
@@ -74,34 +136,23 @@ http::Response login(const BelfryParts& parts, const http::Request& request) {
         return http::error_response(
             make_error(Code::invalid, "login requires {{\"token\"}} or {{\"user\",\"password\"}}"));
     if (auth.off()) return session_answer(auth, request.identity, "");
-    auto secret = begin_session(auth, *body, request.remote_address);
-    if (!secret.ok()) {
-        if (secret.error().code == Code::exhausted)
-            return http::error_response(429, "too_many_requests", secret.error().message);
-        if (secret.error().code != Code::not_found) return http::error_response(secret.error());
-        log_info("api", "login rejected", {{"from", request.remote_address}});
-        return http::error_response(401, "unauthorized", secret.error().message);
-    }
-    const auto session = auth.sessions().find(*secret);
-    if (!session) return http::error_response(make_error(Code::internal, "the new session has already expired"));
-    log_info("api", "login", {{"user", session->user}, {"session", session->id}, {"from", request.remote_address}});
-    http::Identity identity;
-    identity.loopback = request.identity.loopback;
-    if (!auth.describe_session(*session, request.header("x-scope-orgid"), identity)) {
-        auth.sessions().logout(*secret);
-        return http::error_response(401, "unauthorized", "this user does not belong to any project");
-    }
-    http::Response response = session_answer(auth, identity, *secret);
-    const int64_t age_s = parts.catalog.config().session_ms / 1000;
-    const bool encrypted = request.header("x-forwarded-proto") == "https";
-    response.set_header("Set-Cookie", fmt::format("{}={}; Path=/; HttpOnly; SameSite=Strict; Max-Age={}{}",
-                                                  auth.cookie_name(), *secret, age_s, encrypted ? "; Secure" : ""));
-    return response;
+    auto response = begin_session(parts, request, *body);
+    if (response.ok()) return *std::move(response);
+    const Error& error = response.error();
+    if (error.code == Code::exhausted) return http::error_response(429, "too_many_requests", error.message);
+    if (error.code != Code::not_found) return http::error_response(error);
+    log_info("api", "login rejected", {{"from", request.remote_address}});
+    return http::error_response(401, "unauthorized", error.message);
 }
 
 http::Response logout(const BelfryParts& parts, const http::Request& request) {
     Authenticator& auth = parts.authenticator;
     auth.sessions().logout(auth.session_secret(request));
+    if (audit::Log* log = audit_log_of(auth); log != nullptr && !request.identity.session_id.empty())
+        log->note({.category = audit::Category::login,
+                   .actor = audit::actor_of(request),
+                   .tenants = {request.identity.tenant},
+                   .action = "logout"});
     http::Response response = http::empty_response();
     response.set_header("Set-Cookie",
                         fmt::format("{}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0", auth.cookie_name()));
@@ -124,6 +175,19 @@ http::Response make_login_link(const BelfryParts& parts, const http::Request&) {
 }
 
 }  // namespace
+
+std::shared_ptr<const catalog::Account> session_account(Authenticator& auth, const http::Request& request) {
+    return account_of_session(auth, request.identity);
+}
+
+Result<http::Response> sign_in_account(Authenticator& auth,
+                                       const http::Request& request,
+                                       const catalog::Account& account,
+                                       int64_t cookie_age_ms) {
+    const std::string user = fmt::format("{}{}/{}", Authenticator::ACCOUNT_SESSION, account.name, account.id);
+    const std::string secret = TRY(auth.sessions().begin(user, session_client(request)));
+    return new_session_response(auth, request, secret, cookie_age_ms);
+}
 
 void add_session_routes(http::Router& router, const BelfryParts& parts) {
     using http::Access;

@@ -1,5 +1,6 @@
 #include "api/identity/service.h"
 
+#include "api/identity/login_audit.h"
 #include "api/identity/stats.h"
 #include "base/ascii.h"
 #include "http/permission.h"
@@ -67,7 +68,7 @@ void IdentityService::keep_scram_keys(const Account& proven, std::string_view pa
     if (!now || now->password.hash != proven.password.hash) return;  // it was changed meanwhile
     Account more = *now;
     more.scram = keys;
-    (void)parts_.accounts.save(more, more.name).ok();  // the next login tries again
+    (void)parts_.accounts.update(more, more.name).ok();  // the next login tries again
 }
 
 Status IdentityService::check_new_password(std::string_view password) const {
@@ -85,12 +86,16 @@ Result<std::shared_ptr<const Account>> IdentityService::log_in(const NamedThing&
     const std::string_view name = user.id.empty() ? user.name : user.id;
     if (auto allowed = limit_.begin(name, address); !allowed.ok()) {
         identity_logins_total.at({"password", "limited"}).add();
+        audit_login(this, {.via = "password", .address = address, .failure = "rate limited"});
         return allowed.error();
     }
-    auto account = parts_.accounts.index()->find(user.id, user.name);
-    if (account && (!account->enabled || !is_our_domain(user))) account = nullptr;
+    const auto named = parts_.accounts.index()->find(user.id, user.name);
+    auto account = named;
+    if (account && (!account->enabled || !account->issuer.empty() || !is_our_domain(user))) account = nullptr;
     const bool right = TRY(fits(password, account ? &account->password : nullptr));
     identity_logins_total.at({"password", right ? "accepted" : "refused"}).add();
+    const char* const failure = account ? "wrong password" : "unknown or disabled user";
+    audit_login(this, {.via = "password", .address = address, .account = named.get(), .failure = right ? "" : failure});
     if (right && account->scram.sha256.iterations == 0) keep_scram_keys(*account, password);
     if (right) return account;
     limit_.failed(name, address);
@@ -113,6 +118,9 @@ Result<std::string> IdentityService::ScramLogin::answer(std::string_view message
     TRY(Status(refused_));
     if (!was_known) return out;
     identity_logins_total.at({"scram", out.ok() ? "accepted" : "refused"}).add();
+    audit_login(
+        &service_,
+        {.via = "scram", .address = address_, .account = found_.get(), .failure = out.ok() ? "" : "wrong password"});
     if (!out.ok()) service_.limit_.failed(server_.user(), address_);
     return out;
 }
@@ -135,6 +143,10 @@ Result<IdentityService::Proven> IdentityService::prove_credential(const AuthRequ
     if (account && !account->enabled) account = nullptr;
     const bool right = TRY(fits(request.secret, account ? &credential->secret : nullptr));
     identity_logins_total.at({"application_credential", right ? "accepted" : "refused"}).add();
+    audit_login(this, {.via = "application_credential",
+                       .address = address,
+                       .account = account.get(),
+                       .failure = right ? "" : "invalid credential"});
     if (right) return Proven{.account = account, .credential = credential, .token = std::nullopt};
     limit_.failed(name, address);
     return refused();
@@ -321,6 +333,7 @@ bool IdentityService::describe_session(std::string_view user_name,
     const auto account = parts_.accounts.index()->find("", user_name);
     if (!account || !account->enabled || since_ms < account->password_changed_ms || account->projects.empty())
         return false;
+    if (!account->issuer.empty() && since_ms + parts_.sso_session_ms <= parts_.clock.settled_ms()) return false;
     const bool has_wanted = account->projects.contains(std::string(wanted_project));
     const std::string project = has_wanted ? std::string(wanted_project) : account->projects.begin()->first;
     describe(Accounts::roles_in(*account, project), identity);

@@ -1,8 +1,12 @@
 // Users for Belfry's own pages and command line: GET and POST /api/v1/belfry/users, PUT and DELETE .../:name.
 #include "api/identity/routes.h"
+#include "api/request_fields.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "http/permission.h"
 #include "http/route_table.h"
+
+#include <algorithm>
 
 namespace belfry::api {
 namespace {
@@ -16,6 +20,7 @@ std::string name_of(const http::Request& request) {
 
 void write_user(JsonWriter& json, const Account& account) {
     json.begin_object().field("id", account.id).field("name", account.name).field("enabled", account.enabled);
+    json.field("sso", !account.issuer.empty());
     json.key("projects").begin_object();
     for (const auto& [project, roles] : account.projects) {
         json.key(project).begin_array();
@@ -27,10 +32,26 @@ void write_user(JsonWriter& json, const Account& account) {
     json.field("password_changed_ms", account.password_changed_ms).end_object();
 }
 
-http::Response user_answer(const Account& account) {
+http::Role base_role(const IdentityService& service, const std::vector<std::string>& roles) {
+    http::Identity identity;
+    service.describe(roles, identity);
+    return identity.role;
+}
+
+/// Custom roles stay valid, because other services that use the identity API may rely on them.
+http::Response user_answer(const IdentityService& service, const Account& account) {
+    Warnings warnings;
+    for (const auto& [project, roles] : account.projects) {
+        const http::Role role = base_role(service, roles);
+        if (role == http::Role::none)
+            (void)warnings.add(
+                fmt::format("the roles in tenant {} grant no access; add viewer, editor or tenant-admin", project));
+        if (role == http::Role::admin && project != "default")
+            (void)warnings.add(fmt::format("an admin controls all tenants; tenant-admin is limited to {}", project));
+    }
     JsonWriter json;
     write_user(json, account);
-    return http::json_response(json.take());
+    return with_field_warnings(http::json_response(json.take()), warnings);
 }
 
 http::Response list(const IdentityParts& parts, const http::Request&) {
@@ -42,6 +63,11 @@ http::Response list(const IdentityParts& parts, const http::Request&) {
     json.end_array().key("roles").begin_array();
     for (const std::string& role : parts.service.roles())
         json.string(role);
+    json.end_array().key("effective_roles").begin_array();
+    for (const std::string& role : parts.service.roles())
+        if (base_role(parts.service, {role}) != http::Role::none ||
+            std::ranges::count(http::PERMISSION_NAMES, role) > 0)
+            json.string(role);
     json.end_array().end_object();
     return http::json_response(json.take());
 }
@@ -112,6 +138,10 @@ Result<Account> change(const JsonView& body, const http::Request& request, Ident
     Account account = *found;
     account.enabled = body.bool_or("enabled", account.enabled);
     TRY(read_projects(body, account));
+    if (!account.issuer.empty() && (body.has("password") || account.projects != found->projects))
+        return make_error(Code::invalid,
+                          "{} uses single sign-on: there is no password, and oidc.roles assigns the roles",
+                          account.name);
     if (body.has("password")) TRY(read_password(body, service, account));
     account.updated_ms = service.clock().now_ms();
     if (found->enabled && !account.enabled)
@@ -147,7 +177,7 @@ auto with_body(Act act) {
         if (const Status checked = check_access_fields(*body); !checked.ok())
             return http::error_response(checked.error());
         const auto account = act(*body, request, parts.service);
-        return account.ok() ? user_answer(*account) : http::error_response(account.error());
+        return account.ok() ? user_answer(parts.service, *account) : http::error_response(account.error());
     };
 }
 

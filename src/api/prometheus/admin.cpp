@@ -76,7 +76,7 @@ void add_store_admin_routes(http::Router& router, StoreControl& control) {
          remove_snapshot,
          {.placement = http::Placement::this_node}},
         // no telemetry: it holds the hashes of keys
-        {"GET", "/api/v1/belfry/backup", "server.manage", backup, {.placement = http::Placement::any_node}},
+        {"GET", "/api/v1/belfry/backup", "backups.download", backup, {.placement = http::Placement::any_node}},
     };
     http::add_routes(router, control, own_rows, {.refuse = query_error});
 }

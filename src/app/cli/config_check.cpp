@@ -1,6 +1,7 @@
 #include "app/cli/config_check.h"
 
 #include "api/auth/exposure.h"
+#include "api/oidc/config_check.h"
 #include "api/prometheus/bulk_api.h"
 #include "app/configuration/referenced_files.h"
 #include "app/keep_rules.h"
@@ -121,6 +122,7 @@ Status check_startable(const config::Config& config, std::vector<std::string>& w
     if (!config.scrape.targets.empty()) TRY(ingest::scrape::plain_job(config.scrape).context("scrape.targets"));
     if (!config.forward.to.empty()) TRY(http::parse_url(config.forward.to).context("forward.to"));
     TRY(configured_public_url(config));
+    TRY(api::check_oidc_config(config.oidc, config.identity));
     TRY(with_keep_rules(config.metric_store));
     add(warnings, "", retention_warnings(config));
     TRY(ingest::SpanRules::make(config.span_rules));

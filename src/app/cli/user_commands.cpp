@@ -47,7 +47,11 @@ Outcome user_add_command(const config::CommandLine& line, const Remote& remote, 
     auto answer = remote.call("POST", "/api/v1/belfry/users", json.text());
     if (!answer.ok()) return failed(answer.error());
     if (line.json) return {.out = answer->dump() + "\n"};
-    return {.out = fmt::format("Created user {} in project {}.\n", line.user_name, line.project)};
+    Outcome outcome{.out = fmt::format("Created user {} in project {}.\n", line.user_name, line.project)};
+    const JsonView warnings = answer->get("warnings");
+    for (size_t i = 0; i < warnings.size(); ++i)
+        outcome.err += fmt::format("belfry: warning: {}\n", warnings.at(i).as_string().value_or(""));
+    return outcome;
 }
 
 Outcome user_list_command(const config::CommandLine& line, const Remote& remote) {

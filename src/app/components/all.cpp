@@ -6,6 +6,7 @@
 #include "app/components/alarm_keeper.h"
 #include "app/components/alarm_pages.h"
 #include "app/components/alarm_topic.h"
+#include "app/components/audit.h"
 #include "app/components/backups.h"
 #include "app/components/blob_api.h"
 #include "app/components/checks.h"
@@ -60,6 +61,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& blobs = data_path.blobs();
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
+    TRY(all.open<AuditComponent>(shared, wal, catalog));
     auto& shards = *TRY(all.open<ShardComponent>(shared, data_path, catalog));
     if (!shared.data_gaps) shared.data_gaps = std::make_shared<alarm::DataGaps>(shared.clock, [] { return false; });
     TRY(all.open<BlobApiComponent>(shared, blobs, traces));

@@ -6,6 +6,7 @@
 #include "app/public_url.h"
 #include "app/tls.h"
 #include "app/web_files.h"
+#include "audit/requests.h"
 #include "base/log.h"
 #include "cluster/startup.h"
 #include "http/grpc.h"
@@ -76,6 +77,7 @@ void FrontDoorComponent::refuse_until_ready() {
 
 Status FrontDoorComponent::listen() {
     const config::Config& config = shared_.config;
+    audit::audit_handlers(router_, *shared_.audit_log);
     nodes_.forward_to_leader(router_);
     api::limit_concurrent_deletions(router_);
     refuse_until_ready();
@@ -89,7 +91,7 @@ Status FrontDoorComponent::listen() {
     http_ = config.http;
     if (const auto url = http::parse_url(public_url); url.ok()) http_.hosts.push_back(url->host);
     http::Server::Parts parts{.config = http_,
-                              .policy = access_policy(config),
+                              .policy = audit::with_audit_hook(access_policy(config), *shared_.audit_log),
                               .router = router_,
                               .authenticator = nodes_.authenticator(identity_.authenticator()),
                               .files = files_.get(),

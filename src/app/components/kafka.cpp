@@ -7,6 +7,7 @@
 #include "app/exposure.h"
 #include "app/leader_place.h"
 #include "app/tls.h"
+#include "audit/requests.h"
 #include "base/log.h"
 #include "cluster/brokers.h"
 #include "cluster/replica_progress.h"
@@ -48,10 +49,11 @@ Status KafkaComponent::open() {
     subscribers_ = std::make_unique<api::Subscribers>(*broker_, *transactions_);
     expiry_ = std::make_unique<kafka::OffsetExpiry>(*broker_, *groups_, *transactions_,
                                                     std::bind_front(&api::Subscribers::has_group, subscribers_.get()));
-    auth_ = std::make_unique<KafkaAuth>(KafkaAuth::Parts{.authenticator = uses_.identity.authenticator(),
-                                                         .accounts = uses_.identity.service(),
-                                                         .policy = access_policy(config),
-                                                         .proxy_programs = config.auth.proxy_programs});
+    auth_ = std::make_unique<KafkaAuth>(
+        KafkaAuth::Parts{.authenticator = uses_.identity.authenticator(),
+                         .accounts = uses_.identity.service(),
+                         .policy = audit::with_audit_hook(access_policy(config), *shared_.audit_log),
+                         .proxy_programs = config.auth.proxy_programs});
     service_.reset(new kafka::Service{*broker_, *groups_, *transactions_,
                                       std::bind_front(&KafkaAuth::sign_in, auth_.get()),
                                       uses_.catalog.catalog().instance_id()});

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/number.h"
+#include "catalog/audit_table.h"
 
 namespace belfry::cluster {
 namespace {
@@ -24,7 +25,8 @@ Result<ForwardedRecord> decode_record(std::string_view bytes) {
     if (!reader.le(&topic) || !reader.varint(&from))
         return make_error(Code::corrupt, "a forwarded record is truncated");
     ForwardedRecord out{.topic = static_cast<queue::Topic>(topic), .payload = {reader.position(), reader.left()}};
-    if (out.topic != queue::Topic::logs && out.topic != queue::Topic::spans)
+    const bool is_audit = out.topic == queue::Topic::definitions && catalog::AuditTable::has_only_entries(out.payload);
+    if (!is_audit && out.topic != queue::Topic::logs && out.topic != queue::Topic::spans)
         return make_error(Code::invalid, "records of topic {} cannot be forwarded to the leader", topic);
     if (from > 0) out.written_from = from - 1;
     return out;

@@ -281,6 +281,41 @@ export type Attribute = readonly [string, AttributeValue];
 
 export type AttributeValue = string | number | boolean | null | readonly AttributeValue[] | { [key: string]: AttributeValue };
 
+export type AuditCategory = "login" | "change" | "denial" | "capture";
+
+export type AuditEntry = {
+  id: string;
+  time_ms: number;
+  category: AuditCategory;
+  user: string;
+  via: string;
+  address: string;
+  /** X-Forwarded-For, unverified. */
+  forwarded_for?: string;
+  tenants: string[];
+  action: string;
+  target: string;
+  detail?: string;
+  changes?: {
+    field: string;
+    before?: string;
+    after?: string;
+  }[];
+  changes_omitted?: number;
+  /** Occurrences since time_ms. */
+  count: number;
+};
+
+export type AuditPage = {
+  entries: AuditEntry[];
+  next_cursor?: string;
+  retention_ms: number;
+  /** This node has entries that it could not write yet. */
+  has_unwritten: boolean;
+  /** Older denials are deleted, because audit.denials_max was reached. */
+  denials_since_ms?: number;
+};
+
 export type Backtest = {
   from_ms: number;
   to_ms: number;
@@ -316,6 +351,16 @@ export type BandSeries = {
   lower: (number | null)[];
   upper: (number | null)[];
   levels: string[];
+};
+
+export type BrowserSession = {
+  id: string;
+  user: string;
+  created_ms: number;
+  last_used_ms: number;
+  address: string;
+  user_agent: string;
+  current: boolean;
 };
 
 export type CallStats = {
@@ -419,6 +464,11 @@ export type ConsumerGroup = {
   }[];
   positions: GroupOffset[];
   lag: number;
+};
+
+export type CreatedInvitation = Invitation & {
+  token: string;
+  url: string;
 };
 
 export type DashboardHead = {
@@ -658,6 +708,15 @@ export type IngestionRejection = {
   last_ms: number | null;
   message: string;
   sample: string;
+};
+
+export type Invitation = {
+  id: string;
+  tenant: string;
+  role: TenantRole;
+  note?: string;
+  created_by: string;
+  expires_ms: number;
 };
 
 export type KeyScope = "ingest" | "read" | "admin";
@@ -1001,6 +1060,7 @@ export type Responses = {
     monitors: AnomalyMonitor[];
   };
   "GET anomaly-monitors/:id": AnomalyMonitor;
+  "GET audit": AuditPage;
   "GET blobs": {
     blobs: SpanBlob[];
     more: boolean;
@@ -1039,12 +1099,19 @@ export type Responses = {
     }[];
   };
   "GET host/live": HostLive;
+  "GET invitations": {
+    invitations: Invitation[];
+  };
   "GET keys": {
     keys: ApiKey[];
   };
   "GET labels": {
     series: number;
     labels: LabelCount[];
+  };
+  "GET members": {
+    tenant: string;
+    members: TenantMember[];
   };
   "GET metrics": Metrics;
   "GET monitors": {
@@ -1123,6 +1190,9 @@ export type Responses = {
   };
   "GET services/graph": ServiceGraph;
   "GET session": Session;
+  "GET sessions": {
+    sessions: BrowserSession[];
+  };
   "GET shards": ShardStatus;
   "GET silences": {
     silences: Silence[];
@@ -1192,6 +1262,7 @@ export type Responses = {
   "GET users": {
     users: User[];
     roles: string[];
+    effective_roles: string[];
   };
   "GET /api/v1/capture/status": CaptureStatus;
   "GET /api/v1/pxl/destinations": {
@@ -1226,6 +1297,9 @@ export type Responses = {
     results: Entity[][];
     warnings?: string[];
   };
+  "POST invitations": CreatedInvitation;
+  "POST invitations/accept": Session;
+  "POST invitations/inspect": Invitation;
   "POST keys": {
     id: string;
     key: string;
@@ -1262,6 +1336,7 @@ export type Responses = {
   "POST users": User;
   "POST /api/v1/pxl": ScriptResult;
   "POST /api/v1/pxl/schedules": Schedule;
+  "PUT account/password": Session;
   "PUT alarm-definitions/:id": AlarmDefinition;
   "PUT anomaly-monitors/:id": AnomalyMonitor;
   "PUT dashboards/:id": DashboardHead;
@@ -1632,6 +1707,11 @@ export type Session = {
   anonymous_read: boolean;
   /** What the caller may do in this tenant. */
   actions: string[];
+  /** The name of the single sign-on provider, if there is one. */
+  sso?: string;
+  /** Both are absent for a key or a login link. */
+  account?: "local" | "sso";
+  tenants?: string[];
 };
 
 export type Severity = "LOW" | "MEDIUM" | "HIGH" | "CRITICAL";
@@ -1806,6 +1886,17 @@ export type StoredDashboard = DashboardHead & {
   dashboard: unknown;
 };
 
+export type TenantMember = {
+  name: string;
+  enabled: boolean;
+  sso: boolean;
+  roles: string[];
+  /** Why the caller cannot change this member; empty if they can. */
+  read_only_reason: string;
+};
+
+export type TenantRole = "viewer" | "editor" | "tenant-admin";
+
 /** Unix seconds or RFC 3339. */
 export type TimeRangeQuery = {
   start?: string;
@@ -1932,6 +2023,7 @@ export type User = {
   id: string;
   name: string;
   enabled: boolean;
+  sso: boolean;
   projects: { [key: string]: string[] };
   created_ms: number;
   updated_ms: number;

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "audit/log.h"
+#include "http/access.h"
+
+namespace belfry::audit {
+
+[[nodiscard]] Actor actor_of(const http::Request& request);
+
+/// The request that a thread is handling, which tells the audit log where a change came from.
+struct RequestContext {
+    Actor actor;
+    size_t changes = 0;      // to the catalog
+    size_t entry_bytes = 0;  // of their audit entries
+};
+/// Null outside of a handler that `audit_handlers` has wrapped.
+[[nodiscard]] RequestContext* current_request();
+
+/// Gives handlers a context, and records the changes that get no entry from the catalog, such as deleting logs. Call it
+/// before the routes are forwarded to the leader. `log` outlives the router.
+void audit_handlers(http::Router& router, Log& log);
+
+/// Adds the hook that records denials and access to captured values.
+[[nodiscard]] http::AccessPolicy with_audit_hook(http::AccessPolicy policy, Log& log);
+
+}  // namespace belfry::audit
