@@ -102,6 +102,11 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA
 bench-uptime: release
 	@BELFRY=build/release/belfry python3 tests/bench/uptime.py $(ARGS)
 
+## bench-entities: the entity index with 1,000 services and 10,000 pods that are replaced daily
+.PHONY: bench-entities
+bench-entities: release
+	@BELFRY=build/release/belfry python3 tests/bench/entities.py
+
 ## bench-fleet: one server with 1,000 simulated agents, and the footprint of an agent
 .PHONY: bench-fleet
 bench-fleet: release

@@ -182,8 +182,7 @@ class SelectorBuilder {
             out.capture["pod"] = std::string(labels.get("namespace")).append("/").append(labels.get("pod"));
         }
         out.metrics = {in_braces(matchers)};
-        const bool logs_by_pod = ref_.type == EntityType::workload && !entity_.has(Origin::logs);
-        out.logs = logs_by_pod ? out.metrics.front() : place_logs(fields);
+        out.logs = place_logs(fields);
         return out;
     }
 
@@ -256,7 +255,10 @@ class SelectorBuilder {
     /// Senders name a host or pod with different labels, and only a label filter can combine those.
     [[nodiscard]] std::string place_logs(const std::vector<Field>& fields) const {
         const model::Labels canonical = ref_.labels();
-        LabelSets streams = own(Origin::logs);
+        std::vector<const Entity*> senders = {&entity_};
+        for (const auto& [relation, other] : entity_.relations)
+            if (ref_.type == EntityType::workload && other->ref.type == EntityType::pod) senders.push_back(other);
+        LabelSets streams = label_sets(senders, Origin::logs);
         const LabelValues services = label_values_in(streams, "service_name");
         if (streams.empty()) streams.push_back(canonical.view());
         std::set<Terms> shapes;
@@ -264,7 +266,8 @@ class SelectorBuilder {
             const model::EntityIdentity identity = model::identify(labels);
             Terms shape;
             for (const Field field : fields) {
-                const model::Label& label = identity.source(identity.get(field).empty() ? Field::instance : field);
+                const Field substitute = field == Field::workload ? Field::pod : Field::instance;
+                const model::Label& label = identity.source(identity.get(field).empty() ? substitute : field);
                 if (!label.value.empty()) shape.push_back(term(label.name, "=", label.value));
             }
             shapes.insert(std::move(shape));

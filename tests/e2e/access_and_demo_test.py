@@ -5,6 +5,7 @@ import subprocess
 import time
 
 from cluster_test import wait
+from entities_test import listed
 from harness import BINARY, Server, check
 
 
@@ -125,12 +126,15 @@ def test_the_demo_fills_an_hour_survives_kill_9_and_goes_without_trace():
         check(count(s, 'count({demo="true"})') > 2000, "about two thousand series")
         check("demo-checkout" in json.loads(s.request("GET", "/api/v2/services")[1]), "traces of the shop")
         check(count(s, 'count_over_time(node_load1{instance="demo-shop-1:9100"}[61m])') >= 360, "an hour of them")
+        wait("demo entities", lambda: "shop/demo-checkout (belfry-demo)" in listed(s))
+        check(all("demo-" in name and name.endswith("(belfry-demo)") for name in listed(s)), listed(s))
         wait("a consumer group of the demo topic", lambda: "belfry.demo.orders" in run(s, "queue", "lag"))
         check('"total_cents"' in run(s, "queue", "consume", "belfry.demo.orders"), "orders in the topic")
         s.kill()
         s.start()
         check(json.loads(s.request("GET", "/api/v1/belfry/demo")[1])["running"], "it goes on after kill -9")
         run(s, "demo", "--remove")
+        wait("the entities are gone", lambda: not listed(s, "", environment="belfry-demo"))
         wait("the topic is deleted", lambda: "belfry.demo" not in run(s, "queue", "topics"))
         check("belfry.demo" not in run(s, "queue", "groups"), "and its consumer group")
         for _ in range(2):

@@ -65,6 +65,32 @@ TEST_CASE("cgroup paths map to a pod and a service") {
     CHECK(cgroup_path_of("4:memory:/a\n1:name=systemd:/system.slice/a.service\n0::/\n") == "/system.slice/a.service");
 }
 
+TEST_CASE("a process has the service that it declares to OpenTelemetry") {
+    ProcTree host;
+    const std::string unit = "/system.slice/pm2.service";
+    const std::string container = "/docker/" + std::string(64, 'a');
+    const table::Uint128 cart = host.add({.pid = 10, .name = "node", .cgroup = unit});
+    const table::Uint128 java =
+        host.add({.pid = 11, .name = "java", .arguments = "java|-Dotel.service.name=pay", .cgroup = unit});
+    const table::Uint128 redis = host.add({.pid = 12, .name = "redis-server"});
+    (void)host.add({.pid = 13, .name = "node", .cgroup = container});
+    const table::Uint128 shell = host.add({.pid = 14, .name = "sh", .cgroup = container});
+    for (const int pid : {10, 11, 12, 13})
+        host.write(
+            fmt::format("proc/{}/environ", pid),
+            std::string("OTEL_SERVICE_NAME=cart") + '\0' +
+                "OTEL_RESOURCE_ATTRIBUTES=service.name=x, service.namespace = my%20shop,,deployment.environment=prod");
+    ProcessRegistry registry(host.clock, host.tables, host.options());
+    registry.scan();
+    CHECK(workload_in(registry, cart).service_name == "system/cart");
+    CHECK(workload_in(registry, cart).service_namespace == "my shop");
+    CHECK(workload_in(registry, cart).environment == "prod");
+    CHECK(workload_in(registry, java).service_name == "system/pay");
+    CHECK(workload_in(registry, redis).service_name == "host/redis-server");
+    CHECK(workload_in(registry, redis).dependency == "redis");
+    CHECK(workload_in(registry, shell).service_name == "docker/cart");
+}
+
 TEST_CASE("containers get their names from the files of their runtime") {
     const std::string docker(64, 'a');
     const std::string podman(64, 'b');
