@@ -88,12 +88,12 @@ export const journeys = [
       );
       await until(
         'the back-test',
-        async () => /ALARM|stored/.test(await p.locator('section[aria-labelledby=tr]').innerText()),
+        async () => /fired|stored/.test(await p.locator('section[aria-labelledby=tr]').innerText()),
         60_000,
       );
       // The only method there is has been chosen.
       await until('the method is ticked', () =>
-        p.getByLabel('Notify bell hook on ALARM').isChecked(),
+        p.getByLabel('Notify bell hook on FIRING').isChecked(),
       );
       assert.deepEqual(await unspoken(p), [], 'the editor speaks');
       await noSideways(p, 'the editor');
@@ -114,7 +114,7 @@ export const journeys = [
         );
       // Detail: sentence, chart with its limit, words.
       await ringing.locator('a').click();
-      await until('the detail', async () => /ALARM/.test(await text(p, '.adetail')));
+      await until('the detail', async () => /FIRING/.test(await text(p, '.adetail')));
       await until('its chart', () => p.locator('.adetail .uplot canvas').count(), 60_000);
       await until('its condition', async () =>
         /above/.test(await p.locator('section[aria-labelledby=rw]').innerText()),
@@ -187,7 +187,7 @@ export const journeys = [
       // Home tells of it.
       await p.goto(server.base + '/');
       await until('the tile', async () => /Load seen|Alarms/.test(await text(p, '.tiles .tile')));
-      await until('the feed', async () => /ALARM/.test(await text(p, '.cols3 .feed')));
+      await until('the feed', async () => /FIRING/.test(await text(p, '.cols3 .feed')));
       await until('the watch', async () => /all alarms/.test(await text(p, '.watch')));
       // The definition goes, its alarms with it.
       await p.goto(server.base + '/alarms/definitions?q=Load%20seen');
@@ -209,6 +209,7 @@ export const journeys = [
         p = w.page;
       await signIn(w.page, server);
       await p.goto(server.base + '/alarms/new');
+      await p.getByRole('radio', { name: 'Monasca' }).click();
       await p.getByLabel('Function').selectOption('avg');
       await p.getByLabel('Metric', { exact: true }).fill('cpu.idle_perc');
       await p.getByLabel('Comparison').selectOption('<');
@@ -279,12 +280,12 @@ export const journeys = [
       (await p.locator('.abody .arow').count()) < 80,
       'only what is on screen is in the page',
     );
-    await p.getByRole('button', { name: /^ALARM/ }).click();
+    await p.getByRole('button', { name: /^FIRING/ }).click();
     await until(
       'only those in ALARM',
       async () => (await p.locator('.abody .arow a').count()) === 2 && /show=ALARM/.test(path(p)),
     );
-    await p.getByRole('button', { name: /^ALARM/ }).click();
+    await p.getByRole('button', { name: /^FIRING/ }).click();
     await p.getByLabel('Find an alarm').fill('edge-3');
     await until('three are found', async () => (await p.locator('.abody .arow a').count()) === 3);
     await p.getByLabel('Find an alarm').fill('nothing is called so');
@@ -318,7 +319,7 @@ export const journeys = [
       await until('tried', () => p.getByRole('button', { name: 'Try 10' }).count());
       await p.getByRole('button', { name: 'Try 10' }).click();
       await until('the neighbour is shown', async () =>
-        /with 10: 2 times/.test(await p.locator('section[aria-labelledby=tr]').innerText()),
+        /with 10: fired 2 times/.test(await p.locator('section[aria-labelledby=tr]').innerText()),
       );
       await p.getByRole('button', { name: 'Keep 10' }).click();
       await until(
@@ -440,7 +441,7 @@ export const journeys = [
       const body = (await sent).postDataJSON();
       assert.equal(body.expression, 'node_load1 > 0.9');
       assert.equal(body.for_ms, 5_400_000);
-      assert.match(await p.title(), /^\(\d+\) ALARM · /, 'the tab counts what is in ALARM');
+      assert.match(await p.title(), /^\(\d+\) FIRING · /, 'the tab counts what is in ALARM');
       await w.done();
       await m.stop();
     },

@@ -1,6 +1,7 @@
 #include "app/components/alarm_pages.h"
 
 #include "api/belfry/alarm_routes.h"
+#include "entity/index.h"
 
 namespace belfry::app {
 namespace {
@@ -68,6 +69,7 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
          .rule_of = [this](const model::Alarm& alarm) { return uses_.rules.definition_of(alarm); },
          .pending_of = pending_of,
          .error_of = error_of,
+.resolve = std::bind_front(&entity::Index::resolve, &uses_.entities.index()),
          .refresh_texts = [this](model::Alarm& alarm) { uses_.query_alarms.book().refresh_texts(alarm); }});
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "app/component.h"
+#include "app/components/entities.h"
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
 #include "app/components/query_alarms.h"
@@ -22,6 +23,7 @@ class AlarmPagesComponent final : public Component {
         QueryAlarmComponent& query_alarms;
         NotifyComponent& notifications;
         datapath::Traces& traces;
+        EntityComponent& entities;
     };
     AlarmPagesComponent(Shared& shared, const Uses& uses) : shared_(shared), uses_(uses) {}
 

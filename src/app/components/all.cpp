@@ -78,7 +78,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
-    TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
+    auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules =
@@ -111,7 +111,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
     TRY(all.open_at_leader<AlarmPagesComponent>(
         shared,
-        AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications, traces}));
+        AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications, traces, entities}));
     auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
     TRY(all.open<ShardBackupComponent>(shared, shards, backups.snapshots()));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));

@@ -11,6 +11,7 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
+import { can } from '../../api/session.ts';
 import {
   forText,
   lookOf,
@@ -129,7 +130,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         <Sev s={a.severity} word />
         <span class="grow" />
         <span class="dacts">
-          {a.acknowledged ? (
+{can('alarms.write') && <>          {a.acknowledged ? (
             <button
               type="button"
               class="ctl sm"
@@ -174,7 +175,8 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
               Mute…
             </button>
           )}
-          <span class="anchor">
+</>}
+<span class="anchor">
             <button
               type="button"
               class="ctl sm icon"
@@ -202,9 +204,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                     Open in {pageOf(d.chart).name}
                   </a>
                 )}
-                <a
-                  class="pi"
-                  href={href('/alarms/notifications', {
+                {can('silences.write') && <a class="pi" href={href('/alarms/notifications', {
                     tab: 'silences',
                     new: JSON.stringify(a.labels),
                     for: a.name,
@@ -212,7 +212,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                 >
                   <Ico n="mute" s />
                   Silence alarms with these labels
-                </a>
+</a>}
                 <a
                   class="pi"
                   href={href('/alarms/notifications', { tab: 'deliveries', alarm: a.id })}
@@ -231,10 +231,10 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                   <Ico n="copy" s />
                   Copy ID
                 </button>
-                <button type="button" class="pi" onClick={() => setOpen('delete')}>
+                {can('alarms.write') && <button type="button" class="pi" onClick={() => setOpen('delete')}>
                   <Ico n="trash" s />
                   Delete…
-                </button>
+</button>}
               </Pop>
             )}
           </span>

@@ -13,7 +13,7 @@ import {
 import { messageOf } from '../../api/http.ts';
 import { lineCurves } from '../../api/logs.ts';
 import { queryRange, type Reply, type RangeResult } from '../../api/prom.ts';
-import { can } from '../../api/session.ts';
+import { can, deniedHint } from '../../api/session.ts';
 import { newPart, partsText } from '../../lib/alarm_words.ts';
 import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf, selector } from '../../lib/parse/promql.ts';
@@ -330,7 +330,7 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
           {before?.ready_made && <span class="sub">built-in; your changes are preserved</span>}
           <span class="grow" />
           <span class="faint small hide-s" role="status">
-            {!may ? 'Sign in to make changes' : why}
+            {!may ? deniedHint('make changes') : why}
           </span>
           <a class="ctl sm ghost" href={href('/alarms/definitions')}>
             Cancel

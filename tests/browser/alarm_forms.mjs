@@ -1,0 +1,124 @@
+// The alarm form and the routing form against the real server.
+import assert from 'node:assert/strict';
+import { noSideways, picture, signIn, startServer, text, unspoken, until, watched } from './tools.mjs';
+
+const onNewServer = (name, steps) => ({
+  name,
+  async run({ browser }) {
+    const server = await startServer();
+    try {
+      const { page, done } = await watched(browser, server.base);
+      await signIn(page, server);
+      const api = `${server.base}/api/v1/belfry/`,
+        { csrf } = await (await page.request.get(`${api}session`)).json();
+      await steps(page, server.base, async (method, path, data) => {
+        const r = await page.request.fetch(new URL(path, api).href, { method, data, headers: { 'X-Belfry-Csrf': csrf } });
+        assert.ok(r.ok(), await r.text());
+        return r.json().catch(() => null);
+      });
+      await done();
+    } finally {
+      await server.stop();
+    }
+  },
+});
+const press = (p, name) => p.getByRole('button', { name, exact: true }).click();
+const field = (p, label) => p.getByLabel(label, { exact: true });
+
+async function alarmForm(p, base, call) {
+  const says = (words) => p.locator('.in-words', { hasText: words }).waitFor(),
+    create = async (name) => {
+      await press(p, 'Create alarm');
+      await p.waitForURL(/\/alarms\?/);
+      return (await call('GET', 'alarm-definitions')).definitions.find((d) => d.name === name);
+    };
+  await p.goto(`${base}/alarms/new`);
+  await says('More than 5 % of requests to any service fail for 2m.');
+  assert.equal((await create('Error rate of any service')).indicator, 'error_rate');
+
+  await p.goto(`${base}/alarms/new?type=service&entity=cart&env=production`);
+  await field(p, 'Threshold').fill('12');
+  await says('More than 12 % of requests to cart (production) fail');
+  await field(p, 'Indicator').selectOption('latency');
+  await field(p, 'Threshold').fill('300ms');
+  await says('above 300 ms');
+  assert.deepEqual(await unspoken(p), []);
+  await picture(p, 'alarm-indicator');
+  const made = await create('p95 latency of cart (production)');
+  assert.deepEqual([made.threshold, made.entity.name, made.entity.environment], [0.3, 'cart', 'production']);
+  await p.goto(`${base}/alarms/definitions/${made.id}`);
+  await says('above 300 ms');
+  await press(p, 'Save');
+  await p.locator('.defs', { hasText: made.condition }).waitFor();
+
+  for (const [language, query] of [
+    ['TraceQL', '{ status = error } | rate()'],
+    ['LogQL', 'sum(count_over_time({app="cart"}[5m]))'],
+  ]) {
+    await p.goto(`${base}/alarms/new`);
+    await p.getByRole('radio', { name: language }).click();
+    await field(p, 'Query').fill(query);
+    await field(p, 'Name').fill(language);
+    await says('above');
+    const d = await create(language);
+    assert.deepEqual([d.expression, d.indicator, d.no_data], [`${query} > 0`, undefined, 'ok']);
+  }
+
+  await call('POST', '/api/v2/alerts', [{ labels: { alertname: 'Stuck', app: 'cart' }, annotations: { summary: 'Carts are stuck.' } }]);
+  await p.setViewportSize({ width: 1300, height: 800 });
+  await p.goto(`${base}/alarms`);
+  await p.locator('.arow a', { hasText: 'Stuck' }).click();
+  await p.getByRole('link', { name: 'Exceptions for cart' }).waitFor();
+  assert.equal(await text(p, '.alarm-lead'), 'Carts are stuck.');
+  assert.ok((await field(p, 'Find an alarm').boundingBox()).width > 120, 'the search field is usable');
+}
+
+async function routingForm(p, base, call) {
+  const routing = () => call('GET', 'routing'),
+    open = () => p.goto(`${base}/alarms/notifications?tab=routing`);
+  await call('POST', 'notification-methods', { name: 'ops', type: 'WEBHOOK', address: `${base}/hook` });
+  await open();
+  for (const name of ['Add a default route', 'Add route', 'Save']) await press(p, name);
+  await until('the defaults are saved', async () => (await routing()).route?.routes.length === 1);
+
+  const before = await call('PUT', 'routing', {
+    yaml: `route:
+  receiver: ops
+  routes:
+  - {match_re: {team: 'db|no'}, receiver: pager, continue: yes, mute_time_intervals: [weekend]}
+receivers:
+- {name: pager, webhook_configs: [{url: '${base}/pager'}]}
+time_intervals:
+- {name: weekend, time_intervals: [{weekdays: [sunday]}]}
+`,
+  });
+  await open();
+  await press(p, 'Add route');
+  const added = p.getByRole('group', { name: 'Route 2' }),
+    matchers = 'service="cart", environment=production';
+  await field(added, 'Matchers').fill(matchers);
+  await field(added, 'Receiver').selectOption('pager');
+  await field(added, 'Group by').pressSequentially('alertname, service');
+  await press(added, 'Move up');
+  assert.deepEqual(await unspoken(p), []);
+  await picture(p, 'routing-form');
+  await press(p, 'Save');
+  await until('the route is saved', async () => (await routing()).route.routes.length === 2);
+  const after = await routing(),
+    rest = (r) => r.yaml.slice(r.yaml.indexOf('\nreceivers:'));
+  assert.deepEqual(after.route.routes, [
+    { matchers: [matchers], receiver: 'pager', group_by: ['alertname', 'service'] },
+    before.route.routes[0],
+  ]);
+  assert.equal(rest(after), rest(before));
+  await p.setViewportSize({ width: 390, height: 844 });
+  await noSideways(p, 'the routing form');
+}
+
+export const journeys =
+  process.env.BELFRY && !process.env.BASE_URL
+    ? [
+        onNewServer('Alarm forms: from an indicator or a query', alarmForm),
+        onNewServer('Alarm forms: routing preserves what it does not show', routingForm),
+      ]
+    : [];

@@ -1,0 +1,46 @@
+"""Definitions that start from an indicator, and the entity of an alarm from any source."""
+from alarms_test import ALARMS, DEFINITIONS, call, put, until
+from harness import Server, check
+
+
+def names(server, query):
+    return sorted(alarm["name"] for alarm in call(server, "GET", f"{ALARMS}?{query}")["alarms"])
+
+
+def test_a_definition_stores_its_indicator_and_follows_its_threshold():
+    with Server("--set", "alarm.hold_back=0s") as s:
+        for host in "db-1:9100", "db-2:9100":
+            for metric, value in ("load1", 1), ("memory_MemAvailable_bytes", 4), ("memory_MemTotal_bytes", 100):
+                put(s, "node_" + metric, value, instance=host)
+        wish = {"name": "memory", "indicator": "host_memory", "entity": {"name": "db-1"}, "for_ms": 0}
+        made = call(s, "POST", DEFINITIONS, {**wish, "interval_ms": 1000}, 201)
+        check(made["threshold"] == 0.9 and made["condition"] == "Memory usage on db-1 is above 90 %.", made)
+        until("it fires", lambda: names(s, "state=ALARM"))
+        (alarm,) = call(s, "GET", ALARMS)["alarms"]
+        check(alarm["summary"] == "db-1: memory usage is 96 %." and alarm["entity"]["name"] == "db-1", alarm)
+        call(s, "PUT", f"{DEFINITIONS}/{made['id']}", {**made, "threshold": 0.99})
+        until("it resolves", lambda: names(s, "state=OK"))
+        for mistake in {"threshold": 90}, {"threshold": "high"}, {"entity": "db-1"}, {"indicator": "mood"}:
+            call(s, "POST", DEFINITIONS, {**wish, "name": "other", **mistake}, 400)
+
+
+def test_alarms_are_filtered_by_entity_and_environment():
+    with Server("--set", "alarm.hold_back=0s") as s:
+        put(s, "depth", 9, service_name="cart", env="production")
+        aggregate = 'sum(depth{service_name="cart", env="production", host!="db-1"}) > 5'
+        call(s, "POST", DEFINITIONS, {"name": "sum", "language": "promql", "expression": aggregate, "interval_ms": 1000}, 201)
+        external = (
+            {"alertname": "staged", "app": "cart", "environment": "staging", "hostname": "db-1"},
+            {"alertname": "disk", "instance": "db-1:9100"},
+            {"alertname": "plain"},
+        )
+        call(s, "POST", "/api/v2/alerts", [{"labels": labels} for labels in external])
+        until("four alarms", lambda: len(names(s, "")) == 4)
+        for query, expected in {
+            "entity_type=service&entity=cart": ["staged", "sum"],
+            "entity=cart&environment=production": ["sum"],
+            "entity_type=Host&entity=db-1": ["disk", "staged"],
+            "environment=staging": ["disk", "plain", "staged"],
+        }.items():
+            check(names(s, query) == expected, (query, names(s, query)))
+        call(s, "GET", ALARMS + "?entity_type=planet", None, 400)
