@@ -1,6 +1,7 @@
 // The alarm form and the routing form against the real server.
 import assert from 'node:assert/strict';
-import { noSideways, picture, signIn, startServer, text, unspoken, until, watched } from './tools.mjs';
+import { startServer } from './server.mjs';
+import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const onNewServer = (name, steps) => ({
   name,
@@ -12,7 +13,11 @@ const onNewServer = (name, steps) => ({
       const api = `${server.base}/api/v1/belfry/`,
         { csrf } = await (await page.request.get(`${api}session`)).json();
       await steps(page, server.base, async (method, path, data) => {
-        const r = await page.request.fetch(new URL(path, api).href, { method, data, headers: { 'X-Belfry-Csrf': csrf } });
+        const r = await page.request.fetch(new URL(path, api).href, {
+          method,
+          data,
+          headers: { 'X-Belfry-Csrf': csrf },
+        });
         assert.ok(r.ok(), await r.text());
         return r.json().catch(() => null);
       });
@@ -45,7 +50,10 @@ async function alarmForm(p, base, call) {
   assert.deepEqual(await unspoken(p), []);
   await picture(p, 'alarm-indicator');
   const made = await create('p95 latency of cart (production)');
-  assert.deepEqual([made.threshold, made.entity.name, made.entity.environment], [0.3, 'cart', 'production']);
+  assert.deepEqual(
+    [made.threshold, made.entity.name, made.entity.environment],
+    [0.3, 'cart', 'production'],
+  );
   await p.goto(`${base}/alarms/definitions/${made.id}`);
   await says('above 300 ms');
   await press(p, 'Save');
@@ -64,19 +72,28 @@ async function alarmForm(p, base, call) {
     assert.deepEqual([d.expression, d.indicator, d.no_data], [`${query} > 0`, undefined, 'ok']);
   }
 
-  await call('POST', '/api/v2/alerts', [{ labels: { alertname: 'Stuck', app: 'cart' }, annotations: { summary: 'Carts are stuck.' } }]);
+  await call('POST', '/api/v2/alerts', [
+    { labels: { alertname: 'Stuck', app: 'cart' }, annotations: { summary: 'Carts are stuck.' } },
+  ]);
   await p.setViewportSize({ width: 1300, height: 800 });
   await p.goto(`${base}/alarms`);
   await p.locator('.arow a', { hasText: 'Stuck' }).click();
   await p.getByRole('link', { name: 'Exceptions for cart' }).waitFor();
   assert.equal(await text(p, '.alarm-lead'), 'Carts are stuck.');
-  assert.ok((await field(p, 'Find an alarm').boundingBox()).width > 120, 'the search field is usable');
+  assert.ok(
+    (await field(p, 'Find an alarm').boundingBox()).width > 120,
+    'the search field is usable',
+  );
 }
 
 async function routingForm(p, base, call) {
   const routing = () => call('GET', 'routing'),
     open = () => p.goto(`${base}/alarms/notifications?tab=routing`);
-  await call('POST', 'notification-methods', { name: 'ops', type: 'WEBHOOK', address: `${base}/hook` });
+  await call('POST', 'notification-methods', {
+    name: 'ops',
+    type: 'WEBHOOK',
+    address: `${base}/hook`,
+  });
   await open();
   for (const name of ['Add a default route', 'Add route', 'Save']) await press(p, name);
   await until('the defaults are saved', async () => (await routing()).route?.routes.length === 1);

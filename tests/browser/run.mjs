@@ -16,6 +16,7 @@ import { journeys as guide } from './guide.mjs';
 import { journeys as live } from './live.mjs';
 import { journeys as logSearch } from './log_search.mjs';
 import { journeys as manual } from './manual.mjs';
+import { journeys as alarmForms } from './alarm_forms.mjs';
 import { journeys as paging } from './paging.mjs';
 import { journeys as logs } from './logs.mjs';
 import { journeys as queue } from './queue.mjs';
@@ -44,6 +45,7 @@ const all = [
   ...traces,
   ...traceTools,
   ...logSearch,
+  ...alarmForms,
   ...paging,
   ...sdkApp,
   ...manual,

@@ -28,7 +28,13 @@ def test_alarms_are_filtered_by_entity_and_environment():
     with Server("--set", "alarm.hold_back=0s") as s:
         put(s, "depth", 9, service_name="cart", env="production")
         aggregate = 'sum(depth{service_name="cart", env="production", host!="db-1"}) > 5'
-        call(s, "POST", DEFINITIONS, {"name": "sum", "language": "promql", "expression": aggregate, "interval_ms": 1000}, 201)
+        call(
+            s,
+            "POST",
+            DEFINITIONS,
+            {"name": "sum", "language": "promql", "expression": aggregate, "interval_ms": 1000},
+            201,
+        )
         external = (
             {"alertname": "staged", "app": "cart", "environment": "staging", "hostname": "db-1"},
             {"alertname": "disk", "instance": "db-1:9100"},

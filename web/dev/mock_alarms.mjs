@@ -146,8 +146,11 @@ export function mockAlarms(o, hostile, { ok, fail }) {
     muted_until_ms: null,
     silenced_by: [],
     get entity() {
-      const { service, hostname, instance } = this.labels, name = service ?? hostname ?? instance;
-      return name ? { type: service ? 'service' : 'host', name, namespace: '', environment: '' } : null;
+      const { service, hostname, instance } = this.labels,
+        name = service ?? hostname ?? instance;
+      return name
+        ? { type: service ? 'service' : 'host', name, namespace: '', environment: '' }
+        : null;
     },
   });
   const list = o.empty
@@ -354,8 +357,8 @@ export function mockAlarms(o, hostile, { ok, fail }) {
                     .toLowerCase()
                     .includes(w),
                 ) &&
-(!p.get('entity') || a.entity?.name === p.get('entity')) &&
-(!sev || a.severity === sev),
+              (!p.get('entity') || a.entity?.name === p.get('entity')) &&
+              (!sev || a.severity === sev),
           ),
           m = l.filter((a) => !st.length || st.includes(a.state));
         return ok({

@@ -4,15 +4,10 @@
 #include "model/entity.h"
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
 namespace belfry::api {
-
-/// The `name="value"` matchers of a query in PromQL, LogQL or TraceQL that identify an entity. A name with several
-/// values is omitted.
-[[nodiscard]] model::Dimensions entity_matchers(std::string_view query);
 
 /// Finds what alarms are about, for one request.
 class AlarmEntities {
@@ -26,10 +21,10 @@ class AlarmEntities {
     [[nodiscard]] Found of(const model::Alarm& alarm);
 
   private:
-    [[nodiscard]] const model::Dimensions& matchers_of(const model::Alarm& alarm);
+    [[nodiscard]] const std::string& query_of(const model::Alarm& alarm);
 
-    const AlarmApiParts& parts_;                         // outlives this
-    std::map<std::string, model::Dimensions> matchers_;  // by definition
+    const AlarmApiParts& parts_;                  // outlives this
+    std::map<std::string, std::string> queries_;  // by definition
 };
 
 }  // namespace belfry::api

@@ -69,7 +69,7 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
          .rule_of = [this](const model::Alarm& alarm) { return uses_.rules.definition_of(alarm); },
          .pending_of = pending_of,
          .error_of = error_of,
-.resolve = std::bind_front(&entity::Index::resolve, &uses_.entities.index()),
+         .resolve = std::bind_front(&entity::Index::resolve, &uses_.entities.index()),
          .refresh_texts = [this](model::Alarm& alarm) { uses_.query_alarms.book().refresh_texts(alarm); }});
 }
 

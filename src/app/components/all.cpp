@@ -110,8 +110,8 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
         shared, router, PxlComponent::Uses{capture, metrics, logs, traces, queries, catalog, alarms}));
     TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
     TRY(all.open_at_leader<AlarmPagesComponent>(
-        shared,
-        AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications, traces, entities}));
+        shared, AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications,
+                                          traces, entities}));
     auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
     TRY(all.open<ShardBackupComponent>(shared, shards, backups.snapshots()));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));

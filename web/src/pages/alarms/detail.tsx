@@ -130,53 +130,57 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         <Sev s={a.severity} word />
         <span class="grow" />
         <span class="dacts">
-{can('alarms.write') && <>          {a.acknowledged ? (
-            <button
-              type="button"
-              class="ctl sm"
-              onClick={() => quick(unackAlarm(id), 'Acknowledgment removed')}
-            >
-              <Ico n="x" s />
-              Unacknowledge
-            </button>
-          ) : (
-            a.state !== 'OK' && (
-              <button type="button" class="ctl sm primary" onClick={() => setOpen('ack')}>
-                <Ico n="check" s />
-                Acknowledge
-              </button>
-            )
+          {can('alarms.write') && (
+            <>
+              {' '}
+              {a.acknowledged ? (
+                <button
+                  type="button"
+                  class="ctl sm"
+                  onClick={() => quick(unackAlarm(id), 'Acknowledgment removed')}
+                >
+                  <Ico n="x" s />
+                  Unacknowledge
+                </button>
+              ) : (
+                a.state !== 'OK' && (
+                  <button type="button" class="ctl sm primary" onClick={() => setOpen('ack')}>
+                    <Ico n="check" s />
+                    Acknowledge
+                  </button>
+                )
+              )}
+              {a.state !== 'OK' &&
+                a.source === 'query' &&
+                (isServiceBuiltIn || a.reason.startsWith('No data')) && (
+                  <button
+                    type="button"
+                    class="ctl sm"
+                    title="Delete this alarm if its host or service was retired, or to accept the new level"
+                    onClick={() => setOpen('delete')}
+                  >
+                    <Ico n="trash" s />
+                    Dismiss…
+                  </button>
+                )}
+              {a.muted_until_ms ? (
+                <button
+                  type="button"
+                  class="ctl sm"
+                  onClick={() => quick(unmuteAlarm(id), `“${a.name}” is no longer muted`)}
+                >
+                  <Ico n="mute" s />
+                  Unmute
+                </button>
+              ) : (
+                <button type="button" class="ctl sm" onClick={() => setOpen('mute')}>
+                  <Ico n="mute" s />
+                  Mute…
+                </button>
+              )}
+            </>
           )}
-          {a.state !== 'OK' &&
-            a.source === 'query' &&
-            (isServiceBuiltIn || a.reason.startsWith('No data')) && (
-              <button
-                type="button"
-                class="ctl sm"
-                title="Delete this alarm if its host or service was retired, or to accept the new level"
-                onClick={() => setOpen('delete')}
-              >
-                <Ico n="trash" s />
-                Dismiss…
-              </button>
-            )}
-          {a.muted_until_ms ? (
-            <button
-              type="button"
-              class="ctl sm"
-              onClick={() => quick(unmuteAlarm(id), `“${a.name}” is no longer muted`)}
-            >
-              <Ico n="mute" s />
-              Unmute
-            </button>
-          ) : (
-            <button type="button" class="ctl sm" onClick={() => setOpen('mute')}>
-              <Ico n="mute" s />
-              Mute…
-            </button>
-          )}
-</>}
-<span class="anchor">
+          <span class="anchor">
             <button
               type="button"
               class="ctl sm icon"
@@ -204,15 +208,19 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                     Open in {pageOf(d.chart).name}
                   </a>
                 )}
-                {can('silences.write') && <a class="pi" href={href('/alarms/notifications', {
-                    tab: 'silences',
-                    new: JSON.stringify(a.labels),
-                    for: a.name,
-                  })}
-                >
-                  <Ico n="mute" s />
-                  Silence alarms with these labels
-</a>}
+                {can('silences.write') && (
+                  <a
+                    class="pi"
+                    href={href('/alarms/notifications', {
+                      tab: 'silences',
+                      new: JSON.stringify(a.labels),
+                      for: a.name,
+                    })}
+                  >
+                    <Ico n="mute" s />
+                    Silence alarms with these labels
+                  </a>
+                )}
                 <a
                   class="pi"
                   href={href('/alarms/notifications', { tab: 'deliveries', alarm: a.id })}
@@ -231,10 +239,12 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                   <Ico n="copy" s />
                   Copy ID
                 </button>
-                {can('alarms.write') && <button type="button" class="pi" onClick={() => setOpen('delete')}>
-                  <Ico n="trash" s />
-                  Delete…
-</button>}
+                {can('alarms.write') && (
+                  <button type="button" class="pi" onClick={() => setOpen('delete')}>
+                    <Ico n="trash" s />
+                    Delete…
+                  </button>
+                )}
               </Pop>
             )}
           </span>

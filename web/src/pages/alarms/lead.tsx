@@ -41,7 +41,12 @@ export function Lead({ d, firedMs }: { d: AlarmDetail; firedMs: number | null })
           {Object.entries(TABS).map(
             ([tab, word]) =>
               (e.type === 'service' || tab === 'logs') && (
-                <a key={tab} aria-label={`${word} for ${e.name}`} class="ctl sm" href={entityHref(e, { tab, t })}>
+                <a
+                  key={tab}
+                  aria-label={`${word} for ${e.name}`}
+                  class="ctl sm"
+                  href={entityHref(e, { tab, t })}
+                >
                   {word}
                 </a>
               ),
