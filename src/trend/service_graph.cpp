@@ -52,15 +52,22 @@ WaitingSpan error_part_of(const model::Span& part, int64_t time_ms) {
         .id = (id + 2) | 1, .caller = id, .time_ms = time_ms, .kind = part.kind, .delegated = true, .error_part = true};
 }
 
+/// A process may report its scope on only some spans, and spans from an older checkpoint have none.
+bool share_service(const WaitingSpan& a, const WaitingSpan& b) {
+    const auto is_unscoped = [](const Node* node) { return node->name_space.empty() && node->environment.empty(); };
+    return a.service == b.service ||
+           (a.service->name == b.service->name && (is_unscoped(a.service) || is_unscoped(b.service)));
+}
+
 /// Whether a parent and its child are two layers of instrumentation for one request or message.
 bool wraps(const WaitingSpan& outer, const WaitingSpan& inner) {
-    return answers(outer.kind) && outer.kind == inner.kind && outer.service == inner.service && outer.id != inner.id &&
+    return answers(outer.kind) && outer.kind == inner.kind && share_service(outer, inner) && outer.id != inner.id &&
            !inner.link && !inner.error_part;
 }
 
 /// Whether a parent and its child may be on the way from one server span to another, with internal spans between them.
 bool leads_to_server(const WaitingSpan& parent, const WaitingSpan& child) {
-    return parent.service == child.service &&
+    return share_service(parent, child) &&
            (child.above_server || (child.kind == SpanKind::server && is_internal(parent.kind)));
 }
 
@@ -218,7 +225,7 @@ void ServiceGraph::nest_across_internal(WaitingSpan& parent, bool failed, uint64
         span.above_server = true;
         span.above_failed = failed;
         window_.each_with_id(span.caller, [&](WaitingSpan& outer) {
-            if (outer.service == span.service) next = &outer;
+            if (share_service(outer, span)) next = &outer;
             return next != nullptr;
         });
     }
@@ -228,7 +235,7 @@ void ServiceGraph::cover(WaitingSpan& call, int levels) {
     if (call.covered || call.database || levels == 0) return;
     call.covered = call.delegated = true;
     window_.each_called_by(call.id, [&](WaitingSpan& inner) {
-        if (calls(inner.kind) && inner.service == call.service) cover(inner, levels - 1);
+        if (calls(inner.kind) && share_service(inner, call)) cover(inner, levels - 1);
         return false;
     });
 }
@@ -254,7 +261,7 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     const bool by_call = calls(caller.kind);
     // A gateway or a service without server spans: the caller's child is in another service, but does not answer.
     const bool indirect = by_call && !answers(called.kind);
-    if (indirect && caller.service == called.service) {
+    if (indirect && share_service(caller, called)) {
         if (calls(called.kind)) nest_call(caller, called);
         return false;
     }
@@ -267,7 +274,7 @@ bool ServiceGraph::pair(WaitingSpan& caller, WaitingSpan& called) {
     caller.indirect = caller.indirect || indirect;
     if (by_call)
         caller.answered = true;
-    else if (caller.service == called.service)
+    else if (share_service(caller, called))
         return true;
     if (caller.database) return true;
     if (called.eponymous) called.counted = true;

@@ -50,7 +50,8 @@ bool DataGaps::has_gap(std::string_view name) const {
 
 bool DataGaps::affects_metric(std::string_view metric) const {
     if (affects_all_() || is_recovering() || has_gap(metric) || has_gap(ANY_METRIC)) return true;
-    return has_gap(UNRESERVED_DATA) && !metric.starts_with("node_") && !metric.starts_with("belfry_");
+    return has_gap(UNRESERVED_DATA) && !metric.starts_with("node_") &&
+           (!metric.starts_with("belfry_") || metric.starts_with("belfry_service_"));
 }
 
 bool DataGaps::affects(const promql::Expr* expr) const {

@@ -34,6 +34,16 @@ bool repeats(const Attribute& attribute, std::string_view service) {
     return attribute.key == "service.name" && !service.empty() && attribute.value.text == service;
 }
 
+/// Zipkin and Haystack have no resources, so exporters repeat these resource attributes on every span.
+std::vector<Attribute> service_tags(const std::vector<Attribute>& tags) {
+    std::vector<Attribute> out;
+    for (const Attribute& tag : tags)
+        if (tag.key == "deployment.environment.name" || tag.key == "deployment.environment" ||
+            tag.key == "service.namespace" || tag.key == "service.version")
+            out.push_back(tag);
+    return out;
+}
+
 void set_status(model::Span& span, std::string_view code) {
     if (equals_ignoring_case(code, "ok")) span.status = model::SpanStatus::ok;
     if (equals_ignoring_case(code, "error")) span.status = model::SpanStatus::error;
@@ -107,7 +117,11 @@ void SpanBuilder::add(const TaggedSpan& tagged) {
     for (const Attribute& tag : tagged.tags)
         if (!repeats(tag, services_[tagged.resource]) && !found.take(tag, span)) batch_.attributes.push_back(tag);
     span.attributes.count = static_cast<uint32_t>(batch_.attributes.size()) - span.attributes.begin;
-    span.scope = scope(tagged.resource, found.scope_name, found.scope_version);
+    uint32_t sender = tagged.resource;
+    if (batch_.resources[sender].attributes.count == 1 && !services_[sender].empty())
+        if (const std::vector<Attribute> tags = service_tags(tagged.tags); !tags.empty())
+            sender = resource(services_[sender], tags);
+    span.scope = scope(sender, found.scope_name, found.scope_version);
     span.events = {static_cast<uint32_t>(batch_.events.size()), static_cast<uint32_t>(tagged.events.size())};
     for (const TaggedSpan::Event& event : tagged.events) {
         const model::Rows rows = add_attributes(event.attributes);
