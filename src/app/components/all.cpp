@@ -33,6 +33,7 @@
 #include "app/components/resource_directory.h"
 #include "app/components/shard_backups.h"
 #include "app/components/shards.h"
+#include "app/components/slos.h"
 #include "app/components/socket_receivers.h"
 #include "app/components/topic_journal.h"
 #include "app/components/trace_apis.h"
@@ -105,6 +106,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                     query_alarms, anomalies}));
 
     // APIs and pages
+    TRY(all.open<SloComponent>(shared, queries, catalog));
     TRY(all.open<TraceApiComponent>(shared, traces, logs, queries, catalog));
     auto& pxl = *TRY(all.open<PxlComponent>(
         shared, router, PxlComponent::Uses{capture, metrics, logs, traces, queries, catalog, alarms}));

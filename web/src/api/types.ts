@@ -1198,6 +1198,10 @@ export type Responses = {
     silences: Silence[];
   };
   "GET silences/:id": Silence;
+  "GET slos": {
+    slos: Slo[];
+  };
+  "GET slos/:name/budget": SloBudget;
   "GET snapshots": {
     snapshots: {
       name: string;
@@ -1773,6 +1777,41 @@ export type SilenceMatch = {
   counts: AlarmCounts;
   /** Of their definitions, at most ten. */
   names: string[];
+};
+
+export type Slo = {
+  name: string;
+  revision: number;
+  settings: SloSettings;
+  subject: string;
+  description: string;
+  alarm_definition_ids: string[];
+};
+
+/** Counts are requests of a service, or minutes of a monitor. Ratios are null without data. */
+export type SloBudget = {
+  total: number;
+  bad: number;
+  allowed: number;
+  good_ratio: number | null;
+  /** Negative once the budget is exceeded. */
+  remaining_ratio: number | null;
+  /** In the last hour. At 1, the budget lasts exactly one period. */
+  burn_rate: number | null;
+  days_with_data: number;
+};
+
+/** The fields of the resource kind `slo`. */
+export type SloSettings = {
+  service?: string;
+  namespace?: string;
+  environment?: string;
+  monitor?: string;
+  /** In percent. */
+  objective: number;
+  latency_ms?: number;
+  period_days: number;
+  alarms: boolean;
 };
 
 export type Span = {

@@ -1,0 +1,102 @@
+#include "api/belfry/slo/burn_rate.h"
+
+#include "alarm/rules/alarm_outbox.h"
+#include "query/literal.h"
+#include "query/promql/print.h"
+
+#include <algorithm>
+
+namespace belfry::api {
+namespace {
+
+/// From "Alerting on SLOs" in Google's SRE Workbook. The short window ends an alarm soon after the repair.
+struct BurnWindow {
+    double budget_share = 0;
+    int64_t long_ms = 0;
+    int64_t short_ms = 0;
+};
+constexpr BurnWindow HOUR_BURN{0.02, 3'600'000, 300'000};
+constexpr BurnWindow SIX_HOUR_BURN{0.05, 21'600'000, 1'800'000};
+constexpr BurnWindow THREE_DAY_BURN{0.1, 3 * SLO_DAY_MS, 21'600'000};
+constexpr int BAD_EVENTS_MIN = 3;  // with little traffic, a single failure exceeds any threshold
+
+/// The share of bad events in the short window, while both windows exceed the threshold.
+std::string burn_condition(const Slo& slo, const BurnWindow& window) {
+    const double budget = slo.budget_ratio();
+    const double factor =
+        window.budget_share * static_cast<double>(slo.period_days * SLO_DAY_MS) / static_cast<double>(window.long_ms);
+    // A rate that meets the objective never fires, and a total outage always does.
+    const double threshold = std::clamp(factor * budget, budget, (1 + budget) / 2);
+    const SloEvents recent = slo.recent_events(window.short_ms);
+    const SloEvents longer = slo.recent_events(window.long_ms);
+    return fmt::format("({0} / {1} > {4:.6g} and ({2} >= {5}) / {3} > {4:.6g})", recent.bad, recent.total, longer.bad,
+                       longer.total, threshold, BAD_EVENTS_MIN);
+}
+
+/// Labels and annotations are templates.
+std::string template_literal(const std::string& text) {
+    if (text.find('{') == std::string::npos) return text;
+    std::string out = "{{ ";
+    query::append_quoted(out, text);
+    return out + " }}";
+}
+
+std::string burn_summary(const Slo& slo, std::string_view pace) {
+    const std::string share = "{{ $value | humanizePercentage }}";
+    std::string symptom = share + " of recent requests failed";
+    if (slo.latency_ms > 0)
+        symptom = share + " of recent requests took over " + promql::print_duration_ms(slo.latency_ms);
+    if (!slo.monitor.empty()) symptom = "it was recently down " + share + " of the time";
+    return template_literal(slo.subject()) + "{{ if gt $value 0.0 }} is burning its error budget " + std::string(pace) +
+           ": " + symptom + "{{ else }} is not burning its error budget " + std::string(pace) +
+           "{{ end }}. Objective: " + slo.objective_in_words() + ".";
+}
+
+/// Its value is 0 while `condition` is empty. Without events in `quiet_ms`, it has no value and keeps its state.
+catalog::AlarmDefinition burn_alarm(const Slo& slo,
+                                    const catalog::Document& document,
+                                    std::string_view speed,
+                                    const std::string& condition,
+                                    int64_t quiet_ms) {
+    catalog::AlarmDefinition out;
+    out.id = alarm::stable_uuid({SLO_KIND, document.id, speed});
+    out.tenant = document.tenant;
+    out.name = fmt::format("SLO {}: {} burn", slo.name, speed);
+    out.language = catalog::AlarmLanguage::promql;
+    out.expression = fmt::format("({} or 0 * ({} > 0)) > 0", condition, slo.recent_events(quiet_ms).total);
+    out.no_data = catalog::NoData::keep;
+    const model::Dimensions labels = {{"environment", slo.environment},
+                                      {"monitor", slo.monitor},
+                                      {"service", slo.service},
+                                      {"service_namespace", slo.name_space},
+                                      {"slo", slo.name}};
+    for (const auto& [label, value] : labels)
+        if (!value.empty()) out.labels.emplace_back(label, template_literal(value));
+    return out;
+}
+
+}  // namespace
+
+std::array<catalog::AlarmDefinition, 2> burn_rate_alarms(const Slo& slo, const catalog::Document& document) {
+    const std::string is_fast =
+        fmt::format("({} or {})", burn_condition(slo, HOUR_BURN), burn_condition(slo, SIX_HOUR_BURN));
+    catalog::AlarmDefinition fast = burn_alarm(slo, document, "fast", is_fast, HOUR_BURN.short_ms);
+    fast.severity = model::Severity::critical;
+    fast.annotations = {{"summary", burn_summary(slo, "fast")},
+                        {"unit", "none"},
+                        {"what_to_do", "Act now: check recent changes, and roll back if one is the cause."}};
+
+    // One outage sends one message.
+    const std::string is_slow = fmt::format("({} unless {})", burn_condition(slo, THREE_DAY_BURN), is_fast);
+    catalog::AlarmDefinition slow = burn_alarm(slo, document, "slow", is_slow, SIX_HOUR_BURN.short_ms);
+    slow.severity = model::Severity::low;
+    slow.interval_ms = 300'000;
+    slow.for_ms = 900'000;
+    slow.annotations = {
+        {"summary", burn_summary(slo, "steadily")},
+        {"unit", "none"},
+        {"what_to_do", "Investigate by the next working day. At this rate, the objective will be missed."}};
+    return {fast, slow};
+}
+
+}  // namespace belfry::api

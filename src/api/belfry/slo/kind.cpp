@@ -1,0 +1,83 @@
+#include "api/belfry/slo/kind.h"
+
+#include "alarm/rules/query_run.h"
+#include "api/belfry/slo/burn_rate.h"
+
+#include <utility>
+
+namespace belfry::api {
+namespace {
+
+Status check_slo(const Slo& slo) {
+    if (slo.service.empty() == slo.monitor.empty())
+        return make_error(Code::invalid, "service or monitor is required, but not both");
+    if (!(slo.objective > 1 && slo.objective < 100))
+        return make_error(Code::invalid, "objective must be a percentage above 1 and below 100, such as 99.9");
+    if (slo.monitor.empty()) return {};
+    if (slo.latency_ms > 0) return make_error(Code::invalid, "latency_ms applies only to services");
+    if (!slo.name_space.empty()) return make_error(Code::invalid, "namespace applies only to services");
+    if (!slo.environment.empty()) return make_error(Code::invalid, "environment applies only to services");
+    return {};
+}
+
+Status remove_slo_alarms(resource::Draft& draft) {
+    const Slo slo = Slo::read(draft.document.name, resource::json_view(draft.document.json));
+    for (const catalog::AlarmDefinition& definition : burn_rate_alarms(slo, draft.document))
+        draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::ALARM_DEFINITION), definition.id});
+    return {};
+}
+
+Status build_slo(resource::Draft& draft) {
+    const Slo slo = Slo::read(draft.document.name, draft.spec);
+    TRY(check_slo(slo));
+    if (!slo.monitor.empty() && slo.objective > 99.95)
+        draft.warnings.emplace_back("one check per minute cannot measure an objective above 99.95 %");
+    if (!slo.has_alarms) return remove_slo_alarms(draft);
+    for (const catalog::AlarmDefinition& definition : burn_rate_alarms(slo, draft.document)) {
+        TRY(alarm::check_query_definition(definition));
+        catalog::Document document = catalog::to_document(definition);
+        document.updated_by = "belfry";  // generated definitions are not exported
+        draft.related.emplace_back(std::move(document));
+    }
+    return {};
+}
+
+}  // namespace
+
+resource::Kind slo_kind() {
+    using resource::Type;
+    return {
+        .name = SLO_KIND,
+        .help = "A service level objective of a service or an uptime monitor, with burn-rate alarms.",
+        .write = "slos.write",
+        .fields =
+            {
+                {.name = "service", .help = "The service whose requests are measured.", .max = 1'024},
+                {.name = "namespace", .help = "The service's namespace. Default: all.", .max = 1'024},
+                {.name = "environment", .help = "The service's environment. Default: all.", .max = 1'024},
+                {.name = "monitor", .help = "The uptime monitor, instead of a service.", .reference = "uptime_monitor"},
+                {.name = "objective",
+                 .type = Type::number,
+                 .help = "The percentage of good requests, or of uptime.",
+                 .required = true},
+                {.name = "latency_ms",
+                 .type = Type::duration,
+                 .help = "Makes it a latency SLO: slower requests are bad, instead of failed ones.",
+                 .min = 1},
+                {.name = "period_days",
+                 .type = Type::integer,
+                 .help = "The rolling period of the error budget.",
+                 .fallback = "30",
+                 .min = 7,
+                 .max = 90},
+                {.name = "alarms",
+                 .type = Type::boolean,
+                 .help = "Generates the burn-rate alarms.",
+                 .fallback = "true"},
+            },
+        .build = build_slo,
+        .remove = remove_slo_alarms,
+    };
+}
+
+}  // namespace belfry::api

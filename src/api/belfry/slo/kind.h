@@ -1,0 +1,10 @@
+#pragma once
+
+#include "resource/kind.h"
+
+namespace belfry::api {
+
+/// An SLO is saved and deleted together with its alarm definitions.
+[[nodiscard]] resource::Kind slo_kind();
+
+}  // namespace belfry::api
