@@ -1,5 +1,6 @@
 #include "query/span_groups.h"
 
+#include "model/entity.h"
 #include "model/span_meaning.h"
 #include "model/span_text.h"
 
@@ -91,6 +92,9 @@ class Grouper {
             if (span.start_ns < query_.from_ns || span.start_ns > query_.to_ns) continue;
             const std::string_view service = model::service_of(trace, span);
             if (!query_.service.empty() && service != query_.service) continue;
+            if (!query_.environment.empty() &&
+                is_excluded(model::identify(trace.attributes_of(trace.resource_of(span).attributes))))
+                continue;
             if (query_.by == SpanGrouping::exceptions) {
                 for (const model::SpanEvent& event : trace.events_of(span))
                     if (first_key(trace.attributes_of(event.attributes)) == key)
@@ -152,6 +156,10 @@ class Grouper {
 
   private:
     using Parts = std::array<std::string, GROUP_PARTS_MAX>;
+
+    [[nodiscard]] bool is_excluded(const model::EntityIdentity& sender) const {
+        return !sender.environment().empty() && sender.environment() != query_.environment;
+    }
 
     [[nodiscard]] size_t first_key(std::span<const model::Attribute> attributes) const {
         const auto all = keys();

@@ -43,6 +43,7 @@ struct GroupQuery {
     std::string service;  // "" = all
     int64_t from_ns = 0;
     int64_t to_ns = 0;
+    std::string environment;  // skips the spans of other environments; "" = all
 };
 /// All groups of the range, those with most spans first. Newer programs tell exceptions by lines of logs: with `logs` these
 /// count, too, and one that is told both ways counts once.

@@ -1887,6 +1887,7 @@ export type SpanGroup = {
 
 export type SpanGroupQuery = TimeRangeQuery & {
   service?: string;
+  environment?: string;
   limit?: number;
 };
 

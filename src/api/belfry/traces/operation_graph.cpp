@@ -120,7 +120,7 @@ Result<http::Response> operation_graph(const TraceApiParts& parts, const http::R
     const std::string service = request.param("service").value_or("");
     std::string filter = "{";
     if (!service.empty()) query::append_quoted(filter += "resource.service.name = ", service);
-    const traceql::Query query = TRY(traceql::parse(filter + "}"));
+    const traceql::Query query = TRY(traceql::parse(request.param("q").value_or(filter + "}")));
     const RangeNs range = TRY(range_ns_params(request));
     const size_t limit = TRY(limit_up_to(request, EDGES_DEFAULT, EDGES_MAX));
     query::Context context = query_context(request, parts.limits, parts.clock);

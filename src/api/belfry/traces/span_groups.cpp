@@ -56,7 +56,8 @@ Result<http::Response> answer(const TraceApiParts& parts, const List& list, cons
                                {.by = list.by,
                                 .service = request.param("service").value_or(""),
                                 .from_ns = range.from_ns,
-                                .to_ns = range.to_ns},
+                                .to_ns = range.to_ns,
+                                .environment = request.param("environment").value_or("")},
                                context, parts.logs));
     JsonWriter json;
     json.begin_object().key(list.path).begin_array();
