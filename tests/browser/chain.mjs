@@ -157,7 +157,9 @@ export const journeys = [
         p.locator('.lg-r.open', { hasText: 'second' }).count(),
       );
       await p.goForward();
-      const alarm = p.getByRole('link', { name: /Chain rattles ALARM/ });
+      const alarm = p
+        .locator('.incident li', { hasText: /rattles/i })
+        .getByRole('link', { name: 'Open alarm' });
       await until('its alarm', () => alarm.count(), RING_MS);
       await alarm.click();
       await until('why it rings', async () => /ALARM/.test(await text(p, '.adetail')));

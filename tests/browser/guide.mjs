@@ -10,7 +10,7 @@ import { picture, PICTURES, signIn, text, until, watched } from './tools.mjs';
 const CONTROLS = ':is(a, button):visible';
 
 /** `make screenshots` copies these files to docs/images. Playwright itself cannot write WebP. */
-async function guidePicture(page, name) {
+export async function guidePicture(page, name) {
   await page.mouse.move(0, 0);
   await picture(page, 'guide-' + name);
   const session = await page.context().newCDPSession(page);
@@ -60,12 +60,12 @@ async function setUp(page, server) {
   await click(page, 'Create a write-only key', 'systemd unit');
   await shows(page, /Write BELFRY_KEY=bf_i_[\w-]{8}[^]*--to https:\/\/10\.0\.0\.1:2353/);
 
-  await click(page, 'Targets', 'Add a target');
+  await click(page, 'Infrastructure', 'Targets', 'Add a target');
   await fill(page, { Targets: new URL(server.base).host, Job: 'node' });
   await click(page, 'Add');
   await shows(page, /node[^]*Last scrape/);
 
-  await click(page, 'Uptime', 'New monitor');
+  await click(page, 'Services', 'Uptime', 'New monitor');
   await fill(page, { Name: 'website', URL: server.base + '/docs', Keyword: 'Belfry guide' });
   await click(page, 'Create');
   await shows(page, /\bUp\b/, '.drawer');
@@ -113,7 +113,7 @@ async function buildDashboard(page) {
 async function investigate(page, server) {
   await promisify(execFile)(process.env.BELFRY, ['demo', '--data', server.data]);
   await click(page, 'Services');
-  await page.locator('[data-node="demo-payment"]').click();
+  await page.locator('.graph .node', { hasText: 'payment' }).click();
   await shows(page, /Inbound calls[^]*POST \/charge/, '.drawer');
   await guidePicture(page, 'services');
 

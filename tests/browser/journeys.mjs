@@ -20,6 +20,7 @@ const PAGES = [
   ['Traces', '/traces'],
   ['Services', '/services'],
   ['Hosts', '/hosts'],
+  ['Dependencies', '/dependencies'],
   ['Agents', '/agents'],
   ['Uptime', '/uptime'],
   ['Schedules', '/schedules'],
@@ -515,13 +516,10 @@ export const journeys = [
       await noSideways(p, 'Hosts');
       await picture(p, 'hosts-dark');
       await p.locator('.hosts-t tbody a').first().click();
-      await until(
-        'its charts',
-        async () => (await p.locator('.host-one .mini').count()) > 5,
-        60_000,
-      );
+      await until('its charts', async () => (await p.locator('.entity .mini').count()) > 5, 60_000);
+      await p.getByRole('link', { name: 'Resources' }).click();
       await until('its processes', () => p.locator('.procs tbody tr').count(), 60_000);
-      const box = await p.locator('.host-one .mini canvas').first().boundingBox();
+      const box = await p.locator('.entity .mini canvas').first().boundingBox();
       await p.mouse.move(box.x + box.width * 0.2, box.y + 20);
       await p.mouse.down();
       await p.mouse.move(box.x + box.width * 0.7, box.y + 20, { steps: 5 });

@@ -145,7 +145,7 @@ async function pendingAndLinks({ browser, server }) {
   for (const name of ['192.0.2.7', 'db-7']) {
     await p.goto(`${server.base}/hosts/${name}`);
     await until(`metrics and logs of ${name}`, async () =>
-      /UP.*fan stalled/s.test(await text(p, '.host-one')),
+      /UP.*fan stalled/s.test(await text(p, '.entity')),
     );
   }
 
@@ -179,16 +179,13 @@ async function servicePages({ browser, server }) {
     /^front\s+[12]$/.test((await p.locator('.fv').allInnerTexts()).join()),
   );
   await p.goto(`${server.base}/services/front`);
-  await p.getByText(/Deployed: 1\.1 at/).waitFor();
+  await p.getByText(/Version 1\.1 was deployed/).waitFor();
   await picture(p, 'service-deploy');
   await p.goto(`${server.base}/hosts/shop-9`);
-  await p
-    .getByRole('navigation', { name: 'Services on this host' })
-    .getByRole('link', { name: 'front' })
-    .waitFor();
+  await p.getByRole('navigation', { name: 'Runs' }).getByRole('link', { name: 'front' }).waitFor();
   // Last, because the edited form asks before it is left.
   await p.goto(`${server.base}/services/front`);
-  await p.getByRole('link', { name: /Alarm: front error rate/ }).click();
+  await p.getByRole('link', { name: 'Alarm on Error rate' }).click();
   const threshold = p.getByLabel('Threshold', { exact: true });
   await until('5 %', async () => (await threshold.inputValue()) === '5 %');
   await threshold.fill('120%');

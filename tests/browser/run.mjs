@@ -11,6 +11,7 @@ import { journeys as calls } from './calls.mjs';
 import { journeys as chain } from './chain.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
+import { journeys as entities } from './entities.mjs';
 import { journeys as fleet } from './fleet.mjs';
 import { journeys as guide } from './guide.mjs';
 import { journeys as live } from './live.mjs';
@@ -52,6 +53,7 @@ const all = [
   ...guide,
   ...live,
   ...fleet,
+  ...entities,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

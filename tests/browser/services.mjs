@@ -51,16 +51,13 @@ export const journeys = [
         await p.getByRole('link', { name: 'payment' }).click();
         await until('three charts', async () => (await p.locator('.trends3 .uplot').count()) === 3);
         assert.match(p.url(), /\/services\/payment/);
+        await p.getByRole('link', { name: 'Requests', exact: true }).click();
         await until('operations', async () => (await p.locator('.ops-t tbody tr').count()) === 4);
         assert.match(
           await p.locator('.feed a[href*="/traces/"]').first().getAttribute('href'),
           /\/traces\/[0-9a-f]{32}$/,
           'an example leads to its trace',
         );
-        const monitor = p.locator('.feed a', { hasText: 'Anomalies' }).first();
-        const filled = new URL(await monitor.getAttribute('href'), m.base).searchParams;
-        assert.equal(filled.get('new'), 'monitor');
-        assert.match(filled.get('q'), /traces_spanmetrics_calls_total/);
         await until('calls by operation', async () => (await p.locator(CALLS).count()) === 2);
         await p.getByRole('button', { name: 'Capture' }).click();
         await until('one operation', async () => /op=Capture/.test(p.url()));
@@ -101,11 +98,12 @@ export const journeys = [
       await w.page.goto(server.base + '/services');
       await until('the graph', async () => (await nodes(w.page).count()) > 3, STORED_MS);
       await w.page.getByRole('radio', { name: 'Table' }).click();
-      await w.page.locator('.services-t tbody a').first().click();
+      await w.page.locator('.services-t tbody a[href^="/services/"]').first().click();
       await until(
         'its charts',
         async () => (await w.page.locator('.trends3 .uplot').count()) === 3,
       );
+      await w.page.getByRole('link', { name: 'Requests', exact: true }).click();
       await until('an example trace', () => w.page.locator('.feed a[href*="/traces/"]').count());
       await w.done();
     },

@@ -27,6 +27,7 @@ const PAGES = [
   '/traces?view=compare',
   '/services',
   '/services?view=table',
+  '/services/payment',
   '/add',
   '/status',
   '/settings',

@@ -299,6 +299,23 @@ def check_keys(text, report):
                     report(n, f"a message names the key {section}.{key}, which does not exist")
 
 
+def alias_list_pattern():
+    """Matches two names of one entity field side by side: in an array, a regular expression or a chain of fallbacks."""
+    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../src/model/entity.cpp")) as f:
+        fields = re.findall(r'\{"\w+",\s*\{([^}]+)\}\}', f.read())
+    between = r"(?:',\s*'|\||(?:'\])?\s+(?:\?\?|\|\|)\s+[\w.]*labels(?:\.|\['))"
+    choices = ["|".join(re.findall(r"\w+", names)).replace("_", "[_.]") for names in fields]
+    return re.compile("|".join(rf"\b(?P<f{i}>{c}){between}(?!(?P=f{i})\b)(?:{c})\b" for i, c in enumerate(choices)))
+
+
+ALIAS_LIST = alias_list_pattern()
+
+
+def check_label_aliases(text, report):
+    for found in ALIAS_LIST.finditer(text):
+        report(text.count("\n", 0, found.start()) + 1, "a list of label aliases: use aliasesOf() from lib/entity.ts")
+
+
 def check_names(path, report):
     for part in path.split("/"):
         stem = part.split(".")[0]
@@ -331,6 +348,8 @@ def check_file(root, path, problems):
             check_keys(text, report)
         if path.endswith(".h") and "#pragma once" not in text:
             report(0, "no #pragma once")
+    if path.startswith("web/src/"):
+        check_label_aliases(text, report)
     if path.startswith("web/src/") and path.endswith((".js", ".jsx", ".mjs")):
         for n, line in enumerate(lines, 1):
             if re.search(
@@ -379,6 +398,9 @@ SELF_TEST = [
     ("src/queue/a.cpp", "void f() { for (const auto& x : *all(y)) use(x); }\n", "first round"),
     ("src/queue/a.cpp", "void f() { for (const auto& [k, v] : read()->by_id) use(v); }\n", "first round"),
     ("src/queue/a.cpp", "Result<X> f() { return X{.a = b, .c = TRY(d())}; }\n", "leaks"),
+    ("web/src/a.ts", "const HOSTS = [\n  'hostname',\n  'host.name',\n];\n", "label aliases"),
+    ("web/src/a.ts", "const SERVICE = /(service|service_name)=/;\n", "label aliases"),
+    ("web/src/a.ts", "const host = a.labels.hostname ?? a.labels.host;\n", "label aliases"),
     ("web/src/a.jsx", "node.innerHTML = name;\n", "HTML"),
 ]
 SELF_TEST_CLEAN = [

@@ -13,6 +13,7 @@ import { mockFleet } from './mock_fleet.mjs';
 import { mockLogs } from './mock_logs.mjs';
 import { mockNodes, mockShards } from './mock_nodes.mjs';
 import { mockPxl } from './mock_pxl.mjs';
+import { mockEntities } from './mock_entities.mjs';
 import { mockExamples, mockOperationGraph, mockServices, mockTrends } from './mock_services.mjs';
 import { mockTraces } from './mock_traces.mjs';
 import { CATALOG, HOST, HOSTILE, evaluate, hash, hostValue, long, wave } from './mock_data.mjs';
@@ -605,6 +606,8 @@ export function startMock(o = {}) {
       });
     const bell = path.startsWith(B) && alarms.api(method, path.slice(B.length), p, body);
     if (bell) return bell;
+    const entities = mockEntities(o, hostile, path.slice(B.length), p, body);
+    if (entities) return ok(entities);
     if (path.startsWith(B + 'services')) return ok(services(path.slice((B + 'services').length)));
     if (path === '/tempo/api/metrics/query_range') return ok({ series: [] });
     if (path === '/tempo/api/metrics/query') return ok(traces('/counts', p));
@@ -867,7 +870,7 @@ export function startMock(o = {}) {
       );
     if (path === '/api/v1/query' || path === '/api/v1/query_range') {
       const q = p.get('query') ?? '';
-      if (q.includes('traces_spanmetrics'))
+      if (/traces_s|belfry_service_/.test(q))
         return success({
           resultType: 'matrix',
           result: o.empty

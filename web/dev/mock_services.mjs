@@ -92,13 +92,13 @@ export function mockTrends(q, start, end, step) {
             span_kind: `SPAN_KIND_${kind.toUpperCase()}`,
           }))
         : [{}],
-    share = /^1 - /.test(q);
+    share = /error|failed/.test(q);
   return sets.map((metric, i) => {
     const values = [];
     for (let t = start; t <= end + 1e-6; t += step)
       values.push([
         t,
-        String(share ? 0.97 + Math.sin(t / 90) / 50 : (i + 1) * (1 + Math.sin(t / 200 + i) / 4)),
+        String(share ? 0.03 + Math.sin(t / 90) / 50 : (i + 1) * (1 + Math.sin(t / 200 + i) / 4)),
       ]);
     return { metric, values };
   });
@@ -109,7 +109,14 @@ export function mockServices(o, hostile) {
   const name = (n) => hostile(n, NODES.findIndex(([m]) => m === n) + 3),
     nodes = o.empty
       ? []
-      : NODES.map(([n, kind, ...c]) => ({ name: name(n), kind, ...calls(...c) })),
+      : NODES.map(([n, kind, ...c]) => ({
+          id: n,
+          name: name(n),
+          namespace: '',
+          environment: '',
+          kind,
+          ...calls(...c),
+        })),
     edges = o.empty
       ? []
       : EDGES.map(([client, server, perSecond]) => {
@@ -118,6 +125,8 @@ export function mockServices(o, hostile) {
           return {
             client: name(client),
             server: name(server),
+            client_id: client,
+            server_id: server,
             type,
             ...calls(perSecond, failed, p95),
           };

@@ -3,15 +3,23 @@
 import type { ComponentType } from 'preact';
 import type { PageId } from './routes.ts';
 
-export const LOADERS: Record<PageId, () => Promise<{ default: ComponentType }>> = {
+const entities = () => import('./pages/entities/entities.tsx');
+
+export const LOADERS: Record<PageId | 'entity', () => Promise<{ default: ComponentType }>> = {
   home: () => import('./pages/home/home.tsx'),
   search: () => import('./pages/search/search.tsx'),
   metrics: () => import('./pages/metrics/metrics.tsx'),
   logs: () => import('./pages/logs/logs.tsx'),
   traces: () => import('./pages/traces/traces.tsx'),
+  errors: () => import('./pages/errors/errors.tsx'),
   calls: () => import('./pages/calls/calls.tsx'),
   services: () => import('./pages/services/services.tsx'),
   hosts: () => import('./pages/hosts/hosts.tsx'),
+  dependencies: entities,
+  containers: entities,
+  pods: entities,
+  workloads: entities,
+  entity: () => import('./pages/entity/entity.tsx'),
   agents: () => import('./pages/agents/agents.tsx'),
   uptime: () => import('./pages/uptime/uptime.tsx'),
   alarms: () => import('./pages/alarms/alarms.tsx'),

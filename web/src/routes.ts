@@ -9,10 +9,8 @@ export interface Page {
   icon: string;
   /** The section of the manual that the help link opens: a path in docs/ without `.md`, and an optional anchor. */
   help: string;
-  /** Where it stands in the rail; groups are divided by hairlines, `low` is at the bottom. */
-  group: 'top' | 'look' | 'low';
-  /** The page that links to this one. This page then has no entry in the rail, which highlights that page instead. */
-  parent?: string;
+  /** How it follows the environment selector, if it does. A page with forms updates, because remounting discards input. */
+  environment?: 'remounts' | 'updates';
   keys?: string;
   /** Range when the URL names none. Pages without `range` show no time picker. */
   range?: RangeSpec;
@@ -35,11 +33,11 @@ const HOUR: RangeSpec = { from: 'now-1h', to: 'now' };
 const TABLE = [
   {
     id: 'home',
+    environment: 'remounts',
     help: 'guide/investigate#find-your-way-around',
     filters: /./,
     title: 'Home',
     icon: 'home',
-    group: 'top',
     keys: 'g h',
     range: { from: 'now-5m', to: 'now' },
     refreshMs: 1000,
@@ -48,21 +46,21 @@ const TABLE = [
   },
   {
     id: 'search',
+    environment: 'updates',
     help: 'guide/investigate#find-your-way-around',
     title: 'Search',
     icon: 'search',
-    group: 'top',
     range: HOUR,
     refreshMs: 0,
     path: '/search',
   },
   {
     id: 'metrics',
+    environment: 'remounts',
     help: 'guide/investigate#chart-a-metric',
     filters: /./,
     title: 'Metrics',
     icon: 'metrics',
-    group: 'look',
     keys: 'g m',
     range: HOUR,
     refreshMs: 10_000,
@@ -71,12 +69,12 @@ const TABLE = [
   },
   {
     id: 'logs',
+    environment: 'remounts',
     help: 'guide/investigate#search-logs',
     listsRecords: true,
     filters: /./,
     title: 'Logs',
     icon: 'logs',
-    group: 'look',
     keys: 'g l',
     range: HOUR,
     refreshMs: 10_000,
@@ -84,12 +82,12 @@ const TABLE = [
   },
   {
     id: 'traces',
+    environment: 'remounts',
     help: 'guide/investigate#search-traces',
     listsRecords: true,
     filters: /^\/traces$/,
     title: 'Traces',
     icon: 'traces',
-    group: 'look',
     keys: 'g t',
     range: HOUR,
     refreshMs: 10_000,
@@ -98,12 +96,12 @@ const TABLE = [
   },
   {
     id: 'services',
+    environment: 'remounts',
     help: 'guide/investigate#find-the-failing-service',
     filters: /^\/services$/,
     filterBy: ['service'],
     title: 'Services',
     icon: 'services',
-    group: 'look',
     keys: 'g s',
     range: { from: 'now-15m', to: 'now' },
     refreshMs: 10_000,
@@ -111,13 +109,36 @@ const TABLE = [
     path: '/services',
   },
   {
-    id: 'calls',
+    id: 'errors',
+    environment: 'remounts',
     help: 'guide/investigate#find-exceptions-and-slow-queries',
     filters: /./,
     filterBy: ['service'],
+    title: 'Errors',
+    icon: 'alert',
+    range: HOUR,
+    refreshMs: 10_000,
+    path: '/errors',
+  },
+  {
+    id: 'dependencies',
+    environment: 'remounts',
+    help: 'guide/investigate#open-a-service-or-host',
     title: 'Dependencies',
     icon: 'db',
-    group: 'look',
+    range: HOUR,
+    refreshMs: 10_000,
+    deep: true,
+    path: '/dependencies',
+  },
+  {
+    id: 'calls',
+    environment: 'remounts',
+    help: 'guide/investigate#find-exceptions-and-slow-queries',
+    filters: /./,
+    filterBy: ['service'],
+    title: 'Outbound calls',
+    icon: 'db',
     keys: 'g q',
     range: HOUR,
     refreshMs: 10_000,
@@ -125,11 +146,11 @@ const TABLE = [
   },
   {
     id: 'hosts',
+    environment: 'remounts',
     help: 'guide/hosts',
     filters: /./,
     title: 'Hosts',
     icon: 'hosts',
-    group: 'look',
     keys: 'g o',
     range: HOUR,
     refreshMs: 10_000,
@@ -137,12 +158,43 @@ const TABLE = [
     path: '/hosts',
   },
   {
+    id: 'containers',
+    environment: 'remounts',
+    help: 'guide/investigate#open-a-service-or-host',
+    title: 'Containers',
+    icon: 'deploy',
+    range: HOUR,
+    refreshMs: 10_000,
+    deep: true,
+    path: '/containers',
+  },
+  {
+    id: 'pods',
+    environment: 'remounts',
+    help: 'guide/investigate#open-a-service-or-host',
+    title: 'Pods',
+    icon: 'deploy',
+    range: HOUR,
+    refreshMs: 10_000,
+    deep: true,
+    path: '/pods',
+  },
+  {
+    id: 'workloads',
+    environment: 'remounts',
+    help: 'guide/investigate#open-a-service-or-host',
+    title: 'Workloads',
+    icon: 'nodes',
+    range: HOUR,
+    refreshMs: 10_000,
+    deep: true,
+    path: '/workloads',
+  },
+  {
     id: 'agents',
     help: 'guide/hosts#add-a-host',
     title: 'Agents',
     icon: 'hosts',
-    group: 'look',
-    parent: 'hosts',
     keys: 'g f',
     refreshMs: 5000,
     path: '/agents',
@@ -152,7 +204,6 @@ const TABLE = [
     help: 'guide/hosts#check-a-website',
     title: 'Uptime',
     icon: 'uptime',
-    group: 'look',
     keys: 'g p',
     range: { from: 'now-1d', to: 'now' },
     refreshMs: 5000,
@@ -160,11 +211,11 @@ const TABLE = [
   },
   {
     id: 'alarms',
+    environment: 'updates',
     help: 'guide/notifications',
     filters: /^\/alarms(\/(?!definitions|notifications|new)[^/]*)?$/,
     title: 'Alarms',
     icon: 'alarms',
-    group: 'look',
     keys: 'g a',
     range: { from: 'now-1d', to: 'now' },
     refreshMs: 5000,
@@ -174,11 +225,11 @@ const TABLE = [
   },
   {
     id: 'dash',
+    environment: 'updates',
     help: 'guide/investigate#build-a-dashboard',
     filters: /^\/dash\/./,
     title: 'Dashboards',
     icon: 'dash',
-    group: 'look',
     keys: 'g d',
     range: HOUR,
     refreshMs: 10_000,
@@ -190,7 +241,6 @@ const TABLE = [
     help: 'guide/instrument#capture-traffic-with-ebpf',
     title: 'Live',
     icon: 'live',
-    group: 'look',
     keys: 'g v',
     range: { from: 'now-5m', to: 'now' },
     refreshMs: 5000,
@@ -202,8 +252,6 @@ const TABLE = [
     help: 'reference/pxl-schedules',
     title: 'Schedules',
     icon: 'clock',
-    group: 'look',
-    parent: 'live',
     keys: 'g j',
     refreshMs: 5000,
     deep: true,
@@ -211,11 +259,11 @@ const TABLE = [
   },
   {
     id: 'targets',
+    environment: 'remounts',
     help: 'guide/hosts#scrape-an-exporter',
     filters: /./,
     title: 'Targets',
     icon: 'link',
-    group: 'look',
     keys: 'g e',
     refreshMs: 5000,
     path: '/targets',
@@ -225,7 +273,6 @@ const TABLE = [
     help: 'guide/instrument#use-the-kafka-compatible-queue',
     title: 'Queue',
     icon: 'queue',
-    group: 'look',
     keys: 'g k',
     range: HOUR,
     refreshMs: 2000,
@@ -234,11 +281,11 @@ const TABLE = [
   },
   {
     id: 'rules',
+    environment: 'remounts',
     help: 'guide/notifications#use-prometheus-rule-files',
     filters: /./,
     title: 'Rules',
     icon: 'code',
-    group: 'look',
     keys: 'g r',
     refreshMs: 5000,
     path: '/rules',
@@ -248,7 +295,6 @@ const TABLE = [
     help: 'guide/operate#control-cardinality',
     title: 'Cardinality',
     icon: 'filter',
-    group: 'low',
     keys: 'g c',
     refreshMs: 5000,
     path: '/cardinality',
@@ -258,7 +304,6 @@ const TABLE = [
     help: 'guide/instrument',
     title: 'Add data',
     icon: 'add',
-    group: 'low',
     keys: 'g n',
     refreshMs: 1000,
     path: '/add',
@@ -268,7 +313,6 @@ const TABLE = [
     help: 'guide/operate#check-health',
     title: 'Status',
     icon: 'status',
-    group: 'low',
     keys: 'g u',
     refreshMs: 2000,
     path: '/status',
@@ -278,7 +322,6 @@ const TABLE = [
     help: 'guide/scale#create-a-cluster',
     title: 'Nodes',
     icon: 'nodes',
-    group: 'low',
     keys: 'g w',
     refreshMs: 2000,
     path: '/nodes',
@@ -288,7 +331,6 @@ const TABLE = [
     help: 'guide/team',
     title: 'Settings',
     icon: 'settings',
-    group: 'low',
     keys: 'g ,',
     refreshMs: 0,
     path: '/settings',
@@ -302,3 +344,40 @@ export const pageOf = (path: string): (typeof PAGES)[number] | undefined => {
   const first = '/' + (path.split('/')[1] ?? '');
   return PAGES.find((p) => p.path === first);
 };
+
+export const pageById = (id: PageId): (typeof PAGES)[number] => PAGES.find((p) => p.id === id)!;
+
+/** An entry of the sidebar. */
+export interface Section {
+  /** Defaults to the title of the first page. */
+  title?: string;
+  group: 'monitor' | 'explore' | 'server';
+  /** The entry opens the first page. Several pages appear as tabs. */
+  pages: readonly PageId[];
+  /** Pages without a tab, which the section's pages link to. */
+  linked?: readonly PageId[];
+}
+/** Search and Add data are in the top bar. */
+export const SECTIONS: readonly Section[] = [
+  { group: 'monitor', pages: ['home'] },
+  {
+    group: 'monitor',
+    pages: ['services', 'errors', 'dependencies', 'calls', 'uptime', 'live'],
+    linked: ['schedules'],
+  },
+  {
+    group: 'monitor',
+    title: 'Infrastructure',
+    pages: ['hosts', 'containers', 'pods', 'workloads', 'agents', 'targets'],
+  },
+  { group: 'monitor', pages: ['alarms'], linked: ['rules'] },
+  { group: 'explore', pages: ['metrics'] },
+  { group: 'explore', pages: ['logs'] },
+  { group: 'explore', pages: ['traces'] },
+  { group: 'explore', pages: ['dash'] },
+  { group: 'server', pages: ['status', 'nodes', 'queue', 'cardinality'] },
+  { group: 'server', pages: ['settings'] },
+];
+export const sectionOf = (id: PageId | undefined): Section | undefined =>
+  id && SECTIONS.find((s) => s.pages.includes(id) || s.linked?.includes(id));
+export const sectionTitle = (s: Section): string => s.title ?? pageById(s.pages[0]!).title;

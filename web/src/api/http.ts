@@ -1,5 +1,6 @@
 // One way to talk to the server: typed errors, cancel, one retry of reads, the tenant and the CSRF header.
 import { signal } from '@preact/signals';
+import { quoteLargeIntegers } from '../lib/large_integers.ts';
 import { BASE, param } from '../state/url.ts';
 
 export class ApiError extends Error {
@@ -62,6 +63,9 @@ export async function ask<T>(path: string, a: Asked = {}): Promise<Answer<T>> {
 }
 export const get = async <T>(path: string, signal?: AbortSignal): Promise<T> =>
   (await ask<T>(path, { signal })).body;
+/** For responses with attribute values: integers that a double would round arrive as strings. */
+export const getExact = async <T>(path: string, signal?: AbortSignal): Promise<T> =>
+  (await ask<T>(path, { signal, prepare: quoteLargeIntegers })).body;
 
 /** The server takes whole milliseconds; lengths typed by people and clocks of the browser may be finer. */
 const wholeMs = (key: string, v: unknown): unknown =>

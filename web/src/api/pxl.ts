@@ -1,5 +1,5 @@
 // PxL scripts and the state of capture.
-import { quoteLargeIntegers } from '../lib/pxl/json.ts';
+import { quoteLargeIntegers } from '../lib/large_integers.ts';
 import type { Schema } from '../lib/pxl/language.ts';
 import type { Table } from '../lib/pxl/table.ts';
 import type { Arguments, Source } from '../lib/pxl/vis.ts';

@@ -58,11 +58,12 @@ export const listOperations = async (
 /** The calls from and to a service by operation, the busiest first. */
 export const getOperationGraph = (
   service: string,
+  traceql: string,
   r: Range,
   s?: AbortSignal,
 ): Promise<OperationGraph> =>
   get<OperationGraph>(
-    `/api/v1/belfry/traces/graph${within(r)}&service=${encodeURIComponent(service)}`,
+    `/api/v1/belfry/traces/graph${within(r)}&${new URLSearchParams({ service, q: traceql })}`,
     s,
   );
 

@@ -1,5 +1,6 @@
 // Spans put together: calls to databases, queues and whoever is not traced.
 import type { Range } from '../lib/timespec.ts';
+import { environment } from '../state/url.ts';
 import { get, qs } from './http.ts';
 
 export type GroupKind = 'databases' | 'queues' | 'outside';
@@ -44,6 +45,7 @@ export const getSpanGroups = async (
     start: String(range.fromMs / 1000),
     end: String(range.toMs / 1000),
     service,
+    environment: environment.value,
     limit,
   });
   const answer = await get<Record<GroupKind, SpanGroup[]> & { more: boolean }>(

@@ -2,7 +2,7 @@
 import type { Range } from '../lib/timespec.ts';
 import type { Shape } from '../lib/trace/shape.ts';
 import type { SpanEvent, TraceData, Value } from '../lib/trace/types.ts';
-import { get, qs } from './http.ts';
+import { ask, get, getExact, qs } from './http.ts';
 
 const PATH = '/api/v1/belfry/traces';
 
@@ -63,11 +63,11 @@ const asked = (s: Search): string =>
 export const listTraces = (
   s: Search,
   signal?: AbortSignal,
-): Promise<{ traces: TraceRow[] } & Listed> => get(PATH + asked(s), signal);
+): Promise<{ traces: TraceRow[] } & Listed> => getExact(PATH + asked(s), signal);
 export const listSpans = (
   s: Search,
   signal?: AbortSignal,
-): Promise<{ spans: SpanRow[] } & Listed> => get(`${PATH}/spans${asked(s)}`, signal);
+): Promise<{ spans: SpanRow[] } & Listed> => getExact(`${PATH}/spans${asked(s)}`, signal);
 
 export interface Overview {
   from_ms: number;
@@ -95,7 +95,7 @@ export const getPart = (
   id: string,
   p: { root: string; depth?: number; limit?: number },
   signal?: AbortSignal,
-): Promise<TraceData> => get(pathOf(id) + qs(p), signal);
+): Promise<TraceData> => getExact(pathOf(id) + qs(p), signal);
 export const getShape = (id: string, root: string, signal?: AbortSignal): Promise<Shape> =>
   get(pathOf(id) + qs({ format: 'shape', root }), signal);
 /** Ids of the spans that have all the words somewhere. */
@@ -112,14 +112,14 @@ export const eventsOf = (
   limit: number,
   signal?: AbortSignal,
 ): Promise<{ count: number; events: PlacedEvent[] }> =>
-  get(`${pathOf(id)}/events${qs({ limit })}`, signal);
+  getExact(`${pathOf(id)}/events${qs({ limit })}`, signal);
 /** OpenTelemetry's JSON, to keep or to send elsewhere. */
 export const otlpOf = (id: string): Promise<unknown> =>
   get(`${PATH}/${encodeURIComponent(id)}?format=otlp`);
 
-/** As Jaeger's pages save it. */
-export const jaegerOf = (id: string): Promise<unknown> =>
-  get(`/jaeger/api/traces/${encodeURIComponent(id)}`);
+/** As Jaeger's pages save it. It stays text, because parsing would round 64-bit tags. */
+export const jaegerOf = async (id: string): Promise<string> =>
+  (await ask<string>(`/jaeger/api/traces/${encodeURIComponent(id)}`, { plain: true })).body;
 
 export interface Seen {
   name: string;

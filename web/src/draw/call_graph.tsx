@@ -9,6 +9,8 @@ export const TELLING_RATIO = 0.01;
 
 export interface GraphNode {
   name: string;
+  /** Displayed instead of the name, which must be unique. */
+  title?: string;
   kind: 'service' | 'user' | 'outside' | 'database' | 'queue';
   /** Its size, and who stays when there are too many. */
   weight: number;
@@ -184,7 +186,7 @@ export function CallGraph({
               p={at.get(n.name)!}
               chosen={n.name === chosen}
               onOpen={onOpen}
-              dim={found !== '' && !n.name.toLowerCase().includes(found)}
+              dim={found !== '' && !(n.title ?? n.name).toLowerCase().includes(found)}
             />
           ))}
         </svg>
@@ -278,7 +280,6 @@ const Disc = ({
       tabindex={0}
       data-node={n.name}
       aria-pressed={chosen}
-      aria-label={n.says}
       onClick={() => onOpen(n)}
       onKeyDown={(e) => {
         if (e.key !== 'Enter' && e.key !== ' ') return;
@@ -287,6 +288,7 @@ const Disc = ({
         onOpen(n);
       }}
     >
+      <title>{n.says}</title>
       <circle class="halo" cx={p.x} cy={p.y} r={p.r + 7} />
       <circle class="disc" cx={p.x} cy={p.y} r={p.r + 2} />
       <circle class={'ring ' + n.kind} cx={p.x} cy={p.y} r={p.r} />
@@ -319,7 +321,7 @@ const Disc = ({
         />
       )}
       <text class="nm" x={p.x} y={p.y + p.r + 18}>
-        {cut(n.name)}
+        {cut(n.title ?? n.name)}
       </text>
       <text class="sub" x={p.x} y={p.y + p.r + 32}>
         {n.below}

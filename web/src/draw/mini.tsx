@@ -1,6 +1,7 @@
 // A small chart of one series: canvas, shared cross-hair, summary in words for those who do not see it.
 import { effect } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useContext, useEffect, useRef } from 'preact/hooks';
+import { PageMarkers } from './page_markers.ts';
 import { clock } from '../lib/timespec.ts';
 import { summarize } from '../lib/series.ts';
 import { fmt, raw, show, type Unit } from '../lib/units.ts';
@@ -41,14 +42,15 @@ export function nearest(times: readonly number[], at: number, stepMs: number): n
 
 export function Mini(p: MiniProps) {
   const canvas = useRef<HTMLCanvasElement>(null),
-    latest = useRef(p),
+    markers = useContext(PageMarkers),
+    latest = useRef({ ...p, markers }),
     value = useRef<HTMLElement>(null),
     unit = useRef<HTMLElement>(null),
     title = useRef<HTMLAnchorElement>(null),
     mine = useRef(false),
     /** Where a drag began, in time. */
     drag = useRef<number | null>(null);
-  latest.current = p;
+  latest.current = { ...p, markers };
   const sum = summarize(p.values);
   const now = show(lastOf(p.values), p.unit);
 
@@ -69,6 +71,9 @@ export function Mini(p: MiniProps) {
     const x = (t: number): number => ((t - q.fromMs) / Math.max(1, q.toMs - q.fromMs)) * w,
       y = (v: number): number => h - 1 - (Math.max(0, v) / top) * (h - 3);
     strokePieces(g, pieces(q, x, y), token('s' + q.colour), h);
+    g.fillStyle = token('bronze');
+    for (const { atMs } of q.markers ?? [])
+      for (let dash = 0; dash < h; dash += 6) g.fillRect(Math.round(x(atMs)), dash, 1, 3);
     if (q.scale && high > 0 && !mine.current) {
       g.fillStyle = token('grid');
       g.fillRect(0, Math.round(y(top)), w, 1);
@@ -112,7 +117,7 @@ export function Mini(p: MiniProps) {
       }
     }
   };
-  useEffect(draw, [p.values, p.fromMs, p.toMs, p.unit, p.max]);
+  useEffect(draw, [p.values, p.fromMs, p.toMs, p.unit, p.max, markers]);
   useEffect(() => {
     const off = effect(() => {
       void crossMs.value;

@@ -19,6 +19,9 @@ export const setAliases = (served: Aliases): void => {
 };
 export const aliasesOf = (field: EntityField): readonly string[] => aliases[field] ?? [];
 
+export const isEntityLabel = (name: string): boolean =>
+  Object.values(aliases).some((names) => names.includes(name));
+
 const labelName = (key: string): string => key.replace(/^resource\./, '').replaceAll('.', '_');
 /** Accepts label names and attribute keys. */
 export const isAliasOf = (field: EntityField, key: string): boolean =>

@@ -1,9 +1,9 @@
 // The filters of the search bar, applied: to queries as matchers, to things with labels as a yes or no. Pure.
-import { serviceOfJob } from './alarm_subject.ts';
 import type { Alarm, AlarmState, Counts } from './alarm_types.ts';
 import { chipHead, wordsOfChips } from './bar_filters.ts';
 import { isLiteral, valuesRegex, type Word } from './filter_syntax.ts';
-import { hostOf } from './hosts.ts';
+import { entityField } from './entity.ts';
+import { hostOfLabels } from './hosts.ts';
 import { addMatchers, quote } from './parse/promql.ts';
 import type { Chip } from './query_string.ts';
 import { label, type Labels } from './series.ts';
@@ -54,11 +54,11 @@ export function fallbackSelector(filters: readonly Chip[], name: string): string
 }
 
 function filteredValue(labels: Labels, name: string): string {
-  const first = (...names: string[]): string =>
-    names.map((n) => label(labels, n)).find(Boolean) ?? '';
-  if (name === 'service') return first(name, 'service_name') || serviceOfJob(first('job'));
-  if (name === 'host') return first(name, 'hostname', 'host_name') || hostOf(first('instance'));
-  return first(name);
+  const own = label(labels, name);
+  if (own) return own;
+  if (name === 'service')
+    return entityField(name, labels) || label(labels, 'job').replace(/^[^/]*\//, '');
+  return name === 'host' ? hostOfLabels(labels) : '';
 }
 
 /** `service="checkout", env!="dev"`; empty without filters. */

@@ -1,4 +1,6 @@
 // Hosts as the metrics of node_exporter (and Belfry's own) tell of them. Pure.
+import { entityField } from './entity.ts';
+import { label, type Labels } from './series.ts';
 
 /** `tower-1` and `tower-1:9100` are one host; so are the two of an IPv6 address. */
 export const hostOf = (instance: string): string =>
@@ -8,34 +10,13 @@ export const hostOf = (instance: string): string =>
       ? instance.replace(/:\d+$/, '')
       : instance;
 
-/** A matcher for everything of one host, with a port or without. */
-export const ofHost = (host: string): string =>
-  `instance=~"${host.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replace(/[\\"]/g, '\\$&')}(:[0-9]+)?"`;
+/** The host that labels name, or else the scraped address. */
+export const hostOfLabels = (labels: Labels): string =>
+  entityField('host', labels) || hostOf(label(labels, 'instance'));
 
-export interface HostIdentity {
-  /** The host as the `instance` label of its metrics names it. */
-  measured: string;
-  /** The names that its logs and spans may carry. */
-  names: string[];
-}
-
-/**
- * `unames` are label sets of node_uname_info. An instance without a port was named on purpose, often because its node name is
- * not unique, so only a scraped address is also known by its node name.
- */
-export function identityOf(host: string, unames: readonly Record<string, string>[]): HostIdentity {
-  const names = new Set([host]),
-    addresses = new Set<string>();
-  let own = false;
-  for (const { instance = '', nodename = '' } of unames) {
-    const address = hostOf(instance);
-    own ||= address === host;
-    if (address === instance || /^(localhost\b|$)/.test(nodename)) continue;
-    if (address === host) names.add(nodename);
-    if (nodename === host) addresses.add(address);
-  }
-  return { measured: !own && addresses.size === 1 ? [...addresses][0]! : host, names: [...names] };
-}
+/** The matchers for the host metrics of a host entity. The server lists that selector first. */
+export const ofHost = (host: { selectors: { metrics: readonly string[] } }): string =>
+  host.selectors.metrics[0]!.slice(1, -1);
 
 export interface HostRow {
   host: string;

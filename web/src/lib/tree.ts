@@ -15,6 +15,8 @@ export type Row =
 // A branch longer than a screen is divided by the next part of its names, where some share one.
 const LEAVES_MOST = 30,
   LEAVES_LEAST = 3;
+/** Belfry's own metrics stay in one branch, so that they do not bury the user's. */
+const OWN_PREFIX = 'belfry';
 const firstParts = (name: string, n: number): string =>
   name
     .split(/(?=[_:])/)
@@ -31,7 +33,7 @@ export function branches(metrics: readonly { name: string; series: number }[]): 
   };
   for (const m of metrics) put(firstParts(m.name, 1), m);
   for (const [first, list] of [...groups]) {
-    if (list.length <= LEAVES_MOST) continue;
+    if (list.length <= LEAVES_MOST || first === OWN_PREFIX) continue;
     const count = new Map<string, number>();
     for (const m of list) {
       const p = firstParts(m.name, 2);

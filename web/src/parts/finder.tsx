@@ -2,6 +2,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { listAlarms } from '../api/alarms.ts';
 import { isLogView, listStored } from '../api/dashboards.ts';
+import { listEntities } from '../api/entities.ts';
 import { getLabels } from '../api/metrics.ts';
 import { labelNames, labelValues } from '../api/prom.ts';
 import { getQueue } from '../api/queue.ts';
@@ -10,7 +11,6 @@ import { servicesSeen } from '../api/traces.ts';
 import { forText, WORD } from '../lib/alarm_words.ts';
 import { chipHead, chipOf, mayBeName, readChips } from '../lib/bar_filters.ts';
 import { looksLikeLogql } from '../lib/filter_syntax.ts';
-import { hostOf } from '../lib/hosts.ts';
 import { wordsOf } from '../lib/known_metrics.ts';
 import type { Chip as Filter } from '../lib/query_string.ts';
 import { best } from '../lib/rank.ts';
@@ -29,7 +29,9 @@ import { frozenUrl, paused, range } from '../state/time.ts';
 import { copy } from '../state/toast.ts';
 import { typedFilters } from '../state/trace_filters.ts';
 import { labelValueIndex, wantValues } from '../state/values.ts';
-import { chips, go, page, setChips } from '../state/url.ts';
+import { entityRoute } from '../state/entity_links.ts';
+import { ENTITY_ICONS, scopeText } from './entity_table.tsx';
+import { chips, environment, go, page, setChips } from '../state/url.ts';
 import { Ico } from './icon.tsx';
 import { Chip } from './state.tsx';
 
@@ -48,8 +50,7 @@ const MOST_METRICS = 12,
   MOST_BOARDS = 8,
   MOST_ALARMS = 5,
   MOST_SERVICES = 5,
-  MOST_FILTERS = 8,
-  HOST_LABELS = ['instance', 'host', 'hostname'];
+  MOST_FILTERS = 8;
 
 interface Action {
   icon: string;
@@ -233,6 +234,16 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
   const services =
     useAsk(searching && !typed ? (s) => servicesSeen(range.peek(), s) : null, [searching && !typed])
       .value.data ?? [];
+  const entities = useAsk(
+    searching && !typed
+      ? (s) =>
+          listEntities(
+            { search: text.trim(), environment: environment.value, limit: MOST_FILTERS },
+            s,
+          )
+      : null,
+    [text.trim(), !typed],
+  ).value.data?.entities;
   const queue = useAsk(searching && !typed ? getQueue : null, [searching && !typed]).value.data;
   const matchers = filterMatchers(),
     match = matchers && `{${matchers}}`;
@@ -327,9 +338,17 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           mono: true,
           run: () => go('/traces/' + t.toLowerCase()),
         });
+      for (const e of best(entities ?? [], t, (x) => x.display_name, MOST_FILTERS))
+        out.push({
+          group: 'Services and infrastructure',
+          icon: ENTITY_ICONS[e.type],
+          text: e.name,
+          sub: [e.type, scopeText(e)].filter(Boolean).join(' · '),
+          run: () => go(...entityRoute(e)),
+        });
       for (const s of best(services, t, (x) => x.name, MOST_SERVICES))
         out.push({
-          group: 'Services',
+          group: 'Traces by service',
           icon: 'traces',
           text: s.name,
           sub: `traces, about ${plural(s.spans, 'span')}`,
@@ -353,14 +372,6 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
           run: () => go('/metrics', { q: metricQuery(m.name) }),
         });
       const found = best(labelValueIndex.value, t, (x) => x.value, MOST_FILTERS);
-      for (const v of found)
-        if (HOST_LABELS.includes(v.label))
-          out.push({
-            group: 'Hosts',
-            icon: 'hosts',
-            text: hostOf(v.value),
-            run: () => go(`/hosts/${encodeURIComponent(hostOf(v.value))}`),
-          });
       for (const v of found)
         out.push({
           group: 'Filter by value',
@@ -486,6 +497,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
     boards,
     alarms,
     services,
+    entities,
     held,
     counted,
     metricFamilies.value,

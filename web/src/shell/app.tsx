@@ -9,37 +9,39 @@ import { Toasts } from '../parts/toasts.tsx';
 import { Waiting } from '../parts/waiting.tsx';
 import { LOADERS } from '../pages.ts';
 import { PAGES } from '../routes.ts';
+import { entityInUrl } from '../state/entity_links.ts';
+import { aliasState, followEnvironments } from '../state/environments.ts';
 import { floating } from '../state/floating.ts';
 import { asTables, useKeys } from '../state/keyboard.ts';
 import { flipTheme, narrow, railNarrow, railShort } from '../state/theme.ts';
 import { frozenUrl, paused, shift, toNow, zoomOut } from '../state/time.ts';
 import { copy } from '../state/toast.ts';
 import { pageTitle } from '../state/title.ts';
-import { go, href, page, place } from '../state/url.ts';
+import { environment, go, href, page, place } from '../state/url.ts';
 import { Announce } from './announce.tsx';
 import { StatusLine } from './foot.tsx';
 import { Help } from './help.tsx';
 import { Login, LoginDialog } from './login.tsx';
 import { More } from './more.tsx';
 import { Palette } from './palette.tsx';
-import { Rail, TabBar } from './rail.tsx';
+import { Rail, SectionTabs, TabBar } from './rail.tsx';
 import { Top } from './top.tsx';
 
 const loaded = new Map<string, ComponentType>();
 
-function PageView({ p }: { p: (typeof PAGES)[number] }) {
+function PageView({ p, id }: { p: (typeof PAGES)[number]; id: keyof typeof LOADERS }) {
   const [, redraw] = useState(0);
   const [failed, setFailed] = useState('');
   const [since] = useState(() => Date.now());
   const [error, reset] = useErrorBoundary();
   useEffect(() => {
-    pageTitle.value = p.title;
+    if (id !== 'entity') pageTitle.value = p.title;
     if (error) reset();
-    if (loaded.has(p.id)) return;
+    if (loaded.has(id)) return;
     let over = false;
-    LOADERS[p.id]().then(
+    LOADERS[id]().then(
       (m) => {
-        loaded.set(p.id, m.default);
+        loaded.set(id, m.default);
         if (!over) redraw((n) => n + 1);
       },
       (e: Error) => {
@@ -49,12 +51,12 @@ function PageView({ p }: { p: (typeof PAGES)[number] }) {
     return () => {
       over = true;
     };
-  }, [p.id]);
-  const C = loaded.get(p.id);
+  }, [id]);
+  const C = loaded.get(id);
   if (error || failed)
     return <Broken what={p.title} message={failed || String((error as Error)?.message ?? error)} />;
-  return C ? (
-    <C />
+  return C && aliasState.value !== 'loading' ? (
+    <C key={p.environment === 'remounts' ? aliasState.value + environment.value : ''} />
   ) : (
     <div class="page">
       <section class="panel">
@@ -149,6 +151,7 @@ const row =
   };
 
 export function App() {
+  useEffect(followEnvironments, []);
   useKeys({
     palette: open('palette'),
     help: open('help'),
@@ -172,7 +175,8 @@ export function App() {
       asTables.value = !asTables.value;
     },
   });
-  const p = page.value;
+  const p = page.value,
+    entity = !!entityInUrl();
   return (
     <div class={'app' + (railShort.value ? ' rail-narrow' : '') + (p ? ' page-' + p.id : '')}>
       <a
@@ -187,8 +191,15 @@ export function App() {
       </a>
       <Rail />
       <Top />
+      <SectionTabs />
       <main class="main" id="main" tabIndex={-1}>
-        {needLogin.value ? <Login /> : p ? <PageView key={p.id} p={p} /> : <NoPage />}
+        {needLogin.value ? (
+          <Login />
+        ) : p ? (
+          <PageView key={`${p.id} ${entity}`} p={p} id={entity ? 'entity' : p.id} />
+        ) : (
+          <NoPage />
+        )}
       </main>
       {!narrow.value && <StatusLine />}
       {narrow.value && link.value === 'lost' && (

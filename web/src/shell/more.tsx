@@ -1,7 +1,7 @@
 import { canSignIn, session } from '../api/session.ts';
 import { Ico } from '../parts/icon.tsx';
 import { Modal } from '../parts/pop.tsx';
-import { PAGES } from '../routes.ts';
+import { pageById, SECTIONS, sectionTitle } from '../routes.ts';
 import { dark, flipTheme } from '../state/theme.ts';
 import { frozenUrl, paused } from '../state/time.ts';
 import { copy } from '../state/toast.ts';
@@ -9,6 +9,11 @@ import { helpUrl, href } from '../state/url.ts';
 import { frame } from '../state/live.ts';
 import { fmt } from '../lib/units.ts';
 import { floating } from '../state/floating.ts';
+
+const ENTRIES = [
+  ...SECTIONS.map((s) => ({ ...pageById(s.pages[0]!), title: sectionTitle(s) })),
+  pageById('add'),
+].filter((p) => !p.tab);
 
 /** What the top bar and the rail hold on wide screens. */
 export function More({ onClose }: { onClose: () => void }) {
@@ -27,7 +32,7 @@ export function More({ onClose }: { onClose: () => void }) {
         </button>
       </header>
       <div class="more-list">
-        {PAGES.filter((p) => !p.tab).map((p) => (
+        {ENTRIES.map((p) => (
           <a class="pi" key={p.id} href={href(p.path)} onClick={onClose}>
             <Ico n={p.icon} />
             {p.title}

@@ -1,23 +1,29 @@
 import { needLogin } from '../api/http.ts';
 import { canSignIn, session } from '../api/session.ts';
 import { Ico, Mark } from '../parts/icon.tsx';
-import { PAGES, type Page } from '../routes.ts';
+import { pageById, PAGES, sectionOf, SECTIONS, sectionTitle, type Section } from '../routes.ts';
 import { railNarrow, railShort } from '../state/theme.ts';
+import { entityInUrl } from '../state/entity_links.ts';
+import { LinkTabs } from '../parts/link_tabs.tsx';
 import { href, page } from '../state/url.ts';
 import { frame } from '../state/live.ts';
 import { floating } from '../state/floating.ts';
 
-function Item({ p }: { p: Page }) {
-  const ringing = p.id === 'alarms' ? frame.value.data?.alarms_ringing : null;
+function Item({ section }: { section: Section }) {
+  const p = pageById(section.pages[0]!),
+    title = sectionTitle(section),
+    ringing = p.id === 'alarms' ? frame.value.data?.alarms_ringing : null;
   return (
     <a
       class="nav"
       href={href(p.path)}
-      aria-current={page.value?.id === p.id ? 'page' : page.value?.parent === p.id || undefined}
-      title={railShort.value ? p.title : undefined}
+      aria-current={
+        page.value?.id === p.id ? 'page' : sectionOf(page.value?.id) === section || undefined
+      }
+      title={railShort.value ? title : undefined}
     >
       <Ico n={p.icon} />
-      <span class="word">{p.title}</span>
+      <span class="word">{title}</span>
       {ringing ? (
         <span class="badge alarm" aria-label={`${ringing} in ALARM`}>
           {ringing}
@@ -45,8 +51,8 @@ const SignIn = () =>
   ) : null;
 
 export function Rail() {
-  const group = (g: Page['group']) =>
-    PAGES.filter((p) => p.group === g && !p.parent).map((p) => <Item key={p.id} p={p} />);
+  const group = (g: Section['group']) =>
+    SECTIONS.filter((s) => s.group === g).map((s) => <Item key={s.pages[0]} section={s} />);
   return (
     <nav class="rail" aria-label="Main">
       <div class="brand-row">
@@ -67,13 +73,29 @@ export function Rail() {
           <Ico n={railNarrow.value ? 'right' : 'left'} s />
         </button>
       </div>
-      {group('top')}
+      {group('monitor')}
       <div class="gap" />
-      {group('look')}
+      {group('explore')}
       <div class="fill" />
-      {group('low')}
+      {group('server')}
       <SignIn />
     </nav>
+  );
+}
+
+/** The page of an entity has its own tabs instead. */
+export function SectionTabs() {
+  const section = sectionOf(page.value?.id);
+  if (!section || section.pages.length < 2 || entityInUrl() || needLogin.value) return null;
+  return (
+    <LinkTabs
+      class="section-tabs"
+      label={`${sectionTitle(section)} pages`}
+      current={page.value!.id}
+      tabs={section.pages
+        .map(pageById)
+        .map(({ id, title, path }) => ({ id, title, href: href(path) }))}
+    />
   );
 }
 

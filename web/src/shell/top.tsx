@@ -25,6 +25,7 @@ import { copy, toast } from '../state/toast.ts';
 import { messageOf } from '../api/http.ts';
 import { param } from '../state/url.ts';
 import { floating } from '../state/floating.ts';
+import { EnvironmentPicker } from './environment_picker.tsx';
 import { TimePicker } from './time_picker.tsx';
 
 const MAC = /Mac|iPhone|iPad/.test(navigator.platform);
@@ -121,7 +122,7 @@ function User() {
             {!s
               ? 'Loading…'
               : signedIn(s)
-                ? `Signed in as ${s.user || s.role} with ${s.role === 'admin' ? 'admin' : 'read'} access.`
+                ? `Signed in as ${s.user || s.role}.`
                 : s.auth === 'off'
                   ? 'Authentication is disabled on this server.'
                   : 'Not signed in: read-only access. Run belfry open to get a login link.'}
@@ -239,7 +240,12 @@ export function Top() {
       </a>
       <Omni />
       <span class="sep wide" />
+      <a class="ctl ghost wide add-data" href={href('/add')} aria-label="Add data">
+        <Ico n="add" s />
+        <span>Add data</span>
+      </a>
       <User />
+      <EnvironmentPicker />
       {p?.range && (
         <span class="anchor" ref={picker}>
           <span class="join">

@@ -1,5 +1,6 @@
 // Links to the page of an entity.
-import { href } from './url.ts';
+import { entityField, type EntityRef, type EntityType } from '../lib/entity.ts';
+import { environment, href, page, param, place } from './url.ts';
 
 export const ENTITY_PATHS = {
   service: '/services',
@@ -10,12 +11,7 @@ export const ENTITY_PATHS = {
   workload: '/workloads',
 } as const;
 
-interface Target {
-  type: keyof typeof ENTITY_PATHS;
-  name: string;
-  namespace?: string;
-  environment?: string;
-}
+type Target = Pick<EntityRef, 'type' | 'name'> & Partial<EntityRef>;
 type Params = Record<string, string | undefined>;
 
 /** The arguments of `href` and `go`. Shared infrastructure keeps the selected environment. */
@@ -31,3 +27,29 @@ export const entityRoute = (e: Target, params: Params = {}): [string, Params] =>
 ];
 
 export const entityHref = (e: Target, params?: Params): string => href(...entityRoute(e, params));
+
+/** The page of a service, in the namespace and environment that its labels or resource attributes name. */
+export const serviceHref = (name: string, labels: Readonly<Record<string, unknown>>): string =>
+  entityHref({
+    type: 'service',
+    name,
+    namespace: entityField('service_namespace', labels) || entityField('k8s_namespace', labels),
+    environment: entityField('environment', labels) || undefined,
+  });
+
+export const entityTypeInUrl = (): EntityType | undefined =>
+  (Object.keys(ENTITY_PATHS) as EntityType[]).find((t) => ENTITY_PATHS[t] === page.value?.path);
+
+/** The entity whose page is open. The server completes an empty namespace or environment. */
+export function entityInUrl(): EntityRef | null {
+  const type = entityTypeInUrl();
+  let name = place.value.path.split('/')[2];
+  if (!type || !name) return null;
+  try {
+    name = decodeURIComponent(name);
+  } catch {
+    // A typed URL can contain a bare percent sign.
+  }
+  const scoped = type === 'service' || type === 'dependency';
+  return { type, name, namespace: param('ns'), environment: scoped ? environment.value : '' };
+}

@@ -14,9 +14,17 @@ import {
   searchWords,
   withFilters,
 } from '../lib/filters.ts';
+import { entityField } from '../lib/entity.ts';
+import { inEnvironment, promqlIn } from '../lib/environment.ts';
 import type { Chip } from '../lib/query_string.ts';
 import type { Labels } from '../lib/series.ts';
-import { chips, page, place, setChips } from './url.ts';
+import { environmentLabels } from './environments.ts';
+import { chips, environment, page, place, setParams } from './url.ts';
+
+const labelsInEnvironment = (labels: Labels): boolean =>
+  !environment.value || inEnvironment(entityField('environment', labels), environment.value);
+const scoped = (query: string): string => promqlIn(query, environment.value, environmentLabels());
+const scopedMatchers = (matchers: string): string => scoped(`x{${matchers}}`).slice(2, -1);
 
 /** Whether a filter applies to the page that is open. */
 export const filterActs = (c: Chip): boolean =>
@@ -25,7 +33,7 @@ export const filterActs = (c: Chip): boolean =>
   (!!page.value?.listsRecords || appliesToLabels(c));
 /** For lists whose things have few labels (`filterBy`): whether one stays. */
 export const keepsHere = (labels: Labels): boolean =>
-  passes(labels, chips.value.filter(filterActs));
+  labelsInEnvironment(labels) && passes(labels, chips.value.filter(filterActs));
 
 const METRICS_MOST = 10_000;
 /** For `service` and `host`: the metrics that have the filtered value in `job` or `instance` instead. */
@@ -50,17 +58,26 @@ for (const name of FALLBACK_FILTERS) {
 /** The query as it is asked while the filters hold. */
 export function filtered(query: string): string {
   const metrics = fallbackMetrics.value;
-  return withFilters(query, chips.value, (name, metric) => !!metrics.get(name)?.has(metric));
+  return withFilters(
+    scoped(query),
+    chips.value,
+    (name, metric) => !!metrics.get(name)?.has(metric),
+  );
 }
 /** For lists: whether a thing with these labels stays. */
-export const keeps = (labels: Labels): boolean => passes(labels, chips.value);
+export const keeps = (labels: Labels): boolean =>
+  labelsInEnvironment(labels) && passes(labels, chips.value);
 /** `service="checkout", env!="dev"`, for queries that are put together; empty without filters. */
 export const filterMatchers = (): string => matchersOf(chips.value);
 /** The same for node_exporter's metrics, which have the host in `instance`. */
-export const hostMatchers = (): string => matchersOf(chips.value, (name) => name === 'host');
+export const hostMatchers = (): string =>
+  scopedMatchers(matchersOf(chips.value, (name) => name === 'host'));
 /** `service=checkout, env≠dev`; empty without filters. */
-export const filtersSaid = (): string => filterWords(chips.value);
-export const dropFilters = (): void => setChips([]);
+export const filtersSaid = (): string =>
+  [environment.value && `environment=${environment.value}`, filterWords(chips.value)]
+    .filter(Boolean)
+    .join(', ');
+export const dropFilters = (): void => setParams({ f: undefined, env: undefined });
 
 // As many as the server gives at once. Beyond them a filtered list says that it is not complete.
 const READ_MOST = 10_000;
@@ -77,12 +94,18 @@ export async function listKeptAlarms(
   const { q = '', states = [], severity, limit } = p,
     filters = chips.peek();
   if (!filters.length) {
-    const all = await listAlarms({ q, state: states.join(',') || undefined, severity, limit }, s);
+    const all = await listAlarms(
+      { q, state: states.join(',') || undefined, severity, limit, environment: environment.peek() },
+      s,
+    );
     return { ...all, read: all.alarms.length, complete: true };
   }
   // All states are asked for, because the counts of the others are shown, too.
   const words = [q, searchWords(filters)].filter(Boolean).join(' '),
-    all = await listAlarms({ q: words, severity, limit: READ_MOST }, s);
+    all = await listAlarms(
+      { q: words, severity, limit: READ_MOST, environment: environment.peek() },
+      s,
+    );
   return {
     version: all.version,
     ...keptAlarms(all.alarms, filters, states, limit),

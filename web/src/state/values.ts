@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import { getLabels } from '../api/metrics.ts';
 import { labelNames, labelValues } from '../api/prom.ts';
+import { isEntityLabel } from '../lib/entity.ts';
 import { serverNow } from './time.ts';
 import { metrics } from './catalog.ts';
 
@@ -17,10 +18,7 @@ const FRESH_MS = 60_000,
   VALUES_MOST = 500,
   // Counting reads every series; beyond this many only the labels that name things are asked for their values.
   COUNTED_MOST = 200_000,
-  NAMING =
-    'service job instance host hostname nodename namespace pod container app cluster env region team device'.split(
-      ' ',
-    );
+  GROUPING = ['cluster', 'region', 'team', 'device'];
 
 export const labelValueIndex = signal<readonly LabelValue[]>([]);
 let askedAt = 0;
@@ -51,7 +49,7 @@ async function load(): Promise<LabelValue[]> {
   return (
     await Promise.all(
       names
-        .filter((n) => NAMING.includes(n))
+        .filter((n) => isEntityLabel(n) || GROUPING.includes(n))
         .map(async (label) =>
           (await labelValues(label, [], VALUES_MOST)).map((value) => ({
             label,

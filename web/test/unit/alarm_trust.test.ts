@@ -19,9 +19,23 @@ import { untilNow } from '../../src/lib/timespec.ts';
 import { unitFromName, UNITS } from '../../src/lib/units.ts';
 import { TEMPLATES } from '../../src/pages/alarms/draft.ts';
 import { edited, emptyDraft } from '../../src/pages/alarms/draft.ts';
-import { errorQuery, p95Query, successQuery } from '../../src/pages/services/queries.ts';
+import { serviceQueries } from '../../src/pages/entity/queries.ts';
 import { property } from './prop.ts';
 
+const errorQuery = (matchers: string): string =>
+    serviceQueries(
+      {
+        type: 'service',
+        name: 'a',
+        namespace: '',
+        environment: '',
+        selectors: { service_metrics: `{${matchers}}` },
+      },
+      { operation: '', inboundOnly: true, windowS: 300 },
+    ).errors[0]!,
+  successQuery = (matchers: string): string => `1 - ${errorQuery(matchers)}`,
+  p95Query = (matchers: string): string =>
+    `histogram_quantile(0.95, sum(rate(belfry_service_request_duration_seconds{${matchers}}[5m])))`;
 const unitOf = (q: string) => unitFromQuery(q, unitFromName),
   suggested = (q: string, values: number[]): string => {
     const t = suggestThreshold(q, unitOf(q), values);
@@ -35,10 +49,10 @@ const unitOf = (q: string) => unitFromQuery(q, unitFromName),
 test('each kind of value has its own direction and threshold', () => {
   const service = 'service="free-cart"';
   for (const [q, values, expected] of [
-    [errorQuery(service, '5m'), [0, 0], '> 0.05'],
-    [errorQuery(service, '5m'), [], '> 0.05'],
-    [successQuery(service, '5m'), [1, 1], '< 0.99'],
-    [p95Query(service, '5m'), [0.1, 0.25], '> 0.3'],
+    [errorQuery(service), [0, 0], '> 0.05'],
+    [errorQuery(service), [], '> 0.05'],
+    [successQuery(service), [1, 1], '< 0.99'],
+    [p95Query(service), [0.1, 0.25], '> 0.3'],
     ['up{job="node"}', [1], '< 1'],
     ['probe_success', [], '< 1'],
     ['cache_hit_ratio', [0.93], '< 0.1'],
@@ -67,8 +81,8 @@ test('an alarm on free disk space compares each file system with its own size', 
 test('no suggestion and no template is unreachable', () => {
   const queries = [
     ...HOST_CHARTS.map((c) => storedQuery(c.id)),
-    errorQuery('a="b"', '5m'),
-    successQuery('a="b"', '5m'),
+    errorQuery('a="b"'),
+    successQuery('a="b"'),
     'up',
   ];
   for (const q of queries)
@@ -80,8 +94,8 @@ test('no suggestion and no template is unreachable', () => {
 
 test('an unreachable threshold gets a warning', () => {
   for (const e of [
-    `${errorQuery('a="b"', '5m')} > 1`,
-    `${successQuery('a="b"', '5m')} > 1.2`,
+    `${errorQuery('a="b"')} > 1`,
+    `${successQuery('a="b"')} > 1.2`,
     'up > 1.2',
     'up < 0',
     'rate(a_total[5m]) < 0',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toldOfState } from '../../src/lib/alarm_words.ts';
 import { diskLasts } from '../../src/lib/disk_lasts.ts';
-import { hostOf, hostRows, identityOf, ofHost } from '../../src/lib/hosts.ts';
+import { hostOf, hostRows } from '../../src/lib/hosts.ts';
 import { wordsOf } from '../../src/lib/known_metrics.ts';
 import { best } from '../../src/lib/rank.ts';
 import { isFlag, isNeeded, optionTitle } from '../../src/pages/alarms/method_words.ts';
@@ -29,29 +29,10 @@ test('targets are addresses or URLs, and one job has one scheme and path', () =>
   assert.match(readTargets(' ', none).wrong, /target is required/);
   assert.equal(nameFor('db 1:9187', ['db-1']), 'db-1-2');
 });
-test('a scraped address and its node name are one host', () => {
-  const unames = Object.entries({
-    '10.0.0.2:9100': 'db',
-    '10.0.0.3:9100': 'ubuntu',
-    '10.0.0.4:9100': 'ubuntu',
-    '10.0.0.5:9100': 'localhost.localdomain',
-    '10.0.0.6:9100': 'web',
-    web: 'web',
-    renamed: 'debian',
-  }).map(([instance, nodename]) => ({ instance, nodename }));
-  assert.deepEqual(identityOf('10.0.0.2', unames), {
-    measured: '10.0.0.2',
-    names: ['10.0.0.2', 'db'],
-  });
-  assert.deepEqual(identityOf('db', unames), { measured: '10.0.0.2', names: ['db'] });
-  for (const host of ['ubuntu', '10.0.0.5', 'web', 'renamed', 'debian', 'unknown'])
-    assert.deepEqual(identityOf(host, unames), { measured: host, names: [host] });
-});
 test('a host is one, with a port or without, and the silent ones come first', () => {
   assert.equal(hostOf('tower-1:9100'), 'tower-1');
   assert.equal(hostOf('[fd00::1]:9100'), '[fd00::1]');
   assert.equal(hostOf('fd00::1'), 'fd00::1');
-  assert.equal(ofHost('a.b'), 'instance=~"a\\\\.b(:[0-9]+)?"');
   const rows = hostRows(
     ['b:1', 'a'],
     new Map([

@@ -1,5 +1,6 @@
 // Words that become LogQL, and lines as the page shows them.
 import assert from 'node:assert/strict';
+import './aliases.ts';
 import { test } from 'node:test';
 import { languageOf } from '../../src/lib/dash/model.ts';
 import { parseAsk } from '../../src/lib/dash/vars.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../src/lib/dash/model.ts';
 import { barsOf, boundLabels, histogramOf, timeSeriesOf } from '../../src/lib/pxl/charts.ts';
 import { graphOf } from '../../src/lib/pxl/graph.ts';
-import { quoteLargeIntegers } from '../../src/lib/pxl/json.ts';
+import { quoteLargeIntegers } from '../../src/lib/large_integers.ts';
 import { complete, offsetOf, tokenize, type Schema } from '../../src/lib/pxl/language.ts';
 import { profileOf } from '../../src/lib/pxl/stacks.ts';
 import {

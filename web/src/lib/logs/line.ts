@@ -1,7 +1,8 @@
 // A line as the page shows it: its message first, then its fields; nothing in it acts. Pure.
+import { aliasesOf } from '../entity.ts';
 import { escapeRegex } from '../parse/promql.ts';
 import type { Labels } from '../series.ts';
-import { plainName } from './logql.ts';
+import { hostLabels, plainName } from './logql.ts';
 
 export interface LogRow {
   /** Since 1970, in nanoseconds, as text. */
@@ -35,7 +36,7 @@ export const fieldOf = (r: LogRow, ...names: readonly string[]): string => {
   return '';
 };
 export const levelOf = (r: LogRow): string => fieldOf(r, 'detected_level', 'level');
-export const serviceOf = (r: LogRow): string => fieldOf(r, 'service_name', 'service', 'app', 'job');
+export const serviceOf = (r: LogRow): string => fieldOf(r, ...aliasesOf('service'), 'job');
 const known = (id: string): string => {
   const small = id.toLowerCase();
   return /^([\da-f]{16}|[\da-f]{32})$/.test(small) && !/^0+$/.test(small) ? small : '';
@@ -50,8 +51,7 @@ export const traceOf = (r: LogRow): string =>
   known(fieldOf(r, 'trace_id', 'traceid', 'traceID', 'traceId')) || idIn(r.text, 'trace');
 export const spanOf = (r: LogRow): string =>
   known(fieldOf(r, 'span_id', 'spanid', 'spanID', 'spanId')) || idIn(r.text, 'span');
-export const hostOf = (r: LogRow): string =>
-  fieldOf(r, 'host_name', 'hostname', 'host', 'instance', 'node');
+export const hostOf = (r: LogRow): string => fieldOf(r, ...hostLabels());
 
 /** Colours of terminals go; other control characters, and those that turn the direction of a text, become visible. */
 export const inert = (text: string): string =>

@@ -7,18 +7,24 @@ import {
   valuesRegex,
   type Word,
 } from '../filter_syntax.ts';
+import { aliasesOf as servedAliases } from '../entity.ts';
 import { escapeRegex } from '../parse/promql.ts';
 
 /** Where the value of a field comes from: labels of the stream, what was sent with a line, or its text, by the parsers for it. */
 export type Place = 'stream' | 'sent' | 'json' | 'logfmt' | 'json | logfmt';
 export type Places = ReadonlyMap<string, Place>;
 
+/** The labels that name the host of a line, or else its scraped address. */
+export const hostLabels = (): string[] => [...servedAliases('host'), 'instance'];
+
 /** What people call labels that have other names. */
 const ALIASES: Record<string, readonly string[]> = {
   level: ['detected_level'],
   severity: ['detected_level'],
   service: ['service_name'],
-  host: ['host', 'host_name', 'hostname', 'instance', 'node'],
+  get host() {
+    return [...new Set(['host', ...hostLabels()])];
+  },
   trace: ['trace_id', 'traceID', 'traceid'],
 };
 

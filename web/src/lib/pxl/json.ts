@@ -18,11 +18,3 @@ export const textOf = (v: unknown): string => (typeof v === 'string' ? v : '');
 export const objectOf = (v: unknown): JsonObject => (isObject(v) ? v : {});
 export const objectsOf = (v: unknown): JsonObject[] => (Array.isArray(v) ? v.filter(isObject) : []);
 export const textsOf = (v: unknown): string[] => (Array.isArray(v) ? v.map(String) : []);
-
-/** Makes strings of the integers that parsing would round, such as 64-bit IDs. */
-export function quoteLargeIntegers(json: string): string {
-  if (!/[[,]-?\d{16}/.test(json)) return json;
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) =>
-    /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token,
-  );
-}

@@ -13,15 +13,12 @@ import { conditionsOf, conditionText, isError, type Condition } from './chips.ts
 /** A span must satisfy one condition of each group. */
 export type Groups = readonly (readonly Condition[])[];
 
-/** The names that metrics and logs have for the same things. */
-const KEYS = new Map([
-    ['operation', 'name'],
-    ['service_name', 'service'],
-    ['hostname', 'host'],
-    ['host_name', 'host'],
-  ]),
-  /** Attributes with these values may be stored as numbers or booleans, which no regular expression matches. */
-  TYPED = /^(-?\d+(\.\d+)?|true|false|nil)$/;
+/** Attributes with these values may be stored as numbers or booleans, which no regular expression matches. */
+const TYPED = /^(-?\d+(\.\d+)?|true|false|nil)$/;
+
+/** Metrics and logs append "name" to these two keys. Their other labels, such as `component`, are also span attributes. */
+const spanKey = (field: string): string =>
+  field === 'operation' ? 'name' : field.replace(/^(service|host)_?name$/, '$1');
 
 /** With any other value, as in `status=502`, the name means an attribute. */
 export const ENUMS = new Map([
@@ -31,7 +28,7 @@ export const ENUMS = new Map([
 
 export function keyFor(field: string, value: string): string {
   if (field === 'level' && value === 'error') return 'status';
-  return ENUMS.get(field)?.test(value) === false ? '.' + field : (KEYS.get(field) ?? field);
+  return ENUMS.get(field)?.test(value) === false ? '.' + field : spanKey(field);
 }
 
 /** TraceQL has no units of size. */

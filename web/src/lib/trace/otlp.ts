@@ -1,5 +1,6 @@
 // Traces from a file: OpenTelemetry's JSON as SDKs, collectors, Belfry, Jaeger and Tempo write it, what the pages of Jaeger
 // and Zipkin save, and Belfry's saved pages. Pure.
+import { quoteLargeIntegers } from '../large_integers.ts';
 import { jaegerTraces } from './jaeger.ts';
 import { traceIn } from './page.ts';
 import { zipkinTraces } from './zipkin.ts';
@@ -99,7 +100,7 @@ function documents(content: string): unknown[] {
 export function tracesOf(content: string): TraceData[] {
   let all: unknown[];
   try {
-    all = documents(traceIn(content) ?? content);
+    all = documents(quoteLargeIntegers(traceIn(content) ?? content));
   } catch {
     throw new Error('The file is neither JSON nor an HTML page saved by Belfry.');
   }

@@ -72,7 +72,7 @@ export default function CallsPage() {
   return (
     <div class="page">
       <div class="head">
-        <h1>Errors and dependencies</h1>
+        <h1>Outbound calls</h1>
         <Seg label="Show" value={kind} options={KINDS} onPick={(v) => setParams({ kind: v })} />
         {service && (
           <button

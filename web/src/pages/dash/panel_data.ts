@@ -14,6 +14,9 @@ import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
 import { parseDuration } from '../../lib/timespec.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import { unitOf } from '../../state/catalog.ts';
+import { logqlIn } from '../../lib/environment.ts';
+import { withBar } from '../../lib/trace/bar.ts';
+import { environment } from '../../state/url.ts';
 import { filtered } from '../../state/filter.ts';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
@@ -53,6 +56,8 @@ const LEAST_STEP_MS = 1000,
 const asAsked = (p: Panel, values: Values, moment: Moment): string[] =>
   shownQueries(p).map((q) => {
     const expr = interpolate(q.expr, values, moment);
+    if (languageOf(q) === 'logql') return logqlIn(expr, environment.value);
+    if (languageOf(q) === 'traceql') return withBar(expr, [], environment.value);
     return languageOf(q) === 'promql' ? filtered(expr) : expr;
   });
 const shownQueries = (p: Panel): Panel['queries'] =>

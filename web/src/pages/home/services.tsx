@@ -1,14 +1,18 @@
 // Services by error rate and the latest error logs. Shown only when traces or error logs exist.
 import { newestOf } from '../../api/logs.ts';
 import { listServices } from '../../api/services.ts';
+import { entityKey } from '../../lib/entity.ts';
+import { inEnvironment, logqlIn } from '../../lib/environment.ts';
 import type { Range } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
+import { scopeText } from '../../parts/entity_table.tsx';
 import { LineList } from '../../parts/line_list.tsx';
 import { Glyph } from '../../parts/state.tsx';
+import { entityHref } from '../../state/entity_links.ts';
 import { usePoll } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
-import { chips, href } from '../../state/url.ts';
+import { chips, environment, href } from '../../state/url.ts';
 import { passes } from '../../lib/filters.ts';
 
 const WINDOW_MS = 900_000,
@@ -22,10 +26,24 @@ const recent = (): Range => ({ fromMs: serverNow() - WINDOW_MS, toMs: serverNow(
 
 export default function HomeServices() {
   const l = usePoll((s) => listServices(recent(), s), EVERY_MS).value,
-    errors = usePoll((s) => newestOf(ERRORS, recent(), LINES, s), EVERY_MS).value,
+    errors = usePoll(
+      (s) =>
+        newestOf(
+          ERRORS.map((q) => logqlIn(q, environment.value)),
+          recent(),
+          LINES,
+          s,
+        ),
+      EVERY_MS,
+    ).value,
     filters = chips.value.filter((c) => c.name === 'service'),
     services = (l.data ?? [])
-      .filter((s) => s.name && passes({ service: s.name }, filters))
+      .filter(
+        (s) =>
+          s.name &&
+          inEnvironment(s.environment, environment.value) &&
+          passes({ service: s.name }, filters),
+      )
       .sort((a, b) => (b.failed_ratio ?? 0) - (a.failed_ratio ?? 0) || b.per_s - a.per_s);
   if (!services.length && !errors.data?.length) return null;
   return (
@@ -45,7 +63,7 @@ export default function HomeServices() {
         <Panel l={l} what="the services">
           {() =>
             services.length ? (
-              <table class="tbl fixed">
+              <table class="tbl services-t">
                 <thead>
                   <tr>
                     <th scope="col">Service</th>
@@ -60,15 +78,16 @@ export default function HomeServices() {
                   {services.slice(0, SERVICES).map((s) => {
                     const failing = (s.failed_ratio ?? 0) >= FAILING_RATIO;
                     return (
-                      <tr key={s.name}>
+                      <tr key={entityKey({ ...s, type: 'service' })}>
                         <td class="cut">
                           <a
                             class="name st"
-                            href={href(`/services/${encodeURIComponent(s.name)}`, { t: undefined })}
+                            href={entityHref({ ...s, type: 'service' }, { t: undefined })}
                           >
                             <Glyph s={failing ? 'alarm' : 'ok'} />
                             <span class="cut">{s.name}</span>
-                          </a>
+                          </a>{' '}
+                          <span class="faint">{scopeText(s)}</span>
                         </td>
                         <td class="num">{fmt(s.per_s, 'per_s')}</td>
                         <td class={'num' + (failing ? ' c-alarm' : '')}>
@@ -90,7 +109,7 @@ export default function HomeServices() {
         <header>
           <h2 id="he">Latest error logs</h2>
           <span class="r">
-            <a class="link" href={href('/calls', LAST_15_MIN)}>
+            <a class="link" href={href('/errors', LAST_15_MIN)}>
               Exceptions
             </a>
             <a

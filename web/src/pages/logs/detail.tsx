@@ -24,6 +24,7 @@ import { LineText, Marked, timeOf } from '../../parts/line_text.tsx';
 import { useAsk } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
 import { copy, toast } from '../../state/toast.ts';
+import { serviceHref } from '../../state/entity_links.ts';
 import { href, toHost } from '../../state/url.ts';
 import { filterBy, places, searchLogql } from './query.ts';
 
@@ -133,7 +134,7 @@ export function Detail({
           </a>
         )}
         {service && service !== 'unknown_service' && (
-          <a class="ctl sm" href={href('/services/' + encodeURIComponent(service))}>
+          <a class="ctl sm" href={serviceHref(service, { ...r.stream, ...r.sent })}>
             <Ico n="services" s />
             Service
           </a>

@@ -16,7 +16,7 @@ import { live, range, setAbsolute } from '../../state/time.ts';
 import { param, setParams } from '../../state/url.ts';
 import { Fields } from './fields.tsx';
 import { LinesView } from './lines_view.tsx';
-import { asksNumbers, learn, places, query, rangeBytes } from './query.ts';
+import { asksNumbers, learn, places, query, rangeBytes, unscopedQuery } from './query.ts';
 import { QueryBar, SearchScope } from './query_bar.tsx';
 import { OpenView } from './views.tsx';
 
@@ -100,7 +100,11 @@ function LogSearch() {
             </span>
             <span class="grow" />
             {!narrow.value && q !== null && (
-              <Pin query={q} view={numbers ? 'logql' : 'logs'} title={param('w') || 'Logs'} />
+              <Pin
+                query={unscopedQuery.value ?? q}
+                view={numbers ? 'logql' : 'logs'}
+                title={param('w') || 'Logs'}
+              />
             )}
           </div>
           <QueryBar narrow={narrow.value} />

@@ -1,11 +1,12 @@
 // What is asked for: words, or LogQL. The address has what was written; words become LogQL here.
 import { computed, signal } from '@preact/signals';
 import { wordsOfChips } from '../../lib/bar_filters.ts';
+import { logqlIn } from '../../lib/environment.ts';
 import { withoutComments } from '../../lib/highlight.ts';
 import { withControls } from '../../lib/logs/line.ts';
 import { logqlOf, matchesText, resolve, type Places } from '../../lib/logs/logql.ts';
 import { looksLikeLogql, readWords, writeWords, type Word } from '../../lib/filter_syntax.ts';
-import { chips, param, setParams } from '../../state/url.ts';
+import { chips, environment, param, setParams } from '../../state/url.ts';
 
 /** Where fields are, as far as lines have been seen; null before the first answer. */
 export const places = signal<Places | null>(null);
@@ -37,7 +38,7 @@ export const searchedWords = computed((): Word[] =>
 );
 
 /** Null while it is not known yet where a field is, or how much there is to scan. */
-export const query = computed((): string | null => {
+export const unscopedQuery = computed((): string | null => {
   if (isLogql.value) {
     const own = withoutComments(logqlText.value, 'logql');
     // A query for numbers has no place for filters behind it.
@@ -49,9 +50,15 @@ export const query = computed((): string | null => {
   if (rangeBytes.value === null && words.length) return null;
   return logqlOf(words, places.value ?? new Map(), searchesEverywhere.value);
 });
+/** The search within the selected environment. */
+export const query = computed(
+  () => unscopedQuery.value && logqlIn(unscopedQuery.value, environment.value),
+);
 /** The same search in messages only, which uses the index. */
 export const indexedQuery = computed(() =>
-  isLogql.value ? query.value : logqlOf(searchedWords.value, places.value ?? new Map()),
+  isLogql.value
+    ? query.value
+    : logqlIn(logqlOf(searchedWords.value, places.value ?? new Map()), environment.value),
 );
 /** Labels of streams can be compared behind the selector as well. */
 const asSent = (p: Places): Places =>

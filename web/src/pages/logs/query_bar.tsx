@@ -19,6 +19,7 @@ import {
   logqlText,
   places,
   query,
+  unscopedQuery,
   rangeBytes,
   SCAN_BYTES_MOST,
   search,
@@ -36,7 +37,7 @@ export function QueryBar({ narrow }: { narrow: boolean }) {
   const box = useRef<HTMLInputElement>(null),
     [wanted, setWanted] = useState(false),
     asText = wanted || isLogql.value,
-    text = asText ? logqlText.value || (query.value ?? '') : param('w'),
+    text = asText ? logqlText.value || (unscopedQuery.value ?? '') : param('w'),
     tail = tailing.value;
   useKeys({ editor: () => box.current?.focus() });
   return (

@@ -4,10 +4,13 @@ import { show, type Unit } from '../../lib/units.ts';
 import { Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
+import { scopeText } from '../../parts/entity_table.tsx';
+import { entityHref } from '../../state/entity_links.ts';
+import { entityOf } from './graph.tsx';
 import { useAsk } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
 import { param, setParams } from '../../state/url.ts';
-import { Failed, lasting, rate, toService, toTraces } from './words.tsx';
+import { Failed, lasting, rate } from '../../widgets/request_figures.tsx';
 
 const SLOWEST = 6;
 
@@ -26,7 +29,7 @@ const Others = ({
   rows,
 }: {
   title: string;
-  rows: readonly { name: string; c: Calls; type: string }[];
+  rows: readonly { id: string; name: string; c: Calls; type: string }[];
 }) =>
   rows.length ? (
     <section aria-label={title}>
@@ -48,9 +51,9 @@ const Others = ({
         </thead>
         <tbody>
           {rows.map((r) => (
-            <tr key={r.name + r.type}>
+            <tr key={r.id + r.type}>
               <td class="cut">
-                <button type="button" class="row-b" onClick={() => setParams({ sel: r.name })}>
+                <button type="button" class="row-b" onClick={() => setParams({ sel: r.id })}>
                   <Mid text={r.name} />
                 </button>
               </td>
@@ -72,6 +75,7 @@ export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
         <b class="cut grow">
           <Mid text={node.name} />
         </b>
+        <span class="faint small cut">{scopeText(node)}</span>
         <button
           type="button"
           class="ctl sm ghost icon"
@@ -93,12 +97,12 @@ export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
             />
           </div>
         )}
-        {node.kind === 'service' && (
+        {node.kind !== 'user' && (
           <div class="prow">
-            <a class="ctl sm primary" href={toService(node.name)}>
-              Trends and operations
+            <a class="ctl sm primary" href={entityHref(entityOf(node))}>
+              Open {entityOf(node).type}
             </a>
-            <a class="ctl sm" href={toTraces(node.name, true)}>
+            <a class="ctl sm" href={entityHref(entityOf(node), { tab: 'traces', show: 'errors' })}>
               Error traces
             </a>
           </div>
@@ -106,25 +110,25 @@ export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
         <Others
           title="Inbound calls"
           rows={g.edges
-            .filter((e) => e.server === node.name)
-            .map((e) => ({ name: e.client, c: e, type: e.type }))
+            .filter((e) => e.server_id === node.id)
+            .map((e) => ({ id: e.client_id, name: e.client, c: e, type: e.type }))
             .sort(busiest)}
         />
         <Others
           title="Outbound calls"
           rows={g.edges
-            .filter((e) => e.client === node.name)
-            .map((e) => ({ name: e.server, c: e, type: e.type }))
+            .filter((e) => e.client_id === node.id)
+            .map((e) => ({ id: e.server_id, name: e.server, c: e, type: e.type }))
             .sort(busiest)}
         />
-        {node.kind === 'service' && <Slowest key={node.name} name={node.name} />}
+        {node.kind === 'service' && <Slowest key={node.id} node={node} />}
       </div>
     </aside>
   );
 }
 
-function Slowest({ name }: { name: string }) {
-  const l = useAsk((s) => listOperations(name, range.peek(), s), [name, param('t')]).value;
+function Slowest({ node }: { node: Node }) {
+  const l = useAsk((s) => listOperations(node.name, range.peek(), s, node), [param('t')]).value;
   return (
     <section aria-label="Slowest operations">
       <h3>Slowest operations</h3>

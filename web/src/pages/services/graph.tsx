@@ -6,23 +6,34 @@ import {
   type GraphEdge,
   type GraphNode,
 } from '../../draw/call_graph.tsx';
-import { go, param, setParams } from '../../state/url.ts';
-import { failed, lasting, rate, toService } from './words.tsx';
+import { displayName, type EntityRef } from '../../lib/entity.ts';
+import { scopeText } from '../../parts/entity_table.tsx';
+import { entityRoute } from '../../state/entity_links.ts';
+import { go, setParams } from '../../state/url.ts';
+import { failed, lasting, rate } from '../../widgets/request_figures.tsx';
 
-const nodeOf = (n: Node): GraphNode => ({
-  name: n.name,
+export const entityOf = ({ kind, name, namespace, environment }: Node): EntityRef => ({
+  type: kind === 'service' ? 'service' : 'dependency',
+  name,
+  namespace,
+  environment,
+});
+
+const nodeOf = (n: Node, ambiguous: boolean): GraphNode => ({
+  name: n.id,
+  title: n.name,
   kind: n.kind,
   weight: n.per_s,
   failed: n.failed_ratio,
-  below: n.kind === 'user' ? '' : rate(n),
+  below: n.kind === 'user' ? '' : [ambiguous && scopeText(n), rate(n)].filter(Boolean).join(' · '),
   says:
     n.kind === 'user'
       ? 'Users'
-      : `${n.name}: ${rate(n)}, ${failed(n)} errors, p95 ${lasting(n.p95_ms)}`,
+      : `${displayName(entityOf(n))}: ${rate(n)}, ${failed(n)} errors, p95 ${lasting(n.p95_ms)}`,
 });
 const edgeOf = (e: Edge): GraphEdge => ({
-  from: e.client,
-  to: e.server,
+  from: e.client_id,
+  to: e.server_id,
   type: e.type,
   weight: e.calls,
   width: Math.min(8, 1 + Math.sqrt(e.per_s) / 8),
@@ -34,16 +45,23 @@ const edgeOf = (e: Edge): GraphEdge => ({
   says: `${e.client} calls ${e.server}: ${rate(e)}, ${failed(e)} errors, p95 ${lasting(e.p95_ms)}`,
 });
 
-export const GraphView = ({ g, found, chosen }: { g: Graph; found: string; chosen: string }) => (
-  <CallGraph
-    g={{ nodes: g.nodes.map(nodeOf), edges: g.edges.map(edgeOf) }}
-    found={found}
-    chosen={chosen}
-    thicker="more requests"
-    onOpen={(n) => {
-      if (param('sel') === n.name && n.kind === 'service')
-        go(toService(n.name).replace(/\?.*/, ''));
-      else setParams({ sel: n.name });
-    }}
-  />
-);
+export function GraphView({ g, found, chosen }: { g: Graph; found: string; chosen: string }) {
+  const named = new Map<string, number>();
+  for (const { name } of g.nodes) named.set(name, (named.get(name) ?? 0) + 1);
+  return (
+    <CallGraph
+      g={{
+        nodes: g.nodes.map((n) => nodeOf(n, named.get(n.name)! > 1)),
+        edges: g.edges.map(edgeOf),
+      }}
+      found={found}
+      chosen={chosen}
+      thicker="more requests"
+      onOpen={({ name: id, kind }) => {
+        if (id === chosen && kind !== 'user')
+          go(...entityRoute(entityOf(g.nodes.find((n) => n.id === id)!)));
+        else setParams({ sel: id });
+      }}
+    />
+  );
+}

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Consumer, Receiver, Status } from '../../api/status.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
+import { SCROLLABLE } from '../../parts/scrollable.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Spark } from '../../parts/spark.tsx';
@@ -82,7 +83,7 @@ export function Receivers({ s }: { s: Status }) {
           })}
         </div>
       ) : (
-        <div class="tx">
+        <div class="tx" {...SCROLLABLE}>
           <table class="tbl recv">
             <thead>
               <tr>
@@ -222,7 +223,7 @@ export const Consumers = ({ s }: { s: Status }) => (
         ))}
       </div>
     ) : (
-      <div class="tx">
+      <div class="tx" {...SCROLLABLE}>
         <table class="tbl">
           <thead>
             <tr>

@@ -1,6 +1,7 @@
 import type { Status } from '../../api/status.ts';
 import { clock, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, unitFromWord } from '../../lib/units.ts';
+import { SCROLLABLE } from '../../parts/scrollable.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { href } from '../../state/url.ts';
 import { diskLasts } from '../../lib/disk_lasts.ts';
@@ -20,7 +21,7 @@ export function Stores({ s }: { s: Status }) {
       {!s.stores.length ? (
         <Empty icon="db" title="No stores are open" />
       ) : (
-        <div class="tx">
+        <div class="tx" {...SCROLLABLE}>
           <table class="tbl stores">
             <thead>
               <tr>
@@ -195,7 +196,7 @@ export const Limits = ({ s }: { s: Status }) =>
           </a>
         </span>
       </header>
-      <div class="tx">
+      <div class="tx" {...SCROLLABLE}>
         <table class="tbl">
           <thead>
             <tr>
@@ -250,7 +251,7 @@ export const Config = ({ s }: { s: Status }) => (
       </span>
     </header>
     {s.config.length > 0 && (
-      <div class="tx">
+      <div class="tx" {...SCROLLABLE}>
         <table class="tbl cards-s">
           <thead>
             <tr>

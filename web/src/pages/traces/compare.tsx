@@ -9,7 +9,7 @@ import { Seg } from '../../parts/seg.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { href, param, setParams } from '../../state/url.ts';
-import { coloursOf } from './colours.ts';
+import { coloursOf } from '../../state/service_colours.ts';
 import { readTrace } from './read.ts';
 
 const ROWS_MOST = 1000,

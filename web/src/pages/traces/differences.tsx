@@ -416,6 +416,9 @@ function Times({ list }: { list: readonly OperationTimes[] }) {
               >
                 <span class="cut">
                   <b>{x.service}</b> <span class="dim">{x.name}</span>
+                  <span class="df-calls faint">
+                    {fmt(x.selected_calls)} vs. {fmt(x.others_calls)} calls per trace
+                  </span>
                 </span>
                 <span class="df-p" aria-hidden="true">
                   <i class="s2" style={{ width: `${(x.selected_ms / most) * 100}%` }} />

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { getPart } from '../../api/traces.ts';
 import type { Trace } from '../../lib/trace/arrange.ts';
 import { traceqlOf } from '../../lib/trace/chips.ts';
-import type { Attribute, Span, TraceData, Value } from '../../lib/trace/types.ts';
+import type { Attribute, Span, TraceData } from '../../lib/trace/types.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Attributes } from '../../parts/attributes.tsx';
 import { Fault } from '../../parts/empty.tsx';
@@ -13,6 +13,8 @@ import { Copyable } from '../../parts/copyable.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { StateBadge } from '../../parts/state.tsx';
+import { entityField } from '../../lib/entity.ts';
+import { entityHref, serviceHref } from '../../state/entity_links.ts';
 import { href, setParams } from '../../state/url.ts';
 import { Bodies } from './bodies.tsx';
 import { HostMoment } from './host_moment.tsx';
@@ -26,8 +28,6 @@ const toAll = (k: string, value: string): string =>
 
 const isException = (name: string, list: readonly Attribute[]): boolean =>
   name === 'exception' || list.some(([k]) => k === 'exception.type');
-const said = (list: readonly Attribute[], key: string): Value | undefined =>
-  list.find(([k]) => k === key)?.[1];
 
 // Spans that have told their attributes: one walks from a span to its neighbours.
 const told = new Map<string, Span>(),
@@ -72,7 +72,8 @@ export default function Drawer({
   const [view, setView] = useState<'all' | 'json'>('all'),
     { s, late } = useWholeSpan(t, i),
     resource = data.resources[s.resource],
-    host = said(resource?.attributes ?? [], 'host.name'),
+    identity = Object.fromEntries(resource?.attributes ?? []),
+    host = entityField('host', identity),
     below = s.below ?? t.after[i]! - i - 1,
     sent = BigInt(s.start_ns);
   return (
@@ -110,16 +111,12 @@ export default function Drawer({
           </span>
           {s.kind !== 'unspecified' && <span class="chip">{s.kind}</span>}
           {t.services[i] && (
-            <a
-              class="chip"
-              href={href(`/services/${encodeURIComponent(t.services[i]!)}`)}
-              title="Open service"
-            >
+            <a class="chip" href={serviceHref(t.services[i]!, identity)} title="Open service">
               Service page
             </a>
           )}
-          {typeof host === 'string' && host && (
-            <a class="chip" href={href(`/hosts/${encodeURIComponent(host)}`)} title="Open host">
+          {host && (
+            <a class="chip" href={entityHref({ type: 'host', name: host })} title="Open host">
               {host}
             </a>
           )}
@@ -184,9 +181,7 @@ export default function Drawer({
               </>
             )}
             <Usual t={t} i={i} />
-            {stored && typeof host === 'string' && host && (
-              <HostMoment host={host} atMs={t.startMs + t.at[i]!} />
-            )}
+            {stored && host && <HostMoment host={host} atMs={t.startMs + t.at[i]!} />}
             <h3>
               Resource <span class="n">{resource?.attributes.length ?? 0}</span>
             </h3>

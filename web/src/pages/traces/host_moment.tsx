@@ -1,11 +1,11 @@
 // The host of a span while it ran, when its metrics are here: was it the machine?
+import { getEntity } from '../../api/entities.ts';
 import { queryRange } from '../../api/prom.ts';
 import { HOST_CHARTS, SHAPE } from '../../lib/host_shape.ts';
 import { ofHost } from '../../lib/hosts.ts';
 import { toGrid } from '../../lib/series.ts';
 import { fmt } from '../../lib/units.ts';
 import { Spark } from '../../parts/spark.tsx';
-import { useHostIdentity } from '../../state/host_identity.ts';
 import { useAsk } from '../../state/live.ts';
 import { toHost } from '../../state/url.ts';
 
@@ -24,23 +24,26 @@ interface Curve {
 export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
   const fromMs = Math.floor((atMs - AROUND_MS) / STEP_MS) * STEP_MS,
     toMs = fromMs + 2 * AROUND_MS,
-    { measured } = useHostIdentity(host, atMs),
+    entity = useAsk((s) => getEntity({ type: 'host', name: host }, s), [host], host).value.data,
+    matcher = entity ? ofHost(entity) : '',
     curves = useAsk(
-      (s) =>
-        Promise.all(
-          CHARTS.map(async ({ id }): Promise<Curve> => {
-            const q = SHAPE[id]!.stored!.replaceAll('%h', ofHost(measured)).replaceAll('%w', '2m'),
-              { data } = await queryRange(q, fromMs, toMs, STEP_MS, s),
-              grid = toGrid(
-                data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
-                fromMs,
-                toMs,
-                STEP_MS,
-              );
-            return { id, values: grid.series[0]?.values ?? [] };
-          }),
-        ),
-      [measured, fromMs],
+      !matcher
+        ? null
+        : (s) =>
+            Promise.all(
+              CHARTS.map(async ({ id }): Promise<Curve> => {
+                const q = SHAPE[id]!.stored!.replaceAll('%h', matcher).replaceAll('%w', '2m'),
+                  { data } = await queryRange(q, fromMs, toMs, STEP_MS, s),
+                  grid = toGrid(
+                    data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
+                    fromMs,
+                    toMs,
+                    STEP_MS,
+                  );
+                return { id, values: grid.series[0]?.values ?? [] };
+              }),
+            ),
+      [matcher, fromMs],
     ).value.data,
     known = (curves ?? []).filter((c) => c.values.some((v) => v != null));
   if (!known.length) return null;

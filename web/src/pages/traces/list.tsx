@@ -24,14 +24,14 @@ import { useAsk, type Loaded } from '../../state/live.ts';
 import { dropFilters } from '../../state/filter.ts';
 import { narrow } from '../../state/theme.ts';
 import { live, range, serverNow, setAbsolute } from '../../state/time.ts';
-import { chips, href, param, setParams } from '../../state/url.ts';
-import { coloursOf } from './colours.ts';
+import { chips, environment, href, param, setParams } from '../../state/url.ts';
+import { coloursOf } from '../../state/service_colours.ts';
 import { Fields } from './fields.tsx';
 import { OpenFile } from './open_file.tsx';
 import { HEIGHT, Picture } from './picture.tsx';
 import { QueryBar, search } from './query_bar.tsx';
 import { selectionOf, type Counted } from './selection.ts';
-import { SpanTable, TraceTable } from './tables.tsx';
+import { SpanTable, TraceTable } from '../../parts/trace_tables.tsx';
 
 const ROWS = 50,
   ROWS_MOST = 1000;
@@ -46,7 +46,7 @@ const VIEWS: readonly (readonly [View, string])[] = [
 export function TraceList() {
   const r = range.value,
     own = param('q'),
-    q = withBar(own, chips.value),
+    q = withBar(own, chips.value, environment.value),
     conditions = conditionsOf(own) ?? [],
     service = conditions.find((c) => c.key === 'service' && c.op === '=')?.value,
     numbers = asksNumbers(own),

@@ -19,7 +19,7 @@ import { frozenUrl } from '../../state/time.ts';
 import { pageTitle } from '../../state/title.ts';
 import { copy } from '../../state/toast.ts';
 import { href, param, setParams } from '../../state/url.ts';
-import { coloursOf } from './colours.ts';
+import { coloursOf } from '../../state/service_colours.ts';
 import { readPart, WHOLE_MOST } from './read.ts';
 import { Rank } from './rank.tsx';
 import { Save } from './save.tsx';

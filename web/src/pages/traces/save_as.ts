@@ -40,8 +40,8 @@ export async function saveAs({
   /** What was opened from a file; the server does not know it. */
   file?: TraceData;
 }): Promise<void> {
-  const trace =
-    ending === 'jaeger.json' ? await jaegerOf(id) : file ? toOtlp(file) : await otlpOf(id);
+  if (ending === 'jaeger.json') return saveFile(`trace-${id}.${ending}`, await jaegerOf(id));
+  const trace = file ? toOtlp(file) : await otlpOf(id);
   if (ending === 'html') saveFile(`trace-${id}.html`, await asPage(title, trace), 'text/html');
   else saveFile(`trace-${id}.${ending}`, JSON.stringify(trace));
 }

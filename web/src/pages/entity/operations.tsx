@@ -1,151 +1,28 @@
-// One service: count, duration and success over the range, its operations, and traces that stand for many.
-import { useEffect } from 'preact/hooks';
-import { listExamples, listOperations, type Example, type Operation } from '../../api/services.ts';
+// The operations of a service, and its exemplar traces.
+import { listExamples, type Example, type Operation } from '../../api/services.ts';
 import { queryRange } from '../../api/prom.ts';
+import type { EntityRef } from '../../lib/entity.ts';
 import { label, toGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
-import { ago, clock, fullTime } from '../../lib/timespec.ts';
-import { fmt, plural } from '../../lib/units.ts';
+import { ago, fullTime } from '../../lib/timespec.ts';
+import { fmt } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Spark } from '../../parts/spark.tsx';
-import { ServiceAlarms } from '../../parts/service_alarms.tsx';
-import { later } from '../../parts/later.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { range, serverNow } from '../../state/time.ts';
-import { pageTitle } from '../../state/title.ts';
-import { href, param, setParams } from '../../state/url.ts';
-import {
-  coarseDurationQuery,
-  countQuery,
-  durationQuery,
-  operationsQuery,
-  selectorOf,
-  successQuery,
-  windowOf,
-} from './queries.ts';
-import { useDeploys } from '../../state/deploys.ts';
-import { TrendChart } from './trend_chart.tsx';
-import { Watch } from './watch.tsx';
-import { Failed, lasting, rate, toLogs, toTrace, toTraces } from './words.tsx';
+import { href, setParams } from '../../state/url.ts';
+import { operationsQuery } from './queries.ts';
+import { Failed, lasting, rate } from '../../widgets/request_figures.tsx';
 
 const DUE_MS = 10_000,
   POINTS = 60,
   ROWS_MOST = 200,
-  EXAMPLES = 12;
-const ANSWERING = ['server', 'consumer'];
-
-const Heat = later(() => import('./heat.tsx')),
-  OperationCalls = later(() => import('./calls.tsx')),
-  NewestLines = later(() => import('../../parts/newest_lines.tsx'));
-
-export function OneService({ name }: { name: string }) {
-  useEffect(() => {
-    pageTitle.value = name;
-    return () => {
-      pageTitle.value = 'Services';
-    };
-  }, [name]);
-  const r = range.value,
-    due = Math.floor(r.toMs / DUE_MS),
-    operation = param('op'),
-    l = useAsk((s) => listOperations(name, range.peek(), s), [name, due, r.toMs - r.fromMs]).value,
-    answers = l.data?.some((o) => ANSWERING.includes(o.kind)) ?? true,
-    selector = selectorOf(name, operation, answers),
-    window = windowOf(r.toMs - r.fromMs),
-    deploys = useDeploys(name);
-  return (
-    <div class="page service-one">
-      <div class="head">
-        <a
-          class="ctl sm ghost icon"
-          href={href('/services', { t: param('t') || undefined })}
-          aria-label="All services"
-          title="All services"
-        >
-          <Ico n="left" s />
-        </a>
-        <h1 class="cut" title={name}>
-          <Mid text={name} />
-        </h1>
-        {operation && (
-          <button
-            type="button"
-            class="chip on"
-            title="Show all operations"
-            onClick={() => setParams({ op: undefined })}
-          >
-            <Mid text={operation} />
-            <Ico n="x" s />
-          </button>
-        )}
-        <span class="sub hide-s" role="status">
-          {l.data ? plural(l.data.length, 'operation') : ''}
-        </span>
-        <ServiceAlarms service={name} />
-        <span class="grow" />
-        <a class="ctl sm" href={toTraces(name, false)}>
-          Traces
-        </a>
-        <a class="ctl sm" href={toTraces(name, true)}>
-          Error traces
-        </a>
-        <a class="ctl sm" href={toLogs(name)}>
-          Logs
-        </a>
-        <a class="ctl sm" href={href('/live', { 'arg.service': name })}>
-          Live
-        </a>
-      </div>
-      {!!deploys?.length && (
-        <p class="small faint">
-          Deployed:{' '}
-          {deploys.map((d) => `${d.label} at ${clock(d.atMs, range.value.toMs)}`).join(', ')}
-        </p>
-      )}
-      <div class="trends3">
-        <TrendChart
-          markers={deploys}
-          title="Requests"
-          unit="per_s"
-          query={countQuery(selector, window)}
-          colours={[1]}
-        />
-        <TrendChart
-          markers={deploys}
-          title="Latency"
-          unit="seconds"
-          query={durationQuery(selector, window)}
-          coarse={coarseDurationQuery(selector, window)}
-          name="quantile"
-          colours={[3, 2, 4]}
-        />
-        <TrendChart
-          markers={deploys}
-          title="Success rate"
-          unit="ratio"
-          query={successQuery(selector, window)}
-          colours={[3]}
-          high={1}
-        />
-      </div>
-      <Heat service={name} operation={operation} />
-      <div class="service-b">
-        <div class="stack">
-          <Operations name={name} l={l} chosen={operation} />
-          <Watch name={name} selector={selectorOf(name, '', answers)} />
-        </div>
-        <Examples selector={selector} due={due} />
-      </div>
-      <OperationCalls service={name} operation={operation} />
-      <NewestLines field="service" values={[name]} />
-    </div>
-  );
-}
+  EXAMPLES = 8;
 
 /** The rates of all operations over the range, by name and kind. */
-function useCurves(name: string): ReadonlyMap<string, (number | null)[]> {
+function useCurves(entity: EntityRef): ReadonlyMap<string, (number | null)[]> {
   const r = range.value,
     stepMs = queryStep(r.toMs - r.fromMs, POINTS, DUE_MS),
     fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
@@ -153,7 +30,7 @@ function useCurves(name: string): ReadonlyMap<string, (number | null)[]> {
   const l = useAsk(
     async (s) => {
       const window = `${Math.max(60, Math.ceil((stepMs * 2) / 1000))}s`,
-        a = await queryRange(operationsQuery(name, window), fromMs, toMs, stepMs, s),
+        a = await queryRange(operationsQuery(entity, window), fromMs, toMs, stepMs, s),
         grid = toGrid(
           a.data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
           fromMs,
@@ -168,13 +45,21 @@ function useCurves(name: string): ReadonlyMap<string, (number | null)[]> {
         ]),
       );
     },
-    [name, fromMs, toMs, stepMs],
+    [fromMs, toMs, stepMs],
   ).value;
   return l.data ?? new Map();
 }
 
-function Operations({ name, l, chosen }: { name: string; l: Loaded<Operation[]>; chosen: string }) {
-  const curves = useCurves(name);
+export function Operations({
+  entity,
+  l,
+  chosen,
+}: {
+  entity: EntityRef;
+  l: Loaded<Operation[]>;
+  chosen: string;
+}) {
+  const curves = useCurves(entity);
   return (
     <section class="panel oh" aria-labelledby="so">
       <header>
@@ -257,7 +142,7 @@ const Row = ({
           class="row-b"
           aria-pressed={on}
           title={o.name}
-          onClick={() => setParams({ op: on ? undefined : o.name })}
+          onClick={() => setParams({ tab: 'requests', op: on ? undefined : o.name })}
         >
           <Mid text={o.name} />
         </button>
@@ -287,7 +172,7 @@ const Row = ({
   </tr>
 );
 
-function Examples({ selector, due }: { selector: string; due: number }) {
+export function Examples({ selector, due }: { selector: string; due: number }) {
   const l = useAsk((s) => listExamples(selector, range.peek(), s), [selector, due]).value;
   return (
     <section class="panel feed" aria-labelledby="se">
@@ -315,7 +200,7 @@ function Examples({ selector, due }: { selector: string; due: number }) {
 const ExampleRow = ({ e }: { e: Example }) => (
   <li>
     <Ico n={e.failed ? 'alert' : 'traces'} c={e.failed ? 'c-alarm' : 'faint'} s />
-    <a class="two" href={toTrace(e.traceId)}>
+    <a class="two" href={href(`/traces/${e.traceId}`)}>
       <span class="cut">{e.operation}</span>
       <span class="faint">
         {fmt(e.seconds, 'seconds')}

@@ -1,5 +1,5 @@
 // Each service has one colour on all views of the page; beyond eight they share stone.
-import { Colours } from '../../lib/color.ts';
+import { Colours } from '../lib/color.ts';
 
 const colours = new Colours(),
   /** Kept while a service is off screen, so that it has the same color in the list and in a trace. */

@@ -1,13 +1,14 @@
 // The rows of the search: traces with a line for each service, or single spans.
-import type { SpanRow, Sort, TraceRow } from '../../api/traces.ts';
-import { valueText } from '../../lib/trace/rows.ts';
-import { clock, fullTime } from '../../lib/timespec.ts';
-import { fmt, plural, whole } from '../../lib/units.ts';
-import { Ico } from '../../parts/icon.tsx';
-import { Mid } from '../../parts/mid.tsx';
-import { Bar, Glyph } from '../../parts/state.tsx';
-import { range } from '../../state/time.ts';
-import { href, param, setParams } from '../../state/url.ts';
+import type { SpanRow, Sort, TraceRow } from '../api/traces.ts';
+import { valueText } from '../lib/trace/rows.ts';
+import { clock, fullTime } from '../lib/timespec.ts';
+import { fmt, plural, whole } from '../lib/units.ts';
+import { Ico } from './icon.tsx';
+import { Mid } from './mid.tsx';
+import { openRowLink } from './row_link.ts';
+import { Bar, Glyph } from './state.tsx';
+import { range } from '../state/time.ts';
+import { href, param, setParams } from '../state/url.ts';
 
 const LINES_MOST = 6,
   LINE_PX = 4,
@@ -94,7 +95,7 @@ export function TraceTable({
         </thead>
         <tbody>
           {rows.map((t) => (
-            <tr key={t.id}>
+            <tr key={t.id} class="row-link" onClick={openRowLink}>
               <td class="tr-n">
                 <a
                   href={href('/traces/' + t.id, { q: param('q') || undefined })}
@@ -156,7 +157,7 @@ export function SpanTable({
         </thead>
         <tbody>
           {rows.map((s, i) => (
-            <tr key={i}>
+            <tr key={i} class="row-link" onClick={openRowLink}>
               <td class="tr-n">
                 <a
                   href={href('/traces/' + s.trace, { sel: s.id })}

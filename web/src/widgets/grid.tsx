@@ -1,23 +1,23 @@
 // The widgets of a script on a grid of twelve columns.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { fileName, toCsv } from '../../lib/csv.ts';
+import { fileName, toCsv } from '../lib/csv.ts';
 import {
   filterRows,
   isTime,
   millisecondsOf,
   type ScriptLink,
   type Table,
-} from '../../lib/pxl/table.ts';
-import { widgetsFor, type Widget } from '../../lib/pxl/vis.ts';
-import type { Range } from '../../lib/timespec.ts';
-import { plural } from '../../lib/units.ts';
-import { Empty } from '../../parts/empty.tsx';
-import { Ico } from '../../parts/icon.tsx';
-import { Pin } from '../../parts/pin.tsx';
-import { saveFile } from '../../state/save_file.ts';
-import type { Run } from '../../widgets/run.ts';
-import type { OpenRow } from '../../widgets/table.tsx';
-import { showsTable, WidgetBody } from '../../widgets/widget.tsx';
+} from '../lib/pxl/table.ts';
+import { widgetsFor, type Widget } from '../lib/pxl/vis.ts';
+import type { Range } from '../lib/timespec.ts';
+import { plural } from '../lib/units.ts';
+import { Empty } from '../parts/empty.tsx';
+import { Ico } from '../parts/icon.tsx';
+import { Pin } from '../parts/pin.tsx';
+import { saveFile } from '../state/save_file.ts';
+import type { Run } from './run.ts';
+import type { OpenRow } from './table.tsx';
+import { showsTable, WidgetBody } from './widget.tsx';
 
 interface Shared {
   /** The stored script and its arguments, if a dashboard can refer to them. */

@@ -1,7 +1,8 @@
-// How long the calls of a service or of one operation took, over time: what quantiles hide, such as two speeds.
+// How long the calls of an entity or of one operation took, over time: what quantiles hide, such as two speeds.
 import { overviewOf } from '../../api/traces.ts';
 import { Durations, type Brushed } from '../../draw/durations.tsx';
-import { traceqlOf, type Condition } from '../../lib/trace/chips.ts';
+import type { Condition } from '../../lib/trace/chips.ts';
+import { withGroups } from '../../lib/trace/filters.ts';
 import { gridRange } from '../../lib/trace/grid.ts';
 import { lengthText } from '../../lib/trace/lengths.ts';
 import { clock } from '../../lib/timespec.ts';
@@ -12,20 +13,11 @@ import { useAsk } from '../../state/live.ts';
 import { live, range } from '../../state/time.ts';
 import { go } from '../../state/url.ts';
 
-const HEIGHT = 150,
-  OWN_CALLS = ['client', 'producer', 'internal'];
+const HEIGHT = 150;
 
-export default function Heat({ service, operation }: { service: string; operation: string }) {
+export default function Heat({ q }: { q: string }) {
   const [box, width] = useWidth<HTMLDivElement>(),
     grid = gridRange(range.value, (width || 800) - 80, live.value),
-    // As the charts above: one operation, or all that answer somebody.
-    conditions: Condition[] = [
-      { key: 'service', op: '=', value: service },
-      ...(operation
-        ? [{ key: 'name', op: '=' as const, value: operation }]
-        : OWN_CALLS.map((value) => ({ key: 'kind', op: '!=' as const, value }))),
-    ],
-    q = traceqlOf(conditions),
     l = useAsk(width ? (s) => overviewOf({ q, of: 'spans', ...grid }, s) : null, [
       q,
       grid.range.fromMs,
@@ -39,7 +31,10 @@ export default function Heat({ service, operation }: { service: string; operatio
     if (b.longestMs < Infinity)
       more.push({ key: 'duration', op: '<', value: lengthText(b.longestMs) });
     go('/traces', {
-      q: traceqlOf([...conditions, ...more]),
+      q: withGroups(
+        q,
+        more.map((c) => [c]),
+      ),
       t: `${Math.round(b.fromMs)}..${Math.round(b.toMs)}`,
     });
   };
@@ -75,7 +70,7 @@ export default function Heat({ service, operation }: { service: string; operatio
                 onOpen={(id) => go('/traces/' + id)}
               />
             ) : (
-              <Empty icon="traces" title="No stored traces for this service in this time range" />
+              <Empty icon="traces" title="No stored traces in this time range" />
             )
           }
         </Panel>

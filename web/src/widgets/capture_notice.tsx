@@ -1,12 +1,12 @@
 // Says which parts of capture are unavailable, and how to enable them.
 import { useState } from 'preact/hooks';
-import { capturesRequests, type CaptureStatus } from '../../api/pxl.ts';
-import { plural } from '../../lib/units.ts';
-import { Copyable } from '../../parts/copyable.tsx';
-import { Ico } from '../../parts/icon.tsx';
-import { Pop } from '../../parts/pop.tsx';
-import { useAsk } from '../../state/live.ts';
-import { href, param } from '../../state/url.ts';
+import { capturesRequests, type CaptureStatus } from '../api/pxl.ts';
+import { plural } from '../lib/units.ts';
+import { Copyable } from '../parts/copyable.tsx';
+import { Ico } from '../parts/icon.tsx';
+import { Pop } from '../parts/pop.tsx';
+import { useAsk } from '../state/live.ts';
+import { href, param } from '../state/url.ts';
 
 const inactiveProbes = (s: CaptureStatus): CaptureStatus['probes'] =>
   s.probes.filter((p) => !p.active);
@@ -31,9 +31,7 @@ function Reasons({ status }: { status: CaptureStatus }) {
 
 export function CaptureNotice({ status }: { status: CaptureStatus }) {
   const { data: agents, error } = useAsk(
-    status.enabled
-      ? null
-      : async (s) => (await import('../../widgets/fleet.tsx')).countCapturingAgents(s),
+    status.enabled ? null : async (s) => (await import('./fleet.tsx')).countCapturingAgents(s),
     [status.enabled, param('tenant')],
   ).value;
   const problem = status.probes[0]?.reason;

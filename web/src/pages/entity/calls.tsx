@@ -1,12 +1,13 @@
 // The service graph around one service, at the level of operations.
 import { getOperationGraph, type OperationEdge } from '../../api/services.ts';
+import type { EntityDetail } from '../../api/entities.ts';
 import { clock } from '../../lib/timespec.ts';
 import { fmt } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { useAsk } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
 import { href, param } from '../../state/url.ts';
-import { lasting, toTrace } from './words.tsx';
+import { lasting } from '../../widgets/request_figures.tsx';
 
 /** Each refresh scans the stored traces. */
 const REFRESH_MS = 60_000,
@@ -37,7 +38,7 @@ const Row = ({ e }: { e: OperationEdge }) => (
       {fmt(e.errors / e.calls, 'ratio')}
     </td>
     <td class="num" data-head="p95">
-      <a class="link" href={toTrace(e.trace)} title="Open the trace of the slowest call">
+      <a class="link" href={href(`/traces/${e.trace}`)} title="Open the trace of the slowest call">
         {lasting(e.p95_ms)}
       </a>
     </td>
@@ -45,17 +46,17 @@ const Row = ({ e }: { e: OperationEdge }) => (
 );
 
 export default function OperationCalls({
-  service,
+  entity: { name: service, selectors },
   operation,
 }: {
-  service: string;
+  entity: EntityDetail;
   operation: string;
 }) {
   const r = range.value,
     l = useAsk(
       async (s) => {
         const asked = range.peek(),
-          graph = await getOperationGraph(service, asked, s);
+          graph = await getOperationGraph(service, `{ ${selectors.traces} }`, asked, s);
         return { ...graph, partial: graph.complete_from_ms > asked.fromMs + 1 };
       },
       [service, param('t'), Math.floor(r.toMs / REFRESH_MS)],
