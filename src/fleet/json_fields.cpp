@@ -16,6 +16,14 @@ Result<JsonView> parse_object(std::string_view body, std::initializer_list<std::
     return json;
 }
 
+Result<JsonView> parse_resource(std::string_view body, const std::vector<resource::Field>& fields) {
+    JsonView json = resource::json_view(body);
+    if (!json.is_object()) return make_error(Code::invalid, "the body must be a JSON object");
+    if (const auto name = resource::unknown_field(json, fields, {"id", "status"}))
+        return make_error(Code::invalid, "unknown field '{}'", shortened(*name, NAME_BYTES_MAX));
+    return json;
+}
+
 Result<std::string> line_field(const JsonView& object, std::string_view name, size_t bytes_max) {
     const JsonView value = object.get(name);
     if (!value.is_null() && !value.is_string()) return make_error(Code::invalid, "\"{}\" must be a string", name);

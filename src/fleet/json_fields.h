@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "resource/field.h"
 
 #include <cstdint>
 #include <initializer_list>
@@ -15,6 +16,8 @@ inline constexpr size_t NAME_BYTES_MAX = 200;
 
 /// `known` lists every field that the object may have.
 [[nodiscard]] Result<JsonView> parse_object(std::string_view body, std::initializer_list<std::string_view> known);
+/// The same for a resource, which may also have the `id` and `status` that a client has read.
+[[nodiscard]] Result<JsonView> parse_resource(std::string_view body, const std::vector<resource::Field>& fields);
 /// One line of text.
 [[nodiscard]] Result<std::string> line_field(const JsonView& object, std::string_view name, size_t bytes_max);
 /// The required field `name`.

@@ -148,8 +148,13 @@ std::vector<MethodPtr> CatalogView::receivers_of(const model::Alarm& alarm, cons
 }
 
 Status CatalogView::check_receivers(std::string_view tenant, const Routing& routing) {
+    return check_route_receivers(routing,
+                                 [&](const std::string& name) { return method_by_name(tenant, name) != nullptr; });
+}
+
+Status check_route_receivers(const Routing& routing, const std::function<bool(const std::string&)>& exists) {
     for (const auto& [name, line] : routing.used)
-        if (!routing.receivers.contains(name) && !method_by_name(tenant, name))
+        if (!routing.receivers.contains(name) && !exists(name))
             return make_error(Code::invalid,
                               "line {}: there is no receiver named {}, in this configuration or in Belfry; to discard "
                               "notifications, list a receiver with only a name",

@@ -7,6 +7,7 @@
 #include "notify/route.h"
 #include "notify/routing_secrets.h"
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -78,6 +79,10 @@ class CatalogView {
     std::shared_ptr<const catalog::Documents> silence_documents_;
     std::map<std::string, std::shared_ptr<const Silences>, std::less<>> silences_;  // by tenant
 };
+
+/// Every receiver that a route names must be in the configuration, or satisfy `exists`.
+[[nodiscard]] Status check_route_receivers(const Routing& routing,
+                                           const std::function<bool(const std::string&)>& exists);
 
 /// A tenant's routing document: {"yaml":"...","names":2,"templates":[{"name":"a.tmpl","text":"..."}],
 /// "directory":"/etc/alertmanager"}. Without `names` it was saved before matchers saw an alert's own labels.

@@ -3,7 +3,7 @@
 #include "resource/secrets.h"
 #include "resource/transaction.h"
 
-#include <algorithm>
+#include <functional>
 
 namespace belfry::resource {
 namespace {
@@ -84,16 +84,6 @@ Status remove(catalog::Changes& changes, const Kind& kind, const http::Identity&
 Result<http::Response> remove_response(catalog::Changes& changes, const Kind& kind, const http::Request& request) {
     TRY(remove(changes, kind, request.identity, request.path_params.at("id")));
     return http::empty_response();
-}
-
-Status reject_unknown_fields(const JsonView& spec,
-                             std::string_view what,
-                             const std::vector<Field>& fields,
-                             std::initializer_list<std::string_view> read_only) {
-    for (const std::string& name : spec.keys())
-        if (name != "name" && std::ranges::count(fields, name, &Field::name) + std::ranges::count(read_only, name) == 0)
-            return make_error(Code::invalid, "unknown {} field: {}", what, name);
-    return {};
 }
 
 }  // namespace belfry::resource

@@ -3,7 +3,6 @@
 #include "catalog/changes.h"
 #include "resource/kind.h"
 
-#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,11 +34,5 @@ struct SaveRequest {
 [[nodiscard]] Result<http::Response> remove_response(catalog::Changes& changes,
                                                      const Kind& kind,
                                                      const http::Request& request);
-
-/// Fails with "unknown `what` field" for anything but `name`, `fields` and `read_only`.
-[[nodiscard]] Status reject_unknown_fields(const JsonView& spec,
-                                           std::string_view what,
-                                           const std::vector<Field>& fields,
-                                           std::initializer_list<std::string_view> read_only);
 
 }  // namespace belfry::resource

@@ -163,6 +163,15 @@ JsonView check_fields(const std::vector<Field>& fields, const JsonView& object, 
     return json_view(FieldChecker(errors).object(fields, object, ""));
 }
 
+std::optional<std::string> unknown_field(const JsonView& object,
+                                         const std::vector<Field>& fields,
+                                         std::initializer_list<std::string_view> read_only) {
+    for (const std::string& name : object.keys())
+        if (name != "name" && std::ranges::count(fields, name, &Field::name) + std::ranges::count(read_only, name) == 0)
+            return name;
+    return std::nullopt;
+}
+
 bool is_default(const Field& field, const JsonView& value) {
     if (value.is_null()) return true;
     if (!field.fallback.empty()) return value.dump() == field.fallback;

@@ -3,6 +3,7 @@
 #include "base/json.h"
 
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -54,6 +55,10 @@ struct FieldError {
 [[nodiscard]] JsonView check_fields(const std::vector<Field>& fields,
                                     const JsonView& object,
                                     std::vector<FieldError>& errors);
+/// The first key that is not `name`, one of `fields`, or a field of responses that clients send back.
+[[nodiscard]] std::optional<std::string> unknown_field(const JsonView& object,
+                                                       const std::vector<Field>& fields,
+                                                       std::initializer_list<std::string_view> read_only);
 /// Whether exports omit this value.
 [[nodiscard]] bool is_default(const Field& field, const JsonView& value);
 

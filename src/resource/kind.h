@@ -31,11 +31,12 @@ struct Draft {
     JsonView spec = {};                         // `name` and the fields, with defaults, secrets and references resolved
     bool is_declared = true;  // false for the body of a kind's own route, which `Kind::fields` has not validated
 
-    /// Ready to store, with the fields as its JSON. Deletion stores it instead if a hook changes that JSON.
+    /// Ready to store, with the fields as its JSON.
     catalog::Document document = {};
     /// Written in the same transaction, such as generated documents or their removal. Unchanged documents are skipped.
     std::vector<catalog::Definition> related = {};
     bool has_hidden_change = false;  // it must be written even if `Kind::show` returns the same fields as before
+    bool keeps_document = false;     // a deletion stores `document` instead
     bool is_denied = false;          // the hook's error is a missing permission
     std::vector<std::string> warnings = {};
 };

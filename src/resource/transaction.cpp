@@ -96,7 +96,7 @@ Status Transaction::save(const Kind& kind, Draft& draft) {
 
 Status Transaction::remove(const Kind& kind, Draft& draft) {
     if (kind.remove) TRY(kind.remove(draft));
-    if (draft.document.json != draft.before->json) return save(kind, draft);
+    if (draft.keeps_document) return save(kind, draft);
     if (kind.document_kind() == DASHBOARD_DOCUMENT)
         stage(catalog::RemoveDashboard{draft.before->id});
     else

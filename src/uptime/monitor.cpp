@@ -174,30 +174,7 @@ void Monitor::write_assignment(JsonWriter& json) const {
 }
 
 Result<Monitor> Monitor::from_request(std::string_view body) {
-    // The last two let a client send back what it has read.
-    const JsonView json = TRY(fleet::parse_object(body, {"name",
-                                                         "type",
-                                                         "enabled",
-                                                         "target",
-                                                         "interval_ms",
-                                                         "timeout_ms",
-                                                         "grace_ms",
-                                                         "keyword",
-                                                         "verify_tls",
-                                                         "follow_redirects",
-                                                         "certificate_days",
-                                                         "locations",
-                                                         "retries",
-                                                         "retry_interval_ms",
-                                                         "accepted_statuses",
-                                                         "headers",
-                                                         "username",
-                                                         "password",
-                                                         "bearer_token",
-                                                         "schedule",
-                                                         "time_zone",
-                                                         "id",
-                                                         "status"}));
+    const JsonView json = TRY(fleet::parse_resource(body, fields()));
     Monitor out = TRY(read_settings(json));
     if (!out.schedule_error.empty()) return Error(Code::invalid, out.schedule_error);
     return out;

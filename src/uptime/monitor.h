@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "catalog/document.h"
 #include "http/url_parts.h"
+#include "resource/field.h"
 #include "uptime/cron.h"
 #include "uptime/http_options.h"
 
@@ -62,6 +63,7 @@ struct Monitor {
     /// As an agent receives it.
     void write_assignment(JsonWriter& json) const;
 
+    [[nodiscard]] static const std::vector<resource::Field>& fields();
     [[nodiscard]] static Result<Monitor> from_request(std::string_view body);
     [[nodiscard]] static Result<Monitor> from_assignment(const JsonView& json);
     [[nodiscard]] static Result<Monitor> from_document(const catalog::Document& document);

@@ -2,6 +2,7 @@
 
 #include "catalog/secret.h"
 #include "fleet/json_fields.h"
+#include "resource/adapter.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -9,8 +10,6 @@
 namespace belfry::uptime {
 namespace {
 
-constexpr size_t MONITOR_ID_LETTERS = 16;
-constexpr size_t PING_TOKEN_LETTERS = 32;
 constexpr int64_t PING_WRITE_PAUSE_MS = 500;  // a repeated ping within this time is not written again
 constexpr int64_t OUTAGE_WRITES_MS = 3'000;   // each outage is one commit; the rest wait for the next call
 
@@ -30,14 +29,9 @@ Status MonitorBook::remove_if_stored(std::string_view kind, const Monitor& monit
     return {};
 }
 
-Status MonitorBook::prepare_update(Monitor& monitor, std::string_view by) {
+Status MonitorBook::prepare_update(const Monitor& monitor, std::string_view by) {
     const MonitorStatus stored = TRY(states_.status(monitor.tenant, monitor.id));
     const Monitor& before = stored.monitor;
-    monitor.token = before.token;
-    // Stored secrets must not reach another server.
-    const bool has_moved = monitor.server().scheme != before.server().scheme ||
-                           monitor.server().authority() != before.server().authority();
-    TRY(monitor.request.restore_secrets(has_moved ? HttpOptions() : before.request));
     const bool is_resumed = monitor.enabled && !before.enabled;
     if (!is_resumed && monitor.type == before.type) return {};
     // The job was not expected to run during a pause, so a resumed monitor does not start out as down.
@@ -51,36 +45,16 @@ Status MonitorBook::prepare_update(Monitor& monitor, std::string_view by) {
 }
 
 Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
-    const std::lock_guard lock(write_mutex_);
-    if (monitor.id.empty()) {
-        if (states_.monitors(monitor.tenant).size() >= MONITORS_MAX)
-            return make_error(Code::exhausted, "there are already {} monitors, which is the limit", MONITORS_MAX);
-        TRY(monitor.request.restore_secrets({}));
-        monitor.id = catalog::random_text(MONITOR_ID_LETTERS);
-    } else {
-        TRY(prepare_update(monitor, by));
-    }
-    if (monitor.type != Monitor::Type::heartbeat)
-        monitor.token.clear();
-    else if (monitor.token.empty())
-        monitor.token = catalog::random_text(PING_TOKEN_LETTERS);
     JsonWriter json;
-    monitor.write_settings(json.begin_object().field("token", monitor.token), Secrets::included);
-    const catalog::Document document{.kind = std::string(Monitor::KIND),
-                                     .id = monitor.id,
-                                     .tenant = monitor.tenant,
-                                     .name = monitor.name,
-                                     .json = json.end_object().take()};
-    return TRY(parts_.changes.save_document(document, by)).id;
+    monitor.write_settings(json.begin_object(), Secrets::included);
+    const resource::SaveRequest request{{.user = std::string(by), .tenant = monitor.tenant},
+                                        resource::json_view(json.end_object().text()),
+                                        std::move(monitor.id)};
+    return TRY(resource::save(parts_.changes, resource_kind(), request)).id;
 }
 
 Status MonitorBook::remove(const std::string& tenant, const std::string& id, std::string_view by) {
-    const std::lock_guard lock(write_mutex_);
-    const Monitor monitor{.id = id, .tenant = tenant};
-    TRY(remove_if_stored(PingRecord::KIND, monitor, by));
-    TRY(remove_if_stored(OUTAGE_KIND, monitor, by));
-    TRY(parts_.changes.remove_document(Monitor::KIND, id, tenant, by));
-    return {};
+    return resource::remove(parts_.changes, resource_kind(), {.user = std::string(by), .tenant = tenant}, id);
 }
 
 Status MonitorBook::ping(std::string_view token, PingKind kind, std::string_view detail) {

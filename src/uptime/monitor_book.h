@@ -10,6 +10,10 @@
 #include <string>
 #include <vector>
 
+namespace belfry::resource {
+struct Kind;
+}
+
 namespace belfry::uptime {
 
 enum class PingKind : uint8_t { success, failure, start, log };
@@ -28,6 +32,7 @@ class MonitorBook {
     explicit MonitorBook(Parts parts)
         : parts_(std::move(parts)), states_({parts_.clock, parts_.catalog, parts_.registry, parts_.server_results}) {}
 
+    [[nodiscard]] resource::Kind resource_kind();
     /// Creates the monitor if it has no ID. Returns the ID.
     [[nodiscard]] Result<std::string> save(Monitor monitor, std::string_view by);
     [[nodiscard]] Status remove(const std::string& tenant, const std::string& id, std::string_view by);
@@ -47,8 +52,8 @@ class MonitorBook {
   private:
     [[nodiscard]] bool has_document(std::string_view kind, const Monitor& monitor) const;
     [[nodiscard]] Status remove_if_stored(std::string_view kind, const Monitor& monitor, std::string_view by);
-    /// Copies the token and the masked secrets of the stored monitor, and resets the state of one that is resumed.
-    [[nodiscard]] Status prepare_update(Monitor& monitor, std::string_view by);
+    /// Resets the state of a monitor that is resumed or changes its type.
+    [[nodiscard]] Status prepare_update(const Monitor& monitor, std::string_view by);
 
     const Parts parts_;
     mutable StateTracker states_;

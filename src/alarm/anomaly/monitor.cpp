@@ -10,10 +10,6 @@ namespace {
 
 constexpr int64_t STEP_MS_MIN = 1'000;
 constexpr size_t NAME_BYTES_MAX = 200;
-constexpr std::string_view MEMBERS[] = {"id",       "name",        "description", "query", "enabled",
-                                        "step_ms",  "training_ms", "detector",    "tail",  "parameters",
-                                        "interval", "hours",       "m",           "n",     "forecast",
-                                        "labels",   "created_ms",  "updated_ms",  "status"};
 
 Result<int64_t> whole(const JsonView& json, std::string_view name, int64_t fallback, int64_t least, int64_t most) {
     if (!json.has(name) || json.get(name).is_null()) return fallback;
@@ -41,12 +37,41 @@ Result<std::optional<Monitor::Forecast>> read_forecast(const JsonView& json) {
 
 }  // namespace
 
+const std::vector<resource::Field>& monitor_fields() {
+    using resource::Type;
+    static const std::vector<resource::Field> FIELDS = {
+        {"description", Type::string, "Shown with the monitor."},
+        {.name = "query", .help = "A PromQL query.", .required = true},
+        {"enabled", Type::boolean, "False pauses it.", "true"},
+        {"step_ms", Type::duration, "The evaluation interval.", "60000"},
+        {"training_ms", Type::duration, "The history that it trains on."},
+        {"detector", Type::string, "The model.", R"("auto")"},
+        {"parameters", Type::object, "The detector's numeric parameters."},
+        {"interval", Type::string, "How the bands are estimated.", R"("welford")"},
+        {.name = "tail",
+         .help = "The side on which values are anomalous.",
+         .fallback = R"("two")",
+         .choices = {"two", "right", "left"}},
+        {"hours", Type::list, "The active hours of the day in UTC: [from, to]."},
+        {"m", Type::integer, "How many of the last n values must be anomalous."},
+        {"n", Type::integer, "See m.", "1"},
+        {.name = "forecast",
+         .type = Type::object,
+         .help = "Predicts when the value reaches a limit.",
+         .fields = {{.name = "limit", .type = Type::number, .help = "The limit.", .required = true},
+                    {"rising", Type::boolean, "Whether it is reached from below."},
+                    {"window_ms", Type::duration, "The history that the trend is fitted to."},
+                    {.name = "method", .help = "The trend model.", .choices = {"linear", "holt"}}}},
+        {"labels", Type::labels, "Added to the series that it writes."},
+    };
+    return FIELDS;
+}
+
 Result<Monitor> read_monitor(const JsonView& json) {
     if (!json.is_object())
         return make_error(Code::invalid, "a monitor must be an object with name, query, step_ms, detector, ...");
-    for (const std::string& key : json.keys())
-        if (std::find(std::begin(MEMBERS), std::end(MEMBERS), key) == std::end(MEMBERS))
-            return make_error(Code::invalid, "unknown monitor field \"{}\"", key);
+    if (const auto key = resource::unknown_field(json, monitor_fields(), {"id", "created_ms", "updated_ms", "status"}))
+        return make_error(Code::invalid, "unknown monitor field \"{}\"", *key);
     Monitor out;
     out.name = json.string_or("name", "");
     if (out.name.size() > NAME_BYTES_MAX)

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "catalog/document.h"
 #include "model/alarm.h"
+#include "resource/field.h"
 
 #include <cstdint>
 #include <optional>
@@ -41,6 +42,7 @@ struct Monitor {
     int64_t updated_ms = 0;
 };
 
+[[nodiscard]] const std::vector<resource::Field>& monitor_fields();
 /// The members that people write. `invalid` names what is wrong; checks all but the name.
 [[nodiscard]] Result<Monitor> read_monitor(const JsonView& json);
 [[nodiscard]] Result<Monitor> read_monitor(const catalog::Document& document);

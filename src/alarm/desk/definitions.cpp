@@ -96,8 +96,7 @@ Result<ParsedDefinition> Definitions::parse(AlarmLanguage language, std::string_
     return out;
 }
 
-Status Definitions::check_actions(const AlarmDefinition& d) const {
-    const auto snapshot = parts_.catalog.snapshot();
+Status Definitions::check_actions(const AlarmDefinition& d, const catalog::Snapshot& snapshot) const {
     const std::pair<std::string_view, const std::vector<std::string>&> lists[] = {
         {"alarm_actions", d.alarm_actions},
         {"ok_actions", d.ok_actions},
@@ -110,7 +109,7 @@ Status Definitions::check_actions(const AlarmDefinition& d) const {
         for (const std::string& id : actions) {
             TRY(check_text(id, 1, ACTION_CHARACTERS_MAX, what));
             if (!seen.insert(id).second) return make_error(Code::invalid, "{} lists {} twice", what, id);
-            if (snapshot->document(catalog::NOTIFICATION_METHOD, id, d.tenant) == nullptr)
+            if (snapshot.document(catalog::NOTIFICATION_METHOD, id, d.tenant) == nullptr)
                 return make_error(Code::invalid, "{}: notification receiver {} not found", what, id);
         }
     }
@@ -124,6 +123,10 @@ ParsedDefinition Definitions::for_queries(ParsedDefinition parsed, const std::ve
 }
 
 Status Definitions::check(const AlarmDefinition& d) const {
+    return check(d, *parts_.catalog.snapshot());
+}
+
+Status Definitions::check(const AlarmDefinition& d, const catalog::Snapshot& snapshot) const {
     TRY(check_text(d.name, 1, DEFINITION_NAME_CHARACTERS_MAX, "name"));
     TRY(check_text(d.description, 0, DESCRIPTION_CHARACTERS_MAX, "description"));
     if (const uint64_t bytes = bytes_of(d); bytes > parts_.config.definition_bytes_max)
@@ -138,7 +141,7 @@ Status Definitions::check(const AlarmDefinition& d) const {
     TRY(check_times(d));
     TRY(check_pairs(d.labels, "label"));
     TRY(check_pairs(d.annotations, "annotation"));
-    return check_actions(d);
+    return check_actions(d, snapshot);
 }
 
 std::shared_ptr<const Definitions::Read> Definitions::read() const {
@@ -189,27 +192,34 @@ Result<Definitions::Ptr> Definitions::create(AlarmDefinition definition, std::st
 Result<Definitions::Ptr> Definitions::update(AlarmDefinition definition, ChangeRules rules, std::string_view by) {
     const Ptr before = TRY(find(definition.tenant, definition.id));
     TRY(check(definition));
-    if (definition.language != before->language)
+    TRY(prepare_update(definition, *before, rules));
+    return save(definition, by);
+}
+
+Status Definitions::prepare_update(AlarmDefinition& definition,
+                                   const AlarmDefinition& before,
+                                   ChangeRules rules) const {
+    if (definition.language != before.language)
         return make_error(Code::invalid, "language cannot be changed: create a new definition");
-    definition.ready_made = before->ready_made;
+    definition.ready_made = before.ready_made;
     if (rules == ChangeRules::monasca && definition.language == AlarmLanguage::monasca) {
-        auto old_names = before->match_by;
+        auto old_names = before.match_by;
         auto new_names = definition.match_by;
         std::sort(old_names.begin(), old_names.end());
         std::sort(new_names.begin(), new_names.end());
         if (old_names != new_names) return make_error(Code::invalid, "match_by must not change");
-        const ParsedDefinition old_expression = TRY(parse(before->language, before->expression));
+        const ParsedDefinition old_expression = TRY(parse(before.language, before.expression));
         const ParsedDefinition new_expression = TRY(parse(definition.language, definition.expression));
         TRY(match_change(*old_expression.monasca, *new_expression.monasca));
     }
     definition.earlier_start_ms = 0;
-    if (parts_.has_shards && definition.language == AlarmLanguage::monasca && definition.match_by == before->match_by) {
-        const auto was = parse(before->language, before->expression);
+    if (parts_.has_shards && definition.language == AlarmLanguage::monasca && definition.match_by == before.match_by) {
+        const auto was = parse(before.language, before.expression);
         const ParsedDefinition is = TRY(parse(definition.language, definition.expression));
         if (was.ok() && match_change(*was->monasca, *is.monasca).ok())
-            definition.earlier_start_ms = before->started_ms();
+            definition.earlier_start_ms = before.started_ms();
     }
-    return save(definition, by);
+    return {};
 }
 
 Status Definitions::remove(std::string_view tenant, std::string_view id, std::string_view by) {

@@ -64,6 +64,14 @@ class Definitions {
 
     /// `invalid` says what is wrong; an expression's error begins with its place.
     [[nodiscard]] Status check(const catalog::AlarmDefinition& definition) const;
+    /// Looks up receivers in `snapshot`.
+    [[nodiscard]] Status check(const catalog::AlarmDefinition& definition, const catalog::Snapshot& snapshot) const;
+    /// Checks that `definition` may replace `before`, and copies what an edit preserves.
+    [[nodiscard]] Status prepare_update(catalog::AlarmDefinition& definition,
+                                        const catalog::AlarmDefinition& before,
+                                        ChangeRules rules) const;
+    [[nodiscard]] Desk& desk() const { return parts_.desk; }
+    [[nodiscard]] catalog::Changes& changes() const { return parts_.changes; }
     [[nodiscard]] Result<ParsedDefinition> parse(catalog::AlarmLanguage language, std::string_view expression) const;
     /// With the selectors that return the series which its alarms see, for charts and previews.
     [[nodiscard]] ParsedDefinition for_queries(ParsedDefinition parsed, const std::vector<std::string>& match_by) const;
@@ -76,7 +84,8 @@ class Definitions {
         catalog::SharedMap<Ptr> by_id;
     };
     [[nodiscard]] std::shared_ptr<const Read> read() const;
-    [[nodiscard]] Status check_actions(const catalog::AlarmDefinition& definition) const;
+    [[nodiscard]] Status check_actions(const catalog::AlarmDefinition& definition,
+                                       const catalog::Snapshot& snapshot) const;
     [[nodiscard]] Result<Ptr> save(const catalog::AlarmDefinition& definition, std::string_view by);
 
     const Parts parts_;

@@ -1,7 +1,9 @@
 // Alarm definitions.
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/alarm_routes.h"
+#include "api/belfry/kinds.h"
 #include "http/route_table.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -46,31 +48,13 @@ http::Response read(const AlarmApiParts& parts, const http::Request& request) {
     return answer(parts, parts.definitions.find(request.identity.tenant, path_id(request)));
 }
 
-http::Response create(const AlarmApiParts& parts, const http::Request& request) {
-    const auto body = JsonView::parse(request.body);
-    if (!body.ok())
-        return http::error_response(make_error(Code::invalid, "the body is not JSON: {}", body.error().message));
-    auto definition = read_definition(*body);
-    if (!definition.ok()) return http::error_response(definition.error());
-    definition->tenant = request.identity.tenant;
-    return answer(parts, parts.definitions.create(std::move(*definition), request.identity.user), 201);
+Result<http::Response> save(const AlarmApiParts& parts, const http::Request& request) {
+    const auto saved = TRY(resource::save_body(parts.definitions.changes(), alarm_kind(parts.definitions), request));
+    return answer(parts, parts.definitions.find(saved.tenant, saved.id), request.method == "POST" ? 201 : 200);
 }
 
-http::Response replace(const AlarmApiParts& parts, const http::Request& request) {
-    const auto body = JsonView::parse(request.body);
-    if (!body.ok())
-        return http::error_response(make_error(Code::invalid, "the body is not JSON: {}", body.error().message));
-    auto definition = read_definition(*body);
-    if (!definition.ok()) return http::error_response(definition.error());
-    definition->tenant = request.identity.tenant;
-    definition->id = path_id(request);
-    return answer(parts,
-                  parts.definitions.update(std::move(*definition), alarm::ChangeRules::free, request.identity.user));
-}
-
-http::Response remove(const AlarmApiParts& parts, const http::Request& request) {
-    const Status done = parts.definitions.remove(request.identity.tenant, path_id(request), request.identity.user);
-    return done.ok() ? http::empty_response() : http::error_response(done.error());
+Result<http::Response> remove(const AlarmApiParts& parts, const http::Request& request) {
+    return resource::remove_response(parts.definitions.changes(), alarm_kind(parts.definitions), request);
 }
 
 }  // namespace
@@ -79,9 +63,9 @@ void add_alarm_definition_routes(http::Router& router, const AlarmApiParts& part
     using http::Access;
     const http::RouteTable<AlarmApiParts> rows = {
         {"GET", "/api/v1/belfry/alarm-definitions", Access::read, list},
-        {"POST", "/api/v1/belfry/alarm-definitions", "alarms.write", create, {.fields = "alarm-definitions"}},
+        {"POST", "/api/v1/belfry/alarm-definitions", "alarms.write", save, {.fields = "alarm-definitions"}},
         {"GET", "/api/v1/belfry/alarm-definitions/:id", Access::read, read},
-        {"PUT", "/api/v1/belfry/alarm-definitions/:id", "alarms.write", replace, {.fields = "alarm-definitions"}},
+        {"PUT", "/api/v1/belfry/alarm-definitions/:id", "alarms.write", save, {.fields = "alarm-definitions"}},
         {"DELETE", "/api/v1/belfry/alarm-definitions/:id", "alarms.write", remove, {.fields = "alarm-definitions"}},
     };
     http::add_routes(router, parts, rows);

@@ -1,9 +1,10 @@
 #include "api/belfry/anomaly.h"
 
+#include "api/belfry/kinds.h"
 #include "api/query_context.h"
 #include "base/json.h"
-#include "catalog/alarm_log.h"
 #include "http/route_table.h"
+#include "resource/adapter.h"
 
 #include <cmath>
 
@@ -133,42 +134,15 @@ http::Response one(const AnomalyApi& api, const http::Request& request) {
     return http::json_response(json.take());
 }
 
-Result<alarm::Monitor> read_body(const http::Request& request) {
-    alarm::Monitor out = TRY(alarm::read_monitor(TRY(JsonView::parse(request.body))));
-    if (out.name.empty()) return make_error(Code::invalid, "a monitor needs a name");
-    out.tenant = request.identity.tenant;
-    return out;
-}
-
-http::Response save(const AnomalyApi& api, const http::Request& request, bool fresh) {
-    auto monitor = read_body(request);
-    if (!monitor.ok()) return http::error_response(monitor.error());
-    monitor->id = fresh ? catalog::random_uuid() : id_of(request);
-    if (!fresh && !api.catalog.snapshot()->document(catalog::ANOMALY_MONITOR, monitor->id, monitor->tenant))
-        return http::error_response(make_error(Code::not_found, "anomaly monitor {} not found", monitor->id));
-    const auto saved = api.changes.save_document(alarm::to_document(*monitor), request.identity.user);
-    if (!saved.ok()) return http::error_response(saved.error());
-    monitor->created_ms = saved->created_ms;
-    monitor->updated_ms = saved->updated_ms;
+Result<http::Response> save(const AnomalyApi& api, const http::Request& request) {
+    const auto saved = TRY(resource::save_body(api.changes, anomaly_monitor_kind(), request));
     JsonWriter json;
-    write_whole(json, *monitor, nullptr, false);
-    http::Response response = http::json_response(json.take());
-    if (fresh) response.status = 201;
-    return response;
+    write_whole(json, TRY(alarm::read_monitor(saved)), nullptr, false);
+    return http::Response{.status = request.method == "POST" ? 201 : 200, .body = json.take()};
 }
 
-http::Response create(const AnomalyApi& api, const http::Request& request) {
-    return save(api, request, true);
-}
-
-http::Response replace(const AnomalyApi& api, const http::Request& request) {
-    return save(api, request, false);
-}
-
-http::Response remove(const AnomalyApi& api, const http::Request& request) {
-    const Status done = api.changes.remove_document(catalog::ANOMALY_MONITOR, id_of(request), request.identity.tenant,
-                                                    request.identity.user);
-    return done.ok() ? http::empty_response() : http::error_response(done.error());
+Result<http::Response> remove(const AnomalyApi& api, const http::Request& request) {
+    return resource::remove_response(api.changes, anomaly_monitor_kind(), request);
 }
 
 /// {"monitor": MONITOR, "from_ms", "to_ms"}; a day when no times are given.
@@ -216,14 +190,28 @@ http::Response preview(const AnomalyApi& api, const http::Request& request) {
 
 }  // namespace
 
+resource::Kind anomaly_monitor_kind() {
+    resource::Kind kind{.name = catalog::ANOMALY_MONITOR,
+                        .help = "Anomaly detection on the series of a query.",
+                        .write = "alarms.write",
+                        .fields = alarm::monitor_fields()};
+    kind.build = [](resource::Draft& draft) -> Status {
+        const alarm::Monitor monitor = TRY(alarm::read_monitor(draft.spec));
+        if (monitor.name.empty()) return make_error(Code::invalid, "a monitor needs a name");
+        draft.document.json = alarm::to_document(monitor).json;
+        return {};
+    };
+    return kind;
+}
+
 void add_anomaly_routes(http::Router& router, const AnomalyApi& api) {
     using http::Access;
     const http::RouteTable<AnomalyApi> rows = {
         {"GET", "/api/v1/belfry/anomaly-monitors", Access::read, list},
-        {"POST", "/api/v1/belfry/anomaly-monitors", "alarms.write", create},
+        {"POST", "/api/v1/belfry/anomaly-monitors", "alarms.write", save},
         {"POST", "/api/v1/belfry/anomaly-monitors/preview", Access::read, preview},
         {"GET", "/api/v1/belfry/anomaly-monitors/:id", Access::read, one},
-        {"PUT", "/api/v1/belfry/anomaly-monitors/:id", "alarms.write", replace},
+        {"PUT", "/api/v1/belfry/anomaly-monitors/:id", "alarms.write", save},
         {"DELETE", "/api/v1/belfry/anomaly-monitors/:id", "alarms.write", remove},
     };
     http::add_routes(router, api, rows);

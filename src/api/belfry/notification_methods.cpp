@@ -1,11 +1,11 @@
 // Notification methods. Secrets go in and never come out.
+#include "api/belfry/kinds.h"
 #include "api/belfry/notification_routes.h"
-#include "base/ascii.h"
 #include "base/json.h"
-#include "catalog/alarm_log.h"
 #include "http/route_table.h"
 #include "notify/method_check.h"
 #include "notify/method_types.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -62,49 +62,6 @@ Result<NotificationMethod> find(const NotificationParts& parts, const http::Requ
     return catalog::read_notification_method(*document);
 }
 
-Result<NotificationMethod> read_body(const http::Request& request) {
-    const JsonView json = TRY(JsonView::parse(request.body));
-    if (!json.is_object()) return make_error(Code::invalid, "a notification receiver must be a JSON object");
-    for (const std::string& key : json.keys()) {
-        constexpr std::array<std::string_view, 10> KNOWN = {
-            "id", "name", "type", "address", "period_s", "options", "created_ms", "updated_ms", "health", "format"};
-        if (std::find(KNOWN.begin(), KNOWN.end(), key) == KNOWN.end())
-            return make_error(Code::invalid, "unknown notification receiver field: {}", key);
-    }
-    NotificationMethod out;
-    out.tenant = request.identity.tenant;
-    for (const auto& [name, field] : {std::pair{"name", &out.name}, {"type", &out.type}, {"address", &out.address}}) {
-        const auto text = json.get(name).as_string();
-        if (!text) return make_error(Code::invalid, "{} must be a string", name);
-        *field = *text;
-    }
-    if (json.has("period_s")) {
-        const auto period = json.get("period_s").as_int();
-        if (!period) return make_error(Code::invalid, "period_s must be a whole number of seconds");
-        out.period_s = *period;
-    }
-    out.format = lower(json.string_or("format", ""));
-    if (!out.format.empty() && out.format != "message" && out.format != "monasca")
-        return make_error(Code::invalid, "format must be message or monasca");
-    const JsonView options = json.get("options");
-    if (!options.is_null() && !options.is_object())
-        return make_error(Code::invalid, "options must be an object of strings");
-    for (const std::string& name : options.keys()) {
-        const auto text = options.get(name).as_string();
-        if (!text) return make_error(Code::invalid, "option {} must be a string", name);
-        if (!text->empty()) out.options.emplace_back(name, *text);
-    }
-    return out;
-}
-
-Result<NotificationMethod> save(const NotificationParts& parts,
-                                const http::Request& request,
-                                NotificationMethod method) {
-    TRY(notify::check_method(method, parts.engine.config()));
-    return catalog::read_notification_method(
-        TRY(parts.changes.save_document(catalog::to_document(method), changer(request))));
-}
-
 http::Response list(const NotificationParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object().key("methods").begin_array();
@@ -141,36 +98,13 @@ Result<http::Response> one(const NotificationParts& parts, const http::Request& 
     return answer(parts, request, TRY(find(parts, request)), 200);
 }
 
-http::Response create(const NotificationParts& parts, const http::Request& request) {
-    auto method = read_body(request);
-    if (method.ok()) {
-        method->id = catalog::random_uuid();
-        if (method->format.empty()) method->format = "message";
-        if (Status whole = notify::keep_masked(*method, nullptr); !whole.ok())
-            return http::error_response(whole.error());
-        method = save(parts, request, *std::move(method));
-    }
-    return method.ok() ? answer(parts, request, *method, 201) : http::error_response(method.error());
-}
-
-http::Response update(const NotificationParts& parts, const http::Request& request) {
-    const auto before = find(parts, request);
-    if (!before.ok()) return http::error_response(before.error());
-    auto method = read_body(request);
-    if (method.ok()) {
-        method->id = before->id;
-        if (method->format.empty()) method->format = before->format;
-        catalog::remember_name(*method, *before);
-        if (Status kept = notify::keep_masked(*method, &*before); !kept.ok()) return http::error_response(kept.error());
-        method = save(parts, request, *std::move(method));
-    }
-    return method.ok() ? answer(parts, request, *method, 200) : http::error_response(method.error());
+Result<http::Response> save(const NotificationParts& parts, const http::Request& request) {
+    const auto saved = TRY(resource::save_body(parts.changes, receiver_kind(parts.engine.config()), request));
+    return answer(parts, request, TRY(catalog::read_notification_method(saved)), request.method == "POST" ? 201 : 200);
 }
 
 Result<http::Response> remove(const NotificationParts& parts, const http::Request& request) {
-    TRY(parts.changes.remove_document(catalog::NOTIFICATION_METHOD, method_or_silence_id(request),
-                                      request.identity.tenant, changer(request)));
-    return http::empty_response();
+    return resource::remove_response(parts.changes, receiver_kind(parts.engine.config()), request);
 }
 
 http::Response test(const NotificationParts& parts, const http::Request& request) {
@@ -193,10 +127,10 @@ void add_method_routes(http::Router& router, const NotificationParts& parts) {
     using http::Access;
     const http::RouteTable<NotificationParts> rows = {
         {"GET", "/api/v1/belfry/notification-methods", Access::read, list},
-        {"POST", "/api/v1/belfry/notification-methods", "notifications.write", create, {.plain_body = true}},
+        {"POST", "/api/v1/belfry/notification-methods", "notifications.write", save, {.plain_body = true}},
         {"GET", "/api/v1/belfry/notification-methods/types", Access::read, types},
         {"GET", "/api/v1/belfry/notification-methods/:id", Access::read, one},
-        {"PUT", "/api/v1/belfry/notification-methods/:id", "notifications.write", update, {.plain_body = true}},
+        {"PUT", "/api/v1/belfry/notification-methods/:id", "notifications.write", save, {.plain_body = true}},
         {"DELETE", "/api/v1/belfry/notification-methods/:id", "notifications.write", remove},
         {"POST", "/api/v1/belfry/notification-methods/:id/test", "notifications.write", test, {.plain_body = true}},
     };

@@ -1,10 +1,12 @@
 // Routing: an Alertmanager's file as YAML, or {"yaml": "...", "templates": {"name.tmpl": "..."}}.
+#include "api/belfry/kinds.h"
 #include "api/belfry/notification_routes.h"
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/yaml.h"
 #include "http/route_table.h"
 #include "notify/routing_file.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -98,39 +100,15 @@ Result<notify::RoutingSource> read_body(const http::Request& request) {
     return out;
 }
 
-http::Response write(const NotificationParts& parts, const http::Request& request) {
-    const std::string& tenant = request.identity.tenant;
-    const notify::NotifyConfig& config = parts.engine.config();
-    if (!config.routing_file.empty() && tenant == "default")
-        return http::error_response(make_error(
-            Code::conflict, "the routing configuration is loaded from {} (alarms.routing_file): edit that file",
-            config.routing_file));
-    auto source = read_body(request);
-    if (!source.ok()) return http::error_response(source.error());
-    const notify::RoutingSource stored = stored_routing(parts, tenant);
-    auto restored = notify::restore_secrets(source->yaml, stored.yaml);
-    if (!restored.ok()) return http::error_response(restored.error());
-    const bool edits_shown = *restored != source->yaml;
-    source->yaml = *std::move(restored);
-    std::vector<std::string> missing, warnings;
-    auto files = notify::read_templates(source->yaml, "", &config.template_files, missing);
-    if (!files.ok()) return http::error_response(files.error());
-    source->templates.insert(source->templates.begin(), files->begin(), files->end());
-    // Like secrets, uploaded templates are not part of what the client has read.
-    if (edits_shown && source->templates.empty()) source->templates = stored.templates;
-    if (source->templates.empty())
-        for (const std::string& pattern : missing)
-            warnings.push_back(
-                pattern +
-                ": no such file; include the templates in the request, or list them in alarms.template_files");
-    const auto routing = notify::parse_routing(*source, config);
-    if (!routing.ok()) return http::error_response(routing.error());
-    if (Status known = parts.engine.catalog_view().check_receivers(tenant, **routing); !known.ok())
-        return http::error_response(known.error());
-    const auto saved = parts.changes.save_document(notify::routing_document(tenant, *source), changer(request));
-    if (!saved.ok()) return http::error_response(saved.error());
-    parts.engine.reroute(tenant);
-    return show(*source, routing, std::move(warnings));
+Result<http::Response> write(const NotificationParts& parts, const http::Request& request) {
+    const notify::RoutingSource given = TRY(read_body(request));
+    std::vector<std::string> warnings;
+    const resource::SaveRequest change{.author = request.identity,
+                                       .spec = resource::json_view(notify::routing_document("", given).json),
+                                       .warnings = &warnings};
+    const notify::RoutingSource saved =
+        notify::routing_source(TRY(resource::save(parts.changes, routing_kind(parts.engine), change)));
+    return show(saved, notify::parse_routing(saved, parts.engine.config()), std::move(warnings));
 }
 
 }  // namespace

@@ -1,25 +1,32 @@
 #include "api/belfry/scrape_jobs.h"
 
+#include "api/belfry/kinds.h"
 #include "base/json.h"
-#include "catalog/alarm_log.h"
 #include "catalog/document_json.h"
 #include "http/access.h"
 #include "http/route_table.h"
 #include "model/labels.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
 
 using catalog::ScrapeJob;
-constexpr std::string_view MASK = "***";  // in place of a secret; sent back, it keeps the secret
+constexpr std::string_view MASK = resource::SECRET_MASK;
 
-std::string id_of(const http::Request& request) {
-    const auto id = request.path_params.find("id");
-    return id == request.path_params.end() ? "" : id->second;
-}
-
-std::string_view by(const http::Request& request) {
-    return request.identity.user.empty() ? std::string_view("api") : std::string_view(request.identity.user);
+std::vector<resource::Field> scrape_job_fields() {
+    using resource::Type;
+    return {
+        {.name = "targets", .type = Type::strings, .help = "HOST:PORT of each target.", .required = true, .min = 1},
+        {.name = "scheme", .help = "The URL scheme.", .fallback = R"("http")", .choices = {"http", "https"}},
+        {"path", Type::string, "The URL path.", R"("/metrics")"},
+        {"interval_ms", Type::duration, "The scrape interval.", "15000"},
+        {"labels", Type::labels, "Added to every series."},
+        {"username", Type::string, "For basic authentication."},
+        {.name = "password", .help = "For basic authentication.", .secret = true},
+        {.name = "token", .help = "A bearer token.", .secret = true},
+        {"any_certificate", Type::boolean, "Skips TLS verification.", "false"},
+    };
 }
 
 void write_job(JsonWriter& json, const ScrapeJob& job) {
@@ -74,15 +81,9 @@ Status read_text(const JsonView& json, std::string_view name, std::string& out) 
     return {};
 }
 
-Result<ScrapeJob> read_body(const http::Request& request, const ScrapeJob* before) {
-    const JsonView json = TRY(JsonView::parse(request.body));
-    if (!json.is_object()) return make_error(Code::invalid, "a scrape job must be a JSON object");
-    for (const std::string& key : json.keys()) {
-        constexpr std::array<std::string_view, 13> KNOWN = {
-            "id",       "name",     "targets", "scheme",          "path",       "interval_ms", "labels",
-            "username", "password", "token",   "any_certificate", "created_ms", "updated_ms"};
-        if (!catalog::index_of(KNOWN, key)) return make_error(Code::invalid, "unknown scrape job field: {}", key);
-    }
+Result<ScrapeJob> read_job(const JsonView& json) {
+    if (const auto key = resource::unknown_field(json, scrape_job_fields(), {"id", "created_ms", "updated_ms"}))
+        return make_error(Code::invalid, "unknown scrape job field: {}", *key);
     ScrapeJob out;  // of the default tenant, as all that is scraped
     for (const auto& [name, field] :
          std::initializer_list<std::pair<std::string_view, std::string*>>{{"name", &out.name},
@@ -108,58 +109,47 @@ Result<ScrapeJob> read_body(const http::Request& request, const ScrapeJob* befor
     }
     out.labels = catalog::read_pairs(json.get("labels"));
     out.any_certificate = json.bool_or("any_certificate", false);
-    if (out.password == MASK) out.password = before ? before->password : "";
-    if (out.token == MASK) out.token = before ? before->token : "";
     return out;
 }
 
-Result<ScrapeJob> find(const ScrapeJobParts& parts, const http::Request& request) {
-    const std::string id = id_of(request);
-    const auto snapshot = parts.catalog.snapshot();
-    const catalog::Document* document = snapshot->document(catalog::SCRAPE_JOB, id, model::DEFAULT_TENANT);
-    if (!document) return make_error(Code::not_found, "scrape job {} not found", id);
-    return catalog::read_scrape_job(*document);
+Result<http::Response> save(const ScrapeJobParts& parts, const http::Request& request) {
+    const auto saved = TRY(resource::save_body(parts.changes, scrape_job_kind(parts), request));
+    return answer(TRY(catalog::read_scrape_job(saved)), request.method == "POST" ? 201 : 200);
 }
 
-http::Response put(const ScrapeJobParts& parts, const http::Request& request, const ScrapeJob* before) {
-    auto job = read_body(request, before);
-    if (!job.ok()) return http::error_response(job.error());
-    job->id = before ? before->id : catalog::random_uuid();
-    if (Status good = parts.check(*job); !good.ok()) return http::error_response(good.error());
-    const auto saved = parts.changes.save_document(catalog::to_document(*job), by(request));
-    if (!saved.ok()) return http::error_response(saved.error());
-    parts.changed();
-    const auto read = catalog::read_scrape_job(*saved);
-    return read.ok() ? answer(*read, before ? 200 : 201) : http::error_response(read.error());
-}
-
-http::Response create(const ScrapeJobParts& parts, const http::Request& request) {
-    return put(parts, request, nullptr);
-}
-
-Result<http::Response> replace(const ScrapeJobParts& parts, const http::Request& request) {
-    const ScrapeJob job = TRY(find(parts, request));
-    return put(parts, request, &job);
-}
-
-http::Response remove(const ScrapeJobParts& parts, const http::Request& request) {
-    const Status removed =
-        parts.changes.remove_document(catalog::SCRAPE_JOB, id_of(request), model::DEFAULT_TENANT, by(request));
-    if (!removed.ok()) return http::error_response(removed.error());
-    parts.changed();
-    return http::empty_response();
+Result<http::Response> remove(const ScrapeJobParts& parts, const http::Request& request) {
+    return resource::remove_response(parts.changes, scrape_job_kind(parts), request);
 }
 
 }  // namespace
+
+resource::Kind scrape_job_kind(const ScrapeJobParts& parts) {
+    resource::Kind kind{.name = catalog::SCRAPE_JOB,
+                        .help = "Prometheus targets. Its name is the label job.",
+                        .write = "scrape.write",
+                        .fixed_tenant = std::string(model::DEFAULT_TENANT),
+                        .fields = scrape_job_fields()};
+    kind.build = [check = parts.check](resource::Draft& draft) -> Status {
+        ScrapeJob job = TRY(read_job(draft.spec));
+        job.id = draft.document.id;
+        draft.document = catalog::to_document(job);
+        return check(job);
+    };
+    kind.after_commit = [changed = parts.changed](std::span<const resource::Edit> /*edits*/, std::string_view /*by*/) {
+        changed();
+        return Status();
+    };
+    return kind;
+}
 
 void add_scrape_job_routes(http::Router& router, const ScrapeJobParts& parts) {
     using http::Access;
     const http::RouteTable<ScrapeJobParts> rows = {
         {"GET", "/api/v1/belfry/scrape-jobs", Access::read, list},
-        {"POST", "/api/v1/belfry/scrape-jobs", "scrape.write", create, {.plain_body = true}},
+        {"POST", "/api/v1/belfry/scrape-jobs", "scrape.write", save, {.plain_body = true}},
         // what listens on this machine is shown only to who may scrape it
         {"GET", "/api/v1/belfry/scrape-jobs/found", "scrape.write", found},
-        {"PUT", "/api/v1/belfry/scrape-jobs/:id", "scrape.write", replace, {.plain_body = true}},
+        {"PUT", "/api/v1/belfry/scrape-jobs/:id", "scrape.write", save, {.plain_body = true}},
         {"DELETE", "/api/v1/belfry/scrape-jobs/:id", "scrape.write", remove},
     };
     http::add_routes(router, parts, rows);

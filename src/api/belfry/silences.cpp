@@ -1,10 +1,11 @@
 // Silences: alarms that they match send no notifications. They are expired, not removed.
+#include "api/belfry/kinds.h"
 #include "api/belfry/notification_routes.h"
 #include "base/json.h"
-#include "catalog/alarm_log.h"
 #include "http/route_table.h"
 #include "notify/notice.h"
 #include "notify/silence_check.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -73,23 +74,34 @@ Result<model::Matchers> read_matchers(const JsonView& json) {
     return out;
 }
 
-Result<Silence> read_body(const http::Request& request, int64_t now_ms) {
-    const JsonView json = TRY(JsonView::parse(request.body));
-    if (!json.is_object()) return make_error(Code::invalid, "a silence must be a JSON object");
-    Silence out;
-    out.tenant = request.identity.tenant;
-    out.starts_ms = json.int_or("starts_ms", now_ms);
-    const auto ends_ms = json.get("ends_ms").as_int();
+Status build_silence(resource::Draft& draft) {
+    const auto ends_ms = draft.spec.get("ends_ms").as_int();
     if (!ends_ms) return make_error(Code::invalid, "ends_ms must be a Unix timestamp in milliseconds");
-    out.ends_ms = *ends_ms;
-    out.comment = json.string_or("comment", "");
-    out.created_by = changer(request);
-    out.matchers = TRY(read_matchers(json.get("matchers")));
-    return out;
+    Silence silence{.starts_ms = draft.now_ms, .created_by = draft.author.user.empty() ? "api" : draft.author.user};
+    if (draft.before != nullptr) silence = TRY(catalog::read_silence(*draft.before));
+    // A file outlives its silence, and must not fail the whole apply then.
+    const bool has_expired = draft.is_declared && *ends_ms > 0 && *ends_ms <= draft.now_ms;
+    if (has_expired) {
+        draft.warnings.emplace_back("this silence has expired");
+        silence.starts_ms = std::min(silence.starts_ms, *ends_ms - 1);
+    }
+    silence.starts_ms = draft.spec.int_or("starts_ms", silence.starts_ms);
+    silence.ends_ms = *ends_ms;
+    silence.comment = draft.spec.string_or("comment", "");
+    silence.matchers = TRY(read_matchers(draft.spec.get("matchers")));
+    silence.older_names = false;
+    TRY(notify::check_silence(silence, has_expired ? 0 : draft.now_ms));
+    draft.document.json = catalog::to_document(silence).json;
+    if (!draft.is_declared) draft.document.name = draft.before != nullptr ? draft.before->name : "";
+    return {};
 }
 
-Result<Silence> save(const NotificationParts& parts, const http::Request& request, const Silence& silence) {
-    return catalog::read_silence(TRY(parts.changes.save_document(catalog::to_document(silence), changer(request))));
+Status expire_silence(resource::Draft& draft) {
+    Silence silence = TRY(catalog::read_silence(*draft.before));
+    notify::expire(silence, draft.now_ms);
+    draft.document.json = catalog::to_document(silence).json;
+    draft.keeps_document = true;
+    return {};
 }
 
 http::Response list(const NotificationParts& parts, const http::Request& request) {
@@ -128,48 +140,56 @@ Result<http::Response> match(const NotificationParts& parts, const http::Request
     return http::json_response(out.take());
 }
 
-http::Response put(const NotificationParts& parts, const http::Request& request, const Silence* before) {
-    const int64_t now_ms = parts.clock.now_ms();
-    auto silence = read_body(request, before ? before->starts_ms : now_ms);
-    if (!silence.ok()) return http::error_response(silence.error());
-    silence->id = before ? before->id : catalog::random_uuid();
-    if (before) silence->created_by = before->created_by;
-    if (Status good = notify::check_silence(*silence, now_ms); !good.ok()) return http::error_response(good.error());
-    const auto saved = save(parts, request, *silence);
-    return saved.ok() ? answer(parts, *saved, before ? 200 : 201) : http::error_response(saved.error());
-}
-
-http::Response create(const NotificationParts& parts, const http::Request& request) {
-    return put(parts, request, nullptr);
+Result<http::Response> save(const NotificationParts& parts, const http::Request& request) {
+    const auto saved = TRY(resource::save_body(parts.changes, silence_kind(), request));
+    return answer(parts, TRY(catalog::read_silence(saved)), request.method == "POST" ? 201 : 200);
 }
 
 Result<http::Response> one(const NotificationParts& parts, const http::Request& request) {
     return answer(parts, TRY(find(parts, request)), 200);
 }
 
-Result<http::Response> replace(const NotificationParts& parts, const http::Request& request) {
-    const Silence silence = TRY(find(parts, request));
-    return put(parts, request, &silence);
-}
-
-http::Response expire(const NotificationParts& parts, const http::Request& request) {
-    auto silence = find(parts, request);
-    if (!silence.ok()) return http::error_response(silence.error());
-    notify::expire(*silence, parts.clock.now_ms());
-    const auto saved = save(parts, request, *silence);
-    return saved.ok() ? http::empty_response() : http::error_response(saved.error());
+Result<http::Response> expire(const NotificationParts& parts, const http::Request& request) {
+    return resource::remove_response(parts.changes, silence_kind(), request);
 }
 
 }  // namespace
+
+resource::Kind silence_kind() {
+    using resource::Type;
+    resource::Kind kind{.name = catalog::SILENCE,
+                        .help = "Suppresses the notifications of matching alarms. Deleting it expires it.",
+                        .write = "silences.write",
+                        .build = build_silence,
+                        .remove = expire_silence};
+    const std::vector<resource::Field> matcher = {
+        {.name = "name", .help = "A label.", .required = true},
+        {.name = "op",
+         .help = "The operator.",
+         .fallback = R"("=")",
+         .choices = std::vector<std::string_view>(OPERATORS.begin(), OPERATORS.end())},
+        {.name = "value", .help = "A value or regular expression.", .required = true},
+    };
+    kind.fields = {
+        {.name = "matchers", .type = Type::list, .help = "All must match.", .required = true, .fields = matcher},
+        {"starts_ms", Type::timestamp, "The start; by default, the time of creation."},
+        {.name = "ends_ms", .type = Type::timestamp, .help = "The end.", .required = true},
+        {.name = "comment", .help = "The reason.", .required = true},
+    };
+    kind.is_listed = [](const catalog::Document& document, int64_t now_ms) {
+        return resource::json_view(document.json).int_or("ends_ms", 0) > now_ms;
+    };
+    return kind;
+}
 
 void add_silence_routes(http::Router& router, const NotificationParts& parts) {
     using http::Access;
     const http::RouteTable<NotificationParts> rows = {
         {"GET", "/api/v1/belfry/silences", Access::read, list},
-        {"POST", "/api/v1/belfry/silences", "silences.write", create, {.plain_body = true, .fields = "silences"}},
+        {"POST", "/api/v1/belfry/silences", "silences.write", save, {.plain_body = true, .fields = "silences"}},
         {"POST", "/api/v1/belfry/silences/match", Access::read, match, {.plain_body = true}},
         {"GET", "/api/v1/belfry/silences/:id", Access::read, one},
-        {"PUT", "/api/v1/belfry/silences/:id", "silences.write", replace, {.plain_body = true, .fields = "silences"}},
+        {"PUT", "/api/v1/belfry/silences/:id", "silences.write", save, {.plain_body = true, .fields = "silences"}},
         {"DELETE", "/api/v1/belfry/silences/:id", "silences.write", expire, {.fields = "silences"}},
     };
     http::add_routes(router, parts, rows);

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/yaml.h"
 #include "http/route_table.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -113,23 +114,45 @@ Result<http::Response> LokiRules::one(const http::Request& request) const {
     return make_error(Code::not_found, "group does not exist");
 }
 
-Status LokiRules::replace(const std::string& name, const std::vector<std::string>& groups, std::string_view by) {
-    if (groups.empty()) return changes_.remove_document(KIND, name, config_.tenant, by);
+resource::Kind LokiRules::resource_kind(alarm::RuleBook& book) const {
+    resource::Kind kind{.name = KIND,
+                        .help = "A namespace of LogQL rule groups.",
+                        .write = "rules.write",
+                        .fixed_tenant = config_.tenant,
+                        .naming = resource::Naming::id};
+    kind.fields = {{.name = "text", .help = "A Loki rule file.", .required = true}};
+    kind.build = [this](resource::Draft& draft) -> Status {
+        const std::string text = draft.spec.string_or("text", "");
+        const alarm::RuleFile file = alarm::parse_rule_file(
+            text, draft.is_declared ? "text" : draft.document.id,
+            {.file_bytes_max = config_.file_bytes_max, .rules_max = config_.rules_max}, catalog::AlarmLanguage::logql);
+        if (!file.errors.empty()) return make_error(Code::invalid, "{}", file.errors.front());
+        // `list` relies on this layout.
+        std::string stored(GROUPS);
+        for (const Group& group : TRY(read_groups(text)))
+            stored += listed(group.text);
+        if (stored == GROUPS) return make_error(Code::invalid, "text must have at least one rule group");
+        draft.document.json = JsonWriter().begin_object().field("text", stored).end_object().take();
+        return {};
+    };
+    kind.after_commit = [&book](std::span<const resource::Edit> /*edits*/, std::string_view /*by*/) {
+        (void)book.load();  // errors in other files are logged and shown on the page
+        return Status();
+    };
+    return kind;
+}
+
+Status LokiRules::replace(const std::string& name,
+                          const std::vector<std::string>& groups,
+                          const http::Identity& author,
+                          alarm::RuleBook& book) {
+    if (groups.empty()) return resource::remove(changes_, resource_kind(book), author, name);
     std::string text(GROUPS);
     for (const std::string& group : groups)
         text += listed(group);
-    const alarm::RuleFile file =
-        alarm::parse_rule_file(text, name, {.file_bytes_max = config_.file_bytes_max, .rules_max = config_.rules_max},
-                               catalog::AlarmLanguage::logql);
-    if (!file.errors.empty()) return make_error(Code::invalid, "{}", file.errors.front());
     JsonWriter json;
-    json.begin_object().field("text", text).end_object();
-    catalog::Document document;
-    document.kind = KIND;
-    document.id = name;
-    document.tenant = config_.tenant;
-    document.json = json.take();
-    TRY(changes_.save_document(std::move(document), by));
+    json.begin_object().field("name", name).field("text", text).end_object();
+    TRY(resource::save(changes_, resource_kind(book), {author, resource::json_view(json.text())}));
     return {};
 }
 
@@ -143,8 +166,7 @@ Result<http::Response> LokiRules::save(const http::Request& request, alarm::Rule
         for (Group& other : TRY(read_groups(*before)))
             if (other.name != group.name) groups.push_back(std::move(other.text));
     groups.push_back(group.text);
-    TRY(replace(name, groups, request.identity.user));
-    (void)book.load();  // what is wrong in other files is logged and shown on the page
+    TRY(replace(name, groups, request.identity, book));
     return accepted();
 }
 
@@ -158,8 +180,7 @@ Result<http::Response> LokiRules::remove(const http::Request& request, alarm::Ru
     for (const Group& group : before)
         if (!gone.empty() && group.name != gone) groups.push_back(group.text);
     if (groups.size() == before.size()) return make_error(Code::not_found, "group does not exist");
-    TRY(replace(name, groups, request.identity.user));
-    (void)book.load();
+    TRY(replace(name, groups, request.identity, book));
     return accepted();
 }
 

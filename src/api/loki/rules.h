@@ -8,6 +8,10 @@
 #include <string>
 #include <vector>
 
+namespace belfry::resource {
+struct Kind;
+}
+
 namespace belfry::api {
 
 /// Rule groups in LogQL that were saved by Loki's API: a document for each namespace, which a RuleBook reads like a file.
@@ -25,13 +29,17 @@ class LokiRules {
 
     /// /loki/api/v1/rules, also at /api/prom/rules, where Grafana looks for it. `book` is told of changes.
     void add_routes(http::Router& router, alarm::RuleBook& book);
+    [[nodiscard]] resource::Kind resource_kind(alarm::RuleBook& book) const;
 
   private:
     [[nodiscard]] http::Response list(const http::Request& request) const;
     [[nodiscard]] Result<http::Response> one(const http::Request& request) const;
     [[nodiscard]] Result<http::Response> save(const http::Request& request, alarm::RuleBook& book);
     [[nodiscard]] Result<http::Response> remove(const http::Request& request, alarm::RuleBook& book);
-    [[nodiscard]] Status replace(const std::string& name, const std::vector<std::string>& groups, std::string_view by);
+    [[nodiscard]] Status replace(const std::string& name,
+                                 const std::vector<std::string>& groups,
+                                 const http::Identity& author,
+                                 alarm::RuleBook& book);
     [[nodiscard]] Status check_tenant(const http::Request& request) const;
 
     const catalog::Catalog& catalog_;

@@ -92,15 +92,14 @@ catalog::Document Schedule::to_document() const {
     JsonWriter json;
     write_settings(json.begin_object());
     json.field("enabled_ms", enabled_ms).field("is_admin", author.role == http::Role::admin);
+    if (!owner.empty()) json.field("owner", owner);
     for (const http::Permission permission : {http::Permission::payloads, http::Permission::exporting})
         json.field(http::PERMISSION_NAMES[static_cast<size_t>(permission)], http::holds_permission(author, permission));
     return {std::string(KIND), id, tenant, name, json.end_object().take()};
 }
 
 Result<Schedule> Schedule::from_request(std::string_view body) {
-    // The last two let a client send back what it has read.
-    return read_schedule_settings(TRY(fleet::parse_object(
-        body, {"name", "script", "enabled", "interval_ms", "delay_ms", "destination", "alarm", "id", "status"})));
+    return read_schedule_settings(TRY(fleet::parse_resource(body, fields())));
 }
 
 Result<Schedule> Schedule::from_document(const catalog::Document& document) {
@@ -110,6 +109,7 @@ Result<Schedule> Schedule::from_document(const catalog::Document& document) {
     out.tenant = document.tenant;
     out.revision = document.updated_ms;
     out.enabled_ms = json.int_or("enabled_ms", document.created_ms);
+    out.owner = json.string_or("owner", "");
     out.author = {.role = json.bool_or("is_admin", false) ? http::Role::admin : http::Role::read,
                   .user = document.updated_by,
                   .tenant = document.tenant};

@@ -4,6 +4,7 @@
 #include "catalog/document.h"
 #include "http/message.h"
 #include "query/pxl/export_spec.h"
+#include "resource/field.h"
 
 #include <cstdint>
 #include <deque>
@@ -44,10 +45,12 @@ struct Schedule {
     int64_t delay_ms = 0;     // after the end of a window, for its last rows to arrive
     std::string destination;  // of exports without an endpoint; empty: Belfry's own stores
     bool alarm = false;       // the rows that it displays raise an alarm
+    std::string owner;        // "user:ID" or "key:ID"; see ScheduleOwners
 
     /// Appends the fields that a user sets to an open object.
     void write_settings(JsonWriter& json) const;
     [[nodiscard]] catalog::Document to_document() const;
+    [[nodiscard]] static const std::vector<resource::Field>& fields();
     [[nodiscard]] static Result<Schedule> from_request(std::string_view body);
     [[nodiscard]] static Result<Schedule> from_document(const catalog::Document& document);
 };

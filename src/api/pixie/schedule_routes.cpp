@@ -102,13 +102,6 @@ Result<http::Response> get_destinations(Scheduler* scheduler, const http::Reques
 Result<http::Response> put_destination(Scheduler* scheduler, const http::Request& request) {
     const JsonView body = TRY(fleet::parse_object(request.body, {"url", "headers"}));
     Destination destination{.tenant = request.identity.tenant, .name = request.path_params.at("name")};
-    const auto is_plain = [](char c) {
-        return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.';
-    };
-    if (destination.name.size() > fleet::NAME_BYTES_MAX ||
-        !std::all_of(destination.name.begin(), destination.name.end(), is_plain))
-        return make_error(Code::invalid, "a destination name has up to {} characters from A-Z a-z 0-9 _ - .",
-                          fleet::NAME_BYTES_MAX);
     destination.endpoint = TRY(Destination::endpoint_from(body));
     const Result<Destination> before = scheduler->destinations().find(
         destination.tenant, Destination::document_id(destination.tenant, destination.name));

@@ -2,16 +2,15 @@
 
 #include "api/pixie/window_run.h"
 #include "base/log.h"
-#include "catalog/secret.h"
 #include "fleet/heartbeat.h"
 #include "fleet/json_fields.h"
+#include "resource/adapter.h"
 
 #include <algorithm>
 
 namespace belfry::pixie {
 namespace {
 
-constexpr size_t SCHEDULE_ID_LETTERS = 16;
 constexpr int64_t DESTINATION_TIMEOUT_MS = 10'000;
 constexpr int64_t ALARM_HOLD_MS = 120'000;  // longer than the alarm's evaluation interval, so that no window is missed
 
@@ -29,8 +28,9 @@ int64_t due_ms(const Schedule& schedule, int64_t from_ms) {
 
 }  // namespace
 
-Scheduler::Scheduler(PxlParts parts, std::function<bool()> may_act)
+Scheduler::Scheduler(PxlParts parts, std::function<bool()> may_act, DescribeUser describe_user)
     : parts_(std::move(parts)),
+      owners_{parts_, std::move(describe_user)},
       may_act_(std::move(may_act)),
       started_ms_(parts_.clock.now_ms()),
       schedules_(parts_.catalog),
@@ -117,7 +117,9 @@ Result<ScheduleRun> Scheduler::run_once(const Schedule& schedule, int64_t from_m
         window.destination->is_named = true;
         window.destination->timeout_ms = DESTINATION_TIMEOUT_MS;
     }
-    return run_window(parts_, schedule, window);
+    Schedule restricted = schedule;
+    restricted.author = TRY(owners_.rights_of(schedule));
+    return run_window(parts_, restricted, window);
 }
 
 void Scheduler::attempt(const Schedule& schedule, ScheduleProgress& progress) const {
@@ -155,52 +157,46 @@ Status Scheduler::checkpoint(const Schedule& schedule, const ScheduleProgress& p
     const std::lock_guard lock(write_mutex_);
     if (!schedules_.find(schedule.tenant, schedule.id).ok()) return {};
     TRY(parts_.changes.save_document(progress.to_document(schedule), "belfry"));
+    if (schedule.owner.empty()) (void)assign_owner(schedule);  // retried at the next checkpoint
+    return {};
+}
+
+Status Scheduler::assign_owner(Schedule schedule) {
+    schedule.owner = owners_.owner_for(schedule);
+    const auto snapshot = parts_.catalog.snapshot();
+    const catalog::Document* stored = snapshot->document(Schedule::KIND, schedule.id, schedule.tenant);
+    if (schedule.owner.empty() || stored == nullptr || stored->updated_ms != schedule.revision) return {};
+    catalog::Document owned = *stored;
+    owned.json =
+        resource::with_fields(resource::json_view(owned.json), {{"owner", resource::json_string(schedule.owner)}})
+            .dump();
+    TRY(parts_.changes.make_all({std::move(owned)}, *snapshot, "belfry"));
     return {};
 }
 
 Result<std::string> Scheduler::save(Schedule schedule) {
-    const std::lock_guard lock(write_mutex_);
-    if (!schedule.destination.empty() &&
-        !destinations_.find(schedule.tenant, Destination::document_id(schedule.tenant, schedule.destination)).ok())
-        return make_error(Code::invalid, "there is no destination '{}'", schedule.destination);
-    schedule.enabled_ms = parts_.clock.now_ms();
-    if (schedule.id.empty()) {
-        const auto all = schedules_.all();
-        const auto count = std::count_if(all->begin(), all->end(),
-                                         [&](const Schedule& other) { return other.tenant == schedule.tenant; });
-        if (static_cast<size_t>(count) >= SCHEDULES_MAX)
-            return make_error(Code::exhausted, "there are already {} schedules, which is the limit", count);
-        schedule.id = catalog::random_text(SCHEDULE_ID_LETTERS);
-    } else if (const Schedule before = TRY(schedules_.find(schedule.tenant, schedule.id)); before.enabled) {
-        schedule.enabled_ms = before.enabled_ms;
-    }
-    return TRY(parts_.changes.save_document(schedule.to_document(), schedule.author.user)).id;
+    JsonWriter json;
+    schedule.write_settings(json.begin_object());
+    schedule.author.tenant = schedule.tenant;
+    const resource::SaveRequest request{schedule.author, resource::json_view(json.end_object().text()), schedule.id};
+    return TRY(resource::save(parts_.changes, schedule_kind(), request)).id;
 }
 
 Status Scheduler::remove(const std::string& tenant, const std::string& id, std::string_view by) {
-    const std::lock_guard write_lock(write_mutex_);
-    TRY(parts_.changes.remove_document(Schedule::KIND, id, tenant, by));
-    if (progress_.find(tenant, id).ok()) TRY(parts_.changes.remove_document(ScheduleProgress::KIND, id, tenant, by));
-    const std::lock_guard lock(mutex_);
-    slots_.erase(id);
-    return {};
+    return resource::remove(parts_.changes, schedule_kind(), {.user = std::string(by), .tenant = tenant}, id);
 }
 
 Status Scheduler::save_destination(const Destination& destination, std::string_view by) {
-    TRY(parts_.changes.save_document(destination.to_document(), by));
-    const std::lock_guard lock(mutex_);
-    for (auto& [id, slot] : slots_)
-        slot.backoff.succeeded();  // new credentials may be what a schedule waits for
+    const JsonView spec = resource::with_fields(resource::json_view(destination.to_document().json),
+                                                {{"name", resource::json_string(destination.name)}});
+    TRY(resource::save(parts_.changes, destination_kind(),
+                       {{.user = std::string(by), .tenant = destination.tenant}, spec}));
     return {};
 }
 
 Status Scheduler::remove_destination(const std::string& tenant, const std::string& name, std::string_view by) {
-    const std::lock_guard lock(write_mutex_);
-    const auto all = schedules_.all();
-    for (const Schedule& schedule : *all)
-        if (schedule.tenant == tenant && schedule.destination == name)
-            return make_error(Code::conflict, "the schedule '{}' uses this destination", schedule.name);
-    return parts_.changes.remove_document(Destination::KIND, Destination::document_id(tenant, name), tenant, by);
+    return resource::remove(parts_.changes, destination_kind(), {.user = std::string(by), .tenant = tenant},
+                            Destination::document_id(tenant, name));
 }
 
 void Scheduler::add_gauges(fleet::Gauges& out) const {

@@ -2,6 +2,7 @@
 
 #include "api/pixie/pixie_api.h"
 #include "api/pixie/schedule.h"
+#include "api/pixie/schedule_owner.h"
 #include "base/backoff.h"
 #include "fleet/gauges.h"
 #include "fleet/parsed_documents.h"
@@ -13,6 +14,10 @@
 #include <optional>
 #include <set>
 
+namespace belfry::resource {
+struct Kind;
+}
+
 namespace belfry::pixie {
 
 /// Runs scheduled scripts window by window. A window's checkpoint is written after its exports, so after a crash or a failover
@@ -20,13 +25,15 @@ namespace belfry::pixie {
 class Scheduler {
   public:
     /// `may_act` is false if another node may have become the leader.
-    Scheduler(PxlParts parts, std::function<bool()> may_act);
+    Scheduler(PxlParts parts, std::function<bool()> may_act, DescribeUser describe_user = {});
 
     /// Runs the most overdue window that no other thread is running. False if there is none.
     bool run_next();
     /// Interrupts running scripts. Their windows are left to the next leader.
     void cancel() { *cancelled_ = true; }
 
+    [[nodiscard]] resource::Kind schedule_kind();
+    [[nodiscard]] resource::Kind destination_kind();
     /// Creates the schedule if it has no ID. Returns the ID.
     [[nodiscard]] Result<std::string> save(Schedule schedule);
     [[nodiscard]] Status remove(const std::string& tenant, const std::string& id, std::string_view by);
@@ -64,9 +71,12 @@ class Scheduler {
     [[nodiscard]] Result<ScheduleRun> run_once(const Schedule& schedule,
                                                int64_t from_ms,
                                                bool requires_live_nodes) const;
+    /// Records the owner of a schedule that an earlier release saved.
+    [[nodiscard]] Status assign_owner(Schedule schedule);
     [[nodiscard]] Status checkpoint(const Schedule& schedule, const ScheduleProgress& progress);
 
     const PxlParts parts_;
+    const ScheduleOwners owners_;
     const std::function<bool()> may_act_;
     const int64_t started_ms_;
     const fleet::ParsedDocuments<Schedule> schedules_;

@@ -1,7 +1,9 @@
 #include "api/pixie/script_library.h"
 
+#include "api/pixie/script_secrets.h"
 #include "base/embedded.h"
 #include "base/json.h"
+#include "http/permission.h"
 
 namespace belfry::pixie {
 namespace {
@@ -53,7 +55,66 @@ Result<NamedScript> saved_script(const catalog::Document& document) {
                        .version = document.updated_ms};
 }
 
+Result<catalog::Document> script_document(std::string_view tenant, const NamedScript& script) {
+    const std::string_view name = without_prefix(script.name);
+    if (!is_script_name(name))
+        return make_error(
+            Code::invalid,
+            "a script name has 1 to {} characters from A-Z a-z 0-9 _ - . / and starts with a letter or digit",
+            NAME_BYTES_MAX);
+    if (built_in_script(name))
+        return make_error(Code::conflict, "'{}' is a built-in script; choose another name", name);
+    const size_t bytes = script.title.size() + script.description.size() + script.text.size() + script.vis.size();
+    if (bytes > SAVED_SCRIPT_BYTES_MAX)
+        return make_error(Code::too_large, "the script has {} bytes, and the limit is {}", bytes,
+                          SAVED_SCRIPT_BYTES_MAX);
+    JsonWriter json;
+    json.begin_object().field("title", script.title.empty() ? name : std::string_view(script.title));
+    json.field("description", script.description).field("script", script.text).field("vis", script.vis);
+    json.field("may_export", script.may_export).field("may_trace", script.may_trace).end_object();
+    return catalog::Document{.kind = std::string(SAVED_SCRIPT),
+                             .id = document_id(tenant, name),
+                             .tenant = std::string(tenant),
+                             .name = std::string(name),
+                             .json = json.take()};
+}
+
+Status build_script(resource::Draft& draft) {
+    TRY(restore_script(draft));
+    const NamedScript script{.name = draft.document.name,
+                             .title = draft.spec.string_or("title", ""),
+                             .description = draft.spec.string_or("description", ""),
+                             .text = draft.spec.string_or("script", ""),
+                             .vis = draft.spec.get("vis").dump(),
+                             .may_export = http::has_permission(draft.author, http::Permission::exporting),
+                             .may_trace = http::has_permission(draft.author, http::Permission::tracing)};
+    draft.document = TRY(script_document(draft.author.tenant, script));
+    return {};
+}
+
 }  // namespace
+
+resource::Kind script_kind() {
+    using resource::Type;
+    resource::Kind kind{.name = SAVED_SCRIPT,
+                        .help = "A saved PxL script.",
+                        .read = "pxl.read",
+                        .write = "pxl.write",
+                        .naming = resource::Naming::path,
+                        .build = build_script,
+                        .mask = mask_script};
+    kind.fields = {
+        {"title", Type::string, "Defaults to the name."},
+        {"description", Type::string, "Shown in the list of scripts."},
+        {.name = "script", .help = "The PxL script.", .required = true, .secret = true},
+        {"vis", Type::object, "Variables and widgets, in Pixie's vis.json format.", "{}"},
+    };
+    kind.show = [](const catalog::Document& document) {
+        const JsonView json = resource::json_view(document.json);
+        return resource::with_fields(json, {{"vis", json.string_or("vis", "{}")}});
+    };
+    return kind;
+}
 
 std::vector<NamedScript> list_scripts(const catalog::Snapshot& catalog, std::string_view tenant) {
     constexpr std::string_view SUFFIX = ".pxl";
@@ -85,27 +146,7 @@ Result<NamedScript> find_script(const catalog::Snapshot& catalog, std::string_vi
 }
 
 Status save_script(catalog::Changes& changes, std::string_view tenant, const NamedScript& script, std::string_view by) {
-    const std::string_view name = without_prefix(script.name);
-    if (!is_script_name(name))
-        return make_error(
-            Code::invalid,
-            "a script name has 1 to {} characters from A-Z a-z 0-9 _ - . / and starts with a letter or digit",
-            NAME_BYTES_MAX);
-    if (built_in_script(name))
-        return make_error(Code::conflict, "'{}' is a built-in script; choose another name", name);
-    const size_t bytes = script.title.size() + script.description.size() + script.text.size() + script.vis.size();
-    if (bytes > SAVED_SCRIPT_BYTES_MAX)
-        return make_error(Code::too_large, "the script has {} bytes, and the limit is {}", bytes,
-                          SAVED_SCRIPT_BYTES_MAX);
-    JsonWriter json;
-    json.begin_object().field("title", script.title.empty() ? name : std::string_view(script.title));
-    json.field("description", script.description).field("script", script.text).field("vis", script.vis);
-    json.field("may_export", script.may_export).field("may_trace", script.may_trace).end_object();
-    catalog::Document document{.kind = std::string(SAVED_SCRIPT),
-                               .id = document_id(tenant, name),
-                               .tenant = std::string(tenant),
-                               .name = std::string(name),
-                               .json = json.take()};
+    catalog::Document document = TRY(script_document(tenant, script));
     TRY(changes.save_document(std::move(document), by, script.version));
     return {};
 }

@@ -7,6 +7,10 @@
 #include <string_view>
 #include <vector>
 
+namespace belfry::resource {
+struct Kind;
+}
+
 namespace belfry::pixie {
 
 /// A script that can be run by its name: a built-in one, or one that a user has saved.
@@ -28,6 +32,8 @@ inline constexpr size_t SAVED_SCRIPT_BYTES_MAX = size_t{256} << 10;
 
 /// The built-in scripts and the tenant's saved ones, sorted by name. `text` and `vis` may be left out.
 [[nodiscard]] std::vector<NamedScript> list_scripts(const catalog::Snapshot& catalog, std::string_view tenant);
+
+[[nodiscard]] resource::Kind script_kind();
 
 // A name may have the prefix `px/`.
 [[nodiscard]] Result<NamedScript> find_script(const catalog::Snapshot& catalog,

@@ -1,8 +1,10 @@
 #include "app/components/alarms.h"
 
+#include "api/belfry/kinds.h"
 #include "base/log.h"
 #include "consumer/decode_or_wait.h"
 #include "datapath/missing_data.h"
+#include "resource/service.h"
 
 namespace belfry::app {
 namespace {
@@ -36,6 +38,7 @@ Status AlarmComponent::open() {
                                   .config = shared_.config.alarm_desk,
                                   .expressions = shared_.config.threshold.limits,
                                   .has_shards = shared_.config.shards.is_enabled()});
+    catalog_.resources().add(api::alarm_kind(*definitions_));
     return consumer_->start().context("start the alarm consumer");
 }
 

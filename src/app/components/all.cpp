@@ -30,6 +30,7 @@
 #include "app/components/own_pages.h"
 #include "app/components/pxl.h"
 #include "app/components/receivers.h"
+#include "app/components/resource_api.h"
 #include "app/components/resource_directory.h"
 #include "app/components/shard_backups.h"
 #include "app/components/shards.h"
@@ -130,9 +131,11 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // the fleet: this server's agents, and this server as an agent
     auto& agents =
-        *TRY(all.open_at_leader<FleetComponent>(shared, FleetComponent::Uses{metrics, catalog, alarms, pxl}));
+        *TRY(all.open_at_leader<FleetComponent>(shared, FleetComponent::Uses{metrics, catalog, alarms, pxl, identity}));
     TRY(all.open_at_leader<UptimeComponent>(shared, UptimeComponent::Uses{metrics, logs, catalog, agents.registry()}));
     TRY(all.open_at_leader<AgentComponent>(shared, AgentComponent::Uses{wal, forwarding, capture, pxl}));
+
+    TRY(all.open_at_leader<ResourceApiComponent>(catalog));
 
     // the status page and housekeeping of all
     TRY(all.open_at_leader<ResourceDirectoryComponent>(shared, catalog));

@@ -2,7 +2,9 @@
 
 #include "api/belfry/anomaly.h"
 #include "api/belfry/backtest.h"
+#include "api/belfry/kinds.h"
 #include "app/rule_sink.h"
+#include "resource/service.h"
 
 namespace belfry::app {
 
@@ -15,6 +17,7 @@ Status AnomalyComponent::open() {
                             .wall_ms_max = shared_.config.rules.wall_ms_max,
                             .write = rule_sink(metrics_, "rules")},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ANOMALY_MONITOR); });
+    catalog_.resources().add(api::anomaly_monitor_kind());
     schedule_.each_second([this](int64_t) { book_->sync(); });
     return {};
 }

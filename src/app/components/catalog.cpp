@@ -1,5 +1,6 @@
 #include "app/components/catalog.h"
 
+#include "api/belfry/kinds.h"
 #include "app/exposure.h"
 #include "base/log.h"
 #include "cluster/startup.h"
@@ -45,6 +46,7 @@ Status CatalogComponent::open() {
                                                  [this] { return check_peers_read_batches(shared_.cluster); });
     changes_ = std::make_unique<catalog::Changes>(*change_log_, *catalog_, shared_.clock);
     resources_ = std::make_shared<resource::Service>(*changes_, access_policy(shared_.config));
+    resources_->add(api::dashboard_kind());
     sessions_ = TRY(catalog::Sessions::open(*catalog_, shared_.leadership.alone() ? nullptr : changes_.get())
                         .context("open the sessions"));
     return consumer_->start().context("start the catalog consumer");

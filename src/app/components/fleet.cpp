@@ -1,13 +1,16 @@
 #include "app/components/fleet.h"
 
+#include "api/pixie/script_library.h"
 #include "base/log.h"
 #include "fleet/routes.h"
+#include "resource/service.h"
 
 #include <algorithm>
 
 namespace belfry::app {
 namespace {
 
+constexpr int64_t NEVER_EXPIRED_MS = INT64_MAX / 2;  // a sign-in time: schedules outlive sessions and password changes
 constexpr int64_t FLEET_TICK_MS = 500;
 constexpr int64_t PUBLISH_MS_MAX = 15'000;
 constexpr int64_t SCHEDULE_POLL_MS = 200;
@@ -18,11 +21,19 @@ FleetComponent::FleetComponent(Shared& shared, Uses uses)
     : shared_(shared),
       uses_(uses),
       registry_({shared.clock, uses.catalog.catalog(), uses.catalog.changes(), shared.config.fleet}),
-      scheduler_(uses.pxl.parts(), [this] { return shared_.leadership.may_act(); }),
+      scheduler_(
+          uses.pxl.parts(),
+          [this] { return shared_.leadership.may_act(); },
+          [this](std::string_view user, std::string_view tenant, http::Identity& out) {
+              return uses_.identity.service().describe_session(user, NEVER_EXPIRED_MS, tenant, out);
+          }),
       gauges_(uses.metrics.sink("fleet")) {}
 
 void FleetComponent::add_routes(http::Router& router) {
     fleet::add_registry_routes(router, registry_, [this] { return uses_.pxl.server_pins(); });
+    uses_.catalog.resources().add(pixie::script_kind());
+    uses_.catalog.resources().add(scheduler_.schedule_kind());
+    uses_.catalog.resources().add(scheduler_.destination_kind());
     pixie::add_schedule_routes(router, scheduler_);
 }
 

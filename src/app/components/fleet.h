@@ -2,6 +2,7 @@
 
 #include "api/pixie/scheduler.h"
 #include "app/component.h"
+#include "app/components/identity.h"
 #include "app/components/pxl.h"
 #include "app/gauge_writer.h"
 #include "app/periodic.h"
@@ -21,6 +22,7 @@ class FleetComponent final : public Component {
         CatalogComponent& catalog;
         AlarmComponent& alarms;
         PxlComponent& pxl;
+        IdentityComponent& identity;
     };
     FleetComponent(Shared& shared, Uses uses);
 

@@ -1,10 +1,12 @@
 #include "app/components/notifications.h"
 
 #include "api/alertmanager/alertmanager_api.h"
+#include "api/belfry/kinds.h"
 #include "api/belfry/notification_routes.h"
 #include "app/configuration/file_report.h"
 #include "app/exposure.h"
 #include "base/log.h"
+#include "resource/service.h"
 
 namespace belfry::app {
 namespace {
@@ -58,6 +60,9 @@ void NotifyComponent::refresh_texts(model::Alarm& alarm) const {
 }
 
 void NotifyComponent::add_routes(http::Router& router) {
+    catalog_.resources().add(api::receiver_kind(engine_->config()));
+    catalog_.resources().add(api::routing_kind(*engine_));
+    catalog_.resources().add(api::silence_kind());
     api::add_notification_routes(router, {.clock = shared_.clock,
                                           .engine = *engine_,
                                           .catalog = catalog_.catalog(),

@@ -5,6 +5,7 @@
 #include "app/rule_sink.h"
 #include "base/log.h"
 #include "cluster/startup.h"
+#include "resource/service.h"
 
 #include <algorithm>
 
@@ -118,6 +119,7 @@ std::optional<catalog::AlarmDefinition> RuleComponent::definition_of(const model
 
 void RuleComponent::add_routes(http::Router& router) {
     api::add_rule_routes(router, *book_, shared_.clock);
+    catalog_.resources().add(loki_->resource_kind(*book_));
     loki_->add_routes(router, *book_);
 }
 

@@ -1,8 +1,10 @@
 #include "app/components/scraping.h"
 
+#include "api/belfry/kinds.h"
 #include "app/configuration/file_report.h"
 #include "app/listening_exporters.h"
 #include "base/log.h"
+#include "resource/service.h"
 
 namespace belfry::app {
 
@@ -33,11 +35,13 @@ Status ScrapeComponent::open() {
 
 void ScrapeComponent::add_routes(http::Router& router) {
     api::add_target_routes(router, *view_);
-    api::add_scrape_job_routes(router, {.catalog = catalog_.catalog(),
-                                        .changes = catalog_.changes(),
-                                        .check = [this](const catalog::ScrapeJob& job) { return jobs_->check(job); },
-                                        .changed = [this] { jobs_->sync(); },
-                                        .found = [this] { return found(); }});
+    const api::ScrapeJobParts parts{.catalog = catalog_.catalog(),
+                                    .changes = catalog_.changes(),
+                                    .check = [this](const catalog::ScrapeJob& job) { return jobs_->check(job); },
+                                    .changed = [this] { jobs_->sync(); },
+                                    .found = [this] { return found(); }};
+    catalog_.resources().add(api::scrape_job_kind(parts));
+    api::add_scrape_job_routes(router, parts);
 }
 
 void ScrapeComponent::start() {

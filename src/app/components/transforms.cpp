@@ -6,6 +6,8 @@
 #include "base/log.h"
 #include "http/route_table.h"
 #include "model/shard_label.h"
+#include "resource/adapter.h"
+#include "resource/service.h"
 #include "shard/shard_node.h"
 
 namespace belfry::app {
@@ -29,12 +31,33 @@ shard::SpanMetricFeed::TransformCounters merged_counters(TransformSpecBook& book
     return out;
 }
 
+resource::Kind transform_kind(uint64_t bytes_max) {
+    resource::Kind kind{.name = catalog::TRANSFORM,
+                        .help = "The tenant's hourly aggregations, in monasca-transform's format.",
+                        .write = "transforms.write",
+                        .naming = resource::Naming::singleton};
+    kind.fields = {
+        {.name = "pre_transform_specs", .help = "One JSON object per line.", .required = true},
+        {.name = "transform_specs", .help = "One JSON object per line.", .required = true},
+    };
+    kind.build = [bytes_max](resource::Draft& draft) -> Status {
+        if (draft.document.json.size() > bytes_max)
+            return make_error(Code::too_large, "the specs are too long (transform.specs_bytes_max)");
+        const auto checked = TransformSpecBook::checked(draft.document.json);
+        if (!checked.ok()) return Error(Code::invalid, checked.error().message);
+        draft.document.json = *checked;
+        return {};
+    };
+    return kind;
+}
+
 }  // namespace
 
 Status TransformComponent::open() {
     alarm::TransformConfig config = shared_.config.transform;
     config.specs_dir = files_.path("transform.specs_dir", config.specs_dir);
     specs_ = TRY(TransformSpecBook::open(config, catalog_.catalog()));
+    catalog_.resources().add(transform_kind(config.specs_bytes_max));
     engine_ = std::make_unique<alarm::TransformEngine>(alarm::TransformEngine::Parts{
         .config = shared_.config.transform,
         .clock = shared_.clock,
@@ -102,13 +125,9 @@ void TransformComponent::add_routes(http::Router& router) {
 http::Response TransformComponent::save(const http::Request& request) {
     if (request.body.size() > shared_.config.transform.specs_bytes_max)
         return http::error_response(413, "too_large", "the specs are too long (transform.specs_bytes_max)");
-    const auto wanted = TransformSpecBook::checked(request.body);
-    if (!wanted.ok()) return http::error_response(make_error(Code::invalid, "{}", wanted.error().message));
-    const std::string& tenant = request.identity.tenant;
-    const auto saved = catalog_.changes().save_document(
-        {.kind = std::string(catalog::TRANSFORM), .id = tenant, .tenant = tenant, .name = {}, .json = *wanted},
-        request.identity.user);
-    return saved.ok() ? http::json_response(specs_->json(tenant)) : http::error_response(saved.error());
+    const auto saved =
+        resource::save_body(catalog_.changes(), transform_kind(shared_.config.transform.specs_bytes_max), request);
+    return saved.ok() ? http::json_response(saved->json) : http::error_response(saved.error());
 }
 
 void TransformComponent::start() {

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "fleet/routes.h"
 #include "ingest/logs/line_answer.h"
+#include "resource/service.h"
 #include "uptime/result_log.h"
 #include "uptime/routes.h"
 #include "uptime/stats.h"
@@ -31,6 +32,7 @@ UptimeComponent::UptimeComponent(Shared& shared, Uses uses)
       gauges_(uses.metrics.sink("fleet")) {}
 
 void UptimeComponent::add_routes(http::Router& router) {
+    uses_.catalog.resources().add(monitors_.resource_kind());
     fleet::add_heartbeat_route(router, uses_.registry, monitors_);
     uptime::add_monitor_routes(router, monitors_, shared_.clock);
     uptime::add_result_route(router, {monitors_.states(), uses_.logs.source(), shared_.clock, shared_.config.query});

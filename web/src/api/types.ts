@@ -277,6 +277,25 @@ export type ApiKey = {
   tenant?: string;
 };
 
+export type ApplyRequest = {
+  resources: {
+    file?: string;
+    resource: Resource;
+  }[];
+  set?: string;
+  dry_run?: boolean;
+  prune?: boolean;
+  force?: boolean;
+  confirm_prune?: boolean;
+};
+
+export type ApplyResult = {
+  written: boolean;
+  changes: ResourceChange[];
+  warnings: ResourceProblem[];
+  errors: ResourceProblem[];
+};
+
 export type Attribute = readonly [string, AttributeValue];
 
 export type AttributeValue = string | number | boolean | null | readonly AttributeValue[] | { [key: string]: AttributeValue };
@@ -1038,10 +1057,57 @@ export type ReceiverTest = {
   detail: string;
 };
 
+/** `kind`, `name`, an optional `tenant`, and the fields that `resources/schema` describes. */
+export type Resource = { [key: string]: unknown };
+
+export type ResourceChange = {
+  kind: string;
+  tenant: string;
+  name: string;
+  operation: "created" | "updated" | "deleted" | "unchanged" | "kept";
+  fields: {
+    field: string;
+    before: unknown;
+    after: unknown;
+  }[];
+};
+
+export type ResourceKind = {
+  name: string;
+  description: string;
+  action: string;
+  state: boolean;
+  readable: boolean;
+  writable: boolean;
+  secret_fields: string[];
+};
+
+export type ResourceMetadata = {
+  kind: string;
+  name: string;
+  id: string;
+  revision: number;
+  updated_by: string;
+  owner: ResourceOwner | null;
+};
+
+export type ResourceOwner = {
+  set: string;
+  file: string;
+  edited: boolean;
+};
+
+export type ResourceProblem = {
+  index: number | null;
+  field: string;
+  message: string;
+};
+
 export type Responses = {
   "DELETE alarms/:id/ack": Alarm;
   "DELETE alarms/:id/mute": Alarm;
   "DELETE demo": Demo;
+  "DELETE resources/:kind/*name": ApplyResult;
   "GET agents": AgentRegistry;
   "GET alarm-definitions": {
     definitions: AlarmDefinition[];
@@ -1165,6 +1231,18 @@ export type Responses = {
     address: string;
     receivers: IngestionReceiver[];
   };
+  "GET resources": {
+    kinds: ResourceKind[];
+  };
+  "GET resources/:kind": {
+    resources: Resource[];
+    metadata: ResourceMetadata[];
+  };
+  "GET resources/:kind/*name": {
+    resource: Resource;
+    metadata: ResourceMetadata;
+  };
+  "GET resources/schema": { [key: string]: unknown };
   "GET routes": {
     routes: RouteDescription[];
   };
@@ -1333,6 +1411,7 @@ export type Responses = {
     timeout_ms: number;
   };
   "POST queue/transactions/:id/topics/:topic": ProduceResult;
+  "POST resources/apply": ApplyResult;
   "POST scrape-jobs": ScrapeJob;
   "POST shards/adopt": ShardStatus;
   "POST silences": Silence;
@@ -1346,6 +1425,7 @@ export type Responses = {
   "PUT dashboards/:id": DashboardHead;
   "PUT monitors/:id": UptimeMonitor;
   "PUT notification-methods/:id": NotificationMethod;
+  "PUT resources/:kind/*name": ApplyResult;
   "PUT routing": Routing;
   "PUT scrape-jobs/:id": ScrapeJob;
   "PUT silences/:id": Silence;

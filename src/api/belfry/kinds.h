@@ -1,0 +1,28 @@
+#pragma once
+
+#include "resource/kind.h"
+
+namespace belfry::alarm {
+class Definitions;
+}
+
+namespace belfry::notify {
+class Engine;
+struct NotifyConfig;
+}  // namespace belfry::notify
+
+namespace belfry::api {
+
+struct ScrapeJobParts;
+
+// The resource kinds behind this directory's routes. References outlive the kind; `parts` is copied.
+
+[[nodiscard]] resource::Kind alarm_kind(alarm::Definitions& definitions);
+[[nodiscard]] resource::Kind anomaly_monitor_kind();
+[[nodiscard]] resource::Kind dashboard_kind();
+[[nodiscard]] resource::Kind receiver_kind(const notify::NotifyConfig& config);
+[[nodiscard]] resource::Kind routing_kind(notify::Engine& engine);
+[[nodiscard]] resource::Kind scrape_job_kind(const ScrapeJobParts& parts);
+[[nodiscard]] resource::Kind silence_kind();
+
+}  // namespace belfry::api
