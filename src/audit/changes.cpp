@@ -134,7 +134,9 @@ std::vector<Entry> describe_definition(const catalog::Definition& definition,
         const auto found = before.keys.find(revoked->id);
         if (found != before.keys.end()) return {key_entry(found->second, "delete")};
     }
-    if (const auto difference = resources.describe(before, definition)) return {resource_entry(*difference)};
+    // An account has more to record than the fields of its kind, such as a new password.
+    if (const auto difference = resources.describe(before, definition); difference && difference->kind != "user")
+        return {resource_entry(*difference)};
     if (const auto* saved = std::get_if<catalog::Document>(&definition))
         return access_entries(before, {saved->kind, saved->id}, saved);
     if (const auto* removed = std::get_if<catalog::RemoveDocument>(&definition))

@@ -44,7 +44,8 @@ http::Response yaml_response(const Kinds& kinds, const std::vector<Exported>& re
         };
         for (const std::string_view name : {"kind", "name", "tenant"})
             print(name);
-        for (const Field& field : find_kind(kinds, one.kind)->fields)
+        const Kind* kind = find_kind(kinds, one.kind);
+        for (const Field& field : kind->fields)
             print(field.name);
     }
     return out;

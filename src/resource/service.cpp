@@ -15,9 +15,10 @@ namespace {
 void add_after_dependencies(const Kinds& all, std::string_view name, std::set<std::string_view>& seen, Kinds& out) {
     const auto kind = std::ranges::find(all, name, &Kind::name);
     if (kind == all.end() || !seen.insert(name).second) return;
-    for (const Field& field : (*kind)->fields)
+    const Kind& found = **kind;
+    for (const Field& field : found.fields)
         add_after_dependencies(all, field.reference, seen, out);
-    for (const std::string_view other : (*kind)->depends_on)
+    for (const std::string_view other : found.depends_on)
         add_after_dependencies(all, other, seen, out);
     out.push_back(*kind);
 }

@@ -136,9 +136,10 @@ Status check_unrouted(const notify::NotifyConfig& config, const resource::Draft&
     if (document == nullptr || !draft.is_declared) return {};
     const auto routing = notify::parse_routing(notify::routing_source(*document), config);
     if (!routing.ok()) return {};
-    for (const auto& [name, line] : (*routing)->used) {
-        const auto listed = (*routing)->receivers.find(name);
-        if (listed != (*routing)->receivers.end() && !listed->second.methods.empty()) continue;
+    const notify::Routing& routes = **routing;
+    for (const auto& [name, line] : routes.used) {
+        const auto listed = routes.receivers.find(name);
+        if (listed != routes.receivers.end() && !listed->second.methods.empty()) continue;
         if (const auto* used = routed_receiver(draft, name); used != nullptr && used->id == draft.document.id)
             return make_error(Code::conflict, "it is still used in line {} of the routing configuration", line);
     }

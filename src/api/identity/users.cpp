@@ -1,5 +1,6 @@
 // Users for Belfry's own pages and command line: GET and POST /api/v1/belfry/users, PUT and DELETE .../:name.
 #include "api/identity/routes.h"
+#include "api/identity/user_kind.h"
 #include "api/request_fields.h"
 #include "base/json.h"
 #include "base/log.h"
@@ -114,10 +115,14 @@ Status read_password(const JsonView& body, IdentityService& service, Account& ac
     return service.set_password(account, password);
 }
 
+Status check_user_name(std::string_view name) {
+    if (catalog::is_account_name(name)) return {};
+    return make_error(Code::invalid, "a user name must be 1 to 64 letters, digits or _ - . @ +");
+}
+
 Result<Account> make(const JsonView& body, const http::Request& request, IdentityService& service) {
     Account account{.id = catalog::random_hex_id(), .name = body.string_or("name", "")};
-    if (!catalog::is_account_name(account.name))
-        return make_error(Code::invalid, "a user name must be 1 to 64 letters, digits or _ - . @ +");
+    TRY(check_user_name(account.name));
     if (service.accounts().index()->find("", account.name))
         return make_error(Code::conflict, "user {} already exists", account.name);
     account.enabled = body.bool_or("enabled", true);
@@ -186,7 +191,75 @@ Result<http::Response> remove(const IdentityParts& parts, const http::Request& r
     return http::empty_response();
 }
 
+/// Users change their own passwords, so a file sets only the first one.
+Result<Account> declared_account(IdentityService& service, resource::Draft& draft) {
+    if (draft.before != nullptr) return catalog::read_account(*draft.before);
+    Account account{.id = catalog::random_hex_id(), .name = draft.document.name};
+    TRY(check_user_name(account.name));
+    const std::optional<std::string> password = draft.spec.get("initial_password").as_string();
+    if (!password) {
+        account.password = catalog::hash_of_nobody(service.config().password_cost_log2);
+        account.password_changed_ms = draft.now_ms;
+        draft.warnings.emplace_back("this user cannot sign in until an admin sets a password");
+        return account;
+    }
+    TRY(service.check_new_password(*password).context("initial_password"));
+    TRY(service.set_password(account, *password));
+    return account;
+}
+
+Status build_user(IdentityService& service, resource::Draft& draft) {
+    const Account before = TRY(declared_account(service, draft));
+    if (before.name != draft.document.name) return make_error(Code::invalid, "a user cannot be renamed");
+    Account account = before;
+    account.enabled = draft.spec.bool_or("enabled", true);
+    TRY(read_projects(resource::with_fields({}, {{"projects", draft.spec.get("roles").dump()}}), account)
+            .context("roles"));
+    if (!account.issuer.empty() && account.projects != before.projects)
+        return make_error(Code::invalid, "roles: {} uses single sign-on, so oidc.roles assigns them", account.name);
+    if (before.enabled && !account.enabled) account.password_changed_ms = draft.now_ms;  // ends sessions and tokens
+    for (const auto& [tenant, roles] : account.projects) {
+        if (!draft.catalog.tenants.contains(tenant))
+            draft.related.emplace_back(catalog::Tenant{tenant, tenant, draft.now_ms});
+        if (base_role(service, roles) == http::Role::none)
+            draft.warnings.push_back(fmt::format("the roles in tenant {} grant no access", tenant));
+    }
+    draft.document = catalog::to_document(account);
+    return {};
+}
+
 }  // namespace
+
+resource::Kind user_kind(IdentityService& service) {
+    using resource::Type;
+    resource::Kind kind{.name = "user",
+                        .help = "A local user.",
+                        .stored_as = catalog::ACCOUNT,
+                        .read = "users.manage",
+                        .write = "users.manage",
+                        .fixed_tenant = std::string(catalog::ACCOUNTS_TENANT)};
+    kind.fields = {
+        {"enabled", Type::boolean, "False blocks sign-in and ends all sessions.", "true"},
+        {.name = "roles", .type = Type::object, .help = "A list of roles for each tenant.", .required = true},
+        {.name = "initial_password", .help = "Used only when the user is created.", .secret = true},
+    };
+    kind.build = [&service](resource::Draft& draft) { return build_user(service, draft); };
+    kind.remove = [&service](resource::Draft& draft) {
+        const auto credentials = service.accounts().index()->credentials_of(draft.before->id);
+        for (const auto& credential : credentials)
+            draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::CREDENTIAL), credential->id});
+        return Status();
+    };
+    kind.show = [](const catalog::Document& document) {
+        const JsonView json = resource::json_view(document.json);
+        return resource::with_fields({},
+                                     {{"enabled", json.get("enabled").dump()}, {"roles", json.get("projects").dump()}});
+    };
+    kind.is_listed = [](const catalog::Document& document, int64_t /*now_ms*/) {
+        return !resource::json_view(document.json).has("issuer");
+    };
+    return kind;
+}
 
 void add_user_routes(http::Router& router, const IdentityParts& parts) {
     const http::RouteTable<IdentityParts> rows = {

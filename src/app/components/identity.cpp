@@ -1,10 +1,12 @@
 #include "app/components/identity.h"
 
 #include "api/identity/routes.h"
+#include "api/identity/user_kind.h"
 #include "api/oidc/config_check.h"
 #include "api/oidc/routes.h"
 #include "app/public_url.h"
 #include "base/log.h"
+#include "resource/service.h"
 
 namespace belfry::app {
 
@@ -27,6 +29,7 @@ Status IdentityComponent::open() {
                                     .audit_log = shared_.audit_log,
                                     .sso_name = oidc_ ? config.oidc.name : "",
                                     .sso_session_ms = oidc_ ? config.oidc.session_lifetime_ms : 0});
+    catalog_.resources().add(api::user_kind(*service_));
     authenticator_ = std::make_unique<api::Authenticator>(config.auth, shared_.clock, catalog_.catalog(),
                                                           catalog_.sessions(), local_, service_.get());
     return authenticator_->reload_key_files();
