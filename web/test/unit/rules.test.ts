@@ -7,7 +7,9 @@ const SRC = process.env.WEB + '/src/';
 const files = readdirSync(SRC, { recursive: true })
   .filter((f) => /\.tsx?$/.test(f))
   .map((f) => ({ f, text: readFileSync(SRC + f, 'utf8') }));
-const LINES_MOST = 800;
+const LINES_MOST = 800,
+  /** It has no code and no imports, so every folder may use it. */
+  GENERATED_TYPES = 'api/types.ts';
 // What a folder may import; a room not named here may import all of the rooms below pages.
 const MAY: Record<string, RegExp> = {
   lib: /^lib\//,
@@ -66,7 +68,8 @@ test('nothing but our own origin is named', () => {
       assert.match(m[0], /^http:\/\/(localhost:9100|…)/, `${f}: ${m[0]}`);
 });
 test('files stay short', () => {
-  for (const { f, text } of files) assert.ok(text.split('\n').length <= LINES_MOST, f);
+  for (const { f, text } of files)
+    assert.ok(f === GENERATED_TYPES || text.split('\n').length <= LINES_MOST, f);
 });
 test('imports go downward', () => {
   for (const { f, text } of files) {
@@ -81,7 +84,8 @@ test('imports go downward', () => {
           f.split('/')[1],
           `${f} imports another page's ${target}`,
         );
-      if (may && target !== f) assert.match(target, may, `${f} imports ${target}`);
+      if (may && target !== f && target !== GENERATED_TYPES)
+        assert.match(target, may, `${f} imports ${target}`);
     }
   }
 });
