@@ -16,7 +16,7 @@ JOURNAL := build/journal/lib/systemd/systemd-journal-remote
 $(JOURNAL): | build/deps.stamp
 	@$(call unpack,build/journal,systemd-journal-remote libmicrohttpd12)
 
-NODE_CLIENTS := $(patsubst %,tests/clients/%/node_modules/.package-lock.json,otel-metrics otel-traces kafka logs)
+NODE_CLIENTS := $(patsubst %,tests/clients/%/node_modules/.package-lock.json,otel-metrics otel-traces kafka logs mcp)
 tests/clients/otel-traces/node_modules/.package-lock.json: NPM_FLAGS := --omit=optional
 # tracers that Debian does not have
 PYTHON_TRACERS := build/python-tracers

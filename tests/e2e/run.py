@@ -61,6 +61,7 @@ ONE_SERVER = {
     "shards_logs_test": "starts sharded servers itself",
     "shards_outputs_test": "starts clusters itself",
     "shards_thresholds_test": "starts clusters itself",
+    "resource_files_test": "reads the status of the node that applies the directory",
     "configuration_test": "each node reports its own files",
     "egress_test": "starts agents, and counts the connections of one process",
     "s3_test": "kills and backs up one process",

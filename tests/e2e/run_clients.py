@@ -24,7 +24,7 @@ def main():
         job("kafka", python=DEBIAN_PYTHON),
         job("prometheus", "--seconds", a.seconds),
         job("scrape", "--seconds", "10", PYTHONPATH=os.path.abspath("build/peers/usr/lib/python3/dist-packages")),
-        *map(job, ("traces", "logs", "ways_out", "monasca", "rules", "alertmanager", "identity", "otel")),
+        *map(job, ("traces", "logs", "ways_out", "monasca", "rules", "alertmanager", "identity", "otel", "mcp")),
         job("statsd", python=DEBIAN_PYTHON),
     ]
     passed, failed = 0, []

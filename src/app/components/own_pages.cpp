@@ -6,6 +6,7 @@
 #include "app/demo/demo.h"
 #include "app/exposure.h"
 #include "app/process_stats.h"
+#include "audit/requests.h"
 #include "http/route_table.h"
 
 namespace belfry::app {
@@ -35,7 +36,8 @@ void OwnPagesComponent::add_routes(http::Router& router) {
                                     .authenticator = uses_.identity.authenticator(),
                                     .catalog = uses_.catalog.catalog(),
                                     .changes = uses_.catalog.changes()});
-    api::mcp::add_routes(router, access_policy(shared_.config), shared_.clock);
+    api::mcp::add_routes(router, audit::with_audit_hook(access_policy(shared_.config), *shared_.audit_log),
+                         shared_.clock);
     api::add_route_list(router);
     const auto reload = [](OwnPagesComponent* self, const http::Request&) {
         return reload_answer(self->all_.reload());

@@ -1,0 +1,91 @@
+"""`belfry get`, `belfry apply` and the directory that the server applies."""
+import os
+import pathlib
+import subprocess
+import tempfile
+
+from cluster_test import QUIET, status_of, wait
+from harness import BINARY, Server, check
+
+FILE = """kind: alarm
+name: 07:30
+description: no
+language: promql
+expression: cups > 1
+interval_ms: 5m
+labels: {env: on, version: 1.10}
+alarm_actions: [équipe]
+---
+kind: receiver
+name: équipe
+type: webhook
+address: {env: HOOK}
+"""
+HOOK = {"HOOK": "http://127.0.0.1:9/hush"}
+
+
+def belfry(server, *words, status=0, text=None):
+    command = [BINARY, *map(str, words), "--data", server.data]
+    done = subprocess.run(command, input=text, capture_output=True, text=True, env=os.environ | HOOK, timeout=60)
+    output = done.stdout + done.stderr
+    check(done.returncode == status and "hush" not in output, f"{words}: exit code {done.returncode}: {output}")
+    return output
+
+
+def test_files_apply_as_editors_save_them():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as directory:
+        path = pathlib.Path(directory, "a.YML")
+        path.write_text(FILE)
+        check("2 created" in belfry(server, "apply", directory, "--dry-run", status=1), "the dry run")
+        check(belfry(server, "get", "all") == "", "the dry run wrote")
+        belfry(server, "apply", directory)
+        exported = belfry(server, "get", "all")
+        for line in ("name: '07:30'", "description: 'no'", "env: 'on'", "version: '1.10'"):
+            check(line in exported, exported)
+        for encoding in ("utf-8-sig", "utf-16", "cp1252"):
+            path.write_bytes(f"---\n{FILE}---\n".replace("\n", "\r\n").encode(encoding))
+            check("2 unchanged" in belfry(server, "apply", "-f", path, "--dry-run"), encoding)
+        for text in (exported, belfry(server, "get", "all", "--json")):
+            check("2 unchanged" in belfry(server, "apply", "-", text=text), text)
+        with Server(env=QUIET) as empty:
+            check("address" in belfry(empty, "apply", "-", text=exported, status=2), "the missing secret")
+            belfry(empty, "apply", "-", "--tenant", "shop", text=exported.replace("'***'", "{env: HOOK}"))
+            check(
+                belfry(empty, "get", "all") == "" and "07:30" in belfry(empty, "get", "alarms", "--tenant", "shop"),
+                "tenants",
+            )
+
+
+def test_errors_name_the_file_and_line_and_change_nothing():
+    with Server(env=QUIET) as server, tempfile.TemporaryDirectory() as directory:
+        path = pathlib.Path(directory, "a.yaml")
+        for old, new, line in (
+            ("5m", "soon", 6),
+            ("labels", "lables", 7),
+            ("[équipe]", "[nobody]", 8),
+            ("> 1", ">", 5),
+            ("HOOK", "UNSET", 13),
+            ("type:", "\ttype:", 12),
+            ("kind: alarm", "kind: alarn", 1),
+        ):
+            path.write_text(FILE.replace(old, new))
+            output = belfry(server, "apply", directory, status=2)
+            check(f"{path}:{line}: " in output, output)
+        check(belfry(server, "get", "all") == "", "something was written")
+
+
+def test_the_server_follows_its_directory():
+    with tempfile.TemporaryDirectory() as directory:
+        path = pathlib.Path(directory, "a.yaml")
+        path.write_text(FILE)
+        pathlib.Path(directory, ".hidden.yaml").write_text("[")
+        with Server("--set", f"server.resources_dir={directory}", env=QUIET | HOOK) as server:
+            wait("the files are applied", lambda: "07:30" in belfry(server, "get", "all"))
+            path.write_text(FILE.replace("5m", "soon"))
+            wait("the error is reported", lambda: f"{path}:6" in status_of(server)[1])
+            check(status_of(server)[0] == 1 and "07:30" in belfry(server, "get", "all"), "the old version stays")
+            path.write_text(FILE.split("---")[1])
+            wait("the alarm is pruned", lambda: belfry(server, "get", "alarms") == "" and status_of(server)[0] == 0)
+            path.unlink()
+            check(server.request("POST", "/-/reload", headers=server.admin())[0] == 400, "an empty directory")
+            check("équipe" in belfry(server, "get", "all"), "an empty directory deleted everything")
