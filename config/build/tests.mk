@@ -78,7 +78,8 @@ CRASH_ROUNDS ?= 10
 e2e: release test-deps $(PROXIES)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(E2E_LOAD:%=--load %) \
 	  $(call report,3-e2e$(E2E_LOAD:%=-load-%))
-browser-test: release web test-deps $(NODE_CLIENTS)
+OIDC_PROVIDER := tests/oidc/node_modules/.package-lock.json
+browser-test: release web test-deps $(NODE_CLIENTS) $(OIDC_PROVIDER)
 	@mkdir -p build/pictures; BELFRY=build/release/belfry node tests/browser/run.mjs $(call report,5-browser)
 
 ## screenshots: update docs/images from the browser tests; BELFRY=path skips the release build
@@ -126,7 +127,7 @@ runbook-test: release test-deps $(BELFRY_OLD)
 
 ## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
 .PHONY: any-node
-any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS)
+any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS) $(OIDC_PROVIDER)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --any-node $(call report,any-node)
 	@mkdir -p build/pictures; BELFRY_PROGRAM=build/release/belfry BELFRY=tests/e2e/three_nodes.py \
 	  node tests/browser/run.mjs $(call report,any-node-browser)

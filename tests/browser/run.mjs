@@ -26,6 +26,7 @@ import { journeys as sdkApp } from './sdk_app.mjs';
 import { journeys as services } from './services.mjs';
 import { journeys as states } from './states.mjs';
 import { journeys as targets } from './targets.mjs';
+import { journeys as team } from './team.mjs';
 import { journeys as traceTools } from './trace_tools.mjs';
 import { journeys as traces } from './traces.mjs';
 
@@ -43,6 +44,7 @@ const all = [
   ...services,
   ...states,
   ...targets,
+  ...team,
   ...traces,
   ...traceTools,
   ...logSearch,

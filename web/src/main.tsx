@@ -1,8 +1,10 @@
 import { computed } from '@preact/signals';
 import { render } from 'preact';
-import { loadSession, login, session } from './api/session.ts';
+import { loadSession, login, providerError, readProviderError, session } from './api/session.ts';
 import { isAbort, messageOf, needLogin, ApiError } from './api/http.ts';
+import { later } from './parts/later.tsx';
 import { App } from './shell/app.tsx';
+import { floating } from './state/floating.ts';
 import { startKeyboard } from './state/keyboard.ts';
 import { startFrame } from './state/live.ts';
 import { toast } from './state/toast.ts';
@@ -10,7 +12,11 @@ import { param } from './state/url.ts';
 
 // The login link's token is in the fragment, which no server and no Referer ever sees; it leaves the URL before anything else happens.
 const token = /^#t=(.+)$/.exec(location.hash)?.[1];
-if (token) history.replaceState(null, '', location.pathname + location.search);
+const invitation = /^#invite=([a-z0-9]+)/.exec(location.hash)?.[1];
+if (token || invitation) history.replaceState(null, '', location.pathname + location.search);
+// Pasting such a link into an open tab changes only the fragment.
+addEventListener('hashchange', () => /^#(t|invite)=/.test(location.hash) && location.reload());
+const InvitationDialog = later(() => import('./shell/invitation.tsx'));
 
 async function start(): Promise<void> {
   try {
@@ -31,6 +37,8 @@ async function start(): Promise<void> {
   needLogin.value = false;
   // Without an answer the pages say themselves what they miss.
   await loadSession().catch(() => undefined);
+  readProviderError();
+  if (providerError.value && !needLogin.value) floating.value = 'login';
 }
 
 // A user's actions differ between tenants.
@@ -38,5 +46,11 @@ computed(() => param('tenant')).subscribe(() => {
   if (session.peek()) loadSession().catch(() => undefined);
 });
 startKeyboard();
-render(<App />, document.getElementById('app')!);
+render(
+  <>
+    <App />
+    {invitation && <InvitationDialog token={invitation} />}
+  </>,
+  document.getElementById('app')!,
+);
 void start().finally(startFrame);

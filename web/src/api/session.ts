@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals';
+import { BASE, href, page } from '../state/url.ts';
 import { ask, csrf, get, needLogin } from './http.ts';
 import type { Session } from './types.ts';
 
@@ -23,7 +24,28 @@ export const loginByName = async (name: string, password: string): Promise<Sessi
   );
 export async function logout(): Promise<void> {
   await ask('/api/v1/belfry/logout', { method: 'POST' });
-  await loadSession();
+  if (session.value?.account === 'sso') location.assign(BASE + '/api/v1/belfry/oidc/logout');
+  else await loadSession();
+}
+/** Returns to the current page after the provider's login. */
+export function loginWithProvider(): void {
+  const next = location.pathname.slice(BASE.length) + location.search;
+  location.assign(`${BASE}/api/v1/belfry/oidc/login?next=${encodeURIComponent(next)}`);
+}
+/** The account's own tenants, and those that the server lists for the current role. */
+export const tenantChoices = (listed: readonly string[] = []): string[] =>
+  [...new Set([...listed, ...(session.value?.tenants ?? [])])].sort();
+/** Reloads the page, because permissions and all cached data belong to one tenant. */
+export const switchTenant = (tenant: string): void =>
+  location.assign(href(page.value?.path ?? '/', { tenant, env: undefined, f: undefined }));
+/** Why the last single sign-on failed. The server passes it in a cookie, which is read once. */
+export const providerError = signal('');
+export function readProviderError(): void {
+  const cookie = document.cookie.split('; ').find((c) => c.startsWith('belfry_login_error='));
+  if (!cookie) return;
+  providerError.value = new URLSearchParams(cookie).get('belfry_login_error') ?? '';
+  // biome-ignore lint/suspicious/noDocumentCookie: the Cookie Store API requires HTTPS
+  document.cookie = 'belfry_login_error=; Path=/; Max-Age=0';
 }
 /** Whether the server allows this browser the action, such as `dashboards.write`. */
 export const can = (action: string): boolean => session.value?.actions.includes(action) ?? false;

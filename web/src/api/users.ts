@@ -11,8 +11,8 @@ interface Rights {
 }
 const U = '/api/v1/belfry/users';
 export const listUsers = async (s?: AbortSignal): Promise<{ users: User[]; roles: string[] }> => {
-  const r = await get<{ users: User[]; roles?: string[] }>(U, s);
-  return { users: r.users, roles: r.roles ?? [] };
+  const r = await get<{ users: User[]; roles: string[]; effective_roles?: string[] }>(U, s);
+  return { users: r.users, roles: r.effective_roles ?? r.roles };
 };
 export const addUser = async (u: { name: string } & Rights): Promise<void> => {
   await ask(U, { method: 'POST', body: u });

@@ -1,11 +1,18 @@
 import { useState } from 'preact/hooks';
 import { ApiError, messageOf } from '../api/http.ts';
-import { login, loginByName, type Session } from '../api/session.ts';
+import {
+  login,
+  loginByName,
+  loginWithProvider,
+  providerError,
+  session,
+  type Session,
+} from '../api/session.ts';
 import { Mark } from '../parts/icon.tsx';
 import { Modal } from '../parts/pop.tsx';
 import { toast } from '../state/toast.ts';
 
-/** Both ways to sign in: by name, and with the link that the server prints. */
+/** Signs in with the identity provider, with a password, or with the link that the server prints. */
 function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
   const [text, setText] = useState(''),
     [name, setName] = useState(''),
@@ -15,10 +22,11 @@ function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
   const attempt = async (how: () => Promise<Session>, refused: string): Promise<void> => {
     setBusy(true);
     setError('');
+    providerError.value = '';
     try {
       const s = await how();
-      onDone?.(s);
-      return;
+      if (s.authenticated) return onDone?.(s);
+      setError('Your roles grant no access. Ask an administrator for the role viewer or editor.');
     } catch (x) {
       setError(
         x instanceof ApiError && (x.status === 401 || x.status === 404) ? refused : messageOf(x),
@@ -28,6 +36,16 @@ function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
   };
   return (
     <>
+      {session.value?.sso && (
+        <button type="button" class="ctl primary login-sso" onClick={loginWithProvider}>
+          Sign in with {session.value.sso}
+        </button>
+      )}
+      {providerError.value && (
+        <p class="c-alarm break" role="alert">
+          Single sign-on failed: {providerError.value}
+        </p>
+      )}
       <form
         class="login-n"
         onSubmit={(e) => {
@@ -61,7 +79,11 @@ function LoginForm({ onDone }: { onDone?: (s: Session) => void }) {
             onInput={(e) => setPassword(e.currentTarget.value)}
           />
         </label>
-        <button type="submit" class="ctl primary" disabled={busy || !name.trim() || !password}>
+        <button
+          type="submit"
+          class={session.value?.sso ? 'ctl' : 'ctl primary'}
+          disabled={busy || !name.trim() || !password}
+        >
           Sign in
         </button>
       </form>

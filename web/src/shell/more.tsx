@@ -1,4 +1,11 @@
-import { canSignIn, session } from '../api/session.ts';
+import {
+  canSignIn,
+  logout,
+  session,
+  signedIn,
+  switchTenant,
+  tenantChoices,
+} from '../api/session.ts';
 import { Ico } from '../parts/icon.tsx';
 import { Modal } from '../parts/pop.tsx';
 import { pageById, SECTIONS, sectionTitle } from '../routes.ts';
@@ -62,6 +69,20 @@ export function More({ onClose }: { onClose: () => void }) {
           <Ico n={dark.value ? 'sun' : 'moon'} />
           {dark.value ? 'Light theme' : 'Dark theme'}
         </button>
+        {tenantChoices(frame.value.data?.tenants)
+          .filter((tenant) => tenant !== session.value?.tenant)
+          .map((tenant) => (
+            <button type="button" class="pi" key={tenant} onClick={() => switchTenant(tenant)}>
+              <Ico n="user" />
+              Switch to tenant {tenant}
+            </button>
+          ))}
+        {signedIn(session.value) && (
+          <button type="button" class="pi" onClick={() => void logout().then(onClose)}>
+            <Ico n="user" />
+            Sign out
+          </button>
+        )}
         {canSignIn(session.value) && (
           <button
             type="button"

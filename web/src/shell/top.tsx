@@ -14,13 +14,13 @@ import {
   shift,
   spec,
 } from '../state/time.ts';
-import { chips, go, helpUrl, href, page, setChips, setParams } from '../state/url.ts';
+import { chips, go, helpUrl, href, page, setChips } from '../state/url.ts';
 import { chipHead } from '../lib/bar_filters.ts';
 import { appliesToLabels } from '../lib/filters.ts';
 import { filterActs } from '../state/filter.ts';
 import { frame } from '../state/live.ts';
 import { dark, flipTheme } from '../state/theme.ts';
-import { session, signedIn, logout } from '../api/session.ts';
+import { session, signedIn, logout, switchTenant, tenantChoices } from '../api/session.ts';
 import { copy, toast } from '../state/toast.ts';
 import { messageOf } from '../api/http.ts';
 import { param } from '../state/url.ts';
@@ -79,7 +79,7 @@ function Omni() {
 
 function User() {
   const s = session.value,
-    tenants = frame.value.data?.tenants ?? [],
+    tenants = tenantChoices(frame.value.data?.tenants),
     here = param('tenant') || s?.tenant || 'default';
   const close = (): void => {
     floating.value = null;
@@ -109,7 +109,7 @@ function User() {
               key={t}
               aria-pressed={t === here}
               onClick={() => {
-                setParams({ tenant: t === (s?.tenant ?? 'default') ? undefined : t });
+                if (t !== here) switchTenant(t);
                 close();
               }}
             >

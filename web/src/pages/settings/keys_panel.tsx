@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { createKey, listKeys, revokeKey, type ApiKey, type Scope } from '../../api/keys.ts';
 import { messageOf } from '../../api/http.ts';
-import { session } from '../../api/session.ts';
+import { can, session } from '../../api/session.ts';
 import { ago, clock } from '../../lib/timespec.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -92,13 +92,14 @@ export function KeysPanel({ may }: { may: boolean }) {
               value={scope}
               onChange={(e) => setScope(e.currentTarget.value as Scope)}
             >
-              {SCOPES.map(([v, t]) => (
+              {SCOPES.filter(([v]) => v !== 'admin' || can('users.manage')).map(([v, t]) => (
                 <option key={v} value={v}>
                   {t}
                 </option>
               ))}
             </select>
             {scope === 'read' &&
+              can('users.manage') &&
               PERMISSIONS.map((p) => (
                 <label class="chk" key={p}>
                   <input

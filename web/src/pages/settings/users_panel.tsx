@@ -12,14 +12,6 @@ import { useAsk } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 
-const ROLES = [
-  'admin',
-  'editor',
-  'viewer',
-  'monasca-user',
-  'monasca-read-only-user',
-  'monasca-agent',
-];
 type Open = null | { what: 'add' } | { what: 'edit' | 'remove'; user: User };
 
 export function UsersPanel({ may }: { may: boolean }) {
@@ -28,12 +20,12 @@ export function UsersPanel({ may }: { may: boolean }) {
     l = useAsk(may ? listUsers : null, [turn, may]).value,
     again = (): void => setTurn((n) => n + 1),
     now = serverNow(),
-    roles = l.data?.roles.length ? l.data.roles : ROLES;
+    roles = l.data?.roles ?? [];
   return (
     <section class="panel" aria-labelledby="us">
       <header>
         <h2 id="us">Users</h2>
-        <span class="sub">accounts that sign in with a username and password</span>
+        <span class="sub">the accounts of all tenants</span>
         <span class="r">
           {may && l.data && (
             <button type="button" class="ctl sm" onClick={() => setOpen({ what: 'add' })}>
@@ -59,7 +51,7 @@ export function UsersPanel({ may }: { may: boolean }) {
             <thead>
               <tr>
                 <th scope="col">Name</th>
-                <th scope="col">Projects and roles</th>
+                <th scope="col">Tenants and roles</th>
                 <th scope="col" class="only-l">
                   Password changed
                 </th>
@@ -88,7 +80,11 @@ export function UsersPanel({ may }: { may: boolean }) {
                     </span>
                   </td>
                   <td class="dim only-l">
-                    {u.password_changed_ms ? ago(u.password_changed_ms, now) : '–'}
+                    {u.sso
+                      ? 'single sign-on'
+                      : u.password_changed_ms
+                        ? ago(u.password_changed_ms, now)
+                        : '–'}
                   </td>
                   <td class="num acts">
                     <button
@@ -191,7 +187,7 @@ function UserDialog({
           />
         </Fld>
       )}
-      <Fld label="Project (tenant)">
+      <Fld label="Tenant">
         <input
           class="inp"
           value={project}
@@ -207,17 +203,18 @@ function UserDialog({
       </datalist>
       <div class="fld" role="group" aria-label="Roles">
         <span class="label">
-          Roles in this project: {has.length ? plural(has.length, 'role') : 'none yet'}
+          Roles in this tenant: {has.length ? plural(has.length, 'role') : 'none yet'}
         </span>
         <div class="tags">
-          {roles.map((r) => (
+          {[...new Set([...roles, ...(user?.projects[project] ?? [])])].map((r) => (
             <label class="chk" key={r}>
               <input
                 type="checkbox"
                 checked={has.includes(r)}
+                disabled={user?.sso}
                 onChange={() => setHas(has.includes(r) ? has.filter((x) => x !== r) : [...has, r])}
               />
-              {r}
+              {r === 'admin' ? 'admin (all tenants)' : r}
             </label>
           ))}
         </div>
@@ -228,6 +225,7 @@ function UserDialog({
           type="password"
           autocomplete="new-password"
           value={password}
+          disabled={user?.sso}
           onInput={(e) => setPassword(e.currentTarget.value)}
         />
       </Fld>

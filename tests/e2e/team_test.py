@@ -1,0 +1,218 @@
+"""Members, invitations, sessions and the audit log, through the API."""
+import concurrent.futures
+import json
+import os
+import subprocess
+import time
+import urllib.parse
+
+from cluster_test import Cluster, wait
+from harness import BINARY, Server, check
+
+FAST = {"BELFRY_IDENTITY__PASSWORD_COST_LOG2": "4"}
+PASSWORD = "planted-password"
+API = "/api/v1/belfry/"
+
+
+def call(server, who, method, path, body=None, expect=None):
+    status, raw, _ = server.request(method, path if path[0] == "/" else API + path, body and json.dumps(body), who)
+    check(status == expect if expect else status < 300, f"{method} {path}: {status} {raw[:300]!r}")
+    return json.loads(raw) if raw.startswith(b"{") else None
+
+
+def session_from(server, method, path, body, who=None):
+    status, raw, headers = server.request(method, API + path, json.dumps(body), who)
+    check(status == 200, f"{path}: {status} {raw!r}")
+    return {"Cookie": headers["set-cookie"].split(";")[0], "X-Belfry-Csrf": json.loads(raw)["csrf"]}
+
+
+def login(server, name, password=PASSWORD):
+    return session_from(server, "POST", "login", {"user": name, "password": password}, {"User-Agent": "team-test"})
+
+
+def add_user(server, name, **projects):
+    roles = {tenant: [role] for tenant, role in projects.items()}
+    call(server, server.admin(), "POST", "users", {"name": name, "password": PASSWORD, "projects": roles})
+    return login(server, name)
+
+
+def audit(server, who=None, **query):
+    return call(server, who or server.admin(), "GET", "audit?" + urllib.parse.urlencode(query))["entries"]
+
+
+def test_a_tenant_admin_manages_only_the_members_and_keys_of_the_tenant():
+    with Server(env=FAST) as server:
+        ann = add_user(server, "ann", shop="tenant-admin")
+        bob = add_user(server, "bob", shop="viewer", billing="editor")
+        add_user(server, "eve", billing="viewer")
+        add_user(server, "root", shop="admin")
+        members = call(server, ann, "GET", "members")["members"]
+        check([m["name"] for m in members] == ["ann", "bob", "root"] and "billing" not in str(members), members)
+        call(server, ann, "PUT", "users/bob", {"password": "taken-over"}, 403)
+        call(server, ann, "PUT", "members/bob", {"role": "viewer", "password": "taken-over"}, 400)
+        call(server, ann, "PUT", "members/bob", {"role": "delegate"}, 400)
+        call(server, ann, "PUT", "members/eve", {"role": "viewer"}, 404)
+        for name in ("ann", "root"):
+            call(server, ann, "DELETE", "members/" + name, expect=403)
+        bob_in_shop = {**bob, "X-Scope-OrgID": "shop"}
+        call(server, ann, "PUT", "members/bob", {"role": "Admin"})
+        call(server, bob_in_shop, "GET", "users", expect=403)
+        token = call(server, bob_in_shop, "POST", "invitations", {"role": "admin"})["token"]
+        call(server, ann, "DELETE", "members/bob")
+        call(server, bob_in_shop, "GET", "dashboards", expect=403)
+        call(server, bob, "GET", "dashboards")
+        call(server, {}, "POST", "invitations/inspect", {"token": token}, 404)
+
+        for scope, tenant in (("admin", "shop"), ("read", "billing")):
+            key = call(server, server.admin(), "POST", "keys", {"name": "other", "scope": scope, "tenant": tenant})
+            call(server, ann, "DELETE", "keys/" + key["id"], expect=404)
+        call(server, ann, "POST", "keys", {"name": "k", "scope": "admin"}, 403)
+        call(server, ann, "POST", "keys", {"name": "k", "scope": "read", "permissions": ["pxl-payloads"]}, 403)
+        own = call(server, ann, "POST", "keys", {"name": "k", "scope": "read"})
+        check([key["id"] for key in call(server, ann, "GET", "keys")["keys"]] == [own["id"]], "only the own key")
+
+        changed = call(server, server.admin(), "PUT", "users/eve", {"project": "billing", "role": "veiwer"})
+        check("grant no access" in changed["warnings"][0], changed)
+
+
+def test_an_invitation_works_once_and_needs_the_password_of_an_existing_account():
+    with Server(env=FAST) as server:
+        ann = add_user(server, "ann", shop="tenant-admin")
+        add_user(server, "root", default="admin")
+
+        def invite(**more):
+            return call(server, ann, "POST", "invitations", {"role": "editor", **more})
+
+        def accept(invitation, user, password=PASSWORD):
+            body = json.dumps({"token": invitation["token"], "user": user, "password": password})
+            return server.request("POST", API + "invitations/accept", body)[0]
+
+        first = invite()
+        for name in ("root", "ROOT", "admin", "local"):
+            check(accept(first, name, "taken-over") == 409, name)
+        check(accept(first, "new", "short") == 400, "a short password")
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            statuses = sorted(pool.map(lambda name: accept(first, name), "abcd"))
+        check(statuses == [200, 404, 404, 404], statuses)
+        check(accept(invite(), "root") == 200, "an existing account joins")
+        check(call(server, login(server, "root"), "GET", "session")["tenants"] == ["default", "shop"], "both tenants")
+
+        revoked = invite()
+        call(server, ann, "DELETE", "invitations/" + revoked["id"])
+        expired = invite(expires_ms=int(time.time() * 1000) + 2000)
+        wait("expiry", lambda: not call(server, ann, "GET", "invitations")["invitations"])
+        check([accept(revoked, "x"), accept(expired, "y")] == [404, 404], "revoked and expired")
+        check(first["token"] not in str(audit(server)), "the token is in the audit log")
+
+
+def test_sessions_end_on_request_and_with_a_new_password():
+    with Server(env=FAST) as server:
+        ann, bob = add_user(server, "ann", shop="viewer"), add_user(server, "bob", shop="tenant-admin")
+        other = login(server, "ann")
+        server.stop()
+        server.start()
+        (listed,) = [s for s in call(server, ann, "GET", "sessions")["sessions"] if not s["current"]]
+        check((listed["address"], listed["user_agent"]) == ("127.0.0.1", "team-test"), listed)
+        call(server, bob, "GET", "sessions?all=true", expect=403)
+        call(server, bob, "DELETE", "sessions/" + listed["id"], expect=404)
+        call(server, {"Cookie": ann["Cookie"]}, "DELETE", "sessions", expect=403)
+        call(server, ann, "DELETE", "sessions")
+        call(server, other, "GET", "sessions", expect=401)
+        call(server, bob, "GET", "sessions")
+        call(server, ann, "PUT", "account/password", {"current_password": "wrong", "password": "new-password"}, 400)
+        renewed = session_from(
+            server, "PUT", "account/password", {"current_password": PASSWORD, "password": "new-password"}, ann
+        )
+        call(server, ann, "GET", "sessions", expect=401)
+        check(len(call(server, renewed, "GET", "sessions")["sessions"]) == 1, "one session")
+        login(server, "ann", "new-password")
+
+
+def test_the_audit_log_has_no_secrets_and_survives_log_deletion_a_crash_and_a_restore():
+    with Server(env=FAST) as server:
+        ann = {**add_user(server, "ann", shop="tenant-admin"), "X-Forwarded-For": "192.0.2.7"}
+        bob = add_user(server, "bob", billing="editor", shop="viewer")
+        call(server, {}, "POST", "login", {"user": PASSWORD, "password": PASSWORD}, 401)
+        call(server, bob, "GET", "audit?token=planted", expect=403)
+        call(server, {}, "GET", "audit", expect=401)
+        call(server, ann, "GET", "audit?tenant=billing", expect=403)
+        call(server, server.admin(), "POST", "/api/v1/pxl", {"script": "import px\npx.display(px.GetSchemas())"})
+        key = call(server, ann, "POST", "keys", {"name": "ci", "scope": "read"})["key"]
+        receiver = {"name": "chat", "type": "slack", "address": f"http://127.0.0.1:{server.port}/planted"}
+        call(server, ann, "POST", "notification-methods", receiver)
+        call(
+            server,
+            ann,
+            "POST",
+            "silences",
+            {
+                "matchers": [{"name": "a", "op": "=", "value": "b"}],
+                "comment": "c",
+                "ends_ms": int(time.time() + 600) * 1000,
+            },
+        )
+        deletion = urllib.parse.urlencode({"query": '{app=~".+"} |= "planted"', "start": 1})
+        call(server, ann, "POST", "/loki/api/v1/delete?" + deletion)
+        definition = {"name": "Load", "language": "promql", "expression": "node_load1 > 4"}
+        created = call(server, ann, "POST", "alarm-definitions", definition)
+        call(server, ann, "PUT", "alarm-definitions/" + created["id"], {**definition, "expression": "node_load1 > 8"})
+        server.kill()
+        server.start()
+
+        (update,) = audit(server, ann, q="UPDATE load")
+        check(
+            [update[k] for k in ("user", "via", "address", "forwarded_for")]
+            == ["ann", "session", "127.0.0.1", "192.0.2.7"],
+            update,
+        )
+        check(
+            update["changes"] == [{"field": "expression", "before": '"node_load1 > 4"', "after": '"node_load1 > 8"'}],
+            update,
+        )
+        for words in ("create chat", "create key ci", "silence", 'telemetry.delete {app=~".+"}', "login bob"):
+            check(audit(server, ann, q=words), f"no entry for {words}")
+        check(audit(server, category="denial", user="bob")[0]["action"] == "audit.read", "the denial")
+        check(audit(server, category="capture")[0]["user"] == "local", "access to captured values")
+        check("billing" not in str(audit(server, ann)) and not audit(server, ann, q="billing"), "another tenant")
+        everything = audit(server)
+        check("planted" not in str(everything) and key not in str(everything), everything)
+        page = call(server, server.admin(), "GET", "audit?limit=3")
+        check(page["entries"] + audit(server, cursor=page["next_cursor"]) == everything, "paging")
+
+        archive, restored = (os.path.join(server.own_dir, name) for name in ("backup.tar", "restored"))
+        for words in (["backup", archive, "--data", server.data], ["restore", archive, "--data", restored]):
+            subprocess.run([BINARY, *words], check=True, stdout=subprocess.DEVNULL, timeout=120)
+        check(audit(server)[0]["action"] == "backups.download", "the download")
+        with Server(data=restored) as copy:
+            check(audit(copy) == everything, "the restored log differs")
+
+
+def test_a_flood_of_denials_is_counted_and_hides_no_user():
+    with Server(env={**FAST, "BELFRY_AUDIT__RATE_MAX": "5"}) as server:
+        bob = add_user(server, "bob", shop="viewer")
+        for i in range(300):
+            call(server, {}, "DELETE", f"keys/{i % 150}", expect=401)
+        call(server, bob, "GET", "keys", expect=403)
+        server.stop()
+        server.start()
+        denials = audit(server, category="denial")
+        check(sum(entry["count"] for entry in denials) == 301 and len(denials) < 30, denials)
+        check(audit(server, category="denial", user="bob")[0]["action"] == "keys.manage", denials)
+
+
+def test_audit_entries_of_every_node_survive_a_failover():
+    with Cluster(3, env=FAST) as cluster:
+        leader = cluster.leader()
+        first, second = (node for node in cluster.nodes if node is not leader)
+        token = call(first, first.admin(), "POST", "invitations", {"role": "viewer"})["token"]
+        ann = session_from(second, "POST", "invitations/accept", {"token": token, "user": "ann", "password": PASSWORD})
+        call(first, ann, "GET", "keys", expect=403)
+        wait("a follower's denial", lambda: audit(second, category="denial", user="ann"))
+        (listed,) = call(first, ann, "GET", "sessions")["sessions"]
+        call(second, second.admin(), "DELETE", "sessions/" + listed["id"])
+        check(not call(first, ann, "GET", "session")["authenticated"], "the session is still valid")
+        before = audit(leader)
+        check(audit(leader, q="create member ann 127.0.0.1"), before)
+        leader.kill()
+        cluster.leader()
+        check(audit(first) == before and audit(second) == before, "the replicas differ")
