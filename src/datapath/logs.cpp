@@ -3,6 +3,7 @@
 #include "api/loki/tails.h"
 #include "codec/log_lines_record.h"
 #include "consumer/decode_or_wait.h"
+#include "events/collector.h"
 
 namespace belfry::datapath {
 namespace {
@@ -60,6 +61,8 @@ Status Logs::apply(const queue::Record& record, const void* decoded) {
     if (!logs.deletion) {
         TRY(store_->apply(logs.lines, record.offset));
         tails_->put(logs.lines);
+        if (events::Collector* collector = environment().event_collector)
+            collector->add(environment().shard_name, {record.offset, record.time_ms}, *logs.lines);
         return {};
     }
     const model::LogScan scan{logs.deletion->from_ns, logs.deletion->to_ns, logs.deletion->streams, {}};

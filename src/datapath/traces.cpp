@@ -2,6 +2,7 @@
 
 #include "codec/span_record.h"
 #include "consumer/decode_or_wait.h"
+#include "events/collector.h"
 
 namespace belfry::datapath {
 namespace {
@@ -44,7 +45,10 @@ Status Traces::apply(const queue::Record& record, const void* decoded) {
     INVARIANT(decoded != nullptr, "records of topic spans come decoded");
     const auto& spans = *static_cast<const codec::DecodedSpans*>(decoded);
     if (spans.deletion) return store_->erase(spans.tenant, spans.deletion->key, spans.deletion->value, record.offset);
-    return store_->apply(spans.tenant, spans.batch, record.offset);
+    TRY(store_->apply(spans.tenant, spans.batch, record.offset));
+    if (events::Collector* collector = environment().event_collector)
+        collector->add(environment().shard_name, {record.offset, record.time_ms}, spans.tenant, spans.batch);
+    return {};
 }
 
 Status Traces::erase(std::string_view tenant, const codec::SpanDeletion& deletion) {

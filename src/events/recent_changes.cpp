@@ -69,6 +69,12 @@ void RecentChanges::add(const Event& event) {
     }
 }
 
+void RecentChanges::remove_if(bool (*is_removed)(const Event&)) {
+    const std::lock_guard lock(mutex_);
+    for (auto& [key, list] : events_)
+        count_ -= std::erase_if(list, is_removed);
+}
+
 void RecentChanges::expire(int64_t now_ms) {
     const std::lock_guard lock(mutex_);
     for (int64_t age_ms = HISTORY_MS; age_ms == HISTORY_MS || (count_ > RECENT_EVENTS_MAX && age_ms > 0); age_ms /= 2)

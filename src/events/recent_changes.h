@@ -31,6 +31,7 @@ class RecentChanges {
     /// Ignores an event that it already has.
     void add(const Event& event);
     void expire(int64_t now_ms);
+    void remove_if(bool (*is_removed)(const Event&));
 
   private:
     mutable std::mutex mutex_;  // guards what follows

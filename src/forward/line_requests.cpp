@@ -2,6 +2,7 @@
 
 #include "codec/protobuf.h"
 #include "forward/span_line.h"
+#include "model/internal_tenant.h"
 
 namespace belfry::forward {
 namespace {
@@ -63,7 +64,7 @@ bool LineRequestBuilder::add(const queue::Record& record, const Emit& emit) {
         }
         lines = std::move(decoded->lines);
     }
-    if (!config_.takes_tenant(lines->tenant)) return true;
+    if (lines->tenant == model::INTERNAL_TENANT || !config_.takes_tenant(lines->tenant)) return true;
     if (!switch_tenant(lines->tenant, emit)) return false;
     if (config_.protocol == Protocol::log_lines) return add_as_json(*lines, emit);
     uint64_t index = 0;

@@ -32,4 +32,9 @@ enum class Meaning : uint8_t {
 /// "" when it is missing or no text.
 [[nodiscard]] std::string_view text_of_meaning(std::span<const Attribute> attributes, Meaning meaning);
 
+/// The name of an exception's class without its package: "ConnectionError".
+[[nodiscard]] inline std::string_view unqualified_type(std::string_view type) {
+    return type.substr(type.find_last_of(".$") + 1);
+}
+
 }  // namespace belfry::model

@@ -81,6 +81,35 @@ model::SpanId span_id_of(std::string_view hex) {
     return out;
 }
 
+/// A span, and the service, type and message of an exception.
+using ExceptionAt = std::tuple<model::SpanId, std::string_view, std::string_view, std::string_view>;
+
+ExceptionAt exception_at(const SpanBatch& trace, const model::Span& span, const model::SpanEvent& event) {
+    const auto attributes = trace.attributes_of(event.attributes);
+    return {span.span_id, model::service_of(trace, span), model::text_of_meaning(attributes, Meaning::exception_type),
+            model::text_of_meaning(attributes, Meaning::exception_message)};
+}
+
+/// Each exception at all ancestors of its span, which record it again as it propagates.
+std::set<ExceptionAt> propagated_in(const SpanBatch& trace) {
+    constexpr int DEPTH_MAX = 32;
+    std::map<model::SpanId, model::SpanId> parents;
+    for (const model::Span& span : trace.spans)
+        parents.emplace(span.span_id, span.parent_id);
+    std::set<ExceptionAt> out;
+    for (const model::Span& span : trace.spans) {
+        for (const model::SpanEvent& event : trace.events_of(span)) {
+            ExceptionAt at = exception_at(trace, span, event);
+            model::SpanId& ancestor = std::get<0>(at);
+            for (int depth = 0; depth < DEPTH_MAX && parents.contains(ancestor); ++depth) {
+                ancestor = parents[ancestor];
+                if (ancestor == span.span_id || !out.insert(at).second) break;
+            }
+        }
+    }
+    return out;
+}
+
 class Grouper {
   public:
     Grouper(const GroupQuery& query, Budget& budget) : query_(query), budget_(budget) {}
@@ -88,6 +117,7 @@ class Grouper {
     /// Takes what has the key numbered so, and none of those before it.
     Status add(const SpanBatch& trace, size_t key) {
         if (query_.by == SpanGrouping::outside) answered_ = answered_in(trace);
+        const auto propagated = query_.by == SpanGrouping::exceptions ? propagated_in(trace) : std::set<ExceptionAt>();
         for (const model::Span& span : trace.spans) {
             if (span.start_ns < query_.from_ns || span.start_ns > query_.to_ns) continue;
             const std::string_view service = model::service_of(trace, span);
@@ -97,7 +127,8 @@ class Grouper {
                 continue;
             if (query_.by == SpanGrouping::exceptions) {
                 for (const model::SpanEvent& event : trace.events_of(span))
-                    if (first_key(trace.attributes_of(event.attributes)) == key)
+                    if (first_key(trace.attributes_of(event.attributes)) == key &&
+                        !propagated.contains(exception_at(trace, span, event)))
                         TRY(add_exception(trace, span, event, service));
             } else if (first_key(trace.attributes_of(span.attributes)) == key) {
                 TRY(add_call(trace, span, service));
@@ -122,7 +153,8 @@ class Grouper {
         if (const auto id = model::parse_trace_id(any_of({"trace_id", "traceid"})); id.ok()) span.trace_id = *id;
         span.span_id = span_id_of(any_of({"span_id", "spanid"}));
         span.start_ns = span.end_ns = line.time_ns;
-        if (const auto known = told_.find({span.trace_id, span.span_id, std::string(type)});
+        if (const auto known =
+                told_.find({span.trace_id, std::string(service), std::string(model::unqualified_type(type))});
             known != told_.end() && known->second > 0) {
             --known->second;
             return {};
@@ -205,7 +237,7 @@ class Grouper {
             detail.append("\n").append(cut(stack, DETAIL_BYTES_MAX));
         const std::string_view type = model::text_of_meaning(attributes, Meaning::exception_type);
         TRY(budget_.charge_memory(TOLD_BYTES));
-        ++told_[{span.trace_id, span.span_id, std::string(type)}];
+        ++told_[{span.trace_id, std::string(service), std::string(model::unqualified_type(type))}];
         return add(span, service, {part(type), without_numbers(message), ""}, std::move(detail),
                    span.status == model::SpanStatus::error);
     }
@@ -257,7 +289,7 @@ class Grouper {
     Budget& budget_;
     std::map<std::pair<std::string, Parts>, SpanGroup> groups_;
     std::set<model::SpanId> answered_;
-    std::map<std::tuple<model::TraceId, model::SpanId, std::string>, uint32_t> told_;  // exceptions by events of spans
+    std::map<std::tuple<model::TraceId, std::string, std::string>, uint32_t> told_;  // by trace, service and type
 };
 
 }  // namespace

@@ -125,7 +125,8 @@ ShardNode::ShardNode(Parts parts,
                                  return forward::Pacer(
                                      parts_.clock, shard_config_.shards.forward_lead_ms_max,
                                      [this, consumer] { return directory_.slowest_progress(consumer); });
-                             }},
+                             },
+                             parts_.event_collector},
                    .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
                    .local = parts_.local,
                    .catalog = parts_.catalog,

@@ -130,9 +130,10 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         };
         return cluster::with_label(write, model::SHARD_LABEL, shard_name(shard));
     };
-    out->path_ = TRY(datapath::DataPath::open({parts.files, parts.clock, parts.config, out->layout_, out->leadership_,
-                                               label_derived, out->origin_.get(), &out->watermark_ms_},
-                                              std::move(wal), parts.metric_store));
+    out->path_ = TRY(
+        datapath::DataPath::open({parts.files, parts.clock, parts.config, out->layout_, out->leadership_, label_derived,
+                                  out->origin_.get(), &out->watermark_ms_, parts.event_collector, shard_name(shard)},
+                                 std::move(wal), parts.metric_store));
     for (const datapath::StoreComponent* store : out->path_->stores())
         store->base_store().use_clock_for_retention();
     if (has_evicted_blobs) out->path_->blobs().set_evicted();

@@ -17,6 +17,7 @@
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
 #include "app/components/entities.h"
+#include "app/components/events.h"
 #include "app/components/fleet.h"
 #include "app/components/forwarding.h"
 #include "app/components/health.h"
@@ -53,6 +54,9 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      const SettledClock& clock) {
     shared.live_metrics = std::make_shared<alarm::LiveMetrics>(shared.clock);
     shared.recent_changes = std::make_shared<events::RecentChanges>();
+    // An agent's server detects the events in what it forwards.
+    if (shared.config.events.detect && !shared.config.agent.managed)
+        shared.event_collector = std::make_shared<events::Collector>(shared.clock);
     TRY(all.open<KnownTimeComponent>(shared, clock));
     TRY(all.open<ClusterComponent>(shared));
     datapath::DataPath& data_path = TRY(all.open<DataPathComponent>(shared))->path();
@@ -64,6 +68,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
     TRY(all.open<AuditComponent>(shared, wal, catalog));
+    TRY(all.open<EventCollectorComponent>(shared));
     auto& shards = *TRY(all.open<ShardComponent>(shared, data_path, catalog));
     if (!shared.data_gaps) shared.data_gaps = std::make_shared<alarm::DataGaps>(shared.clock, [] { return false; });
     TRY(all.open<BlobApiComponent>(shared, blobs, traces));
@@ -81,6 +86,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
     auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
+    TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules =

@@ -47,9 +47,9 @@ Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
 Status DataPathComponent::open() {
     store::MetricStoreConfig metric_store = TRY(with_keep_rules(shared_.config.metric_store));
     std::unique_ptr<queue::Queue> wal = TRY(open_wal().context("open the write-ahead log"));
-    path_ =
-        TRY(datapath::DataPath::open({shared_.files, shared_.clock, shared_.config, shared_.data, shared_.leadership},
-                                     std::move(wal), std::move(metric_store)));
+    datapath::Environment environment{shared_.files, shared_.clock, shared_.config, shared_.data, shared_.leadership};
+    environment.event_collector = shared_.event_collector.get();
+    path_ = TRY(datapath::DataPath::open(environment, std::move(wal), std::move(metric_store)));
     return {};
 }
 

@@ -48,7 +48,8 @@ Status ShardComponent::open() {
          .leadership = shared_.leadership,
          .links = is_clustered ? &node_context(shared_).links() : nullptr,
          .leader = [this] { return node_context(shared_).wal().leadership().leader; },
-         .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); }}));
+         .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); },
+         .event_collector = shared_.event_collector.get()}));
     shared_.sharded_metrics = &node_->metrics();
     shared_.is_metric_incomplete = [this](std::string_view metric, bool is_merged) {
         return (!is_merged && node_->is_incomplete(metric)) || shared_.data_gaps->affects_metric(metric);

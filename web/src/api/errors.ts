@@ -1,37 +1,9 @@
 // Error tracking: exceptions, grouped by service, type and stack.
-import type { EntityRef } from '../lib/entity.ts';
 import { filterQuery, type EntityFilter, type Period } from './events.ts';
 import { ask, get } from './http.ts';
+import type { ErrorDetail, ErrorList, ErrorStatus } from './types.ts';
 
-export type ErrorStatus = 'unresolved' | 'resolved' | 'ignored';
-
-export interface ErrorGroup {
-  id: string;
-  entity: EntityRef;
-  type: string;
-  message: string;
-  /** The innermost frame of the application: "price (shop.py)". */
-  location: string;
-  status: ErrorStatus;
-  first_seen_ms: number;
-  last_seen_ms: number;
-  /** When it occurred again after it was resolved, or 0. */
-  returned_ms: number;
-  /** In the order of their first occurrence. */
-  versions: string[];
-  /** The next four describe the requested period. */
-  count: number;
-  trend: number[];
-  trace_id: string;
-  span_id: string;
-}
-export interface ErrorList {
-  /** The most frequent first. */
-  groups: ErrorGroup[];
-  truncated: boolean;
-  /** Occurrences that exceeded the limit of groups. */
-  ungrouped: number;
-}
+export type { ErrorGroup, ErrorList, ErrorStatus } from './types.ts';
 
 const BASE = '/api/v1/belfry/errors';
 const pathOf = (id: string): string => `${BASE}/${encodeURIComponent(id)}`;
@@ -42,11 +14,7 @@ export const listErrors = (
   signal?: AbortSignal,
 ): Promise<ErrorList> => get(BASE + filterQuery(filter, period), signal);
 
-export const getError = (
-  id: string,
-  period: Period,
-  signal?: AbortSignal,
-): Promise<ErrorGroup & { stacktrace: string }> =>
+export const getError = (id: string, period: Period, signal?: AbortSignal): Promise<ErrorDetail> =>
   get(pathOf(id) + filterQuery({}, period), signal);
 
 export const setErrorStatus = (id: string, status: ErrorStatus): Promise<unknown> =>

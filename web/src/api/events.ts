@@ -1,40 +1,9 @@
 // Changes to entities: deployments, restarts, new exceptions and users' own events.
 import type { EntityRef } from '../lib/entity.ts';
 import { get, qs } from './http.ts';
+import type { EventList } from './types.ts';
 
-export type EventKind =
-  | 'deployment'
-  | 'rollback'
-  | 'config'
-  | 'custom'
-  | 'reboot'
-  | 'oom_kill'
-  | 'restart'
-  | 'exception'
-  | 'regression';
-
-export interface ChangeEvent {
-  id: string;
-  time_ms: number;
-  kind: EventKind;
-  /** "Version 1.5.0 was deployed" */
-  title: string;
-  description: string;
-  url: string;
-  version: string;
-  /** The ID of the error group, if it is about one. */
-  group: string;
-  author: string;
-  /** Its subject, then where that runs. Empty if it concerns everything. */
-  entities: EntityRef[];
-}
-export interface EventList {
-  /** Newest first. */
-  events: ChangeEvent[];
-  /** The few that a notification would mention, in that order. */
-  changes: ChangeEvent[];
-  truncated: boolean;
-}
+export type { ChangeEvent, EventKind, EventList } from './types.ts';
 
 /** An omitted field selects any value. */
 export type EntityFilter = Partial<EntityRef>;

@@ -438,6 +438,24 @@ export type Cardinality = {
   memory_bytes: number;
 };
 
+export type ChangeEvent = {
+  id: string;
+  time_ms: number;
+  kind: EventKind;
+  /** "Version 1.5.0 was deployed" */
+  title: string;
+  /** The title with its time, in the server's time zone. */
+  sentence: string;
+  description: string;
+  url: string;
+  version: string;
+  /** The ID of the error group, if it is about one. */
+  group: string;
+  author: string;
+  /** Its subject, then related entities. Empty if it concerns the whole tenant. */
+  entities: EntityRef[];
+};
+
 export type ClusterNode = {
   node: number;
   name: string;
@@ -606,6 +624,41 @@ export type EntitySignal = "metrics" | "logs" | "traces" | "capture";
 
 export type EntityType = "service" | "dependency" | "host" | "container" | "pod" | "workload";
 
+export type ErrorDetail = ErrorGroup & {
+  stacktrace: string;
+};
+
+export type ErrorGroup = {
+  id: string;
+  entity: EntityRef;
+  type: string;
+  message: string;
+  /** The innermost frame of the application: "price (shop)". */
+  location: string;
+  status: ErrorStatus;
+  status_ms: number;
+  status_by: string;
+  first_seen_ms: number;
+  last_seen_ms: number;
+  /** When it occurred again after it was resolved, or 0. */
+  returned_ms: number;
+  /** In the order of their first occurrence. */
+  versions: string[];
+  /** This and the following fields describe the requested time range. */
+  count: number;
+  trend: number[];
+  trace_id: string;
+  span_id: string;
+};
+
+export type ErrorList = {
+  /** The most frequent first. */
+  groups: ErrorGroup[];
+  truncated: boolean;
+  /** Occurrences that exceeded a limit of groups. */
+  ungrouped: number;
+};
+
 export type ErrorResponse = {
   status: "error";
   errorType: string;
@@ -613,6 +666,18 @@ export type ErrorResponse = {
   code?: string;
   line?: number;
   column?: number;
+};
+
+export type ErrorStatus = "unresolved" | "resolved" | "ignored";
+
+export type EventKind = "deployment" | "rollback" | "config" | "custom" | "reboot" | "oom_kill" | "restart" | "exception" | "regression";
+
+export type EventList = {
+  /** Newest first. */
+  events: ChangeEvent[];
+  /** The few that a notification would mention, in that order. */
+  changes: ChangeEvent[];
+  truncated: boolean;
 };
 
 export type ExportDestination = {
@@ -972,6 +1037,26 @@ export type PlacedEvent = SpanEvent & {
   operation: string;
 };
 
+/** It needs a title or a version. */
+export type PostedEvent = {
+  title?: string;
+  kind?: EventKind;
+  version?: string;
+  description?: string;
+  url?: string;
+  time?: string | number;
+  /** An idempotency key. */
+  id?: string | number;
+  service?: string;
+  namespace?: string;
+  environment?: string;
+  dependency?: string;
+  host?: string;
+  container?: string;
+  pod?: string;
+  workload?: string;
+};
+
 export type ProduceResult = {
   written: {
     partition: number;
@@ -1154,6 +1239,9 @@ export type Responses = {
     environments: string[];
     warnings?: string[];
   };
+  "GET errors": ErrorList;
+  "GET errors/:id": ErrorDetail;
+  "GET events": EventList;
   "GET frame": Frame;
   "GET functions": {
     functions: {
@@ -1379,6 +1467,7 @@ export type Responses = {
     results: Entity[][];
     warnings?: string[];
   };
+  "POST events": ChangeEvent;
   "POST invitations": CreatedInvitation;
   "POST invitations/accept": Session;
   "POST invitations/inspect": Invitation;

@@ -1,0 +1,22 @@
+#pragma once
+
+#include "events/tracker.h"
+#include "http/router.h"
+
+#include <functional>
+#include <string>
+
+namespace belfry::events {
+
+/// The references outlive the routes.
+struct EventApi {
+    const EventParts& parts;
+    std::function<Result<Tracker*>()> tracker;  // fails until the catalog is current
+    query::BudgetLimits limits;
+    int64_t retention_ms = 0;
+    std::function<std::string(std::string_view)> redact;
+};
+/// `events` and `errors`, on the leader.
+void add_event_routes(http::Router& router, const EventApi& api);
+
+}  // namespace belfry::events
