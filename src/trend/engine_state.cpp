@@ -65,6 +65,8 @@ bool load_table(ByteReader& in, uint32_t version, int64_t time_ms, RowTable& tab
         if (__builtin_sub_overflow(time_ms, age_ms, &row.changed_ms)) return false;
         uint64_t slots = 0;
         if (!load_counts(in, version, row) || (version >= 2 && !in.varint(&slots))) return false;
+        // Their scope is unknown, so they would appear in the service metrics as another service.
+        if (version < 3 && &table.family() == &span_family()) exclude_from_requests(key, row);
         for (uint64_t slot = 0; slots > 0; --slots)
             if (!in.varint(&slot) || slot == 0 || slot > UINT32_MAX ||
                 !load_counts(in, version, table.counts_of(row, static_cast<uint32_t>(slot))))

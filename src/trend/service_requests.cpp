@@ -72,6 +72,11 @@ void publish_outcomes(Counts& counts) {
 
 }  // namespace
 
+RequestAdjustment exclude_from_requests(std::string_view span_key, Counts& spans) {
+    const uint64_t failed = SpanRowKey(span_key).is_error() ? spans.sketch.count() : 0;
+    return std::exchange(spans.adjustment, {.excluded = spans.sketch, .errors = 0 - failed});
+}
+
 ServiceRequests::ServiceRequests(const Family& family)
     : requests_(family, budget_),
       minutes_(minute_rollup_family(), budget_),
@@ -92,7 +97,7 @@ void ServiceRequests::add(std::string_view span_key, Counts& spans, uint32_t lat
     const SpanRowKey span(span_key);
     const uint64_t failed = span.is_error() ? spans.sketch.count() : 0;
     // If the write fails, the sketch stays, and must not be collected again.
-    RequestAdjustment adjustment = std::exchange(spans.adjustment, {.excluded = spans.sketch, .errors = 0 - failed});
+    RequestAdjustment adjustment = exclude_from_requests(span_key, spans);
     const std::string service_key = span.rollup_key();
     if (has_better_kind(quarters_.at(service_key), span.rank(), time_ms)) return;
     LatencySketch added = spans.sketch;

@@ -7,6 +7,9 @@
 
 namespace belfry::trend {
 
+/// Keeps the spans that a span row has now from being collected. Returns their adjustment.
+RequestAdjustment exclude_from_requests(std::string_view span_key, Counts& spans);
+
 /// Derives the request counters, latency histograms and latency rollups of one tenant's services from its span rows. It
 /// works once per row and interval, and costs nothing per span.
 class ServiceRequests {

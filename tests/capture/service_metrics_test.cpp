@@ -255,3 +255,24 @@ TEST_CASE("a failed TLS handshake is one failed call") {
     CHECK(rig.total("traces_service_graph_request_failed_total", {"shop"}) == 1);
     CHECK(rig.total(EDGES) == 2);
 }
+
+TEST_CASE("the first captured requests of a service count only if no spans follow") {
+    for (const bool sends_spans : {false, true}) {
+        CAPTURE(sends_spans);
+        Rig rig;
+        rig.serve("/a");
+        rig.serve("/a", true);
+        rig.metrics.observe({SHOP, Role::server, Protocol::http, OUTSIDE},
+                            {.end_ns = 1000, .operation = "GET", .status_unknown = true});
+        rig.write({}, NOW_MS - 20'000);
+        rig.write({}, NOW_MS - 15'000);
+        for (const auto& row : rig.sink.rows)
+            if (row.series.starts_with("belfry_service_")) CHECK(row.value == 0);
+        rig.write(std::vector<std::string>(sends_spans ? 1 : 0, "shop"), NOW_MS - 10'000);
+        rig.call(PROXY, SHOP_PORT, Protocol::http);
+        rig.write();
+        for (const char* outcome : {"success", "error", "unknown"})
+            CHECK(rig.total("belfry_service_requests_total", {outcome}) == (sends_spans ? 0 : 1));
+        CHECK(rig.total("belfry_service_untraced_calls_total", {R"(client="proxy")"}) == (sends_spans ? 1 : 0));
+    }
+}

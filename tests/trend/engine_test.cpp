@@ -475,7 +475,10 @@ TEST_CASE("counts that each version saved go on") {
     SUBCASE("version 2") {
         path += "2";
     }
-    if (std::getenv("BELFRY_GOLDEN") != nullptr && path.ends_with("v2")) {
+    SUBCASE("version 3") {
+        path += "3";
+    }
+    if (std::getenv("BELFRY_GOLDEN") != nullptr && path.ends_with("v3")) {
         Fixture f;
         f.put(1'000, {.trace = 1, .id = 1});
         f.put(2'000, {.kind = SpanKind::client, .trace = 1, .id = 2, .parent = 1});

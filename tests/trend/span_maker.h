@@ -26,9 +26,11 @@ class SpanMaker {
         int64_t start_ms = 1'700'000'000'000;
         std::vector<uint64_t> links = {};  // IDs of spans of trace 1
         uint32_t flags = 0;
+        std::vector<std::pair<std::string, std::string>> resource = {};  // besides the service name
     };
     void add(const Wanted& wanted) {
         batch_.resources.push_back({.attributes = attributes({{"service.name", wanted.service}})});
+        batch_.resources.back().attributes.count += attributes(wanted.resource).count;
         batch_.scopes.push_back({.resource = static_cast<uint32_t>(batch_.resources.size() - 1)});
         model::Span span;
         put(span.trace_id, wanted.trace);

@@ -1,0 +1,46 @@
+"""Drills: a service and an uptime monitor burn their error budgets."""
+import itertools
+import time
+
+from drill_rig import drill
+from service_metrics_test import backdated, spans_of
+from trends_test import span
+
+AVAILABILITY, LATENCY, UPTIME = (f"SLO {name}: fast burn" for name in ("availability", "latency", "uptime"))
+ONLY_SLOS = "route: {receiver: chat, group_by: [alertname], group_wait: 10s, group_interval: 30s, routes: [{receiver: none, matchers: ['slo=\"\"']}]}\nreceivers: [{name: none}]\n"
+
+
+@drill(step_s=5)
+def test_burning_an_error_budget_sends_one_message_and_single_failures_none(site):
+    site.install("host.enabled=false", "self.enabled=false", agent=False, warm_up_s=0)
+    site.call("PUT", "routing", ONLY_SLOS)
+    ping = site.call("POST", "monitors", {"name": "backup", "type": "heartbeat"})["status"]["ping_path"]
+    site.call("POST", ping)
+    checkout = {"service": "checkout", "environment": "production", "objective": 99.9}
+    site.call("PUT", "resources/slo/availability", checkout)
+    site.call("PUT", "resources/slo/latency", {**checkout, "latency_ms": 500})
+    site.call("PUT", "resources/slo/uptime", {"monitor": "backup", "objective": 99.5})
+    traces = itertools.count(1)
+
+    def send(count, environment="production", **outcome):
+        offset_s = int(time.time() - site.clock.now())
+        spans = [backdated(span("POST /pay", trace=next(traces), **outcome), offset_s) for _ in range(count)]
+        site.call("POST", "/v1/traces", spans_of("checkout", spans, environment))
+
+    site.routines["requests"] = lambda: send(1)
+    send(2, error=True, ms=900)
+    send(8, "staging", error=True, ms=900)
+    site.stay_silent(200)
+    send(8, error=True, ms=900)
+    site.call("POST", ping + "/fail")
+    burning = r"checkout \(production\) is burning its error budget fast: [\d.]+ ?% of recent requests "
+    site.expect(
+        {
+            AVAILABILITY: burning + r"failed\. Objective: 99\.9 % of requests succeed over 30 days",
+            LATENCY: burning + "took over 500ms",
+            UPTIME: "backup is burning its error budget fast: it was recently down",
+        },
+        within_s=400,
+    )
+    send(3000)
+    site.expect_resolved(AVAILABILITY, LATENCY)
