@@ -12,6 +12,7 @@ export const LOADERS: Record<PageId | 'entity', () => Promise<{ default: Compone
   logs: () => import('./pages/logs/logs.tsx'),
   traces: () => import('./pages/traces/traces.tsx'),
   errors: () => import('./pages/errors/errors.tsx'),
+  slos: () => import('./pages/slos/slos.tsx'),
   calls: () => import('./pages/calls/calls.tsx'),
   services: () => import('./pages/services/services.tsx'),
   hosts: () => import('./pages/hosts/hosts.tsx'),

@@ -121,6 +121,14 @@ const TABLE = [
     path: '/errors',
   },
   {
+    id: 'slos',
+    environment: 'remounts',
+    help: 'reference/slos',
+    title: 'SLOs',
+    icon: 'check',
+    path: '/slos',
+  },
+  {
     id: 'dependencies',
     environment: 'remounts',
     help: 'guide/investigate#open-a-service-or-host',
@@ -362,7 +370,7 @@ export const SECTIONS: readonly Section[] = [
   { group: 'monitor', pages: ['home'] },
   {
     group: 'monitor',
-    pages: ['services', 'errors', 'dependencies', 'calls', 'uptime', 'live'],
+    pages: ['services', 'errors', 'slos', 'dependencies', 'calls', 'uptime', 'live'],
     linked: ['schedules'],
   },
   {

@@ -6,6 +6,7 @@ import { Empty } from '../../parts/empty.tsx';
 import { ENTITY_ICONS } from '../../parts/entity_table.tsx';
 import Changes from '../../parts/changes.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import Slos from '../../parts/slos.tsx';
 import { entityHref } from '../../state/entity_links.ts';
 import { LatestLogs } from './logs.tsx';
 import { servesRequests } from './queries.ts';
@@ -24,6 +25,15 @@ const RELATIONS = [
 export const Overview = ({ entity }: TabProps) => (
   <>
     {servesRequests(entity) ? <RequestCharts entity={entity} /> : <UsageCharts entity={entity} />}
+    {entity.type === 'service' && (
+      <Slos
+        target={{
+          service: entity.name,
+          namespace: entity.namespace,
+          environment: entity.environment,
+        }}
+      />
+    )}
     <div class="entity-columns">
       <section class="panel" aria-labelledby="related">
         <header>
