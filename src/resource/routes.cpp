@@ -19,8 +19,12 @@ http::Response kind_denial(const http::Request& request, const Kind& kind, http:
                                 fmt::format("resources of kind {} belong to tenant {}", kind.name, kind.fixed_tenant));
 }
 
-void write_metadata(JsonWriter& json, const Exported& one) {
-    json.begin_object().field("kind", one.kind).field("name", one.name).field("id", one.id);
+void write_metadata(JsonWriter& json, const Exported& one, bool is_writable) {
+    json.begin_object()
+        .field("kind", one.kind)
+        .field("name", one.name)
+        .field("id", one.id)
+        .field("writable", is_writable);
     json.field("revision", one.revision).field("updated_by", one.updated_by).key("owner");
     if (one.owner)
         json.begin_object()
@@ -163,7 +167,7 @@ Result<http::Response> list_resources(const Service* service, const http::Reques
         json.raw(one.json);
     json.end_array().key("metadata").begin_array();
     for (const Exported& one : resources)
-        write_metadata(json, one);
+        write_metadata(json, one, service->may_write(*find_kind(kinds, one.kind), caller));
     return http::json_response(json.end_array().end_object().take());
 }
 
@@ -173,7 +177,8 @@ Result<http::Response> get_resource(const Service* service, const http::Request&
     const Exported one = TRY(service->get(*kind, request.path_params.at("name"), request.identity));
     if (TRY(wants_yaml(request))) return yaml_response({kind}, {one});
     JsonWriter json;
-    write_metadata(json.begin_object().key("resource").raw(one.json).key("metadata"), one);
+    write_metadata(json.begin_object().key("resource").raw(one.json).key("metadata"), one,
+                   service->may_write(*kind, request.identity));
     return http::json_response(json.end_object().take());
 }
 

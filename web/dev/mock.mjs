@@ -931,6 +931,8 @@ export function startMock(o = {}) {
     }
     if (path === '/api/v1/belfry/events') return ok({ events: [], changes: [], truncated: false });
     if (path === '/api/v1/belfry/errors') return ok({ groups: [], truncated: false, ungrouped: 0 });
+    if (method === 'GET' && /\/resources\/\w+\/./.test(path))
+      return ok({ resource: {}, metadata: { owner: null } });
     return fail(404, `There is nothing at ${path}.`, 'not_found');
   }
 

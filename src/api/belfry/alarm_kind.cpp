@@ -91,9 +91,11 @@ resource::Kind alarm_kind(alarm::Definitions& definitions) {
             if (!edit.after) TRY(definitions.desk().remove_of_definition(edit.before->tenant, edit.before->id, by));
         return {};
     };
-    // Every server creates its own built-in and generated definitions.
+    // Every server creates its own built-in and burn-rate definitions. A user can also be named belfry.
     kind.is_listed = [](const catalog::Document& document, int64_t /*now_ms*/) {
-        return document.updated_by != "belfry";
+        if (document.updated_by != "belfry") return true;
+        const JsonView json = resource::json_view(document.json);
+        return !json.bool_or("ready_made", false) && !json.get("labels").has("slo");
     };
     return kind;
 }

@@ -1173,6 +1173,7 @@ export type ResourceMetadata = {
   id: string;
   revision: number;
   updated_by: string;
+  writable: boolean;
   owner: ResourceOwner | null;
 };
 

@@ -28,6 +28,7 @@ import { plural } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Modal, Pop } from '../../parts/pop.tsx';
+import { copyAsYaml, FileOwner } from '../../parts/resource_source.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { PAGES } from '../../routes.ts';
 import { wantMetrics } from '../../state/catalog.ts';
@@ -377,6 +378,8 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
   const report = d.imported,
     missing = report ? countOf(report, 'left') + countOf(report, 'changed') : 0;
 
+  const resource =
+    !isStarter && draft.id.value ? { kind: 'dashboard', name: draft.id.value } : null;
   if (wall && !editing)
     return (
       <div class="page dash">
@@ -417,6 +420,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
           ) : editing && dirty ? (
             <span class="chip on">unsaved</span>
           ) : null}
+          {resource && <FileOwner {...resource} version={draft.version.value} />}
           {!editing && <span class="sub cut">{d.description}</span>}
           <span class="paper">
             {fullTime(range.value.fromMs)} to {fullTime(range.value.toMs)}
@@ -542,6 +546,19 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                       <Ico n="download" s />
                       Export as JSON
                     </button>
+                    {resource && (
+                      <button
+                        type="button"
+                        class="pi"
+                        onClick={() => {
+                          setMore(false);
+                          void copyAsYaml(resource);
+                        }}
+                      >
+                        <Ico n="copy" s />
+                        Copy as YAML
+                      </button>
+                    )}
                     <button
                       type="button"
                       class="pi"

@@ -6,6 +6,7 @@ import type { Schema } from '../../lib/pxl/language.ts';
 import { parseVis } from '../../lib/pxl/vis.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { useAsk } from '../../state/live.ts';
@@ -81,6 +82,9 @@ export function EditorDrawer({
       </div>
       <div class="prow px-tabs">
         <Seg label="File" value={tab} options={TABS} onPick={setTab} />
+        {stored.saved && (
+          <ResourceSource kind="pxl_script" name={stored.name} version={stored.version} />
+        )}
         <span class="grow" />
         {changed && (
           <button type="button" class="ctl sm ghost" onClick={state.discard}>

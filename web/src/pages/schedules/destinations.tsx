@@ -12,6 +12,7 @@ import { Ask, Fld } from '../../parts/ask.tsx';
 import { Check } from '../../parts/check.tsx';
 import { Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { SecretHeaders, type Header } from '../../parts/secrets.tsx';
 import { useAsk } from '../../state/live.ts';
 
@@ -165,6 +166,7 @@ function DestinationForm({
         </Check>
       )}
       {!keeps && <SecretHeaders label="Secret headers" headers={headers} onChange={setHeaders} />}
+      {before && <ResourceSource kind="pxl_destination" name={before.name} />}
     </Ask>
   );
 }

@@ -13,6 +13,7 @@ import { clock, durationText, fullTime, lasted } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Details, Facts, Section, Status } from '../../parts/registry.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { refreshMs, serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { href, setParams } from '../../state/url.ts';
@@ -66,6 +67,7 @@ export function ScheduleDetails({
           </>
         )}
       </div>
+      <ResourceSource kind="pxl_schedule" name={id} version={s.enabled} />
       <Facts
         of={{
           Interval: durationText(s.interval_ms),

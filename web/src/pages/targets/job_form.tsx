@@ -5,6 +5,7 @@ import { saveJob, type Job } from '../../api/targets.ts';
 import { Fld } from '../../parts/ask.tsx';
 import { Duration, FormFields, useForm } from '../../parts/field.tsx';
 import { PairsField } from '../../parts/pairs.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { toast } from '../../state/toast.ts';
 import { emptyJob, nameFor, readTargets } from './jobs.ts';
@@ -173,6 +174,7 @@ export function JobForm({
             Cancel
           </button>
         </div>
+        {before && <ResourceSource kind="scrape_job" name={before.id} />}
       </form>
     </FormFields>
   );

@@ -11,6 +11,7 @@ import { Ask } from '../../parts/ask.tsx';
 import { Copyable } from '../../parts/copyable.tsx';
 import { later } from '../../parts/later.tsx';
 import { Details, Facts, Section, Status } from '../../parts/registry.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Strip } from '../../parts/strip.tsx';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
@@ -65,6 +66,11 @@ export function MonitorDetails({
           </>
         )}
       </div>
+      <ResourceSource
+        kind="uptime_monitor"
+        name={m.id}
+        version={JSON.stringify(settingsOf(draft))}
+      />
       {history && <Strip {...history.strip} />}
       <Facts
         of={{

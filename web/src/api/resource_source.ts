@@ -1,0 +1,18 @@
+import { ask, get } from './http.ts';
+import type { ResourceMetadata } from './types.ts';
+
+/** `name` may also be the resource's ID. */
+export interface ResourceRef {
+  kind: string;
+  name: string;
+}
+
+const RESOURCES = '/api/v1/belfry/resources';
+const pathOf = (r: ResourceRef): string => `${RESOURCES}/${r.kind}/${encodeURIComponent(r.name)}`;
+
+export const getMetadata = async (r: ResourceRef, signal: AbortSignal): Promise<ResourceMetadata> =>
+  (await get<{ metadata: ResourceMetadata }>(pathOf(r), signal)).metadata;
+export const getYaml = async (r: ResourceRef): Promise<string> =>
+  (await ask<string>(`${pathOf(r)}?format=yaml`, { plain: true })).body;
+export const releaseResource = (r: ResourceRef): Promise<unknown> =>
+  ask(`${RESOURCES}/release`, { method: 'POST', body: { kind: r.kind, name: r.name } });
