@@ -102,6 +102,11 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA
 bench-uptime: release
 	@BELFRY=build/release/belfry python3 tests/bench/uptime.py $(ARGS)
 
+## bench-resources: applies 5,000 resources in one transaction
+.PHONY: bench-resources
+bench-resources: release
+	@BELFRY=build/release/belfry python3 tests/bench/resources.py $(ARGS)
+
 ## bench-entities: the entity index with 1,000 services and 10,000 pods that are replaced daily
 .PHONY: bench-entities
 bench-entities: release

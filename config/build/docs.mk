@@ -4,6 +4,7 @@
 .PHONY: docs
 docs: $(if $(BELFRY),,dev)
 	@python3 -B config/build/reference_pages.py $(or $(BELFRY),build/dev/belfry)
+	@BELFRY=$(or $(BELFRY),build/dev/belfry) python3 -B tests/e2e/resource_reference.py
 
 ## api-types: regenerate web/src/api/types.ts from src/api/schema
 .PHONY: api-types
