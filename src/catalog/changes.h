@@ -70,6 +70,14 @@ class Changes {
     /// longer as in `base`. A dashboard may occur only once.
     [[nodiscard]] Result<bool> make_all(std::vector<Definition> definitions, const Snapshot& base, std::string_view by);
 
+    /// Fails if `after` still refers to the name that a renamed or deleted document had.
+    using ReferenceCheck = std::function<Status(const Document& former, const Snapshot& after)>;
+    /// Before the first change. It lets a kind's own routes respect references from kinds that they do not know.
+    void set_reference_check(ReferenceCheck check) { reference_check_ = std::move(check); }
+    [[nodiscard]] Status check_references(const Document& former, const Snapshot& after) const {
+        return reference_check_ ? reference_check_(former, after) : Status();
+    }
+
     /// Serializes writers that validate several documents against each other. Hold it from the snapshot to `make_all`.
     [[nodiscard]] std::unique_lock<std::mutex> lock_for_transaction() { return std::unique_lock(transaction_mutex_); }
     [[nodiscard]] const Catalog& catalog() const { return catalog_; }
@@ -115,6 +123,7 @@ class Changes {
     Catalog& catalog_;  // outlives this
     Clock& clock_;      // outlives this
     Auditor auditor_;   // may be empty
+    ReferenceCheck reference_check_;
     std::mutex transaction_mutex_;
     std::mutex mutex_;  // guards busy_; not held while a change goes through the log
     std::condition_variable turn_ended_;

@@ -56,6 +56,7 @@ Result<catalog::Document> save(catalog::Changes& changes, const Kind& kind, cons
         if (!errors.empty()) return make_error(Code::invalid, "{} {}", errors.front().field, errors.front().message);
         TRY(build_document(kind, name, draft));
         TRY(transaction.save(kind, draft));
+        if (before && before->name != draft.document.name) TRY(changes.check_references(*before, draft.catalog));
         saved = std::move(draft.document);
         if (request.warnings != nullptr) *request.warnings = std::move(draft.warnings);
         return {};
@@ -73,11 +74,12 @@ Result<catalog::Document> save_body(catalog::Changes& changes, const Kind& kind,
 }
 
 Status remove(catalog::Changes& changes, const Kind& kind, const http::Identity& author, std::string_view id) {
-    return transact(changes, author, kind.remove != nullptr, [&](Transaction& transaction) -> Status {
+    return transact(changes, author, true, [&](Transaction& transaction) -> Status {
         const auto before = TRY(existing_document(transaction.lookup(), kind, tenant_of(kind, author.tenant), id));
         Draft draft = transaction.draft(author, before);
         draft.is_declared = false;
-        return transaction.remove(kind, draft);
+        TRY(transaction.remove(kind, draft));
+        return changes.check_references(*before, draft.catalog);
     });
 }
 

@@ -57,7 +57,7 @@ class Planner {
                 if (target.kind == kind.get() && !target.deletes) report(target, save(target));
         for (auto kind = kinds_.rbegin(); kind != kinds_.rend() && result_.errors.empty(); ++kind)
             for (Target& target : targets_)
-                if (target.kind == kind->get() && target.deletes) report(target, remove(target));
+                if (target.kind == kind->get()) report(target, target.deletes ? remove(target) : check_rename(target));
         std::ranges::stable_sort(result_.errors, {}, [](const Problem& one) { return one.index.value_or(SIZE_MAX); });
         if (result_.errors.empty())
             for (Target& target : targets_)
@@ -253,7 +253,6 @@ class Planner {
             draft.document = *target.before;
             TRY(transaction_.add(std::move(draft.related)));
         } else {
-            if (target.before && name_of(kind, *target.before) != target.name) TRY(check_rename(target));
             TRY(transaction_.save(kind, draft));
             target.outcome = difference(references(target), kind, draft.before, &draft.document, true);
         }
@@ -262,19 +261,18 @@ class Planner {
         return transaction_.add({record.to_document(draft.document)});
     }
 
-    /// References that store an ID follow a rename; the others would break.
-    [[nodiscard]] Status check_rename(const Target& target) const {
-        for (const auto& kind : kinds_)
-            for (const Field& field : kind->fields)
-                if (field.reference == target.kind->name && !field.stores_id)
-                    return check_unused(target, TRY(references(target).referrers(*target.kind)));
-        return {};
+    /// Call this only after all changes to the kinds that refer to the target are staged.
+    Status check_former_name(const Target& target) {
+        const auto [referrers, is_first] = referrers_.try_emplace({target.kind, target.author.tenant});
+        if (is_first) referrers->second = TRY(references(target).referrers(*target.kind));
+        return check_unused(referrers->second, name_of(*target.kind, *target.before));
     }
 
-    static Status check_unused(const Target& target, const std::map<std::string, std::string>& referrers) {
-        const auto found = referrers.find(name_of(*target.kind, *target.before));
-        if (found == referrers.end()) return {};
-        return make_error(Code::conflict, "it is still used by {}", found->second);
+    /// References that store an ID follow a rename; the others must change in the same apply.
+    Status check_rename(const Target& target) {
+        const bool is_renamed =
+            target.outcome.operation == "updated" && name_of(*target.kind, *target.before) != target.name;
+        return is_renamed ? check_former_name(target) : Status();
     }
 
     Status remove(Target& target) {
@@ -285,9 +283,7 @@ class Planner {
             keep_manual_edit(target);
             return {};
         }
-        const auto [referrers, is_first] = referrers_.try_emplace({&kind, target.author.tenant});
-        if (is_first) referrers->second = TRY(references(target).referrers(kind));
-        TRY(check_unused(target, referrers->second));
+        TRY(check_former_name(target));
         target.outcome = difference(references(target), kind, draft.before, nullptr, true);
         draft.related.emplace_back(
             catalog::RemoveDocument{std::string(OwnerRecord::KIND), OwnerRecord::id_for(*target.before)});
@@ -302,8 +298,8 @@ class Planner {
     const http::Identity& caller_;
     Transaction& transaction_;
     std::vector<Target> targets_;
-    std::map<std::string, size_t> claimed_;  // the index of each input, by `name_key`
-    std::map<std::pair<const Kind*, std::string>, std::map<std::string, std::string>> referrers_;  // by kind and tenant
+    std::map<std::string, size_t> claimed_;                               // the index of each input, by `name_key`
+    std::map<std::pair<const Kind*, std::string>, Referrers> referrers_;  // by kind and tenant
     ApplyResult result_;
 };
 

@@ -63,8 +63,14 @@ JsonView References::with_names(const Kind& kind, const JsonView& fields) const 
                            });
 }
 
-Result<std::map<std::string, std::string>> References::referrers(const Kind& target) const {
-    std::map<std::string, std::string> out;
+Status check_unused(const Referrers& referrers, const std::string& name) {
+    const auto found = referrers.find(name);
+    if (found == referrers.end()) return {};
+    return make_error(Code::conflict, "'{}' is still used by {}", name, found->second);
+}
+
+Result<Referrers> References::referrers(const Kind& target) const {
+    Referrers out;
     for (const auto& kind : kinds) {
         if (std::ranges::count(kind->fields, target.name, &Field::reference) == 0) continue;
         const std::vector<catalog::Document> documents = TRY(lookup.all(*kind, tenant));

@@ -12,6 +12,10 @@ namespace belfry::resource {
 /// Null if there is none.
 [[nodiscard]] const Kind* find_kind(const Kinds& kinds, std::string_view name);
 
+/// For each referenced name of one kind, a resource that refers to it: "alarm 'CPU'".
+using Referrers = std::map<std::string, std::string>;
+[[nodiscard]] Status check_unused(const Referrers& referrers, const std::string& name);
+
 /// The references between the resources of one tenant. `kinds` outlives this.
 struct References {
     const Kinds& kinds;
@@ -23,8 +27,7 @@ struct References {
     [[nodiscard]] JsonView resolve(const Kind& kind, const JsonView& spec, std::vector<FieldError>& errors) const;
     /// The reverse.
     [[nodiscard]] JsonView with_names(const Kind& kind, const JsonView& fields) const;
-    /// For each referenced resource of kind `target`, by name, one that refers to it: "alarm 'CPU'".
-    [[nodiscard]] Result<std::map<std::string, std::string>> referrers(const Kind& target) const;
+    [[nodiscard]] Result<Referrers> referrers(const Kind& target) const;
 };
 
 }  // namespace belfry::resource

@@ -82,6 +82,17 @@ catalog::Document changed_document(const catalog::Snapshot& before, const catalo
 
 }  // namespace
 
+Service::Service(catalog::Changes& changes, http::AccessPolicy policy) : changes_(changes), policy_(std::move(policy)) {
+    changes_.set_reference_check([this](const catalog::Document& former, const catalog::Snapshot& after) -> Status {
+        const Kinds all = kinds();
+        const auto found = std::ranges::find(all, former.kind, &Kind::document_kind);
+        if (found == all.end()) return {};
+        const References references{all, {changes_.catalog(), after}, former.tenant};
+        const Referrers referrers = TRY(references.referrers(**found));
+        return check_unused(referrers, name_of(**found, former));
+    });
+}
+
 void Service::add(Kind kind) {
     const std::lock_guard lock(mutex_);
     Kinds all = std::exchange(kinds_, {});

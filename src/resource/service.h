@@ -82,8 +82,8 @@ using Kinds = std::vector<std::shared_ptr<const Kind>>;
 /// leader-only component that is opened after them may call `apply`.
 class Service {
   public:
-    /// `changes` outlives this.
-    Service(catalog::Changes& changes, const http::AccessPolicy& policy) : changes_(changes), policy_(policy) {}
+    /// `changes` outlives this, and is not used afterward.
+    Service(catalog::Changes& changes, http::AccessPolicy policy);
 
     /// Replaces a kind of the same name, as a leader-only component registers again for each leadership.
     void add(Kind kind);

@@ -207,8 +207,21 @@ def test_a_masked_secret_is_not_sent_to_another_server():
             shown = call(server, "GET", f"{API}resources/{path}")["resource"]
             error = call(server, "PUT", f"{API}resources/{path}?dry_run", {**shown, **edit}, 400)["error"]
             check("enter" in error, error)
+
+
+def test_a_referenced_resource_is_not_deleted_or_renamed_on_its_own():
+    with closed_port() as address, Server(env=ENV) as server:
+        apply(server, examples(address))
         call(server, "DELETE", API + "resources/alarm/CPU%20%2F%20no")
         check("routing" in call(server, "DELETE", API + "resources/receiver/hook", want=409)["error"], "it is routed")
+        monitor = call(server, "GET", API + "resources/uptime_monitor/basic")
+        own_path = API + "monitors/" + monitor["metadata"]["id"]
+        check("slo 'shop'" in call(server, "DELETE", own_path, want=409)["error"], "an SLO names it")
+        call(server, "PUT", own_path, {**call(server, "GET", own_path), "name": "new"}, 409)
+        renamed = {**monitor["resource"], "name": "new", "renamed_from": "basic"}
+        apply(server, [renamed], 409)
+        apply(server, [renamed, dict(kind="slo", name="shop", monitor="new", objective=99.5)])
+        check(call(server, "GET", own_path)["name"] == "new", "it keeps its ID")
 
 
 def test_the_generic_routes_deny_what_each_kinds_own_route_denies():

@@ -151,7 +151,7 @@ TEST_CASE("pruning stays within a set and a tenant, and a mass deletion needs co
     CHECK(f.apply("[{kind: team, name: x}, {kind: team, name: y}]").find("the limit") != std::string::npos);
     CHECK(f.apply(OPS_TEAM, prune).starts_with("pruning would delete 19 of the 19"));
     f.caller.tenant = "default";
-    CHECK(f.apply(RED_PAGER, prune) == "cannot prune team 'ops': it is still used by pager 'red'\n");
+    CHECK(f.apply(RED_PAGER, prune) == "cannot prune team 'ops': 'ops' is still used by pager 'red'\n");
     CHECK(f.apply("", prune).starts_with("pruning would delete 2 of the 2"));
     CHECK(f.apply("", {.set = "git", .prune = true, .confirm_prune = true}) == "deleted red;deleted ops;");
     CHECK(f.service.list(tests::pager_team_kind(), f.caller).value().size() == 2);
