@@ -25,6 +25,7 @@ import { journeys as nodes } from './nodes.mjs';
 import { journeys as sdkApp } from './sdk_app.mjs';
 import { journeys as services } from './services.mjs';
 import { journeys as states } from './states.mjs';
+import { journeys as resources } from './resources.mjs';
 import { journeys as targets } from './targets.mjs';
 import { journeys as team } from './team.mjs';
 import { journeys as traceTools } from './trace_tools.mjs';
@@ -44,6 +45,7 @@ const all = [
   ...services,
   ...states,
   ...targets,
+  ...resources,
   ...team,
   ...traces,
   ...traceTools,
