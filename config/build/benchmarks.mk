@@ -97,6 +97,11 @@ $(OUT)/bench-%_load: $(OUT)/tests/bench/%_load.o $(OBJECTS) $(OUT)/web.o | $(RDK
 $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
 	@$(LINK) -o $@ $^ $(LDLIBS)
 
+## bench-events: the CPU time that events and error tracking add to ingestion (ARGS="--exceptions 20")
+.PHONY: bench-events
+bench-events: release
+	@BELFRY=build/release/belfry python3 tests/bench/events.py $(ARGS)
+
 ## bench-uptime: 5,000 uptime checks a minute on loopback, a fifth of which hang; about three minutes (ARGS="--hanging 1")
 .PHONY: bench-uptime
 bench-uptime: release

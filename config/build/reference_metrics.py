@@ -37,6 +37,10 @@ STORED = {
     "belfry_anomaly_lower": ("monitor", "Lower bound of the normal range."),
     "belfry_anomaly_score": ("monitor", "Size of the deviation; 1 is the threshold for a strong anomaly."),
     "belfry_anomaly_upper": ("monitor", "Upper bound of the normal range."),
+    "belfry_exception_new": (
+        "service service_namespace environment type group",
+        "For 15 minutes, 1 for a new error group and 2 for a returning one.",
+    ),
     "belfry_forecast_seconds_until": ("monitor", "Time until a series reaches its monitor's `forecast` threshold."),
     "belfry_health_level": ("check host", "Result of a health check: 0 OK, 1 notice, 2 warning (alarm), 3 error."),
     "belfry_monitor_certificate_days": ("monitor location", "Days until the certificate expires."),

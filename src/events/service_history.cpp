@@ -102,6 +102,7 @@ bool ServiceHistory::update_version(const Activity& activity, std::vector<Event>
         if (!has_stopped(silence_ms, other.missed)) continue;
         if (other_name == current_) {
             if (own.returned_ms == 0 && silence_ms < LONG_SILENCE_MS) continue;  // a canary gets few requests
+            if (activity.last_ms - own.returned_ms < SILENCE_MS) continue;       // a short job of an old version
             const EventKind kind = own.first_ms < other.first_ms ? EventKind::rollback : EventKind::deployment;
             if (own.returned_ms != 0 && ++own.takeovers <= DAILY_TAKEOVERS_MAX)
                 out.push_back(version_event(*activity.origin, kind, name, current_, own.returned_ms));

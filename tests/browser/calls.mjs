@@ -1,7 +1,8 @@
-// The page of exceptions and calls, over spans that the journey sends itself.
+// Error tracking and the page of calls, over spans that the journey sends itself.
 import assert from 'node:assert/strict';
-import { noSideways, picture, text, unspoken, until, watched } from './tools.mjs';
+import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
+const ERRORS_TAB = '/services/till-of-journey?tab=errors&refresh=1s';
 const HOSTILE = '<img src=x onerror=alert(1)>';
 const attribute = (key, value) => ({ key, value: { stringValue: value } });
 
@@ -56,15 +57,28 @@ export const journeys = [
       if (!server.real) return;
       await send(server.base);
       const w = await watched(browser, server.base);
-      await w.page.goto(server.base + '/calls?service=till-of-journey');
-      await until('the exception', async () => /TypeError/.test(await text(w.page, 'table')));
-      assert.match(await text(w.page, '.head'), /2 exceptions of 1 type/);
+      await signIn(w.page, server);
+      await w.page.goto(server.base + ERRORS_TAB);
+      await w.page.getByText('2 exceptions in 1 group').waitFor({ timeout: 60_000 });
       await w.page.getByRole('button', { name: 'TypeError' }).click();
       await until('its stack', async () => /till\.js:7/.test(await text(w.page, 'pre')));
+      assert.ok((await text(w.page, '.error-body')).includes(HOSTILE));
       assert.deepEqual(await unspoken(w.page), [], 'for a screen reader');
-      await picture(w.page, 'calls-dark');
+      await picture(w.page, 'errors-dark');
       assert.match(await w.page.getByText('Open trace').getAttribute('href'), /traces\/c+[12]/);
-      await w.page.getByRole('radio', { name: 'Databases' }).click();
+      await w.page.getByRole('button', { name: 'Resolve', exact: true }).click();
+      await w.page.getByText('No unresolved exceptions').waitFor();
+      await w.page.getByRole('button', { name: 'Reopen' }).click();
+      await w.page.getByRole('radio', { name: 'Unresolved 1' }).waitFor();
+
+      await w.page.goto(server.base + '/services/till-of-journey');
+      const change = w.page.getByRole('link', { name: 'New exception: TypeError' }).first();
+      await change.waitFor();
+      await picture(w.page, 'changes-dark');
+      await change.click();
+      await w.page.getByText('Open trace').waitFor();
+
+      await w.page.goto(server.base + '/calls?service=till-of-journey');
       await until('the query', async () => /postgresql/.test(await text(w.page, 'table')));
       await w.page.getByRole('radio', { name: 'Queues' }).click();
       await until('nothing', async () =>
@@ -73,10 +87,11 @@ export const journeys = [
       await w.done();
 
       const narrow = await watched(browser, server.base, { narrow: true, light: true });
-      await narrow.page.goto(server.base + '/calls?service=till-of-journey');
-      await until('the exception', async () => /TypeError/.test(await text(narrow.page, 'table')));
+      await narrow.page.goto(server.base + ERRORS_TAB);
+      await narrow.page.getByRole('button', { name: 'TypeError' }).click();
+      await narrow.page.getByText('Open trace').waitFor();
       await noSideways(narrow.page);
-      await picture(narrow.page, 'calls-390');
+      await picture(narrow.page, 'errors-390');
       await narrow.done();
     },
   },

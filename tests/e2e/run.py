@@ -34,6 +34,7 @@ ONE_SERVER = {
     "cluster_restore_test": "starts clusters itself",
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
+    "events_test": "restarts servers, and starts clusters itself",
     "full_disk_test": "fills the disk of one process",
     "kubernetes_test": "counts the watches of one server",
     "fleet_test": "starts agents and clusters itself",

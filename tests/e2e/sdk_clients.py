@@ -10,7 +10,9 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from events_test import expect, read, titles  # noqa: E402
 from harness import Failure, Server, check  # noqa: E402
+from shards_rig import count_lines  # noqa: E402
 
 SDKS = os.path.abspath(os.environ.get("SDKS", "build/sdks"))
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "otel-sdks")
@@ -85,6 +87,28 @@ def test_python_without_a_line_of_code(server):
             f'{{__name__=~"http_server_.*_count",job="{service}"}}'
         )
         check(series, "its metrics are there, too")
+
+
+def test_python_exceptions_count_once_across_a_deployment(server):
+    python = os.path.join(SDKS, "python", "bin")
+    program = [
+        os.path.join(python, "opentelemetry-instrument"),
+        os.path.join(python, "python3"),
+        os.path.join(PROGRAMS, "refused.py"),
+    ]
+    logs = {"OTEL_LOGS_EXPORTER": "otlp", "OTEL_PYTHON_LOGGING_AUTO_INSTRUMENTATION_ENABLED": "true"}
+    for version in ("1.4", "1.5"):
+        run(server, "refused", "http/protobuf", program, OTEL_RESOURCE_ATTRIBUTES=f"service.version={version}", **logs)
+    check(count_lines(server, '{service_name="refused"} | exception_type="ConnectionError"') == 26, "the log records")
+    groups = lambda: [
+        (g["location"], g["count"], g["versions"]) for g in read(server, "errors", name="refused")["groups"]
+    ]
+    expect(groups, [("pay (refused)", 26, ["1.4", "1.5"])])
+    expect(lambda: titles(server, name="refused"), ["New exception: ConnectionError", "Version 1.5 was deployed"])
+    check(
+        [row["count"] for row in read(server, "traces/exceptions", service="refused")["exceptions"]] == [26],
+        "the older route",
+    )
 
 
 def test_datadog_without_a_line_of_code(server):

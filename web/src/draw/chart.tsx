@@ -10,7 +10,7 @@ import { fmt, plural, type Unit } from '../lib/units.ts';
 import { dark, token } from '../state/theme.ts';
 import { crossMs } from '../state/time.ts';
 import { nearest } from './mini.tsx';
-import { PageMarkers } from './page_markers.ts';
+import { PageMarkers } from '../state/page_markers.ts';
 import {
   colourOf,
   fade,

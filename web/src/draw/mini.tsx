@@ -1,7 +1,7 @@
 // A small chart of one series: canvas, shared cross-hair, summary in words for those who do not see it.
 import { effect } from '@preact/signals';
 import { useContext, useEffect, useRef } from 'preact/hooks';
-import { PageMarkers } from './page_markers.ts';
+import { PageMarkers } from '../state/page_markers.ts';
 import { clock } from '../lib/timespec.ts';
 import { summarize } from '../lib/series.ts';
 import { fmt, raw, show, type Unit } from '../lib/units.ts';

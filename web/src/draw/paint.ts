@@ -1,6 +1,7 @@
 // What a chart paints beside its lines: limits, shaded times, the chosen part; and its colours.
 import type uPlot from 'uplot';
 import { fmt, type Unit } from '../lib/units.ts';
+import type { Marker } from '../state/page_markers.ts';
 import { token } from '../state/theme.ts';
 
 /** A line across at a value, in the colour of its token. */
@@ -15,11 +16,7 @@ export interface Shade {
   toMs: number;
   token: string;
 }
-/** An event, such as a deployment. */
-export interface Marker {
-  atMs: number;
-  label: string;
-}
+export type { Marker };
 export const colourOf = (c: number): string => (c ? token('s' + c) : token('s8'));
 
 /** Points with no neighbour, which a line alone would not show. */

@@ -10,10 +10,9 @@ import {
   type EventList,
   type Period,
 } from '../api/events.ts';
-import { PageMarkers } from '../draw/page_markers.ts';
-import type { Marker } from '../draw/paint.ts';
 import { entityKey } from '../lib/entity.ts';
 import { useAsk, type Loaded } from './live.ts';
+import { PageMarkers, type Marker } from './page_markers.ts';
 import { range } from './time.ts';
 import { environment, param } from './url.ts';
 
