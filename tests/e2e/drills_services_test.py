@@ -15,7 +15,8 @@ def test_services_on_a_living_host_fail(site):
     site.install(site.scraping(postgres=postgres, redis=redis, blackbox=blackbox))
     site.call("POST", "monitors", {"name": "shop", "type": "http", "target": website.url + "/checkout"})
     site.stay_silent(60)
-    postgres.text, blackbox.text, redis.status, website.status = "pg_up 0\n", "probe_success 0\n", None, 503
+    postgres.text = 'pg_up{server="primary"} 0\npg_up{server="replica"} 1\n'
+    blackbox.text, redis.status, website.status = "probe_success 0\n", None, 503
     fired = site.expect(
         {
             "Exporter cannot reach its service": f"{postgres.address} .job postgres. .* is down",

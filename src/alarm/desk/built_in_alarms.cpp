@@ -252,7 +252,7 @@ constexpr ReadyMade TABLE[] = {
      .watches = Watches::anything,
      .name = "Exporter cannot reach its service",
      // pg_up, mysql_up, redis_up and so on. Longer names, such as node_network_up, describe a part of a service.
-     .expression = "(max by (job, instance) ({__name__=~\"[a-zA-Z0-9]+_up|elasticsearch_cluster(info|_health)_up\"}) "
+     .expression = "(min by (job, instance) ({__name__=~\"[a-zA-Z0-9]+_up|elasticsearch_cluster(info|_health)_up\"}) "
                    "and on (job, instance) up) == 0",
      .severity = Severity::critical,
      .for_ms = MINUTE,
