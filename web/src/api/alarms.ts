@@ -2,6 +2,7 @@
 import type { EntityRef } from '../lib/entity.ts';
 import { ask, get, qs } from './http.ts';
 import type {
+  Responses,
   AlarmList,
   AlarmStrips as Strips,
   AlarmNotification as Told,
@@ -53,7 +54,8 @@ export const getHistory = (
   limit: number,
   s?: AbortSignal,
   before?: number,
-): Promise<{ entries: HistoryEntry[] }> => get(one(id, '/history') + qs({ limit, before }), s);
+): Promise<Responses['GET alarms/:id/history']> =>
+  get(one(id, '/history') + qs({ limit, before }), s);
 const send = async (path: string, method: string, body?: unknown): Promise<void> => {
   await ask(path, { method, body });
 };

@@ -1,5 +1,5 @@
 import { ask, get, qs } from './http.ts';
-import type { DashboardHead, StoredDashboard as Stored } from './types.ts';
+import type { Responses, DashboardHead, StoredDashboard as Stored } from './types.ts';
 
 export type { DashboardHead, Stored };
 
@@ -11,7 +11,7 @@ export const LOG_VIEW_TAG = 'belfry:log-view';
 export const isLogView = (d: DashboardHead): boolean => d.tags.includes(LOG_VIEW_TAG);
 /** Dashboards and log views. */
 export const listStored = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
-  (await get<{ dashboards: DashboardHead[] }>(PATH, signal)).dashboards;
+  (await get<Responses['GET dashboards']>(PATH, signal)).dashboards;
 export const listDashboards = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
   (await listStored(signal)).filter((d) => !isLogView(d));
 export const listLogViews = async (signal?: AbortSignal): Promise<DashboardHead[]> =>
@@ -34,7 +34,7 @@ export const dashboardVersions = async (
   id: string,
   signal?: AbortSignal,
 ): Promise<DashboardHead[]> =>
-  (await get<{ versions: DashboardHead[] }>(one(id) + '/versions', signal)).versions;
+  (await get<Responses['GET dashboards/:id/versions']>(one(id) + '/versions', signal)).versions;
 export const dashboardVersion = (
   id: string,
   version: number,

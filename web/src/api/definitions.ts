@@ -1,6 +1,7 @@
 // What rings when: definitions, what one would match now, and when it would have rung.
 import { ask, get } from './http.ts';
 import type {
+  Responses,
   AlarmLanguage as Language,
   AlarmIndicator as Indicator,
   NoData,
@@ -33,24 +34,20 @@ export type {
 export type { Part } from '../lib/alarm_types.ts';
 
 const D = '/api/v1/belfry/alarm-definitions';
-const list = <T>(r: T[] | Record<string, unknown>, ...keys: string[]): T[] =>
-  Array.isArray(r) ? r : ((keys.map((k) => r[k]).find(Array.isArray) as T[] | undefined) ?? []);
 export const listDefinitions = async (s?: AbortSignal): Promise<Definition[]> =>
-  list<Definition>(await get(D, s), 'definitions', 'alarm_definitions', 'elements');
+  (await get<Responses['GET alarm-definitions']>(D, s)).definitions;
 export const listIndicators = async (s?: AbortSignal): Promise<Indicator[]> =>
-  (await get<{ indicators: Indicator[] }>('/api/v1/belfry/alarm-indicators', s)).indicators;
+  (await get<Responses['GET alarm-indicators']>('/api/v1/belfry/alarm-indicators', s)).indicators;
 export const getDefinition = async (id: string, s?: AbortSignal): Promise<Definition> => {
-  const r = await get<Definition | { definition: Definition }>(`${D}/${encodeURIComponent(id)}`, s);
-  return 'definition' in r ? r.definition : r;
+  return await get<Definition>(`${D}/${encodeURIComponent(id)}`, s);
 };
 export async function saveDefinition(d: Draft, id?: string): Promise<Definition> {
-  const r = (
-    await ask<Definition | { definition: Definition }>(id ? `${D}/${encodeURIComponent(id)}` : D, {
+  return (
+    await ask<Definition>(id ? `${D}/${encodeURIComponent(id)}` : D, {
       method: id ? 'PUT' : 'POST',
       body: d,
     })
   ).body;
-  return 'definition' in r ? r.definition : r;
 }
 export const deleteDefinition = async (id: string): Promise<void> => {
   await ask(`${D}/${encodeURIComponent(id)}`, { method: 'DELETE' });
@@ -88,7 +85,7 @@ export const backtest = async (
 
 const M = '/api/v1/belfry/anomaly-monitors';
 export const listMonitors = async (s?: AbortSignal): Promise<Monitor[]> =>
-  list<Monitor>(await get(M, s), 'monitors', 'anomaly_monitors');
+  (await get<Responses['GET anomaly-monitors']>(M, s)).monitors;
 export const saveMonitor = async (m: Monitor): Promise<void> => {
   await ask(M, { method: 'POST', body: m });
 };

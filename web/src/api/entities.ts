@@ -41,7 +41,7 @@ export const getEntity = (
   get(`${BASE}/entities/lookup?${search({ type, name, namespace, environment })}`, signal);
 
 export const listEnvironments = async (signal?: AbortSignal): Promise<string[]> =>
-  (await get<{ environments: string[] }>(`${BASE}/environments`, signal)).environments;
+  (await get<Responses['GET environments']>(`${BASE}/environments`, signal)).environments;
 
 /**
  * For each item, the entities that its labels or resource attributes name, service first and host last. An aggregate has
@@ -52,7 +52,7 @@ export const resolveEntities = async (
   signal?: AbortSignal,
 ): Promise<Entity[][]> =>
   (
-    await ask<{ results: Entity[][] }>(`${BASE}/entities/resolve`, {
+    await ask<Responses['POST entities/resolve']>(`${BASE}/entities/resolve`, {
       method: 'POST',
       body: { items },
       signal,

@@ -1,20 +1,20 @@
 import { ask, get } from './http.ts';
-import type { KeyScope as Scope, ApiKey } from './types.ts';
+import type { Responses, KeyScope as Scope, ApiKey } from './types.ts';
 
 export type { Scope, ApiKey };
 
 export async function listKeys(signal?: AbortSignal): Promise<ApiKey[]> {
-  const r = await get<{ keys: ApiKey[] } | ApiKey[]>('/api/v1/belfry/keys', signal);
-  return Array.isArray(r) ? r : r.keys;
+  const r = await get<Responses['GET keys']>('/api/v1/belfry/keys', signal);
+  return r.keys;
 }
 export const createKey = async (
   name: string,
   scope: Scope,
   expiresMs?: number,
   permissions?: string[],
-): Promise<{ id: string; key: string }> =>
+): Promise<Responses['POST keys']> =>
   (
-    await ask<{ id: string; key: string }>('/api/v1/belfry/keys', {
+    await ask<Responses['POST keys']>('/api/v1/belfry/keys', {
       method: 'POST',
       body: { name, scope, permissions, ...(expiresMs ? { expires_ms: expiresMs } : {}) },
     })

@@ -1,5 +1,5 @@
 import { get, qs } from './http.ts';
-import type { Metric, Metrics, LabelCount } from './types.ts';
+import type { Responses, Metric, Metrics, LabelCount } from './types.ts';
 
 export type { Metric, Metrics, LabelCount };
 
@@ -13,7 +13,7 @@ export const getLabels = (
   endMs: number,
   limit: number,
   signal?: AbortSignal,
-): Promise<{ series: number; labels: LabelCount[] }> =>
+): Promise<Responses['GET labels']> =>
   get(
     '/api/v1/belfry/labels' +
       qs({

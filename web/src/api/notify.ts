@@ -2,6 +2,7 @@
 import { defaultReceivers, defaultRouteYaml } from '../lib/default_route.ts';
 import { ask, get, qs } from './http.ts';
 import type {
+  Responses,
   ReceiverHealth as Health,
   NotificationMethod as Method,
   MethodDraft,
@@ -33,12 +34,10 @@ const B = '/api/v1/belfry',
   M = B + '/notification-methods',
   S = B + '/silences',
   id = (x: string): string => '/' + encodeURIComponent(x);
-const list = <T>(r: T[] | Record<string, unknown>, ...keys: string[]): T[] =>
-  Array.isArray(r) ? r : ((keys.map((k) => r[k]).find(Array.isArray) as T[] | undefined) ?? []);
 export const listMethods = async (s?: AbortSignal): Promise<Method[]> =>
-  list<Method>(await get(M, s), 'methods', 'notification_methods');
+  (await get<Responses['GET notification-methods']>(M, s)).methods;
 export const methodTypes = async (s?: AbortSignal): Promise<MethodType[]> =>
-  (await get<{ types: MethodType[] }>(M + '/types', s)).types;
+  (await get<Responses['GET notification-methods/types']>(M + '/types', s)).types;
 export const saveMethod = async (m: MethodDraft, of?: string): Promise<void> => {
   await ask(of ? M + id(of) : M, { method: of ? 'PUT' : 'POST', body: m });
 };
@@ -48,7 +47,7 @@ export const deleteMethod = async (of: string): Promise<void> => {
 export const testMethod = async (of: string): Promise<Tested> =>
   (await ask<Tested>(M + id(of) + '/test', { method: 'POST' })).body;
 export const listSilences = async (s?: AbortSignal): Promise<Silence[]> =>
-  list<Silence>(await get(S, s), 'silences');
+  (await get<Responses['GET silences']>(S, s)).silences;
 export const saveSilence = async (d: SilenceDraft, of?: string): Promise<void> => {
   await ask(of ? S + id(of) : S, { method: of ? 'PUT' : 'POST', body: d });
 };
@@ -74,4 +73,4 @@ export const listDeliveries = async (
   p: { alarm_id?: string; method_id?: string; status?: string; limit: number; before?: string },
   s?: AbortSignal,
 ): Promise<Delivery[]> =>
-  (await get<{ deliveries: Delivery[] }>(B + '/deliveries' + qs(p), s)).deliveries;
+  (await get<Responses['GET deliveries']>(B + '/deliveries' + qs(p), s)).deliveries;

@@ -1,43 +1,17 @@
 // PxL scripts and the state of capture.
 import { quoteLargeIntegers } from '../lib/large_integers.ts';
 import type { Schema } from '../lib/pxl/language.ts';
-import type { Table } from '../lib/pxl/table.ts';
 import type { Arguments, Source } from '../lib/pxl/vis.ts';
 import { ask, get, qs } from './http.ts';
+import type { Responses, ScriptEntry, Script, ScriptResult, CaptureStatus } from './types.ts';
 
-export interface ScriptEntry {
-  name: string;
-  title: string;
-  description: string;
-  /** False for a script of the library. */
-  saved: boolean;
-}
-export type Script = ScriptEntry & Source & { version?: number };
-
-export interface ScriptResult {
-  tables: Table[];
-  /** Nodes that did not respond. */
-  incomplete: string[];
-  /** Why nodes are missing, and anything else that makes the result partial. */
-  warnings?: string[];
-  /** Rows before this time, in nanoseconds, were evicted or never captured. */
-  since: string | null;
-  stats: { rows_scanned?: number; bytes_scanned?: number };
-}
-
-export interface CaptureStatus {
-  enabled: boolean;
-  probes: { name: string; active: boolean; reason: string; remedy?: string }[];
-  enable_command: string;
-  dropped_events: number;
-  discarded_exchanges: number;
-}
+export type { ScriptEntry, Script, ScriptResult, CaptureStatus };
 
 const PXL = '/api/v1/pxl';
 const scriptPath = (name: string): string => `${PXL}/script${qs({ name })}`;
 
 export const listScripts = async (signal?: AbortSignal): Promise<ScriptEntry[]> =>
-  (await get<{ scripts: ScriptEntry[] }>(`${PXL}/scripts`, signal)).scripts;
+  (await get<Responses['GET /api/v1/pxl/scripts']>(`${PXL}/scripts`, signal)).scripts;
 export const getScript = (name: string, signal?: AbortSignal): Promise<Script> =>
   get(scriptPath(name), signal);
 export async function saveScript({ name, vis, ...rest }: Omit<Script, 'saved'>): Promise<void> {

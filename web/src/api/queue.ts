@@ -1,6 +1,7 @@
 // Topics of the queue, their records and who reads them.
 import { get, qs } from './http.ts';
 import type {
+  Responses,
   Partition,
   Topic,
   GroupOffset as Position,
@@ -21,9 +22,9 @@ const ROOT = '/api/v1/belfry/queue/';
 
 export const getQueue = async (signal?: AbortSignal): Promise<Queue> => {
   const [t, g, x] = await Promise.all([
-    get<Pick<Queue, 'topics'>>(ROOT + 'topics', signal),
-    get<Pick<Queue, 'groups'>>(ROOT + 'groups', signal),
-    get<Pick<Queue, 'transactions'>>(ROOT + 'transactions', signal),
+    get<Responses['GET queue/topics']>(ROOT + 'topics', signal),
+    get<Responses['GET queue/groups']>(ROOT + 'groups', signal),
+    get<Responses['GET queue/transactions']>(ROOT + 'transactions', signal),
   ]);
   return { ...t, ...g, ...x };
 };
@@ -34,5 +35,5 @@ export const getRecords = async (
   signal?: AbortSignal,
 ): Promise<QueueRecord[]> => {
   const path = `${ROOT}topics/${encodeURIComponent(topic)}/records${qs({ limit })}`;
-  return (await get<{ records: QueueRecord[] }>(path, signal)).records;
+  return (await get<Responses['GET queue/topics/:topic/records']>(path, signal)).records;
 };

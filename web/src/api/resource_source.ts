@@ -1,5 +1,5 @@
 import { ask, get } from './http.ts';
-import type { ResourceMetadata } from './types.ts';
+import type { Responses, ResourceMetadata } from './types.ts';
 
 /** `name` may also be the resource's ID. */
 export interface ResourceRef {
@@ -11,7 +11,7 @@ const RESOURCES = '/api/v1/belfry/resources';
 const pathOf = (r: ResourceRef): string => `${RESOURCES}/${r.kind}/${encodeURIComponent(r.name)}`;
 
 export const getMetadata = async (r: ResourceRef, signal: AbortSignal): Promise<ResourceMetadata> =>
-  (await get<{ metadata: ResourceMetadata }>(pathOf(r), signal)).metadata;
+  (await get<Responses['GET resources/:kind/*name']>(pathOf(r), signal)).metadata;
 export const getYaml = async (r: ResourceRef): Promise<string> =>
   (await ask<string>(`${pathOf(r)}?format=yaml`, { plain: true })).body;
 export const releaseResource = (r: ResourceRef): Promise<unknown> =>

@@ -1,6 +1,7 @@
 // Scheduled PxL scripts, their presets and their export destinations.
 import { ask, get } from './http.ts';
 import type {
+  Responses,
   ScheduleSettings,
   ScheduleRun,
   Schedule,
@@ -15,7 +16,7 @@ const SCHEDULES = '/api/v1/pxl/schedules',
 const below = (path: string, id: string): string => `${path}/${encodeURIComponent(id)}`;
 
 export const listSchedules = async (signal?: AbortSignal): Promise<Schedule[]> =>
-  (await get<{ schedules: Schedule[] }>(SCHEDULES, signal)).schedules;
+  (await get<Responses['GET /api/v1/pxl/schedules']>(SCHEDULES, signal)).schedules;
 export const getSchedule = (id: string, signal?: AbortSignal): Promise<Schedule> =>
   get(below(SCHEDULES, id), signal);
 export async function saveSchedule(body: ScheduleSettings, id?: string): Promise<Schedule> {
@@ -26,10 +27,10 @@ export async function deleteSchedule(id: string): Promise<void> {
   await ask(below(SCHEDULES, id), { method: 'DELETE' });
 }
 export const listPresets = async (signal?: AbortSignal): Promise<Preset[]> =>
-  (await get<{ presets: Preset[] }>('/api/v1/pxl/presets', signal)).presets;
+  (await get<Responses['GET /api/v1/pxl/presets']>('/api/v1/pxl/presets', signal)).presets;
 
 export const listDestinations = async (signal?: AbortSignal): Promise<Destination[]> =>
-  (await get<{ destinations: Destination[] }>(DESTINATIONS, signal)).destinations;
+  (await get<Responses['GET /api/v1/pxl/destinations']>(DESTINATIONS, signal)).destinations;
 /** Without `headers`, the stored headers are kept. */
 export async function saveDestination(
   name: string,

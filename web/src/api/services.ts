@@ -3,6 +3,7 @@ import type { Range } from '../lib/timespec.ts';
 import type { Labels } from '../lib/series.ts';
 import { get, qs } from './http.ts';
 import type {
+  Responses,
   ServiceScope as Scope,
   CallStats as Calls,
   Service,
@@ -39,7 +40,7 @@ export const listServices = async (
   s?: AbortSignal,
   scope: ScopeFilter = {},
 ): Promise<Service[]> =>
-  (await get<{ services: Service[] }>(B + within(r) + scoped(scope), s)).services;
+  (await get<Responses['GET services']>(B + within(r) + scoped(scope), s)).services;
 export const getGraph = (r: Range, s?: AbortSignal, scope: ScopeFilter = {}): Promise<Graph> =>
   get<Graph>(`${B}/graph${within(r)}${scoped(scope)}`, s);
 export const listOperations = async (
@@ -49,7 +50,7 @@ export const listOperations = async (
   scope: ScopeFilter = {},
 ): Promise<Operation[]> =>
   (
-    await get<{ operations: Operation[] }>(
+    await get<Responses['GET services/:service/operations']>(
       `${B}/${encodeURIComponent(service)}/operations${within(r)}${scoped(scope)}`,
       s,
     )

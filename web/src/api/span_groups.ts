@@ -2,33 +2,11 @@
 import type { Range } from '../lib/timespec.ts';
 import { environment } from '../state/url.ts';
 import { get, qs } from './http.ts';
+import type { SpanGroup } from './types.ts';
+
+export type { SpanGroup };
 
 export type GroupKind = 'databases' | 'queues' | 'outside';
-/** The members between `service` and `count` are those of its kind. */
-export interface SpanGroup {
-  service: string;
-  type?: string;
-  message?: string;
-  system?: string;
-  database?: string;
-  query?: string;
-  queue?: string;
-  does?: string;
-  address?: string;
-  count: number;
-  errors: number;
-  total_ms: number;
-  p50_ms: number;
-  p95_ms: number;
-  p99_ms: number;
-  max_ms: number;
-  first_ms: number;
-  last_ms: number;
-  /** The last one. */
-  trace: string;
-  span: string;
-  stacktrace?: string;
-}
 export interface SpanGroups {
   rows: SpanGroup[];
   more: boolean;

@@ -1,5 +1,6 @@
 import { get } from './http.ts';
 import type {
+  Responses,
   IngestionRejection as Refusal,
   IngestionReceiver as Receiver,
   WalConsumer as Consumer,
@@ -12,6 +13,5 @@ export type { Refusal, Receiver, Consumer, Store, OwnLine, Status };
 
 export const getStatus = (signal?: AbortSignal): Promise<Status> =>
   get<Status>('/api/v1/belfry/status', signal);
-export const getReceivers = (
-  signal?: AbortSignal,
-): Promise<{ address: string; receivers: Receiver[] }> => get('/api/v1/belfry/receivers', signal);
+export const getReceivers = (signal?: AbortSignal): Promise<Responses['GET receivers']> =>
+  get('/api/v1/belfry/receivers', signal);

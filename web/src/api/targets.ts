@@ -1,6 +1,7 @@
 // What the server scrapes: Prometheus' own answers, and what Belfry adds to them.
 import { ask, get } from './http.ts';
 import type {
+  Responses,
   ScrapePool as Pool,
   ScrapeJob as Job,
   ScrapeJobDraft as JobDraft,
@@ -30,19 +31,15 @@ export interface Dropped {
   discoveredLabels: Labels;
   scrapePool: string;
 }
-export interface Scraping {
-  config_file: string;
-  error: string;
-  warnings: string[];
-  pools: Pool[];
+export type Scraping = Responses['GET scrape'] & {
   targets: Target[];
   dropped: Dropped[];
-}
+};
 
 /** Both questions at once, so that counts and rows are of the same moment. */
 export async function getScraping(signal?: AbortSignal): Promise<Scraping> {
   const [overview, list] = await Promise.all([
-    get<Omit<Scraping, 'targets' | 'dropped'>>('/api/v1/belfry/scrape', signal),
+    get<Responses['GET scrape']>('/api/v1/belfry/scrape', signal),
     get<{ data: { activeTargets: Target[]; droppedTargets: Dropped[] } }>(
       '/api/v1/targets',
       signal,
@@ -53,9 +50,9 @@ export async function getScraping(signal?: AbortSignal): Promise<Scraping> {
 
 const J = '/api/v1/belfry/scrape-jobs';
 export const listJobs = async (s?: AbortSignal): Promise<Job[]> =>
-  (await get<{ jobs: Job[] }>(J, s)).jobs;
+  (await get<Responses['GET scrape-jobs']>(J, s)).jobs;
 export const foundExporters = async (s?: AbortSignal): Promise<Found[]> =>
-  (await get<{ found: Found[] }>(J + '/found', s)).found;
+  (await get<Responses['GET scrape-jobs/found']>(J + '/found', s)).found;
 export const saveJob = async (d: JobDraft, id?: string): Promise<void> => {
   await ask(id ? `${J}/${encodeURIComponent(id)}` : J, { method: id ? 'PUT' : 'POST', body: d });
 };

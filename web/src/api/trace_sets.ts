@@ -2,6 +2,7 @@
 import type { Range } from '../lib/timespec.ts';
 import { get, qs } from './http.ts';
 import type {
+  Responses,
   Shares,
   ValueShares,
   FieldShares,
@@ -46,13 +47,7 @@ export const getMergedCalls = (
   q: string,
   range: Range,
   signal?: AbortSignal,
-): Promise<{
-  traces: number;
-  complete_from_ms: number;
-  /** Spans of calls that are too many to be told apart. */
-  left_out: number;
-  calls: readonly MergedCall[];
-}> =>
+): Promise<Responses['GET traces/calls']> =>
   get(
     '/api/v1/belfry/traces/calls' +
       qs({ q, start: String(range.fromMs / 1000), end: String(range.toMs / 1000) }),

@@ -2,6 +2,7 @@
 import type { Range } from '../lib/timespec.ts';
 import { ask, get } from './http.ts';
 import type {
+  Responses,
   MonitorType,
   MonitorVerdict as Verdict,
   MonitorSettings,
@@ -16,7 +17,7 @@ const MONITORS = '/api/v1/belfry/monitors';
 const pathOf = (id: string): string => `${MONITORS}/${encodeURIComponent(id)}`;
 
 export const listMonitors = async (signal?: AbortSignal): Promise<Monitor[]> =>
-  (await get<{ monitors: Monitor[] }>(MONITORS, signal)).monitors;
+  (await get<Responses['GET monitors']>(MONITORS, signal)).monitors;
 export const saveMonitor = async (body: MonitorSettings, id?: string): Promise<Monitor> =>
   (await ask<Monitor>(id ? pathOf(id) : MONITORS, { method: id ? 'PUT' : 'POST', body })).body;
 export async function deleteMonitor(id: string): Promise<void> {
@@ -28,7 +29,7 @@ export const listResults = (
   only: MonitorResult['result'] | '',
   limit: number,
   signal: AbortSignal,
-): Promise<{ results: MonitorResult[]; truncated: boolean }> =>
+): Promise<Responses['GET monitors/:id/results']> =>
   get(
     `${pathOf(id)}/results?start=${Math.floor(r.fromMs)}&end=${Math.ceil(r.toMs)}&result=${only}&limit=${limit}`,
     signal,

@@ -1,5 +1,5 @@
 import { ask, get } from './http.ts';
-import type { User } from './types.ts';
+import type { Responses, User } from './types.ts';
 
 export type { User };
 
@@ -10,8 +10,10 @@ interface Rights {
   enabled?: boolean;
 }
 const U = '/api/v1/belfry/users';
-export const listUsers = async (s?: AbortSignal): Promise<{ users: User[]; roles: string[] }> => {
-  const r = await get<{ users: User[]; roles: string[]; effective_roles?: string[] }>(U, s);
+export const listUsers = async (
+  s?: AbortSignal,
+): Promise<Omit<Responses['GET users'], 'effective_roles'>> => {
+  const r = await get<Responses['GET users']>(U, s);
   return { users: r.users, roles: r.effective_roles ?? r.roles };
 };
 export const addUser = async (u: { name: string } & Rights): Promise<void> => {

@@ -1,6 +1,7 @@
 // Searching a topic, resetting a group's offsets, and the queries behind a topic's charts.
 import { ask, get, qs } from '../../api/http.ts';
 import type { QueueRecord, Topic } from '../../api/queue.ts';
+import type { Responses } from '../../api/types.ts';
 
 const ROOT = '/api/v1/belfry/queue/';
 
@@ -15,7 +16,7 @@ export async function searchRecords(
   for (const [partition, p] of topic.partitions.entries()) {
     for (let offset = p.begin; offset < p.committed_end && found.length < limit;) {
       const query = qs({ search, partition, offset, limit: limit - found.length }),
-        page = await get<{ records: QueueRecord[]; next: number[] }>(
+        page = await get<Responses['GET queue/topics/:topic/records']>(
           `${ROOT}topics/${encodeURIComponent(topic.name)}/records${query}`,
           signal,
         ),

@@ -1,24 +1,18 @@
 // Bodies of requests and responses that services keep beside a span. Anybody may have sent them: they are text, never markup.
 import { get, qs } from '../../api/http.ts';
+import type { Responses } from '../../api/types.ts';
 import { indentJson } from '../../lib/indent_json.ts';
 import { fmt } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { useAsk } from '../../state/live.ts';
 
-interface Body {
-  key: string;
-  span: string;
-  /** "request", "response" or whatever the sender calls it. */
-  type: string;
-  content_type: string;
-  bytes: number;
-  /** The begin of a text. */
-  preview?: string;
-}
 const PATH = '/api/v1/belfry/blobs';
 
 export function Bodies({ trace, span }: { trace: string; span: string }) {
-  const l = useAsk((s) => get<{ blobs: Body[] }>(PATH + qs({ trace, span }), s), [trace, span]),
+  const l = useAsk(
+      (s) => get<Responses['GET blobs']>(PATH + qs({ trace, span }), s),
+      [trace, span],
+    ),
     // the answer before stays until the next one is here
     list = (l.value.data?.blobs ?? []).filter((b) => b.span === span);
   if (!list.length) return null;
