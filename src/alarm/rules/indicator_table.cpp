@@ -45,6 +45,14 @@ std::string usual_level(std::string_view value, std::string_view offset) {
     return fmt::format("quantile_over_time(0.25, ({} >= 0)[1h:1m] offset {})", value, offset);
 }
 
+/// A job's internal spans count as its requests too, so only their kind tells it from a server.
+std::string has_spans(std::string_view kinds) {
+    return fmt::format(
+        "group by (service, service_namespace, environment) "
+        "(traces_spanmetrics_calls_total{{$scope, span_kind=~\"SPAN_KIND_({})\"}})",
+        kinds);
+}
+
 std::vector<Indicator> make_indicator_table() {
     const std::string has_traffic = fmt::format("{} >= 20 and {} > 0", request_count("[2m]"), request_count("[1m]"));
     const std::string mean_latency = fmt::format("histogram_avg({})", duration_histogram("[2m]"));
@@ -117,7 +125,8 @@ std::vector<Indicator> make_indicator_table() {
          .condition = "The p95 latency of $entity is above $threshold and three times its usual level",
          .summary = "p95 latency is $value",
          .baseline = "3 * " + usual_level(p95_latency("[2m]"), "1m"),
-         .guards = {has_traffic, fmt::format("{} > 2 * {}", mean_latency, usual_level(mean_latency, "1m"))}},
+         .guards = {has_traffic, fmt::format("{} or sum_over_time({}) >= 45", has_spans("SERVER|CONSUMER"), was_active),
+                    fmt::format("{} > 2 * {}", mean_latency, usual_level(mean_latency, "1m"))}},
         {.key = "service_silent",
          .title = "Service disappears",
          .measure = "Request rate",
@@ -128,11 +137,12 @@ std::vector<Indicator> make_indicator_table() {
          .no_data = catalog::NoData::ok,
          .condition = "After steady traffic, $entity reports no requests",
          .summary = "no requests are reported any more",
-         // It was busy until it stopped. It has run for most of an hour, or it is new and has never paused.
-         .guards = {request_count("[6m]") + " >= 30",
-                    fmt::format(
-                        "sum_over_time({0}) >= 45 or (sum_over_time({0}) >= 4 unless resets({0}) > 1 unless {1})",
-                        was_active, over_requests("last_over_time", "[8d] offset 1h"))}},
+         // It was busy until it stopped. It has run for most of an hour, or it is a new server that has never paused.
+         .guards =
+             {request_count("[6m]") + " >= 30", has_spans("SERVER|CONSUMER"),
+              fmt::format(
+                  "sum_over_time({0}) >= 45 or (sum_over_time({0}) >= 3 and {2} unless resets({0}) > 1 unless {1})",
+                  was_active, over_requests("last_over_time", "[8d] offset 1h"), has_spans("SERVER"))}},
         {.key = "host_cpu",
          .entity_type = "host",
          .title = "CPU usage",

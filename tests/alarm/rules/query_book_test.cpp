@@ -117,6 +117,11 @@ struct ServiceWorld : World {
                         model::Labels{
                             {"__name__", "belfry_service_requests_total"}, {"outcome", outcome}, {"service", "cart"}},
                         clock.now_ms(), total);
+            if (has_samples)
+                source.add(
+                    model::Labels{
+                        {"__name__", "traces_spanmetrics_calls_total"}, {"service", "cart"}, {"span_kind", kind}},
+                    clock.now_ms(), 1);
             schedule->run_due();
         }
         std::string out;
@@ -129,6 +134,7 @@ struct ServiceWorld : World {
     std::string vanish(int minutes) { return serve(minutes, 0, 0, false); }
 
     std::map<std::string, double> totals;
+    std::string_view kind = "SPAN_KIND_SERVER";
 };
 
 }  // namespace
@@ -171,9 +177,15 @@ TEST_CASE("a service that has disappeared fires until it returns") {
 }
 
 TEST_CASE("a service that runs in batches has not disappeared") {
+    for (const auto& run : {std::pair("SPAN_KIND_INTERNAL", 70), {"SPAN_KIND_CONSUMER", 20}}) {
+        ServiceWorld w("service_silent");
+        w.kind = run.first;
+        CHECK(w.serve(run.second, 600).empty());
+        CHECK(w.serve(10, 0).empty());
+    }
     for (const int pause : {5, 120}) {
         ServiceWorld w("service_silent");
-        for (const int minutes : {2, 10, 10}) {
+        for (const int minutes : {1, 10, 10}) {
             CHECK(w.serve(minutes, 600).empty());
             CHECK(w.serve(10, 0).empty());
             CHECK(w.vanish(pause).empty());

@@ -59,10 +59,6 @@ export function Definitions() {
             />
           </label>
         )}
-        <span class="grow" />
-        <a class="link small hide-s" href={href('/rules')}>
-          Rule files
-        </a>
       </div>
       {tab === 'anomalies' ? <Monitors /> : <List />}
     </div>

@@ -5,14 +5,15 @@ import { Ico } from '../../parts/icon.tsx';
 import { noticesDenied, noticesMissing, noticesOn, setNotices } from '../../state/notices.ts';
 import { href, param } from '../../state/url.ts';
 
-export type Tab = 'alarms' | 'definitions' | 'notifications';
+export type Tab = 'alarms' | 'definitions' | 'rules' | 'notifications';
 const TABS: readonly (readonly [Tab, string, string])[] = [
   ['alarms', 'Alarms', '/alarms'],
   ['definitions', 'Definitions', '/alarms/definitions'],
+  ['rules', 'Rules', '/rules'],
   ['notifications', 'Notifications', '/alarms/notifications'],
 ];
 
-/** The head that the three share. */
+/** The head that the tabs share. */
 export function Head({ tab, children }: { tab: Tab; children?: ComponentChildren }) {
   const box = useRef<HTMLSpanElement>(null);
   const move = (e: KeyboardEvent): void => {
