@@ -127,7 +127,7 @@ export const journeys = [
       await p.getByLabel('Name', { exact: true }).fill('Chain rattles');
       await p.getByLabel('Evaluation interval').fill('1s');
       await until('what matches now', async () =>
-        /link-1[\s\S]*ALARM/.test(await p.locator('section[aria-labelledby=mt]').innerText()),
+        /link-1[\s\S]*FIRING/.test(await p.locator('section[aria-labelledby=mt]').innerText()),
       );
       await p.getByRole('button', { name: 'Create alarm' }).click();
       await until('the list', () => path(p).startsWith('/alarms?'));
@@ -162,7 +162,7 @@ export const journeys = [
         .getByRole('link', { name: 'Open alarm' });
       await until('its alarm', () => alarm.count(), RING_MS);
       await alarm.click();
-      await until('why it rings', async () => /ALARM/.test(await text(p, '.adetail')));
+      await until('why it rings', async () => /FIRING/.test(await text(p, '.adetail')));
       await until('its value', () => p.locator('.adetail .uplot canvas').count(), RING_MS);
       const alarms = (
         await (await p.request.get(server.base + '/api/v1/belfry/alarms?q=Chain+rattles')).json()
@@ -171,7 +171,7 @@ export const journeys = [
 
       // And back.
       await p.getByRole('link', { name: /^Logs for link-1/ }).click();
-      await until('the lines of the host', () => path(p).startsWith('/logs?'));
+      await until('the lines of the host', () => /^\/hosts\/link-1.*tab=logs/.test(path(p)));
       shows(p, rangMs);
       await p.goBack();
       await p.getByRole('link', { name: /^link-1/ }).click();

@@ -350,7 +350,7 @@ export const journeys = [
           await until(
             `${name} is drawn`,
             async () =>
-              (await w.page.title()).replace(/^\(\d+\) ALARM · /, '').startsWith(name) &&
+              (await w.page.title()).replace(/^\(\d+\) FIRING · /, '').startsWith(name) &&
               (await w.page.locator('main :is(.panel, .alist, .col)').count()) > 0 &&
               (await w.page.locator('main .skel').count()) === 0,
           );

@@ -77,6 +77,9 @@ async function pendingAndLinks({ browser, server }) {
   if (!server.real) return;
   const { w, p, call } = await signedIn(browser, server),
     made = [],
+    // Alarms read a cached entity index; listing the entities refreshes it.
+    indexed = (name) =>
+      until(name, async () => (await call('GET', `${API}/entities?search=${name}`)).total),
     open = async (name, expression, for_ms) => {
       const d = await call('POST', `${API}/alarm-definitions`, {
         name,
@@ -102,6 +105,7 @@ async function pendingAndLinks({ browser, server }) {
   await until('pending', async () => /PENDING since.*Fires in/s.test(await text(p, '.dsay')));
   await picture(p, 'alarm-pending');
 
+  await indexed('front');
   await open('Open carts', 'carts_open > 1', 0);
   await p.getByRole('link', { name: /^Traces for front/ }).waitFor();
   const ends = [];
@@ -121,7 +125,7 @@ async function pendingAndLinks({ browser, server }) {
   await open('Loaded', 'room_load > 1', 0);
   assert.match(
     await p.getByRole('link', { name: /^Logs for shop-9/ }).getAttribute('href'),
-    /w=host:shop-9(&|$)/,
+    /hosts\/shop-9\?.*tab=logs/,
   );
 
   // An exporter that is scraped by address, and logs that carry the host name.
@@ -137,8 +141,9 @@ async function pendingAndLinks({ browser, server }) {
       { stream: { host: 'db-7' }, values: [[`${Date.now() - 1000}000000`, 'fan stalled']] },
     ],
   });
+  await indexed('db-7');
   await open('Attic', 'attic_load > 0', 0);
-  const logs = p.getByRole('link', { name: /^Logs for 192.0.2.7/ });
+  const logs = p.getByRole('link', { name: /^Logs for db-7/ });
   await until('the node name', async () => /db-7/.test(await logs.getAttribute('href')));
   await logs.click();
   await p.getByText('fan stalled').waitFor();
@@ -189,7 +194,10 @@ async function servicePages({ browser, server }) {
   const threshold = p.getByLabel('Threshold', { exact: true });
   await until('5 %', async () => (await threshold.inputValue()) === '5 %');
   await threshold.fill('120%');
-  await p.getByText(/may never fire/).waitFor();
+  await p
+    .getByRole('alert')
+    .getByText(/must be below 100 %/)
+    .waitFor();
   await picture(p, 'alarm-unreachable');
   await w.done();
 }

@@ -177,7 +177,7 @@ export const journeys = [
       await until('all of them once more', async () => (await names()) > 10);
       await page.goto(m.base + '/?f=service:checkout');
       await until('Home counts that one', async () =>
-        /^\s*1\s*ALARM\s*0\s*UNDETERMINED\s*0\s*OK/.test(await text(page, '.bell-n')),
+        /^\s*1\s*FIRING\s*0\s*NO DATA\s*0\s*OK/.test(await text(page, '.bell-n')),
       );
       await until('and its history', async () =>
         /worst state of alarms with service=checkout/.test(await text(page, '.watch')),

@@ -278,7 +278,7 @@ export const journeys = [
   ),
 
   {
-    name: 'Trace tools: from an alarm to the traces of that minute, and back',
+    name: 'Trace tools: from an alarm to the traces around its onset, and back',
     mock: true,
     run: async ({ browser }) => {
       const m = await startMock({});
@@ -291,8 +291,15 @@ export const journeys = [
           );
         await p.goto(m.base + '/alarms/' + encodeURIComponent(alarm.id));
         await p.getByRole('link', { name: /Traces for payment/ }).click();
-        await until('its traces', () => /^\/traces\?.*payment/.test(path(p)));
-        assert.match(path(p), /t=\d+\.\.\d+/);
+        await until('its traces', () => /^\/services\/payment\?.*tab=traces/.test(path(p)));
+        const t = new URL(p.url()).searchParams.get('t');
+        assert.ok(
+          Number.parseInt(t, 10) <= alarm.since_ms - 1_800_000,
+          'the range includes the onset',
+        );
+        await p.goto(
+          `${m.base}/traces?${new URLSearchParams({ q: '{ resource.service.name = "payment" }', t })}`,
+        );
         await until('the alarm that rang then', () => p.locator('.chip.ring').count());
         await p.locator('.chip.ring').first().click();
         await until('an alarm', () => /^\/alarms\/./.test(path(p)));

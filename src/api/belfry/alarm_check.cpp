@@ -214,9 +214,13 @@ http::Response check(const AlarmApiParts& parts, const http::Request& request) {
     if (!body.ok())
         return http::error_response(make_error(Code::invalid, "the body is not JSON: {}", body.error().message));
     const auto definition = read_definition(*body);
-    if (!definition.ok()) return http::error_response(definition.error());
+    if (!definition.ok() && !body->has("indicator")) return http::error_response(definition.error());
     JsonWriter json;
     json.begin_object();
+    if (!definition.ok()) {
+        write_error(json, definition.error(), std::nullopt);
+        return http::json_response(json.take());
+    }
     const auto parsed = parts.definitions.parse(definition->language, definition->expression);
     if (!parsed.ok()) {
         const bool monasca = definition->language == catalog::AlarmLanguage::monasca;

@@ -30,11 +30,11 @@ export function Announce() {
           .sort((a, b) => b.since_ms - a.since_ms);
         if (!fresh.length) return;
         setWords(
-          `ALARM: ${fresh[0]!.name} ${forText(fresh[0]!.labels)}.${fresh.length > 1 ? ` ${fresh.length} new alarms.` : ''}`,
+          `FIRING: ${fresh[0]!.name} ${forText(fresh[0]!.labels)}.${fresh.length > 1 ? ` ${fresh.length} new alarms.` : ''}`,
         );
         notice(fresh);
       },
-      () => setWords(`Alarms in ALARM: ${firing}.`),
+      () => setWords(`Firing alarms: ${firing}.`),
     );
     return () => stop.abort();
   }, [firing, newest]);

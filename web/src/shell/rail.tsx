@@ -25,7 +25,7 @@ function Item({ section }: { section: Section }) {
       <Ico n={p.icon} />
       <span class="word">{title}</span>
       {ringing ? (
-        <span class="badge alarm" aria-label={`${ringing} in ALARM`}>
+        <span class="badge alarm" aria-label={`${ringing} firing`}>
           {ringing}
         </span>
       ) : null}
@@ -106,7 +106,7 @@ export const TabBar = () => (
         <Ico n={p.icon} />
         {p.title}
         {p.id === 'alarms' && frame.value.data?.alarms_ringing ? (
-          <span class="badge alarm" aria-label={`${frame.value.data.alarms_ringing} in ALARM`}>
+          <span class="badge alarm" aria-label={`${frame.value.data.alarms_ringing} firing`}>
             {frame.value.data.alarms_ringing}
           </span>
         ) : null}

@@ -40,10 +40,10 @@ export function notice(fresh: readonly Alarm[]): void {
   const most = fresh.length > AT_ONCE ? AT_ONCE - 1 : AT_ONCE;
   for (const a of fresh.slice(0, most))
     show(
-      `ALARM: ${a.name}`,
+      `FIRING: ${a.name}`,
       [forText(a.labels), a.value == null ? a.reason : alarmValue(a)].filter(Boolean).join('\n'),
       a.id,
       `/alarms/${encodeURIComponent(a.id)}`,
     );
-  if (fresh.length > most) show(`${fresh.length - most} more in ALARM`, '', 'more', '/alarms');
+  if (fresh.length > most) show(`${fresh.length - most} more firing`, '', 'more', '/alarms');
 }

@@ -6,5 +6,5 @@ export const pageTitle = signal('');
 const firing = computed(() => frame.value.data?.alarms_ringing ?? 0);
 effect(() => {
   const page = pageTitle.value;
-  document.title = `${firing.value ? `(${firing.value}) ALARM · ` : ''}${page ? page + ' · ' : ''}Belfry`;
+  document.title = `${firing.value ? `(${firing.value}) FIRING · ` : ''}${page ? page + ' · ' : ''}Belfry`;
 });

@@ -23,6 +23,7 @@ import { asksNumbers } from '../../lib/traceql.ts';
 import { Fault } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { wantMetrics } from '../../state/catalog.ts';
@@ -344,6 +345,7 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
             {before ? 'Save' : 'Create alarm'}
           </button>
         </div>
+        {before && <ResourceSource kind="alarm" name={before.id} version={before.updated_ms} />}
         {error && (
           <p class="stale-note bad" role="alert">
             <Glyph s="alarm" />

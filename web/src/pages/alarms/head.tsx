@@ -29,7 +29,7 @@ export function Head({ tab, children }: { tab: Tab; children?: ComponentChildren
   };
   return (
     <div class="head">
-      <h1>Alarms</h1>
+      <h1>{tab === 'rules' ? 'Rules' : 'Alarms'}</h1>
       <span class="seg" role="tablist" aria-label="Alarms" ref={box} onKeyDown={move}>
         {TABS.map(([t, word, path]) => (
           <a

@@ -3,7 +3,6 @@ import type { AlarmDetail } from '../../api/alarms.ts';
 import { causeText } from '../../lib/alarm_words.ts';
 import { displayName } from '../../lib/entity.ts';
 import { entityHref } from '../../state/entity_links.ts';
-import { serverNow } from '../../state/time.ts';
 import { href } from '../../state/url.ts';
 
 const BEFORE_MS = 1_800_000,
@@ -12,7 +11,7 @@ const BEFORE_MS = 1_800_000,
 
 /** Begins well before the onset, so that a comparison has healthy requests. */
 export const incidentRange = (d: AlarmDetail, firedMs: number): string =>
-  `${Math.round(firedMs - (d.definition?.for_ms ?? 0) - BEFORE_MS)}..${firedMs + AFTER_MS > serverNow() ? 'now' : Math.round(firedMs + AFTER_MS)}`;
+  `${Math.round(firedMs - (d.definition?.for_ms ?? 0) - BEFORE_MS)}..${Math.round(firedMs + AFTER_MS)}`;
 
 export function Lead({ d, firedMs }: { d: AlarmDetail; firedMs: number | null }) {
   const a = d.alarm,

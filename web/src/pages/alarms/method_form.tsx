@@ -13,6 +13,7 @@ import { Choose } from '../../parts/choose.tsx';
 import { Fault } from '../../parts/empty.tsx';
 import { Duration, FormFields, useForm } from '../../parts/field.tsx';
 import { Glyph } from '../../parts/state.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
@@ -159,6 +160,7 @@ function Fields({
         onSubmit={save}
         aria-label={before ? `Edit ${before.name}` : 'New receiver'}
       >
+        {before && <ResourceSource kind="receiver" name={before.id} version={before.updated_ms} />}
         <div class="fld-3">
           <Fld label="Name">
             <input

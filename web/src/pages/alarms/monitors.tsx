@@ -11,6 +11,7 @@ import { Painted, PromqlField } from '../../parts/promql_field.tsx';
 import { lasted } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
 import { Chip, Glyph } from '../../parts/state.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
@@ -188,6 +189,7 @@ export function Monitors() {
                               <Ico n="alarms" s />
                               Alarm on anomaly score
                             </button>
+                            <ResourceSource kind="anomaly_monitor" name={m.id ?? m.name} />
                           </div>
                         </td>
                       </tr>

@@ -7,6 +7,7 @@ import { canReplaceRoute, replaceRoute, type Route } from '../../lib/route_yaml.
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { useLeaveGuard } from '../../parts/leave.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip, Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -157,6 +158,7 @@ function RoutingEditor({ r }: { r: Routing }) {
         </span>
       </header>
       <div class="pbox">
+        {kept.trim() && <ResourceSource kind="routing" name="default" version={kept} />}
         {view === 'form' && !hasForm && (
           <p class="dim">
             {route === undefined

@@ -1,6 +1,6 @@
 // Alarms as Home needs them: how many in which state, and what changed last.
 import type { Alarm, AlarmList } from '../../api/alarms.ts';
-import { forText, shortOf, WORD } from '../../lib/alarm_words.ts';
+import { forText, shortOf, WORD, WORD } from '../../lib/alarm_words.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { alarmValue, wantAlarmUnits } from '../../state/alarm_units.ts';
 import { filtersSaid, listKeptAlarms } from '../../state/filter.ts';
@@ -39,7 +39,7 @@ export function bellNotices(list: readonly Alarm[], nowMs: number): Notice[] {
       return {
         icon: 'alarms',
         tone: s === 'alarm' ? 'c-alarm' : s === 'undet' ? 'c-undet' : '',
-        text: `${a.name}: ${a.state}`,
+        text: `${a.name}: ${WORD[a.state]}`,
         detail:
           [forText(a.labels), a.value == null ? '' : alarmValue(a)].filter(Boolean).join(', ') ||
           WORD[a.state],

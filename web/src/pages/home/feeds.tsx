@@ -50,7 +50,7 @@ function Noticed({ s, bell }: { s: Status; bell: Loaded<AlarmList> }) {
   if (!all.length)
     return (
       <Empty icon="check" title="Nothing to report">
-        No ALARMs, rejected samples, warnings or limits near capacity in the last hour.
+        No firing alarms, rejected samples, warnings or limits near capacity in the last hour.
       </Empty>
     );
   return (

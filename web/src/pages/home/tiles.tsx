@@ -3,7 +3,7 @@ import type { AlarmList } from '../../api/alarms.ts';
 import type { Status } from '../../api/status.ts';
 import { listHosts } from '../../api/hosts.ts';
 import { diskLasts } from '../../lib/disk_lasts.ts';
-import { shortOf, STATES } from '../../lib/alarm_words.ts';
+import { shortOf, STATES, WORD } from '../../lib/alarm_words.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { bigParts, fmt, plural, show, whole, type Shown } from '../../lib/units.ts';
 import { Bar, Glyph } from '../../parts/state.tsx';
@@ -73,7 +73,7 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
                 <span key={st} class={st === 'OK' ? 'dim' : ''}>
                   <Glyph s={shortOf(st)} />
                   {whole(counts[st])}
-                  <span class="vh"> {st}</span>
+                  <span class="vh"> {WORD[st]}</span>
                 </span>
               ))}
             </span>
@@ -98,8 +98,8 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
               <Glyph s={counts.UNDETERMINED ? 'undet' : 'ok'} />
               <span class="cut">
                 {counts.UNDETERMINED
-                  ? `none in ALARM, ${counts.UNDETERMINED} with no data`
-                  : 'none in ALARM'}
+                  ? `none firing, ${counts.UNDETERMINED} with no data`
+                  : 'none firing'}
               </span>
             </>
           ) : (

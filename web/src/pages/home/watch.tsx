@@ -51,8 +51,8 @@ export function Watch() {
           ? 'no matching alarms'
           : 'no alarms yet'
         : !rang.length
-          ? 'no ALARM'
-          : `in ALARM ${rang.length === 1 ? 'once' : `${rang.length} times`}, ${lasted(rang.reduce((a, s) => a + s.toMs - s.fromMs, 0))} in total${now ? `, now for ${lasted(last.toMs - last.fromMs)}` : ''}`;
+          ? 'none fired'
+          : `fired ${rang.length === 1 ? 'once' : `${rang.length} times`}, ${lasted(rang.reduce((a, s) => a + s.toMs - s.fromMs, 0))} in total${now ? `, now for ${lasted(last.toMs - last.fromMs)}` : ''}`;
   return (
     <section class="panel watch" aria-labelledby="w">
       <div class="row">
@@ -75,11 +75,11 @@ export function Watch() {
             </span>
             <span>
               <Glyph s="alarm" />
-              ALARM
+              FIRING
             </span>
             <span>
               <Glyph s="undet" />
-              UNDETERMINED
+              NO DATA
             </span>
           </span>
         )}

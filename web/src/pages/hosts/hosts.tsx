@@ -208,7 +208,7 @@ const Table = ({
         <tr>
           <th scope="col">Host</th>
           <th scope="col" class="num">
-            In ALARM
+            Firing
           </th>
           {COLUMNS.map((c) => (
             <Sorted key={c.id} c={c} sort={sort} />
@@ -238,7 +238,7 @@ const Table = ({
                   )}
                 </a>
               </td>
-              <td class={'num' + (n ? ' c-alarm' : ' faint')} data-head="In ALARM">
+              <td class={'num' + (n ? ' c-alarm' : ' faint')} data-head="Firing">
                 {n}
               </td>
               {COLUMNS.map((c, i) => {

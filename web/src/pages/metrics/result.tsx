@@ -239,7 +239,7 @@ export function Result({
             title={
               belled && bell
                 ? `${plural(bell.definitions, 'alarm definition uses', 'alarm definitions use')} this metric`
-                : 'Shade ALARM periods and draw thresholds'
+                : 'Shade firing periods and draw thresholds'
             }
             onClick={() => setParams({ bell: belled ? undefined : '1' }, true)}
           >

@@ -18,6 +18,7 @@ import { filtersSaid, keeps } from '../../state/filter.ts';
 import { usePoll } from '../../state/live.ts';
 import { refreshMs } from '../../state/time.ts';
 import { href, param, setParams } from '../../state/url.ts';
+import { Head } from '../alarms/head.tsx';
 import { EXAMPLE, judge, matches, SHOWS, type Show } from './judge.ts';
 
 const LATE_TURNS = 3; // a group that was not evaluated for so many of its intervals is late
@@ -28,9 +29,7 @@ export default function RulesPage() {
   if (!d)
     return (
       <div class="page">
-        <div class="head">
-          <h1>Rules</h1>
-        </div>
+        <Head tab="rules" />
         <section class="panel">
           {l.error ? (
             <Fault l={l} what="the rules" />
@@ -49,17 +48,14 @@ export default function RulesPage() {
   const active = j.active.filter((a) => matches(a.rule, a.group, q, show) && keeps(a.alert.labels));
   return (
     <div class="page">
+      <Head tab="rules" />
       <div class="head">
-        <h1>Rules</h1>
         <StateBadge s={j.state} word={j.word} />
         <span class="sub" role="status">
           {j.sentence}
           {l.error ? ` Refresh failed: ${l.error}` : ''}
         </span>
         <span class="grow" />
-        <a class="link small" href={href('/alarms', { q: undefined })}>
-          All alarms
-        </a>
         {d.groups.length > 0 && (
           <label class="field">
             <Ico n="search" s />

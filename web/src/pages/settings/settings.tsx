@@ -34,7 +34,7 @@ const noticesWords = (): string =>
   noticesMissing() ||
   (noticesDenied()
     ? 'Blocked for this site. Allow notifications in the browser’s site settings.'
-    : 'Notify on each new ALARM while this tab is in the background');
+    : 'Notify when an alarm fires while this tab is in the background');
 
 const BrowserPanel = () => (
   <section class="panel" aria-labelledby="br">

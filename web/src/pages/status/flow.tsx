@@ -73,7 +73,7 @@ export function stages(s: Status): Stage[] {
           {
             label: 'Alarms',
             big: s1(alarms.round_ms / 1000, 'seconds', 'per evaluation'),
-            lines: [`${plural(alarms.count, 'alarm')}, ${alarms.ringing} in ALARM`],
+            lines: [`${plural(alarms.count, 'alarm')}, ${alarms.ringing} firing`],
             colour: 's4',
             history: alarms.history,
           },

@@ -7,11 +7,11 @@ export function alarms(): Dashboard {
     p95 = (histogram: string): string =>
       `histogram_quantile(0.95, sum by (le) (rate(${histogram}_bucket[$__rate_interval])))`;
   return newDashboard('Alarms', {
-    description: 'Alarms in ALARM, state changes and notification latency',
+    description: 'Firing alarms, state changes and notification latency',
     tags: ['belfry', 'alarms'],
     time: { from: 'now-6h', to: 'now' },
     panels: [
-      at(0, 0, 6, 5, 'stat', 'In ALARM', {
+      at(0, 0, 6, 5, 'stat', 'Firing', {
         q: ['sum(belfry_alarms{state="ALARM"})'],
         unit: 'count',
         thresholds: [
@@ -19,7 +19,7 @@ export function alarms(): Dashboard {
           { value: 1, tone: 'alarm' },
         ],
       }),
-      at(6, 0, 6, 5, 'stat', 'UNDETERMINED', {
+      at(6, 0, 6, 5, 'stat', 'No data', {
         q: ['sum(belfry_alarms{state="UNDETERMINED"})'],
         unit: 'count',
       }),
@@ -36,7 +36,7 @@ export function alarms(): Dashboard {
         unit: 'count',
         spark: false,
       }),
-      at(0, 5, 12, 9, 'timeseries', 'In ALARM by severity', {
+      at(0, 5, 12, 9, 'timeseries', 'Firing by severity', {
         q: [['sum by (severity) (belfry_alarms{state="ALARM"})', '{{severity}}']],
         unit: 'count',
         stack: true,
