@@ -16,7 +16,8 @@ constexpr EntityType PLACE_TYPES[] = {EntityType::container, EntityType::pod, En
 /// A database or broker is the same dependency, whether its client, its logs or capture reports it.
 EntityRef with_canonical_name(EntityRef ref) {
     if (!model::is_known_dependency(ref.name)) return ref;
-    return {EntityType::dependency, std::string(model::canonical_dependency(ref.name)), "", ref.environment};
+    return {EntityType::dependency, std::string(model::canonical_dependency(ref.name)), ref.name_space,
+            ref.environment};
 }
 
 /// The service that the labels name, or else their job, which OTLP ingestion stores as "namespace/name".
@@ -118,7 +119,7 @@ void Graph::add(const Observation& observation, int64_t seen_ms) {
         identity.service() != service->ref.name)
         service->aliases.insert(identity.service());
     if (const auto space = identity.get(Field::k8s_namespace); !space.empty()) k8s_namespaces_[service].insert(space);
-    if (observation.origin == Origin::otlp_metrics) {
+    if (observation.origin == Origin::otlp_metrics && !observation.is_summary) {
         const std::pair key(identity.get(Field::job), identity.get(Field::instance));
         const Entity*& owner = by_job_and_instance_.try_emplace(key, service).first->second;
         if (owner != service) owner = nullptr;
@@ -130,7 +131,9 @@ std::optional<EntityRef> Graph::service_of(const Observation& observation, const
     const bool is_otlp = origin == Origin::otlp_metrics && identity.source(Field::service).name != "service_name";
     std::optional<EntityRef> claimed = claimed_service(identity, is_otlp);
     if (!claimed || origin == Origin::spans) return claimed;
-    if (origin == Origin::logs && claimed->name == "unknown_service") return std::nullopt;
+    // These streams hold unnamed logs, and the results of uptime monitors.
+    if (origin == Origin::logs && (claimed->name == "unknown_service" || claimed->name == "belfry-uptime"))
+        return std::nullopt;
     if (named(EntityType::service, claimed->name).empty()) claimed = with_canonical_name(*claimed);
     const std::vector<const Entity*> found = candidates(*claimed, identity);
     if (found.size() == 1) return found.front()->ref;
@@ -188,11 +191,16 @@ void Graph::add_call(const Observation& observation, int64_t seen_ms) {
         if (ref.name.empty()) return nullptr;
         std::vector<const Entity*> found = candidates(ref, {});
         if (found.empty()) {
-            ref = with_canonical_name({EntityType::dependency, ref.name, "", ref.environment});
+            ref = with_canonical_name({EntityType::dependency, ref.name, ref.name_space, ref.environment});
             found = candidates(ref, {});
             // Capture and log files rarely know the environment of a database, which several may share.
-            const Entity* shared = exactly(EntityRef{EntityType::dependency, ref.name, "", ""});
-            if (found.empty() && shared != nullptr && ref.environment != model::DEMO_ENVIRONMENT) found = {shared};
+            if (found.empty() && ref.environment != model::DEMO_ENVIRONMENT) {
+                found = named(ref.type, ref.name);
+                std::erase_if(found, [](const Entity* known) { return !known->ref.environment.empty(); });
+            }
+            const std::string_view nearby = labels.get("client_service_namespace");
+            if (found.size() > 1)
+                std::erase_if(found, [&](const Entity* known) { return known->ref.name_space != nearby; });
         }
         if (found.size() == 1) return &attach(found.front()->ref, observation, seen_ms);
         const bool is_dependency = found.empty() && side == "server" && !labels.get("connection_type").empty();

@@ -75,15 +75,19 @@ LabelValues label_values_in(const LabelSets& sets, std::string_view name) {
 Terms separate(std::string_view key, std::initializer_list<Field> fields, const LabelSets& own, LabelSets& foreign) {
     Terms out;
     const auto narrow_by = [&](std::string_view name) {
-        const LabelValues values = label_values_in(own, name);
+        LabelValues values = label_values_in(own, name);
         const size_t rejected =
             std::erase_if(foreign, [&](model::LabelsView labels) { return !values.contains(labels.get(name)); });
-        if (out.empty() || rejected > 0) out.push_back(one_of(name, values));
+        if (out.empty() || rejected > 0) return out.push_back(one_of(name, values));
+        // A saved query must also exclude an environment that appears later.
+        values.emplace();
+        if (values.size() > 1 && model::entity_field_of(name) == Field::environment)
+            out.push_back(one_of(name, values));
     };
     narrow_by(key);
     for (const Field field : fields)
         for (const std::string_view name : model::aliases_of(field))
-            if (!foreign.empty()) narrow_by(name);
+            if (!foreign.empty() || field == Field::environment) narrow_by(name);
     return out;
 }
 
@@ -123,15 +127,9 @@ class SelectorBuilder {
             add_job_selectors(origin, out.metrics);
         add_once(out.metrics, others_.empty() ? in_braces({one_of("service", names_)}) : out.service_metrics);
         out.logs = service_logs();
-        out.traces =
-            ref_.type == EntityType::service ? resource_is({Field::service}, ref_.name) : calls_to_dependency();
-        if (!ref_.name_space.empty() || differs(&model::EntityRef::name_space))
-            out.traces += " && " + resource_is({Field::service_namespace, Field::k8s_namespace}, ref_.name_space);
-        if (!ref_.environment.empty() || differs(&model::EntityRef::environment))
-            out.traces += " && " + resource_is({Field::environment}, ref_.environment);
+        out.traces = ref_.type == EntityType::service ? service_spans() : calls_to_dependency();
         out.capture[std::string(model::to_string(ref_.type))] = ref_.name;
-        if (ref_.type == EntityType::service && differs(&model::EntityRef::name_space))
-            out.capture["service_namespace"] = ref_.name_space;
+        if (differs(&model::EntityRef::name_space)) out.capture["service_namespace"] = ref_.name_space;
         if (ref_.type == EntityType::service && differs(&model::EntityRef::environment))
             out.capture["environment"] = ref_.environment;
         return out;
@@ -303,13 +301,25 @@ class SelectorBuilder {
         return out;
     }
 
+    [[nodiscard]] std::string service_spans() const {
+        std::string out = resource_is({Field::service}, ref_.name);
+        if (!ref_.name_space.empty() || differs(&model::EntityRef::name_space))
+            out += " && " + resource_is({Field::service_namespace, Field::k8s_namespace}, ref_.name_space);
+        if (!ref_.environment.empty() || differs(&model::EntityRef::environment))
+            out += " && " + resource_is({Field::environment}, ref_.environment);
+        return out;
+    }
+
     [[nodiscard]] std::string calls_to_dependency() const {
         Terms peers;
         for (const std::string_view key : model::PEER_ATTRIBUTES)
             peers.push_back(one_of("span." + std::string(key), names_));
         for (const char* key : {"span.url.full", "span.http.url"})
             peers.push_back(term(key, "=~", "[a-z]+://(" + regex_of(names_) + ")([:/?].*)?"));
-        return "kind != server && " + any_term(peers);
+        std::string out = "kind != server && " + any_term(peers);
+        if (!ref_.environment.empty() && differs(&model::EntityRef::environment))
+            out += " && " + resource_is({Field::environment}, ref_.environment);
+        return out;
     }
 
     const std::set<std::string>& resource_keys_;

@@ -192,6 +192,7 @@ std::optional<EntityRef> EntityIdentity::entity(EntityType type) const {
             break;
         case EntityType::dependency:
             out.name = canonical_dependency(get(EntityField::dependency));
+            out.name_space = service_namespace();
             out.environment = environment();
             break;
         case EntityType::host:

@@ -103,6 +103,23 @@ TEST_CASE("a database is one dependency for its clients, its logs and capture") 
     CHECK(api->relations.contains({Relation::calls, graph.find({EntityType::service, "postgres", "", ""})}));
 }
 
+TEST_CASE("a client calls the database of its own namespace") {
+    const Graph graph = graph_of({
+        {Origin::spans, {{"service", "api"}, {"service_namespace", "b"}}},
+        {Origin::logs, {{"service_name", "redis"}, {"namespace", "a"}}},
+        {Origin::logs, {{"service_name", "redis"}, {"namespace", "b"}}},
+        {Origin::call, {{"client", "api"}, {"client_service_namespace", "b"}, {"server", "redis"}}},
+    });
+    REQUIRE(names_in(graph, EntityType::dependency) == "a/redis;b/redis;");
+    CHECK(graph.find({EntityType::dependency, "redis", "a", ""})->relations.empty());
+    CHECK(graph.find({EntityType::dependency, "redis", "b", ""})->relations.size() == 1);
+}
+
+TEST_CASE("a selector excludes environments that do not exist yet") {
+    const Graph graph = graph_of({{Origin::logs, {{"service_name", "api"}, {"env", "prod"}}}});
+    CHECK(selectors_of(graph, {}, graph.entities().begin()->second).logs == R"({service_name="api", env=~"|prod"})");
+}
+
 TEST_CASE("a scraped host has its node name unless another host shares it") {
     const Graph graph = graph_of({
         {Origin::infrastructure, {{"instance", "10.0.0.1:9100"}, {"nodename", "web"}}},
