@@ -1,6 +1,6 @@
 // Alarms as Home needs them: how many in which state, and what changed last.
 import type { Alarm, AlarmList } from '../../api/alarms.ts';
-import { forText, shortOf, WORD, WORD } from '../../lib/alarm_words.ts';
+import { forText, shortOf, WORD } from '../../lib/alarm_words.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { alarmValue, wantAlarmUnits } from '../../state/alarm_units.ts';
 import { filtersSaid, listKeptAlarms } from '../../state/filter.ts';
