@@ -109,6 +109,8 @@ Status AlarmKeeperComponent::install_defaults() {
     };
     TRY(alarm::upgrade_ready_made(alarms_.definitions(), catalog_.catalog()));
     TRY(alarm::make_ready_made(alarms_.definitions(), catalog_.catalog(), catalog_.changes(), wanted));
+    for (const auto& watched : WATCHED_METRICS)
+        if (wanted(watched.second)) installed_.emplace(model::DEFAULT_TENANT, watched.second);
     has_defaults_ = true;
     return {};
 }
@@ -136,8 +138,9 @@ Status AlarmKeeperComponent::follow_resources() {
 Status AlarmKeeperComponent::follow_metrics() {
     const int64_t now_ms = shared_.clock.now_ms();
     query::Context context(std::string(model::DEFAULT_TENANT), queries_.own_limits(), shared_.clock);
-    const auto tenants = queries_.source().tenants(context, {now_ms - RECENT_MS, now_ms});
+    auto tenants = queries_.source().tenants(context, {now_ms - RECENT_MS, now_ms});
     if (!tenants.ok()) return {};
+    tenants->emplace_back(model::DEFAULT_TENANT);  // it has no tenant label, so it is not listed
     Status out;
     for (const std::string& tenant : *tenants)
         for (const auto& [names, what] : WATCHED_METRICS) {
