@@ -73,7 +73,7 @@ def test_a_service_disappears_between_its_caller_and_its_callee(site):
     with running(site, web={"rate": 1, "calls": "payment"}, payment={"calls": "ledger"}, ledger={}) as services:
         site.stay_silent(270)
         payment = services.pop("payment")
-        site.expect({GONE: r"payment \(production\): no requests"})
+        site.expect({GONE: r"payment \(production\): it has stopped reporting"})
         site.stay_silent(200)
         services["payment"] = payment
         site.expect_resolved(GONE)

@@ -136,7 +136,8 @@ std::vector<Indicator> make_indicator_table() {
          .for_ms = 60'000,
          .no_data = catalog::NoData::ok,
          .condition = "After steady traffic, $entity reports no requests",
-         .summary = "no requests are reported any more",
+         .summary = "it has stopped reporting requests",
+         .lag_ms = 120'000,
          // It was busy until it stopped. It has run for most of an hour, or it is a new server that has never paused.
          .guards =
              {request_count("[6m]") + " >= 30", has_spans("SERVER|CONSUMER"),

@@ -36,6 +36,7 @@ struct Indicator {
     catalog::NoData no_data = catalog::NoData::keep;
     std::string_view condition;  // with $entity and $threshold
     std::string_view summary;    // with $value and labels
+    int64_t lag_ms = 0;          // from the failure until the value shows it
     /// A threshold from the service's history, which applies if it is above the definition's.
     std::string baseline = {};
     /// An alarm starts only for a service that all of these return. The cheapest is first.

@@ -388,7 +388,9 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
             out.annotations.emplace_back(name, expand_alert_text(text, data, functions));
     }
     if (definition_->ready_made && entry.machine.state == AlarmState::alarm && entry.machine.bad_since_ms != 0) {
-        const int64_t silence_ms = entry.value || !condition_->whole ? 0 : window_ms(*condition_->whole);
+        const int64_t silence_ms = indicator_ != nullptr               ? indicator_->lag_ms
+                                   : entry.value || !condition_->whole ? 0
+                                                                       : window_ms(*condition_->whole);
         out.annotations.emplace_back("__onset_ms", std::to_string(entry.machine.bad_since_ms - silence_ms));
         std::sort(out.annotations.begin(), out.annotations.end());
     }
