@@ -117,6 +117,11 @@ bench-resources: release
 bench-entities: release
 	@BELFRY=build/release/belfry python3 tests/bench/entities.py
 
+## bench-services: the services API after an hour of spans from 1,000 services (ARGS="--services 100")
+.PHONY: bench-services
+bench-services: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/services.py $(ARGS)
+
 ## bench-fleet: one server with 1,000 simulated agents, and the footprint of an agent
 .PHONY: bench-fleet
 bench-fleet: release

@@ -41,8 +41,8 @@ struct CountedShop {
         trends.advance(BASE_MS + 130'000);
     }
 
-    /// The sink of a trend engine.
-    Result<ingest::WriteOutcome> keep(const ingest::WireBatch& batch) {
+    /// The sink of a trend engine. It stores the metrics whose names have the prefix.
+    Result<ingest::WriteOutcome> keep(const ingest::WireBatch& batch, std::string_view prefix = "") {
         size_t sample = 0;
         size_t histogram = 0;
         for (const ingest::WireBatch::Series& series : batch.series) {
@@ -51,7 +51,11 @@ struct CountedShop {
             REQUIRE(batch.decoder->decode(series.wire, labels, arena).ok());
             const model::Labels all = model::Labels::from(std::move(labels));
             for (; sample < series.samples_end; ++sample) {
-                if (histogram < batch.histograms.size() && batch.histogram_rows[histogram] == sample)
+                const bool is_histogram =
+                    histogram < batch.histograms.size() && batch.histogram_rows[histogram] == sample;
+                if (!all.view().metric_name().starts_with(prefix))
+                    histogram += is_histogram ? 1 : 0;
+                else if (is_histogram)
                     source.add(all, batch.samples[sample].time_ms, batch.histograms[histogram++]);
                 else
                     source.add(all, batch.samples[sample].time_ms, batch.samples[sample].value);

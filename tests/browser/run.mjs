@@ -24,6 +24,7 @@ import { journeys as queue } from './queue.mjs';
 import { journeys as nodes } from './nodes.mjs';
 import { journeys as sdkApp } from './sdk_app.mjs';
 import { journeys as services } from './services.mjs';
+import { journeys as slos } from './slos.mjs';
 import { journeys as states } from './states.mjs';
 import { journeys as resources } from './resources.mjs';
 import { journeys as targets } from './targets.mjs';
@@ -43,6 +44,7 @@ const all = [
   ...queue,
   ...nodes,
   ...services,
+  ...slos,
   ...states,
   ...targets,
   ...resources,

@@ -70,7 +70,7 @@ export const journeys = [
         await until('two SLOs', async () => (await page.locator('.slos li').count()) === 2);
         await page.setViewportSize({ width: 390, height: 800 });
         await picture(page, 'slo-phone');
-        await noSideways(page);
+        await noSideways(page, 'SLOs');
         await w.done();
       } finally {
         await server.stop();

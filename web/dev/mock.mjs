@@ -608,6 +608,7 @@ export function startMock(o = {}) {
     if (bell) return bell;
     const entities = mockEntities(o, hostile, path.slice(B.length), p, body);
     if (entities) return ok(entities);
+    if (path === B + 'slos') return ok({ slos: [] });
     if (path.startsWith(B + 'services')) return ok(services(path.slice((B + 'services').length)));
     if (path === '/tempo/api/metrics/query_range') return ok({ series: [] });
     if (path === '/tempo/api/metrics/query') return ok(traces('/counts', p));

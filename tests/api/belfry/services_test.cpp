@@ -94,6 +94,23 @@ TEST_CASE("percentiles are within 2% from microseconds to hours") {
     }
 }
 
+TEST_CASE("the service metrics alone give the counts and percentiles of a long range") {
+    Fixture f;
+    f.clock.advance_ms(3'600'000);
+    trend::TrendEngine trends({}, [&](const ingest::WireBatch& batch) { return f.keep(batch, "belfry_"); });
+    tests::SpanMaker maker;
+    for (int64_t minute = 0; minute < 60; ++minute) {  // whole minutes begin 40 s after BASE_MS
+        const int64_t time_ms = BASE_MS + 45'000 + minute * 60'000;
+        maker.add({.service = "job", .duration_ns = minute * 1'000'000, .start_ms = time_ms});
+        trends.apply("default", maker.take(), time_ms);
+    }
+    const JsonView job = named(JsonView::parse(f.get("", "640", "3040").body).value().get("services"), "job");
+    CHECK(job.int_or("calls", 0) == 40);
+    CHECK_FALSE(job.has("coarse_percentiles"));
+    CHECK(std::abs(job.double_or("p50_ms", 0) / 29 - 1) < 0.012);
+    CHECK(std::abs(job.double_or("p99_ms", 0) / 49 - 1) < 0.012);
+}
+
 TEST_CASE("late spans and their calls count at their own time, in whatever order they arrive") {
     Fixture f;
     trend::TrendEngine trends({}, [&](const ingest::WireBatch& batch) { return f.keep(batch); });

@@ -5,6 +5,7 @@ import { fmt } from '../lib/units.ts';
 import { Ask, Fld } from './ask.tsx';
 import { Check } from './check.tsx';
 import { Duration, FormFields, NumberInput, useForm } from './field.tsx';
+import { ResourceSource } from './resource_source.tsx';
 import { Seg } from './seg.tsx';
 
 export type SloTarget = Pick<SloSettings, 'service' | 'namespace' | 'environment' | 'monitor'>;
@@ -120,6 +121,7 @@ export function SloForm({
         <Check checked={s.alarms} onChange={(alarms) => set({ alarms })}>
           Create burn-rate alarms
         </Check>
+        {before && <ResourceSource kind="slo" name={before.name} version={before.revision} />}
       </Ask>
     </FormFields>
   );

@@ -12,6 +12,7 @@ import { Copyable } from '../../parts/copyable.tsx';
 import { later } from '../../parts/later.tsx';
 import { Details, Facts, Section, Status } from '../../parts/registry.tsx';
 import { ResourceSource } from '../../parts/resource_source.tsx';
+import Slos from '../../parts/slos.tsx';
 import { Strip } from '../../parts/strip.tsx';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
@@ -106,6 +107,7 @@ export function MonitorDetails({
         .
       </p>
       {heartbeat && <HeartbeatUrl monitor={m} />}
+      <Slos target={{ monitor: m.name }} />
       {status.locations.length > 0 && (
         <Section title="Locations">
           <ul class="results">
