@@ -194,7 +194,7 @@ export const journeys = [
       await page.goto(base + '/hosts');
       await shows(page, '.hosts-t', /edge-1/);
       await stopAgent();
-      await link(page, 'Manage agents').click();
+      await link(page, 'Agents').click();
       await link(page, 'edge-1').click();
       await shows(page, '.drawer', /Silent/);
       assert.match(await link(page, 'Open host').getAttribute('href'), /^\/hosts\/edge-1/);

@@ -1,5 +1,5 @@
 // Virtual rows of one height: only what is on screen is in the page.
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, HTMLAttributes, RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { windowOf } from '../lib/virtual.ts';
 
@@ -11,6 +11,8 @@ export function Rows({
   label,
   class: c = '',
   keepInView,
+  boxRef,
+  focus,
 }: {
   count: number;
   rowPx: number;
@@ -19,8 +21,12 @@ export function Rows({
   label?: string;
   class?: string;
   keepInView?: number;
+  boxRef?: RefObject<HTMLDivElement | null>;
+  /** For a list that holds the keyboard focus itself. */
+  focus?: HTMLAttributes<HTMLDivElement>;
 }) {
-  const box = useRef<HTMLDivElement>(null),
+  const own = useRef<HTMLDivElement>(null),
+    box = boxRef ?? own,
     [scroll, setScroll] = useState(0),
     [view, setView] = useState(600);
   useEffect(() => {
@@ -38,6 +44,7 @@ export function Rows({
   const w = windowOf(count, rowPx, scroll, view);
   return (
     <div
+      {...focus}
       ref={box}
       class={'vrows ' + c}
       role={role}

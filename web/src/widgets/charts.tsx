@@ -8,6 +8,7 @@ import type { Range } from '../lib/timespec.ts';
 import { fmt, plural, whole } from '../lib/units.ts';
 import { LegendList } from '../parts/legend.tsx';
 import { setAbsolute, zoomOut } from '../state/time.ts';
+import { SCROLLABLE } from '../parts/scrollable.ts';
 
 const LEGEND_PX = { oneLine: 30, twoLines: 54, character: 7, entry: 26 },
   NOTE_PX = 18,
@@ -112,7 +113,7 @@ export function BarWidget({ data }: { data: Bars }) {
     colour = (stack: string): string => `s${(data.stacks.indexOf(stack) % SERIES_COUNT) + 1}`;
   return (
     <>
-      <ul class="px-bars">
+      <ul class="px-bars" {...SCROLLABLE}>
         {data.bars.slice(0, BARS_MAX).map((bar) => (
           <li key={bar.label}>
             <span class="cut" title={bar.label}>
@@ -138,7 +139,7 @@ export function BarWidget({ data }: { data: Bars }) {
         </p>
       )}
       {data.stacks.length > 1 && (
-        <div class="legend px-legend">
+        <div class="legend px-legend" {...SCROLLABLE}>
           {data.stacks.map((stack) => (
             <span key={stack}>
               <span class={`sw ${colour(stack)}`} />

@@ -8,6 +8,7 @@ import type { Profile } from '../lib/pxl/stacks.ts';
 import type { Cell } from '../lib/pxl/table.ts';
 import { fmt, plural } from '../lib/units.ts';
 import { CellText } from './links.tsx';
+import { SCROLLABLE } from '../parts/scrollable.ts';
 
 const EDGE_PX = { min: 1, max: 5 },
   DETAIL_LINES_MAX = 8;
@@ -85,7 +86,7 @@ export function FlameWidget({ data }: { data: Profile }) {
     return differences ? `${text}, difference ${fmt(differences[i])}` : text;
   };
   return (
-    <div class="dp-table">
+    <div class="dp-table" {...SCROLLABLE}>
       <Flame
         calls={calls}
         colours={colours}

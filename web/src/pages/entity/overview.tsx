@@ -25,15 +25,6 @@ const RELATIONS = [
 export const Overview = ({ entity }: TabProps) => (
   <>
     {servesRequests(entity) ? <RequestCharts entity={entity} /> : <UsageCharts entity={entity} />}
-    {entity.type === 'service' && (
-      <Slos
-        target={{
-          service: entity.name,
-          namespace: entity.namespace,
-          environment: entity.environment,
-        }}
-      />
-    )}
     <div class="entity-columns">
       <section class="panel" aria-labelledby="related">
         <header>
@@ -52,6 +43,15 @@ export const Overview = ({ entity }: TabProps) => (
       </section>
       <Changes entity={entity} />
     </div>
+    {entity.type === 'service' && (
+      <Slos
+        target={{
+          service: entity.name,
+          namespace: entity.namespace,
+          environment: entity.environment,
+        }}
+      />
+    )}
     <LatestLogs entity={entity} />
   </>
 );

@@ -95,9 +95,6 @@ export default function HostList() {
             : ''}
         </span>
         <span class="grow" />
-        <a class="ctl sm" href={href('/agents')}>
-          Manage agents
-        </a>
         <Seg
           label="Host filter"
           value={only ? 'silent' : 'all'}

@@ -226,72 +226,70 @@ export function MetricTree({
           }
         />
       ) : (
-        <div
-          class="tree-box"
-          ref={box}
-          tabIndex={0}
+        <Rows
+          boxRef={box}
           role="tree"
-          aria-label="Metric names"
-          aria-activedescendant={at >= 0 ? `mt-${at}` : undefined}
-          onKeyDown={key}
-          onFocus={() => {
-            if (at < 0) setAt(0);
+          label="Metric names"
+          focus={{
+            tabIndex: 0,
+            'aria-activedescendant': at >= 0 ? `mt-${at}` : undefined,
+            onKeyDown: key,
+            onFocus: () => {
+              if (at < 0) setAt(0);
+            },
           }}
-        >
-          <Rows
-            count={rows.length}
-            rowPx={ROW_PX}
-            class="tree"
-            keepInView={at >= 0 ? at : chosenAt}
-            render={(i) => {
-              const r = rows[i]!,
-                mark = i === at ? ' at' : '';
-              if (r.kind === 'branch')
-                return (
-                  <div
-                    key={'b' + r.branch.prefix}
-                    id={`mt-${i}`}
-                    role="treeitem"
-                    aria-level={1}
-                    aria-expanded={r.open}
-                    aria-selected={i === at}
-                    class={'ti' + mark}
-                    onClick={() => act(i)}
-                  >
-                    <span class="caret">{r.open ? '▾' : '▸'}</span>
-                    <span class={r.open ? 'cut' : 'dim cut'}>{r.branch.prefix}</span>
-                    <span class="n">{r.branch.leaves.length}</span>
-                  </div>
-                );
-              const m = metricOf(r.leaf.name);
+          count={rows.length}
+          rowPx={ROW_PX}
+          class="tree tree-box"
+          keepInView={at >= 0 ? at : chosenAt}
+          render={(i) => {
+            const r = rows[i]!,
+              mark = i === at ? ' at' : '';
+            if (r.kind === 'branch')
               return (
                 <div
-                  key={r.leaf.name}
+                  key={'b' + r.branch.prefix}
                   id={`mt-${i}`}
                   role="treeitem"
-                  aria-level={r.depth + 1}
-                  aria-selected={family.includes(r.leaf.name)}
-                  class={`ti ${r.depth ? 'd1' : 'd0'}${family.includes(r.leaf.name) ? ' sel' : ''}${mark}`}
-                  title={[
-                    r.leaf.name,
-                    m?.type,
-                    m?.unit,
-                    plural(r.leaf.series, 'series', 'series'),
-                    m?.help,
-                  ]
-                    .filter(Boolean)
-                    .join('\n')}
+                  aria-level={1}
+                  aria-expanded={r.open}
+                  aria-selected={i === at}
+                  class={'ti' + mark}
                   onClick={() => act(i)}
                 >
-                  <Mid text={r.leaf.rest.trim() || '(no name)'} />
-                  <span class="sp">
-                    <Curve name={r.leaf.name} />
-                  </span>
+                  <span class="caret">{r.open ? '▾' : '▸'}</span>
+                  <span class={r.open ? 'cut' : 'dim cut'}>{r.branch.prefix}</span>
+                  <span class="n">{r.branch.leaves.length}</span>
                 </div>
               );
-            }}
-          />
-        </div>
+            const m = metricOf(r.leaf.name);
+            return (
+              <div
+                key={r.leaf.name}
+                id={`mt-${i}`}
+                role="treeitem"
+                aria-level={r.depth + 1}
+                aria-selected={family.includes(r.leaf.name)}
+                class={`ti ${r.depth ? 'd1' : 'd0'}${family.includes(r.leaf.name) ? ' sel' : ''}${mark}`}
+                title={[
+                  r.leaf.name,
+                  m?.type,
+                  m?.unit,
+                  plural(r.leaf.series, 'series', 'series'),
+                  m?.help,
+                ]
+                  .filter(Boolean)
+                  .join('\n')}
+                onClick={() => act(i)}
+              >
+                <Mid text={r.leaf.rest.trim() || '(no name)'} />
+                <span class="sp">
+                  <Curve name={r.leaf.name} />
+                </span>
+              </div>
+            );
+          }}
+        />
       )}
       {(all?.metrics.length ?? 0) >= METRICS_LIMIT && (
         <p class="note">

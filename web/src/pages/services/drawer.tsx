@@ -72,9 +72,9 @@ export function ServiceDrawer({ node, g }: { node: Node; g: Graph }) {
   return (
     <aside class="drawer services-d" aria-label={`Details for ${node.name}`}>
       <div class="prow drawer-h">
-        <b class="cut grow">
+        <h2 class="h2 cut grow">
           <Mid text={node.name} />
-        </b>
+        </h2>
         <span class="faint small cut">{scopeText(node)}</span>
         <button
           type="button"

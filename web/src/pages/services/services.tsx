@@ -1,7 +1,6 @@
 // All services of the range: a table, and the graph of their calls.
 import { getGraph, type Calls, type Graph, type Node } from '../../api/services.ts';
 import { entityKey } from '../../lib/entity.ts';
-import { inEnvironment } from '../../lib/environment.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { EntityTable, scopeText } from '../../parts/entity_table.tsx';
@@ -49,20 +48,6 @@ function summary(g: Graph): string {
     .join(', ');
 }
 
-/** Removes the services of other environments, and the dependencies that only they call. */
-function graphIn(g: Graph, selected: string): Graph {
-  if (!selected) return g;
-  const ids = new Set(
-      g.nodes.filter((n) => inEnvironment(n.environment, selected)).map((n) => n.id),
-    ),
-    edges = g.edges.filter((e) => ids.has(e.client_id) && ids.has(e.server_id)),
-    connected = new Set(edges.flatMap((e) => [e.client_id, e.server_id]));
-  return {
-    nodes: g.nodes.filter((n) => (n.kind === 'service' ? ids : connected).has(n.id)),
-    edges,
-  };
-}
-
 /** What the search bar leaves: services, and whom they call or are called by. */
 function kept(g: Graph): Graph {
   const stays = new Set(g.nodes.filter((n) => keepsHere({ service: n.name })).map((n) => n.id));
@@ -75,7 +60,7 @@ function kept(g: Graph): Graph {
 export default function ServiceList() {
   const r = range.value,
     l = usePoll(
-      async (s) => graphIn(await getGraph(range.peek(), s), environment.value),
+      (s) => getGraph(range.peek(), s, { environment: environment.value || undefined }),
       Math.max(DUE_MS, refreshMs.value),
       false,
       [r.toMs - r.fromMs, param('t')],
