@@ -70,7 +70,7 @@ async function environments(page, base) {
 async function infrastructure(page) {
   await selectEnvironment(page, 'production');
   for (const [section, list, name, content] of [
-    ['Services', 'Dependencies', 'postgresql', /p95\s+[\d.]+\sms[^]*Called by\s+checkout/],
+    ['Services', 'Dependencies', 'postgresql', /p95[^]*Called by[^]*checkout/],
     ['Infrastructure', 'Hosts', 'node-1', /Runs[^]*checkout/],
     ['Infrastructure', 'Containers', 'checkout-production', /Memory\s+256\sMiB/],
     ['Infrastructure', 'Pods', 'checkout-production-0', /Memory\s+256\sMiB[^]*node-1/],

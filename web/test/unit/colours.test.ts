@@ -34,6 +34,7 @@ for (const theme of [0, 1] as const) {
         assert.ok(c >= 4.5, `${t} on ${ground}: ${c.toFixed(2)}`);
       }
     for (const [t, ground] of [
+      ['text-3', 'active'],
       ['ok', 'ok-bg'],
       ['alarm', 'alarm-bg'],
       ['undet', 'undet-bg'],

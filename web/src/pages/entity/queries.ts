@@ -83,12 +83,12 @@ export function serviceQueries(
   };
 }
 
-/** A dependency sends no spans, so its callers measure it. */
+/** A dependency sends no spans, so its callers measure it. Without an environment, all callers count. */
 export function dependencyQueries(
   e: EntityRef & { aliases: string[] },
   windowS: number,
 ): RequestQueries {
-  const matchers = `server=~${quote([e.name, ...e.aliases].map((name) => `${escapeRegex(name)}(:[0-9]+)?`).join('|'))}, client_environment=~${orMissing(e.environment)}`,
+  const matchers = `server=~${quote([e.name, ...e.aliases].map((name) => `${escapeRegex(name)}(:[0-9]+)?`).join('|'))}, client_environment=~${e.environment ? orMissing(e.environment) : '".*"'}`,
     rate = (name: string): string => `(rate(${GRAPH}_${name}{${matchers}}[${windowS}s]))`;
   return {
     rate: [`sum${rate('total')}`],

@@ -5,7 +5,7 @@ import { newAlarmHref } from '../../parts/entity_alarms.tsx';
 import { Chip } from '../../parts/state.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
-import { param, setParams } from '../../state/url.ts';
+import { environment, param, setParams } from '../../state/url.ts';
 import OperationCalls from './calls.tsx';
 import Heat from './heat.tsx';
 import { Examples, Operations } from './operations.tsx';
@@ -16,7 +16,7 @@ import {
   spanMatchers,
   windowSeconds,
 } from './queries.ts';
-import { Captured, type TabProps } from './tab.ts';
+import { Captured, spanQuery, type TabProps } from './tab.ts';
 import { TrendChart } from './trend_chart.tsx';
 
 const REFRESH_MS = 10_000;
@@ -45,7 +45,10 @@ function Charts({
     service = entity.type === 'service',
     queries = service
       ? serviceQueries(entity, { operation, inboundOnly, windowS })
-      : dependencyQueries(entity, windowS),
+      : dependencyQueries(
+          { ...entity, environment: entity.environment || environment.value },
+          windowS,
+        ),
     alarm = (indicator: 'request_rate' | 'error_rate' | 'latency') =>
       service && !operation ? newAlarmHref(entity, indicator) : undefined;
   return (
@@ -111,7 +114,7 @@ export function Requests({ entity }: TabProps) {
         </div>
       )}
       <Captured entity={entity} view="requests" />
-      {entity.selectors.traces && <Heat q={`{ ${entity.selectors.traces}${spans} }`} />}
+      {entity.selectors.traces && <Heat q={spanQuery(entity, spans)} />}
     </>
   );
 }

@@ -1,7 +1,8 @@
 // What the tabs of an entity share.
 import type { EntityDetail } from '../../api/entities.ts';
+import { withBar } from '../../lib/trace/bar.ts';
 import { later } from '../../parts/later.tsx';
-import { href, param, place } from '../../state/url.ts';
+import { environment, href, param, place } from '../../state/url.ts';
 
 export interface TabProps {
   entity: EntityDetail;
@@ -14,5 +15,13 @@ export const tabHref = (tab: string, params: Record<string, string> = {}): strin
     tab: tab === 'overview' ? '' : tab,
     ...params,
   });
+
+/** TraceQL for the spans of an entity. A host or dependency can serve several environments. */
+export const spanQuery = (e: EntityDetail, conditions = ''): string =>
+  withBar(
+    `{ ${e.selectors.traces}${conditions} }`,
+    [],
+    e.type === 'service' || e.environment ? '' : environment.value,
+  );
 
 export const Captured = later(() => import('./captured.tsx'));

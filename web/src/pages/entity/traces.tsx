@@ -1,29 +1,25 @@
 // The Traces tab: traces with a span of the entity.
 import { listTraces, type Sort } from '../../api/traces.ts';
-import { withBar } from '../../lib/trace/bar.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { TraceTable } from '../../parts/trace_tables.tsx';
 import { useAsk } from '../../state/live.ts';
 import { coloursOf } from '../../state/service_colours.ts';
 import { range } from '../../state/time.ts';
-import { environment, href, param, setParams } from '../../state/url.ts';
-import { servesRequests } from './queries.ts';
-import type { TabProps } from './tab.ts';
+import { href, param, setParams } from '../../state/url.ts';
+import { spanQuery, type TabProps } from './tab.ts';
 
 const ROWS = 50;
 
 export function Traces({ entity }: TabProps) {
   const errors = param('show') === 'errors',
-    condition = entity.selectors.traces || 'false',
-    q = `{ ${condition}${errors ? ' && status = error' : ''} }`,
-    scoped = withBar(q, [], servesRequests(entity) ? '' : environment.value),
+    q = spanQuery(entity, errors ? ' && status = error' : ''),
     sort = (param('sort') || 'newest') as Sort,
     r = range.value,
     l = useAsk(
-      (s) => listTraces({ q: scoped, range: r, sort, limit: ROWS }, s),
-      [scoped, sort, r.fromMs, r.toMs],
-      scoped,
+      (s) => listTraces({ q, range: r, sort, limit: ROWS }, s),
+      [q, sort, r.fromMs, r.toMs],
+      q,
     ).value;
   return (
     <>
@@ -37,7 +33,7 @@ export function Traces({ entity }: TabProps) {
           ]}
           onPick={(show) => setParams({ show })}
         />
-        <a class="ctl sm" href={href('/traces', { q: `{ ${condition} }`, view: 'compare' })}>
+        <a class="ctl sm" href={href('/traces', { q: spanQuery(entity), view: 'compare' })}>
           Compare failed or slow traces
         </a>
       </div>
