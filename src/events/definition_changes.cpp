@@ -18,7 +18,7 @@ model::EntityRef service_of_definition(const catalog::Document& document) {
     if (json->has("entity")) return read_entity_ref(json->get("entity"));
     const JsonView fields = json->has("service") ? *json : json->get("labels");
     return {.name = fields.string_or(model::ENTITY_SERVICE_LABEL, ""),
-            .name_space = fields.string_or(model::ENTITY_NAMESPACE_LABEL, ""),
+            .name_space = fields.string_or(model::ENTITY_NAMESPACE_LABEL, fields.string_or("namespace", "")),
             .environment = fields.string_or(model::ENTITY_ENVIRONMENT_LABEL, "")};
 }
 
