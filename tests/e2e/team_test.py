@@ -45,7 +45,8 @@ def test_a_tenant_admin_manages_only_the_members_and_keys_of_the_tenant():
         ann = add_user(server, "ann", shop="tenant-admin")
         bob = add_user(server, "bob", shop="viewer", billing="editor")
         add_user(server, "eve", billing="viewer")
-        add_user(server, "root", shop="admin")
+        root = add_user(server, "root", billing="viewer", shop="admin")
+        call(server, {**root, "X-Scope-OrgID": "third"}, "GET", "members")
         members = call(server, ann, "GET", "members")["members"]
         check([m["name"] for m in members] == ["ann", "bob", "root"] and "billing" not in str(members), members)
         call(server, ann, "PUT", "users/bob", {"password": "taken-over"}, 403)

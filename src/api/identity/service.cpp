@@ -335,7 +335,10 @@ bool IdentityService::describe_session(std::string_view user_name,
         return false;
     if (!account->issuer.empty() && since_ms + parts_.sso_session_ms <= parts_.clock.settled_ms()) return false;
     const bool has_wanted = account->projects.contains(std::string(wanted_project));
-    const std::string project = has_wanted ? std::string(wanted_project) : account->projects.begin()->first;
+    std::string project = has_wanted ? std::string(wanted_project) : account->projects.begin()->first;
+    if (!has_wanted && !wanted_project.empty())  // an admin reaches it, whichever membership sorts first
+        for (const auto& [name, roles] : account->projects)
+            if (meets(roles, parts_.config.admin_roles)) project = name;
     describe(Accounts::roles_in(*account, project), identity);
     identity.user = account->name;
     identity.tenant = project;

@@ -6,6 +6,7 @@ import { plural } from '../../lib/units.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Chip } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
@@ -175,6 +176,9 @@ function UserDialog({
         onDone();
       }}
     >
+      {user && !user.sso && (
+        <ResourceSource kind="user" name={user.name} version={user.updated_ms} />
+      )}
       {!user && (
         <Fld label="Name">
           <input
