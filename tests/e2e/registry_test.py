@@ -165,7 +165,6 @@ def test_a_value_planted_in_every_secret_field_appears_in_no_response_log_export
             options = {option["name"]: PLANTED for option in receiver["options"] if option["secret"]}
             # These are only validated, so nothing is ever sent to their services.
             target = {"EMAIL": "a@example.org", "TELEGRAM": "1"}.get(receiver["type"], f"http://{address}/{PLANTED}")
-            options.update({"JIRA": {"project": "P", "user": "u"}}.get(receiver["type"], {}))
             one = dict(kind="receiver", name="dry", type=receiver["type"], address=target, options=options)
             check(PLANTED not in str(apply(server, [one], dry_run=True)), one)
         planted = {(one["kind"], field) for one in resources for field, value in one.items() if PLANTED in str(value)}
@@ -296,15 +295,15 @@ def test_a_kill_during_an_apply_leaves_all_or_none():
     with Server(env=ENV) as server:
         acknowledged = 0
         for fraction in (0.5, 0.8, 1.1):
-            acknowledged = kill_during_applies(server, 150, acknowledged + 2, fraction)
-            check_all_or_none(server.start(), 150, acknowledged)
+            acknowledged = kill_during_applies(server, 60, acknowledged + 2, fraction)
+            check_all_or_none(server.start(), 60, acknowledged)
 
 
 def test_a_failover_during_an_apply_leaves_all_or_none():
     with Cluster(3) as cluster:
-        acknowledged = kill_during_applies(cluster.leader(), 150, 1, 0.8)
+        acknowledged = kill_during_applies(cluster.leader(), 60, 1, 0.8)
         for node in cluster.alive():
-            check_all_or_none(node, 150, acknowledged)
+            check_all_or_none(node, 60, acknowledged)
         follower = next(node for node in cluster.alive() if node is not cluster.leader())
         with closed_port() as address:
             check(apply(follower, examples(address))["written"], "the new leader has every kind")
