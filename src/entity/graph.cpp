@@ -189,6 +189,11 @@ void Graph::add_call(const Observation& observation, int64_t seen_ms) {
                       std::string(labels.get(side + "_service_namespace")),
                       std::string(labels.get(side + "_environment"))};
         if (ref.name.empty()) return nullptr;
+        // Capture adds a port to the name of a server that it does not observe.
+        if (const std::string host(model::host_without_port(ref.name));
+            !named(EntityType::service, host).empty() ||
+            !named(EntityType::dependency, model::canonical_dependency(host)).empty())
+            ref.name = host;
         std::vector<const Entity*> found = candidates(ref, {});
         if (found.empty()) {
             ref = with_canonical_name({EntityType::dependency, ref.name, ref.name_space, ref.environment});
@@ -209,7 +214,8 @@ void Graph::add_call(const Observation& observation, int64_t seen_ms) {
     Entity* client = end_of("client");
     Entity* server = end_of("server");
     relate(client, Relation::calls, server);
-    if (server != nullptr && server->ref.name != labels.get("server")) server->aliases.insert(labels.get("server"));
+    if (server != nullptr && server->ref.type == EntityType::dependency && server->ref.name != labels.get("server"))
+        server->aliases.insert(labels.get("server"));
 }
 
 std::optional<EntityRef> Graph::place_of(const EntityIdentity& identity, EntityType type) const {

@@ -8,12 +8,12 @@
 namespace belfry::entity {
 namespace {
 
-constexpr int64_t REFRESH_WAIT_MS = 150;
+constexpr size_t SMALL_INDEX_LABEL_SETS = 5'000;
+constexpr int64_t REFRESH_WAIT_MS = 500;
 constexpr int64_t FIRST_REFRESH_WAIT_MS = 10'000;
-// Pauses are multiples of the last duration, so a small index is always fresh and a large one uses about 7% of a core.
+// Pauses are multiples of the last duration, so a large index uses about 7% of a core while it is in use.
 constexpr int64_t REFRESH_PAUSE_FACTOR = 20;
 constexpr int64_t REBUILD_PAUSE_FACTOR = 50;
-constexpr int64_t CHEAP_REFRESH_MS = 50;  // needs no pause
 constexpr int64_t CACHED_AGE_MS = 60'000;
 constexpr int64_t MAINTAINED_AGE_MS = 300'000;
 constexpr int64_t UNUSED_TENANT_MS = 4 * Observations::DETAIL_MS;  // longer than a weekend
@@ -28,6 +28,11 @@ int64_t next_scan_age_ms(int64_t age_ms) {
 }
 
 }  // namespace
+
+bool Index::Tenant::is_small() const {
+    return snapshot->graph.observations().all().size() <= SMALL_INDEX_LABEL_SETS &&
+           refresh_duration_ms <= REFRESH_WAIT_MS;
+}
 
 Index::Index(const Clock& clock, const EntityConfig& config, Sources sources, query::BudgetLimits limits)
     : clock_(clock),
@@ -58,7 +63,8 @@ std::shared_ptr<Index::Tenant> Index::use(const std::string& name) {
 }
 
 void Index::refresh_if_older(const std::string& name, const std::shared_ptr<Tenant>& tenant, int64_t age_ms) {
-    const int64_t pause_ms = std::max(age_ms, REFRESH_PAUSE_FACTOR * (tenant->refresh_duration_ms - CHEAP_REFRESH_MS));
+    const int64_t pause_ms =
+        std::max(age_ms, tenant->is_small() ? 0 : REFRESH_PAUSE_FACTOR * tenant->refresh_duration_ms);
     const bool is_due = tenant->is_invalid || clock_.monotonic_ms() - tenant->refreshed_ms >= pause_ms;
     if (!is_due || tenant->is_pending || *stopping_ || pending_.size() >= CACHED_TENANTS_MAX) return;
     tenant->is_pending = true;
@@ -71,6 +77,7 @@ std::shared_ptr<const Snapshot> Index::current(const std::string& tenant) {
     std::unique_lock lock(mutex_);
     const std::shared_ptr<Tenant> state = use(tenant);
     refresh_if_older(tenant, state, 0);
+    if (!state->is_small()) return state->snapshot;
     const int64_t wait_ms = state->snapshot == empty_ ? FIRST_REFRESH_WAIT_MS : REFRESH_WAIT_MS;
     const std::weak_ptr<const Snapshot> before = state->snapshot;
     changed_.wait_for(lock, std::chrono::milliseconds(wait_ms),
@@ -99,7 +106,7 @@ void Index::maintain() {
     const int64_t now_ms = clock_.monotonic_ms();
     std::erase_if(tenants_, [&](const auto& entry) { return now_ms - entry.second->used_ms > UNUSED_TENANT_MS; });
     for (const auto& [name, tenant] : tenants_)
-        if (tenant->refresh_duration_ms > CHEAP_REFRESH_MS || tenant->snapshot->graph.observations().is_truncated())
+        if (!tenant->is_small() || tenant->snapshot->graph.observations().is_truncated())
             refresh_if_older(name, tenant, MAINTAINED_AGE_MS);
 }
 
@@ -131,7 +138,7 @@ void Index::run() {
         tenant->refreshed_ms = clock_.monotonic_ms();
         const int64_t duration_ms = tenant->refreshed_ms - start_ms;
         if (rebuilds) tenant->next_rebuild_ms = tenant->refreshed_ms + REBUILD_PAUSE_FACTOR * duration_ms;
-        // A rebuild does not tell how long a refresh takes, so it postpones the next one by a few seconds at most.
+        // A rebuild does not tell how long a refresh takes, so it postpones the next one by ten seconds at most.
         tenant->refresh_duration_ms = rebuilds ? std::min(duration_ms, REFRESH_WAIT_MS) : duration_ms;
         changed_.notify_all();
     }
@@ -148,11 +155,17 @@ std::shared_ptr<const Snapshot> Index::refresh(const std::string& tenant,
     ScanResult scan{Observations(config_.label_sets_max, now_ms), previous.resource_keys};
     std::string error;
     for (int64_t age_ms = 0; age_ms < period_ms && !*stopping_; age_ms = next_scan_age_ms(age_ms)) {
-        const model::TimeRange range{now_ms - std::min(next_scan_age_ms(age_ms), period_ms),
-                                     age_ms == 0 ? now_ms + SCAN_OVERLAP_MS : now_ms - age_ms};
+        const auto back_to = [&](int64_t oldest_ms) {
+            return model::TimeRange{now_ms - std::min(oldest_ms, period_ms),
+                                    age_ms == 0 ? now_ms + SCAN_OVERLAP_MS : now_ms - age_ms};
+        };
+        const auto note = [&error](const Status& done) {
+            if (!done.ok()) error = done.error().message;
+        };
         query::Context context(tenant, limits_, clock_, {stopping_, std::make_shared<Warnings>()});
-        if (const Status done = scan_range(sources_, context, range, now_ms - age_ms, scan); !done.ok())
-            error = done.error().message;
+        if (age_ms % Observations::DETAIL_MS == 0)
+            note(scan_metrics(sources_, context, back_to(age_ms + Observations::DETAIL_MS), scan));
+        note(scan_logs_and_traces(sources_, context, back_to(next_scan_age_ms(age_ms)), now_ms - age_ms, scan));
     }
     if (!rebuilds || !error.empty())
         for (const auto& [observation, seen_ms] : previous.graph.observations().all())

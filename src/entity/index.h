@@ -65,6 +65,9 @@ class Index {
         int64_t refreshed_ms = 0;
         int64_t refresh_duration_ms = 0;
         int64_t next_rebuild_ms = 0;
+
+        /// Whether a request can wait for its refresh.
+        [[nodiscard]] bool is_small() const;
     };
 
     /// These two need `mutex_`.

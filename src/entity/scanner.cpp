@@ -87,10 +87,17 @@ class RangeScan {
                 TRY(model::Matcher::make(Op::equal, std::string(model::METRIC_NAME), std::string(metric.name))));
             if (!metric.required_label.empty())
                 matchers.push_back(TRY(model::Matcher::make(Op::not_equal, std::string(metric.required_label), "")));
-            const query::LabelQuery wanted{.range = range_, .selectors = {matchers}};
-            for (const model::Labels& series : TRY(sources_.metrics.series(context_, wanted)))
-                if (series.get("metric_overflow").empty()) add_series(metric.origin, series);
+            const auto selected = TRY(sources_.metrics.select(context_, matchers, range_));
+            model::SampleColumns newest;
+            for (size_t i = 0; i < selected->series().size(); ++i) {
+                const model::LabelsView series = selected->series()[i].labels;
+                TRY(selected->read_newest(i, range_, false, newest, context_));
+                if (newest.empty() || !series.get("metric_overflow").empty()) continue;
+                seen_ms_ = newest.times_ms.back();
+                add_series(metric.origin, series);
+            }
         }
+        seen_ms_ = range_.from_ms + 1;  // label values have no timestamps, and must not make a service look active
         for (const std::string& job : TRY(sources_.metrics.label_values(context_, "job", {.range = range_})))
             if (!described_jobs_.contains(job)) add(Origin::job, model::LabelsBuilder().set("job", job).build());
         return {};
@@ -169,17 +176,21 @@ class RangeScan {
     const Sources& sources_;
     query::Context& context_;
     const model::TimeRange range_;
-    const int64_t seen_ms_;
+    int64_t seen_ms_;  // of what is added next
     ScanResult& out_;
     std::set<std::string> described_jobs_;  // by `up` or `target_info`
 };
 
 }  // namespace
 
-Status scan_range(
+Status scan_metrics(const Sources& sources, query::Context& context, model::TimeRange range, ScanResult& out) {
+    return RangeScan(sources, context, range, 0, out).scan_metrics();
+}
+
+Status scan_logs_and_traces(
     const Sources& sources, query::Context& context, model::TimeRange range, int64_t seen_ms, ScanResult& out) {
     RangeScan scan(sources, context, range, seen_ms, out);
-    for (const Status& step : {scan.scan_metrics(), scan.scan_traces(), scan.scan_logs()})
+    for (const Status& step : {scan.scan_traces(), scan.scan_logs()})
         if (!step.ok()) return step;
     return {};
 }

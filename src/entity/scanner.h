@@ -25,9 +25,14 @@ struct ScanResult {
     std::set<std::string> resource_keys;  // the identifying attribute keys that its spans use
 };
 
-/// Adds what the stores' label indexes hold for a range, as seen at `seen_ms`. Scan the newest range first. A source
-/// that fails does not stop the others.
-[[nodiscard]] Status scan_range(
+// Scan the newest range first, and its metrics before its traces.
+
+[[nodiscard]] Status scan_metrics(const Sources& sources,
+                                  query::Context& context,
+                                  model::TimeRange range,
+                                  ScanResult& out);
+/// Their indexes have no timestamps, so everything counts as seen at `seen_ms`. If one fails, the other is still scanned.
+[[nodiscard]] Status scan_logs_and_traces(
     const Sources& sources, query::Context& context, model::TimeRange range, int64_t seen_ms, ScanResult& out);
 
 }  // namespace belfry::entity

@@ -68,7 +68,7 @@ def main():
                 f"{days} days: {used['entities.label_sets_max']} label sets, +{grown_mb:.0f} MiB, built in {build_s:.1f} s"
             )
         samples = {name: [] for name in REQUESTS}
-        for _ in range(30):  # long enough to overlap a refresh
+        for _ in range(50):  # long enough to overlap a refresh
             for name, request in REQUESTS.items():
                 samples[name].append(latency_ms(server, *request))
             time.sleep(0.3)

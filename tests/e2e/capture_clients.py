@@ -14,6 +14,7 @@ import tempfile
 import parallel
 from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
 from capture_rig import eventually, in_namespace, interactive, on_port, output_of, program
+from entities_test import ENVIRONMENT, attributes, get, listed, send_span
 from harness import check
 
 GO = os.path.abspath("build/capture-go/goshop")
@@ -210,6 +211,22 @@ def test_mariadb_over_tcp_and_a_unix_socket():
         client(*shell, f"CREATE USER bob IDENTIFIED BY '{PASSWORD}'")
         both_sides(server, "mysql_events", 1, "px.contains(df.req_body, 'CREATE USER')")
         check_password_is_redacted(server, "mysql_events")
+
+
+@in_namespace
+def test_a_database_that_spans_and_capture_report_is_one_node_and_one_entity():
+    redis = program(6379, "redis-server", "--bind", "127.0.0.1", "--save", "", env=environment(DATABASES))
+    with postgresql(), redis, CaptureServer() as server:
+        client("psql", "-X", "-h", "127.0.0.1", "-U", "ann", "-c", "SELECT 1", "postgres")
+        client("redis-cli", "GET", "cart")
+        expected = {"postgresql": ["traces", "capture"], "redis": ["traces", "capture"]}
+        for system in expected:
+            peer = attributes({"db.system": system, "server.address": "localhost"})
+            send_span(server, "query", {"service.name": "api", ENVIRONMENT: "production"}, kind=3, attributes=peer)
+        eventually(lambda: expected.items() <= listed(server, "dependency").items(), "both signals are joined", 60)
+        nodes = [node["name"] for node in get(server, "/api/v1/belfry/services/graph")["nodes"]]
+        for names in ("postgres", "postgresql"), ("redis", "redis-server"):
+            check(sum(map(nodes.count, names)) == 1, nodes)
 
 
 @in_namespace

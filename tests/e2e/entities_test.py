@@ -155,6 +155,18 @@ def test_every_node_of_a_cluster_finds_old_spans_and_dependencies():
             check_selected(node, lookup(node, "postgresql", "dependency"), "", "", "select")
 
 
+def test_pods_expire_after_a_day_and_their_service_stays():
+    with Server() as server:
+        for pod, age_h in ("old", 30), ("new", 2):
+            labels = {"__name__": "up", "app": pod + "-app", "pod": pod}
+            check(server.write([(labels, [(int(time.time() - age_h * 3600) * 1000, 1)])])[0] < 300, "written")
+        server.stop()
+        server.start()
+        wait("both services", lambda: set(listed(server)) == {"old-app", "new-app"})
+        check(set(listed(server, "pod")) == {"new"}, listed(server, "pod"))
+        check(not listed(server, since_ms=int(time.time() - 3600) * 1000), "neither is recent")
+
+
 def test_past_the_limit_telemetry_is_stored_and_the_status_says_so():
     with Server("--set", "entities.label_sets_max=10") as server:
         for number in range(30):

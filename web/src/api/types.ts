@@ -573,7 +573,7 @@ export type Entity = EntityRef & {
   path: string;
   /** Empty for an entity that labels name but the index does not know. */
   signals: EntitySignal[];
-  /** The end of the newest scanned interval with data: an upper bound, not a health signal. */
+  /** Approximate, and not a health signal. For logs, it is the end of the newest scanned interval with data. */
   last_seen_ms: number;
 };
 
