@@ -50,17 +50,20 @@ std::vector<resource::Field> alarm_fields() {
 
 /// Omits what is derived from the indicator or the expression.
 JsonView show_alarm(const catalog::Document& document) {
-    const auto stored = catalog::read_alarm_definition(document);
+    const JsonView stored = resource::json_view(document.json);
+    const alarm::Indicator* indicator = alarm::find_indicator(stored.string_or("indicator", ""));
+    auto language = catalog::AlarmLanguage::monasca;
+    for (const auto other : {catalog::AlarmLanguage::promql, catalog::AlarmLanguage::logql})
+        if (stored.string_or("language", "") == catalog::to_string(other)) language = other;
+    const catalog::NoData no_data = indicator != nullptr
+                                        ? indicator->no_data
+                                        : alarm::default_no_data(stored.string_or("expression", ""), language);
     resource::FieldEdits omitted;
-    if (stored.ok()) {
-        const alarm::Indicator* indicator = alarm::find_indicator(stored->indicator);
-        if (indicator != nullptr) omitted = {{"language", ""}, {"expression", ""}};
-        if (stored->for_ms == (indicator != nullptr ? indicator->for_ms : 0)) omitted.emplace_back("for_ms", "");
-        if (stored->no_data ==
-            (indicator != nullptr ? indicator->no_data : alarm::default_no_data(stored->expression, stored->language)))
-            omitted.emplace_back("no_data", "");
-    }
-    return resource::with_fields(resource::json_view(document.json), omitted);
+    if (indicator != nullptr) omitted = {{"language", ""}, {"expression", ""}};
+    if (stored.int_or("for_ms", 0) == (indicator != nullptr ? indicator->for_ms : 0))
+        omitted.emplace_back("for_ms", "");
+    if (stored.string_or("no_data", "") == catalog::to_string(no_data)) omitted.emplace_back("no_data", "");
+    return resource::with_fields(stored, omitted);
 }
 
 Status build_alarm(const alarm::Definitions& definitions, resource::Draft& draft) {
