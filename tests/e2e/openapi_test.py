@@ -88,7 +88,24 @@ def create_accounts(call):
     call("POST", "users", {"name": "ann", "password": "a-long-password", "project": "default", "roles": ["viewer"]})
     call("PUT", "users/ann", {"enabled": True})
     call("POST", "login", {"token": call("POST", "login_links")["token"]})
-    return ["users/ann", "keys/" + call("POST", "keys", {"name": "reader", "scope": "read"})["id"]]
+    call("PUT", "members/ann", {"role": "editor"})
+    invitation = call("POST", "invitations", {"role": "viewer"})
+    call("POST", "invitations/inspect", {"token": invitation["token"]})
+    return [
+        "invitations/" + invitation["id"],
+        "users/ann",
+        "keys/" + call("POST", "keys", {"name": "reader", "scope": "read"})["id"],
+    ]
+
+
+def create_resources(call):
+    slo = {"kind": "slo", "name": "checkout", "service": "checkout", "objective": 99.9}
+    call("PUT", "resources/slo/checkout", slo)
+    call("POST", "resources/apply", {"resources": [{"resource": {**slo, "objective": 99}}]})
+    call("POST", "resources/apply", {"resources": [{"resource": {**slo, "objective": "high"}}]}, fails=True)
+    for path in ("resources/slo", "resources/slo/checkout", "slos/checkout/budget"):
+        call("GET", path)
+    return ["resources/slo/checkout"]
 
 
 def create_scripts(call):
@@ -129,6 +146,11 @@ def read_telemetry(call):
     call("GET", "traces/attributes/http.route/values")
     call("GET", "traces/difference?selection=%7Bstatus%3Derror%7D")
     call("GET", f"services/{trace['service']}/operations")
+    call("GET", f"entities/lookup?type=service&name={trace['service']}")
+    call("POST", "entities/resolve", {"items": [{"labels": {"service": trace["service"]}}]})
+    call("POST", "events", {"service": trace["service"], "version": "2"})
+    for group in call("GET", "errors")["groups"][:1]:
+        call("GET", "errors/" + group["id"])
     alarm = "alarms/" + wait("an alarm", lambda: call("GET", "alarms?q=always&state=ALARM")["alarms"])[0]["id"]
     for change in ("/ack", "/mute"):
         call("POST", alarm + change, {"reason": "test", "until_ms": int(time.time() * 1000) + 3_600_000})
@@ -143,6 +165,7 @@ def test_responses_match_the_description():
         call("GET", "backup")
         call("POST", "demo", {})
         created = [*create_definitions(call), *create_accounts(call), *create_scripts(call), *create_topic(call)]
+        created += create_resources(call)
         read_telemetry(call)
         for path, item in call.description.document["paths"].items():
             if (

@@ -42,23 +42,29 @@ def callers(server):
     return out | {role: sign_in(server, "user-" + role, {"shop": [role]}) for role in USER_ROLES}
 
 
-def allowed(server, connection, route, everybody, tenant):
-    """The unknown encoding ends an authorized request before its handler can change anything."""
+def read_status(stream):
+    head = b"".join(iter(lambda: stream.readline() or b"\r\n", b"\r\n"))
+    if length := re.search(rb"content-length: (\d+)", head, re.I):
+        stream.read(int(length[1]))
+    return int(head.split()[1])
+
+
+def allowed(server, route, everybody, tenant):
+    """Pipelines one request per caller. The unknown encoding ends an authorized one before it can change anything."""
     method, path = route["method"].replace("gRPC", "POST"), re.sub(r"/[:*]\w+", "/x", route["path"])
-    out = []
-    for name, headers in everybody.items():
-        headers = {**headers, "X-Scope-OrgID": tenant, "Content-Encoding": "unknown"}
-        if server.request(method, path, b"x", headers, connection)[0] not in (401, 403):
-            out.append(name)
-    return " ".join(out)
+    common = {"Host": "127.0.0.1", "X-Scope-OrgID": tenant, "Content-Encoding": "unknown", "Content-Length": 1}
+    heads = ("".join(f"{name}: {value}\r\n" for name, value in (own | common).items()) for own in everybody.values())
+    with socket.create_connection(("127.0.0.1", server.port), 60) as connection, connection.makefile("rb") as stream:
+        connection.sendall("".join(f"{method} {path} HTTP/1.1\r\n{head}\r\nx" for head in heads).encode())
+        return " ".join(name for name in everybody if read_status(stream) not in (401, 403))
 
 
 def test_every_route_admits_the_roles_of_the_golden_table():
     groups = collections.defaultdict(list)
     with Server(env=ENV) as server:
-        everybody, connection = callers(server), server.connection()
+        everybody = callers(server)
         for route in json.loads(server.request("GET", API + "routes")[1])["routes"]:
-            own, foreign = (allowed(server, connection, route, everybody, tenant) for tenant in ("shop", "default"))
+            own, foreign = (allowed(server, route, everybody, tenant) for tenant in ("shop", "default"))
             check(route["access"] == "open" or "tenant-admin" not in foreign, f"reaches another tenant: {route}")
             check(route["scope"] == "tenant" or "tenant-admin" not in own, f"reaches the installation: {route}")
             policy = "{action} (scope {scope}, credential {credential})".format(**route)
@@ -118,17 +124,15 @@ def test_the_admin_of_the_default_tenant_cannot_gain_more_rights():
 def test_monitors_and_webhooks_that_call_the_server_stay_in_their_tenant():
     with Server(env=ENV) as server:
         ann = sign_in(server, "ann", {"shop": ["editor"]})
+        transaction = API + "queue/transactions/hook"
+        webhook = {"name": "hook", "type": "WEBHOOK", "address": f"http://127.0.0.1:{server.port}{transaction}"}
+        result = post(
+            server, f"notification-methods/{post(server, 'notification-methods', webhook, ann)['id']}/test", {}, ann
+        )
+        found = [server.request("GET", transaction, None, who)[0] for who in (ann, server.admin())]
+        check(found == [200, 404], f"the webhook writes to shop and not to default: {found} {result}")
         url = f"http://127.0.0.1:{server.port}/api/v1/query?query=1"
         for tenant in ("shop", "default"):
-            options = {"header:X-Scope-OrgID": tenant}
-            receiver = post(
-                server,
-                "notification-methods",
-                {"name": tenant, "type": "WEBHOOK", "address": url, "options": options},
-                ann,
-            )
-            result = post(server, f"notification-methods/{receiver['id']}/test", {}, ann)
-            check(result["status"] == (200 if tenant == "shop" else 403), result)
             monitor = {
                 "name": tenant,
                 "type": "http",

@@ -78,6 +78,8 @@ ONE_SERVER = {
     "test_one_tenant_cannot_take_all_kafka_connections": "connects to the Kafka port of one node",
     "test_one_tenant_cannot_take_all_subscribers": "each node has its own limit",
     "test_a_write_does_not_wake_the_subscribers_and_ingestion_of_other_topics": "inspects the threads of one process",
+    "test_every_route_admits_the_roles_of_the_golden_table": "the node that receives a request authorizes it",
+    "test_a_viewer_cannot_join_a_kafka_consumer_group_and_the_denial_is_audited": "connects to one node's Kafka port",
     "test_syslog_over_tls": "a certificate belongs to one node",
     "test_a_start_says_what_matters_in_five_lines": "a cluster says more",
     "test_a_busy_port_is_a_warning_and_stands_on_the_status_page": "looks for the number of one process",

@@ -25,6 +25,7 @@ export type Agent = {
     active: boolean;
     reason: string;
   }[];
+  asid?: number;
 };
 
 export type AgentRegistry = {
@@ -183,6 +184,7 @@ export type AlarmDetail = {
     ringing: number;
   };
   notified: AlarmNotification[];
+  metrics_total?: number;
 };
 
 export type AlarmEntity = {
@@ -226,6 +228,7 @@ export type AlarmList = {
   counts: AlarmCounts;
   total: number;
   alarms: Alarm[];
+  pending?: number;
 };
 
 export type AlarmNotification = {
@@ -246,6 +249,18 @@ export type AlarmStrips = {
   to_ms: number;
   watch: AlarmSegment[];
   strips: { [key: string]: AlarmSegment[] };
+  cut?: string[];
+};
+
+export type AnomalyDetector = {
+  type: string;
+  hint: string;
+  forecasts: boolean;
+  parameters: {
+    name: string;
+    default: unknown;
+    hint: string;
+  }[];
 };
 
 export type AnomalyMonitor = {
@@ -257,6 +272,22 @@ export type AnomalyMonitor = {
   [key: string]: unknown;
 };
 
+export type AnomalySeries = {
+  labels: Names;
+  detector: string;
+  cycle: number;
+  errors?: { [key: string]: number | null };
+} & {
+  at_ms: number;
+  level: string;
+  value: number | null;
+  expected: number | null;
+  lower: number | null;
+  upper: number | null;
+  score: number | null;
+  seconds_until: number | null;
+};
+
 export type AnomalyStatus = {
   health: "unknown" | "ok" | "err";
   last_error: string;
@@ -264,6 +295,10 @@ export type AnomalyStatus = {
   weak: number;
   strong: number;
   soonest_s: number | null;
+  duration_s?: number;
+  evaluated_ms?: number;
+  missed?: number;
+  series?: AnomalySeries[];
 };
 
 export type ApiKey = {
@@ -275,6 +310,7 @@ export type ApiKey = {
   expires_ms?: number | null;
   last_used_ms?: number | null;
   tenant?: string;
+  created_by?: string;
 };
 
 export type ApplyRequest = {
@@ -342,6 +378,7 @@ export type Backtest = {
   complete: boolean;
   runs: BacktestRun[];
   why?: string | null;
+  alarms?: number;
 };
 
 export type BacktestRun = {
@@ -349,6 +386,7 @@ export type BacktestRun = {
   times: number;
   total_ms: number;
   segments: AlarmSegment[];
+  rings?: number;
 };
 
 export type BandPreview = {
@@ -370,6 +408,8 @@ export type BandSeries = {
   lower: (number | null)[];
   upper: (number | null)[];
   levels: string[];
+  errors?: { [key: string]: number | null };
+  scores?: (number | null)[];
 };
 
 export type BrowserSession = {
@@ -390,6 +430,7 @@ export type CallStats = {
   p50_ms: number | null;
   p95_ms: number | null;
   p99_ms: number | null;
+  coarse_percentiles?: boolean;
 };
 
 export type CaptureStatus = {
@@ -403,6 +444,10 @@ export type CaptureStatus = {
   enable_command: string;
   dropped_events: number;
   discarded_exchanges: number;
+  events?: number;
+  table_bytes?: number;
+  table_bytes_max?: number;
+  scope?: string[];
 };
 
 export type Cardinality = {
@@ -476,6 +521,9 @@ export type ClusterNode = {
     clock_ahead_ms: number;
   } | null;
   if_lost: string;
+  log_end?: number;
+  disk_full?: boolean;
+  problems?: string[];
 };
 
 export type ClusterNodes = {
@@ -489,6 +537,8 @@ export type ClusterNodes = {
   /** Only in sharded mode. */
   unavailable_shards?: number;
   nodes: ClusterNode[];
+  term?: number;
+  topics_have_leader?: boolean;
 };
 
 export type ConsumerGroup = {
@@ -974,6 +1024,7 @@ export type NotificationMethod = {
   created_ms: number;
   updated_ms: number;
   health: ReceiverHealth | null;
+  format?: string;
 };
 
 export type OffsetCommit = {
@@ -1006,6 +1057,8 @@ export type OperationEdge = {
   p95_ms: number;
   /** The trace of the slowest call. */
   trace: string;
+  p50_ms?: number;
+  p99_ms?: number;
 };
 
 export type OperationGraph = {
@@ -1210,12 +1263,13 @@ export type Responses = {
   "GET alarms/strips": AlarmStrips;
   "GET anomaly-monitors": {
     monitors: AnomalyMonitor[];
+    detectors: AnomalyDetector[];
   };
   "GET anomaly-monitors/:id": AnomalyMonitor;
   "GET audit": AuditPage;
   "GET blobs": {
     blobs: SpanBlob[];
-    more: boolean;
+    more: number;
   };
   "GET cardinality": Cardinality;
   "GET dashboards": {
@@ -1351,9 +1405,14 @@ export type Responses = {
   };
   "GET services": {
     services: Service[];
+    start_ms: number;
+    end_ms: number;
   };
   "GET services/:service/operations": {
+    service: string;
     operations: Operation[];
+    start_ms: number;
+    end_ms: number;
   };
   "GET services/graph": ServiceGraph;
   "GET session": Session;
@@ -1658,6 +1717,8 @@ export type ScrapeJob = {
   password: string;
   token: string;
   any_certificate: boolean;
+  created_ms?: number;
+  updated_ms?: number;
 };
 
 export type ScrapeJobDraft = {
@@ -1672,6 +1733,8 @@ export type ScrapeJobDraft = {
   password: string;
   token: string;
   any_certificate: boolean;
+  created_ms?: number;
+  updated_ms?: number;
 };
 
 export type ScrapePool = {
@@ -1707,6 +1770,8 @@ export type ScriptResult = {
   stats: {
     rows_scanned?: number;
     bytes_scanned?: number;
+    compilation_ns?: number;
+    execution_ns?: number;
   };
 };
 
@@ -1847,6 +1912,8 @@ export type ServiceEdge = CallStats & {
 export type ServiceGraph = {
   nodes: ServiceNode[];
   edges: ServiceEdge[];
+  start_ms?: number;
+  end_ms?: number;
 };
 
 export type ServiceNode = CallStats & ServiceScope & {
@@ -1900,6 +1967,9 @@ export type Shard = {
   checkpoint_age_ms?: number;
   stored_bytes?: number;
   cached_bytes?: number;
+  epoch?: number;
+  offset?: number;
+  checkpoint_offset?: number;
 };
 
 export type ShardStatus = {
@@ -1916,7 +1986,12 @@ export type ShardStatus = {
     checkpoint_age_ms?: number;
     stored_bytes?: number;
     cached_bytes?: number;
+    epoch?: number;
+    offset?: number;
+    checkpoint_offset?: number;
   };
+  single_replica?: boolean;
+  adoption?: string;
 };
 
 export type Shares = {
