@@ -580,7 +580,7 @@ export function startMock(o = {}) {
     if (
       method !== 'GET' &&
       path.startsWith(B) &&
-      !/\/(check|backtest|preview|match)$/.test(path) &&
+      !/\/(check|backtest|preview|match|resolve)$/.test(path) &&
       (!signedIn(req) || req.headers['x-belfry-csrf'] !== 'csrf-1')
     )
       return fail(

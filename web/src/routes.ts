@@ -126,6 +126,7 @@ const TABLE = [
     help: 'reference/slos',
     title: 'SLOs',
     icon: 'check',
+    refreshMs: 0,
     path: '/slos',
   },
   {
