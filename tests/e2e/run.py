@@ -44,6 +44,7 @@ ONE_SERVER = {
     "topic_archives_test": "starts clusters itself",
     "topic_size_limit_test": "starts clusters itself",
     "team_test": "restarts servers, and starts a cluster itself",
+    "registry_test": "kills servers, and starts a cluster itself",
     "torture_test": "starts clusters itself",
     "any_node_test": "runs this",
     "kafka_faults_test": "Kafka's clients ask the node that leads by themselves",
