@@ -24,14 +24,17 @@ void Log::stamp(Entry& entry) {
 
 void Log::note(Entry entry) {
     std::string content = encode_entries({&entry, 1});
-    const std::string source = fmt::format("{} {}", static_cast<int>(entry.category), entry.actor.user);
+    // Failed logins have their own budget, so that other anonymous requests cannot hide them.
+    const std::string source =
+        fmt::format("{} {} {}", static_cast<int>(entry.category), entry.action == "login", entry.actor.user);
+    const uint32_t rate_max = entry.category == Category::change ? UINT32_MAX : config_.rate_max;
     const std::lock_guard lock(mutex_);
     if (detailed_.empty()) window_start_ms_ = clock_.monotonic_ms();
     if (const auto seen = repeated_.find(content); seen != repeated_.end()) {
         if (seen->second.count++ == 0) stamp(seen->second);
         return;
     }
-    if (uint32_t& detailed = detailed_[source]; detailed < config_.rate_max && pending_.size() < PENDING_MAX) {
+    if (uint32_t& detailed = detailed_[source]; detailed < rate_max && pending_.size() < PENDING_MAX) {
         ++detailed;
         stamp(entry);
         pending_.push_back(entry);

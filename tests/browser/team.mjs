@@ -192,7 +192,7 @@ async function signInWithProvider(browser, server, provider, accounts, foreignKe
 
   provider.hangs = true;
   const stuck = Array.from({ length: 20 }, () =>
-    fetch(server.base + API + 'oidc/login', { redirect: 'manual' }),
+    fetch(server.base + API + 'oidc/login?canonical=1', { redirect: 'manual' }),
   );
   await until('logins wait for the provider', () => provider.waiting >= 2);
   const body = JSON.stringify({ user: 'ann', password: PASSWORD });

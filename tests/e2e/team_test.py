@@ -194,10 +194,12 @@ def test_a_flood_of_denials_is_counted_and_hides_no_user():
         for i in range(300):
             call(server, {}, "DELETE", f"keys/{i % 150}", expect=401)
         call(server, bob, "GET", "keys", expect=403)
+        call(server, {}, "POST", "login", {"user": "bob", "password": "wrong"}, 401)
         server.stop()
         server.start()
         denials = audit(server, category="denial")
-        check(sum(entry["count"] for entry in denials) == 301 and len(denials) < 30, denials)
+        check(sum(entry["count"] for entry in denials) == 302 and len(denials) < 30, denials)
+        check(audit(server, q="bob wrong password"), denials)
         check(audit(server, category="denial", user="bob")[0]["action"] == "keys.manage", denials)
 
 

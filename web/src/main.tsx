@@ -14,8 +14,8 @@ import { param } from './state/url.ts';
 const token = /^#t=(.+)$/.exec(location.hash)?.[1];
 const invitation = /^#invite=([a-z0-9]+)/.exec(location.hash)?.[1];
 if (token || invitation) history.replaceState(null, '', location.pathname + location.search);
-// Pasting such a link into an open tab changes only the fragment.
-addEventListener('hashchange', () => /^#(t|invite)=/.test(location.hash) && location.reload());
+// Pasting an invitation link into an open tab changes only the fragment.
+addEventListener('hashchange', () => location.hash.startsWith('#invite=') && location.reload());
 const InvitationDialog = later(() => import('./shell/invitation.tsx'));
 
 async function start(): Promise<void> {

@@ -2,7 +2,7 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { getFrame, type Frame } from '../api/frame.ts';
-import { ApiError, isAbort, link, messageOf } from '../api/http.ts';
+import { ApiError, get, isAbort, link, messageOf, needLogin } from '../api/http.ts';
 import { hidden, paused, skewMs } from './time.ts';
 
 export interface Loaded<T> {
@@ -145,6 +145,11 @@ export function startFrame(): void {
     async (s) => {
       const began = Date.now();
       try {
+        if (needLogin.peek()) {
+          // Checks only the connection, so that an open login page adds no denials to the audit log.
+          await get('/api/v1/belfry/session', s);
+          if (needLogin.peek()) throw new ApiError(401, 'unauthorized', 'Not signed in.');
+        }
         const f = await getFrame(s);
         skewMs.value = f.now_ms - (began + Date.now()) / 2;
         link.value = 'connected';

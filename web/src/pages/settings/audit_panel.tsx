@@ -15,7 +15,7 @@ const CATEGORIES = [
   ['change', 'Changes'],
   ['login', 'Sign-ins'],
   ['denial', 'Denials'],
-  ['capture', 'Captured values'],
+  ['capture', 'Capture'],
 ] as const;
 const DAY_MS = 86_400_000;
 
@@ -90,7 +90,8 @@ const EntryRow = ({ entry }: { entry: AuditEntry }) => (
   <tr class="audit-row">
     <td class="dim">{fullTime(entry.time_ms)}</td>
     <td>
-      {entry.user || <span class="faint">anonymous</span>} <span class="faint">{entry.via}</span>
+      {entry.user || <span class="faint">anonymous</span>}{' '}
+      <span class="faint">{entry.via && `via ${entry.via}`}</span>
     </td>
     <td class="dim">
       {entry.address || '–'}
