@@ -277,7 +277,7 @@ def test_a_pipeline_posts_events_with_an_ingest_key():
             ("title=a&service=", "service is empty"),
             ("title=a&kind=party", "deployment"),
             ("title=a&url=javascript:1", "http"),
-            ("title=a&time=now-90d", "retention"),
+            ("title=a&time=now-400d", "retention"),
             ('{"service":"a","version":1.10}', "string"),
             ("title=" + "x" * 300, "256"),
         ):
