@@ -29,7 +29,7 @@ constexpr std::string_view VERSION_FIELD = "service_version";
 /// Valid UTF-8, so that it is the same after it was stored as JSON.
 std::string_view first_line(std::string_view text, size_t bytes_max) {
     text = text.substr(0, bytes_max);
-    return trim_blanks(text.substr(0, std::min(text.find_first_of("\r\n"), utf8_prefix(text))));
+    return trim_blanks(text.substr(0, std::min({text.find('\r'), text.find('\n'), utf8_prefix(text)})));
 }
 
 /// The innermost frames are at the start or at the end, depending on the language.
@@ -43,6 +43,7 @@ std::string shorten_stack(std::string_view text) {
 /// The innermost frames of the application, or of libraries if it has none. Recursion counts once.
 std::vector<std::string> significant_frames(const std::vector<StackFrame>& frames) {
     std::vector<std::string> out;
+    out.reserve(FINGERPRINT_FRAMES);
     for (const bool is_library : {false, true}) {
         for (const StackFrame& frame : frames) {
             if (frame.is_library != is_library || out.size() == FINGERPRINT_FRAMES) continue;
@@ -235,8 +236,8 @@ void Extractor::add_line(const model::LogLines& lines,
                   .channel = has_attributes ? ReportChannel::log_attributes : ReportChannel::log_text,
                   .time_ns = line.time_ns};
     if (!describe(text, report)) return;
-    if (const auto trace = model::parse_trace_id(field_of_line(fields, "trace_id")); trace.ok()) {
-        report.trace_id = *trace;
+    if (const std::string_view trace_id = field_of_line(fields, "trace_id"); !trace_id.empty()) {
+        if (const auto trace = model::parse_trace_id(trace_id); trace.ok()) report.trace_id = *trace;
         if (const auto span = model::parse_trace_id(field_of_line(fields, "span_id")); span.ok())
             std::copy(span->end() - report.span_id.size(), span->end(), report.span_id.begin());
     }

@@ -102,7 +102,8 @@ std::pair<std::shared_ptr<Occurrence>, bool> OccurrenceWindow::add(const Report&
     const bool needs_trace_entry = traced && !found;
     for (const ReportChannel other : {ReportChannel::span, ReportChannel::log_attributes, ReportChannel::log_text})
         for (const bool has_trace : {true, false})
-            if (!found && other != report.channel && !(traced && has_trace))
+            if (!found && other != report.channel && kinds_[kind_key(other, has_trace) % kinds_.size()] &&
+                !(traced && has_trace))
                 found = find_nearest(kind_key(other, has_trace), report, UNTRACED_DISTANCE_NS);
 
     const auto index = [&](uint64_t key) {
@@ -112,6 +113,7 @@ std::pair<std::shared_ptr<Occurrence>, bool> OccurrenceWindow::add(const Report&
     if (is_new) {
         found = std::make_shared<Occurrence>();
         index(kind_key(report.channel, traced));
+        kinds_.set(kind_key(report.channel, traced) % kinds_.size());
     }
     if (needs_trace_entry) {
         index(trace_key(report));
@@ -128,6 +130,7 @@ void OccurrenceWindow::expire(int64_t now_ms) {
            (by_arrival_.size() > WINDOW_ENTRIES_MAX || by_arrival_.front().first < now_ms - OCCURRENCE_WINDOW_MS)) {
         index_.erase(by_arrival_.front().second);
         by_arrival_.pop_front();
+        if (by_arrival_.empty()) kinds_.reset();
     }
 }
 

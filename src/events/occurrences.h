@@ -2,6 +2,7 @@
 
 #include "events/observation.h"
 
+#include <bitset>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -40,6 +41,7 @@ class OccurrenceWindow {
                                                            int64_t distance_ns_max) const;
 
     Index index_;
+    std::bitset<65'536> kinds_;  // a Bloom filter of its keys, except those of traces
     std::deque<std::pair<int64_t, Index::iterator>> by_arrival_;
     std::set<uint64_t> restored_;
 };

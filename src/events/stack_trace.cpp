@@ -20,7 +20,8 @@ bool contains_any(std::string_view text, Fragments parts) {
 }
 
 bool starts_with_any(std::string_view text, Fragments parts) {
-    return std::any_of(parts.begin(), parts.end(), [&](std::string_view part) { return text.starts_with(part); });
+    return std::any_of(parts.begin(), parts.end(),
+                       [&](std::string_view part) { return text.starts_with(part.front()) && text.starts_with(part); });
 }
 
 std::string_view text_after(std::string_view text, std::string_view marker) {
@@ -54,6 +55,7 @@ void find_exception_header(StackLines lines, StackTrace& out) {
         return name.ends_with("Error") || name.ends_with("Exception");
     };
     for (size_t i = lines.size(); i-- > 0;) {
+        if (!contains_any(lines[i], {"Error", "Exception"})) continue;
         for (std::string_view rest = lines[i]; !rest.empty();) {
             const std::string_view name = leading_name(rest);
             if (names_exception(name) && read_exception_header(rest, out)) {
@@ -90,8 +92,8 @@ StackTrace parse_python_stack(StackLines lines) {
 
 /// What follows the indented "at " of Java and Node.js.
 std::string_view call_site_of(std::string_view line) {
-    if (!starts_with_any(line, {" ", "\t"}) || !trim_blanks(line).starts_with("at ")) return {};
-    return trim_blanks(line).substr(3);
+    const std::string_view text = trim_blanks(line);
+    return text.starts_with("at ") && text.data() != line.data() ? text.substr(3) : std::string_view();
 }
 
 /// "app//shop.Cart.total(Cart.java:12)"
@@ -99,7 +101,7 @@ std::optional<StackFrame> read_java_frame(std::string_view site) {
     const size_t open = site.find('(');
     std::string_view name = site.substr(0, open);
     if (open == NOT_FOUND || name.find(' ') != NOT_FOUND || name.find('.') == NOT_FOUND) return std::nullopt;
-    name.remove_prefix(name.rfind('/', name.find('$')) + 1);
+    if (name.find('/') != NOT_FOUND) name.remove_prefix(name.rfind('/', name.find('$')) + 1);
     return StackFrame{
         name,
         {},
@@ -135,6 +137,7 @@ StackTrace parse_java_stack(StackLines lines, size_t first) {
     StackTrace out{.syntax = StackSyntax::java};
     find_exception_header(lines.first(first), out);
     std::vector<std::vector<StackFrame>> chain(1);
+    chain.front().reserve(lines.size());
     bool is_suppressed = false;
     for (const std::string_view line : lines.subspan(first)) {
         if (line.starts_with("Caused by: ") && chain.size() < CAUSES_MAX) {
@@ -146,7 +149,8 @@ StackTrace parse_java_stack(StackLines lines, size_t first) {
         if (const auto frame = read_java_frame(call_site_of(line)); frame && !is_suppressed)
             chain.back().push_back(*frame);
     }
-    for (size_t i = chain.size(); i-- > 0;)
+    out.frames = std::move(chain.back());
+    for (size_t i = chain.size() - 1; i-- > 0;)
         out.frames.insert(out.frames.end(), chain[i].begin(), chain[i].end());
     return out;
 }
@@ -213,7 +217,9 @@ std::string module_of_file(std::string_view path) {
 }  // namespace
 
 StackTrace parse_stack_trace(std::string_view text) {
+    constexpr size_t USUAL_LINES = 64;
     std::vector<std::string_view> lines;
+    lines.reserve(USUAL_LINES);
     while (!text.empty()) {
         const std::string_view line = text.substr(0, text.find('\n'));
         lines.push_back(line.ends_with('\r') ? line.substr(0, line.size() - 1) : line);
@@ -232,6 +238,7 @@ StackTrace parse_stack_trace(std::string_view text) {
 
 std::string normalize_frame(const StackFrame& frame) {
     std::string out;
+    out.reserve(frame.function.size());
     for (const char c : frame.function) {
         // Compilers number closures and proxies: lambda$total$3, main.run.func2.1, $Proxy41.
         const bool is_ordinal =

@@ -1,5 +1,6 @@
 """What event detection and error tracking cost: the same requests go in turn to a server with them and to one without."""
 import argparse
+import base64
 import os
 import random
 import struct
@@ -8,10 +9,11 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from cluster_test import QUIET, wait  # noqa: E402
-from harness import Server, check, field, int_field  # noqa: E402
+from harness import Server, field, int_field  # noqa: E402
 
 SERVICES, ITEMS = 20, 100  # per request, and per service
-STAMP = b"[stamp!]"  # makes the IDs of each request unique
+STAMP = b"[stamp!]"  # makes the IDs and messages of each request unique
+PROTOBUF = {"Content-Type": "application/x-protobuf"}
 FRAMES = "".join(f'  File "/srv/shop/module_{n}.py", line {n}, in step_{n}\n    call()\n' for n in range(12))
 
 
@@ -24,7 +26,7 @@ def fixed(number, value):
 
 
 def exception():
-    message = f"order {random.randrange(10**6)}"
+    message = f"order {STAMP.decode()}-{random.randrange(10**6)}"
     stack = f"Traceback (most recent call last):\n{FRAMES}KeyError: {message}"
     return {"exception.type": "KeyError", "exception.message": message, "exception.stacktrace": stack}
 
@@ -67,34 +69,32 @@ def request_of(item, exceptions):
     return out
 
 
+def load(servers, signal, bodies, seconds, exceptions):
+    """Returns each server's CPU time per item, in nanoseconds."""
+    counted = lambda: [server.counter("belfry_exceptions_total") for server in servers][0]
+    expected, began = counted(), [server.cpu_s() for server in servers]
+    requests, deadline = 0, time.monotonic() + seconds
+    while requests < len(bodies) or time.monotonic() < deadline:
+        body = bodies[requests % len(bodies)].replace(STAMP, base64.b64encode(random.randbytes(6)))
+        for server in random.sample(servers, 2):
+            wait("an accepted request", lambda: server.request("POST", f"/v1/{signal}", body, PROTOBUF)[0] == 200)
+        requests += 1
+    expected += requests * exceptions
+    wait("each exception, counted once", lambda: time.sleep(1) or counted() == expected)
+    return [(server.cpu_s() - cpu_s) * 1e9 / (requests * SERVICES * ITEMS) for server, cpu_s in zip(servers, began)]
+
+
 def measure(signal, item, options):
     bodies = [request_of(item, options.exceptions) for _ in range(8)]
     with Server(env=QUIET) as on, Server(env={**QUIET, "BELFRY_EVENTS__DETECT": "false"}) as off:
-        requests, deadline = 0, time.monotonic() + options.seconds
-        while time.monotonic() < deadline:
-            body = bodies[requests % len(bodies)].replace(STAMP, random.randbytes(8))
-            for server in random.sample((on, off), 2):
-                wait(
-                    "an accepted request",
-                    lambda: server.request("POST", f"/v1/{signal}", body, {"Content-Type": "application/x-protobuf"})[0]
-                    == 200,
-                )
-            requests += 1
-        wait(
-            "the counts",
-            lambda: time.sleep(1)
-            or [s.counter("belfry_exceptions_total") for s in (on, off)][0] >= requests * options.exceptions,
-        )
-        check(on.counter("belfry_exceptions_total") == requests * options.exceptions, "each exception counts once")
-        with_ns, without_ns = (server.cpu_s() * 1e9 / (requests * SERVICES * ITEMS) for server in (on, off))
-    print(
-        f"{signal}: {without_ns:.0f} ns of CPU per item without events, {with_ns:.0f} ns with them ({with_ns / without_ns - 1:+.1%})"
-    )
+        load((on, off), signal, bodies, 0, options.exceptions)  # creates the groups
+        on_ns, off_ns = load((on, off), signal, bodies, options.seconds, options.exceptions)
+    print(f"{signal}: {off_ns:.0f} ns of CPU per item, {on_ns:.0f} ns with events ({on_ns / off_ns - 1:+.1%})")
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=float, default=25, help="per signal")
+    parser.add_argument("--seconds", type=float, default=20, help="per signal")
     parser.add_argument("--exceptions", type=int, default=2, help=f"per {SERVICES * ITEMS} spans or lines")
     measure("traces", span, parser.parse_args())
     measure("logs", line, parser.parse_args())

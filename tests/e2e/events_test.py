@@ -1,4 +1,4 @@
-"""Events and error tracking: each change and each exception is stored once, in all deployment modes."""
+"""Events and error tracking: each change and each exception is stored once."""
 import itertools
 import json
 import os
@@ -6,10 +6,10 @@ import subprocess
 import time
 import urllib.parse
 
-from cluster_test import QUIET, Cluster, wait
+from cluster_test import QUIET, wait
 from harness import Server, check
 from logs_test import push
-from shards_rig import AS_JSON, count_lines, make_span, own_backends, send_spans, wait_for_shards
+from shards_rig import AS_JSON, count_lines, make_span, send_spans
 
 API = "/api/v1/belfry/"
 SDK_SHOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "browser", "sdk_shop.mjs")
@@ -284,32 +284,3 @@ def test_a_pipeline_posts_events_with_an_ingest_key():
             status, text = post(body)
             check(status == 400 and cause in text.decode(), (body, status, text))
         check(server.request("GET", API + "events", headers=headers)[0] == 403, "an ingest key cannot read")
-
-
-def check_failover(cluster):
-    leader = cluster.leader()
-    node = next(one for one in cluster.nodes if one is not leader)
-    serve(node, "1", now_ms() - 600_000)
-    expect(
-        lambda: [one["used"] for one in read(leader, "status")["limits"] if one["key"] == "events.services_max"], [1]
-    )
-    late_logs = [fail(node, "2") for _ in range(8)]
-    expect(lambda: counts(node), {"price (shop)": 8})
-    late_logs += [fail(node, "2") for _ in range(8)]
-    leader.kill()
-    for send_log in late_logs:
-        send_log()
-    fail(node, "2", "tax")()
-    expect(lambda: counts(node), {"price (shop)": 16, "tax (shop)": 1})
-    expect(lambda: sorted(titles(node)), ["New exception: KeyError"] * 2 + ["Version 2 was deployed"])
-
-
-def test_a_failover_loses_and_repeats_nothing():
-    with Cluster(3) as cluster:
-        check_failover(cluster)
-
-
-def test_shards_report_to_the_leader():
-    with own_backends() as backends, backends.cluster(count=3, checkpoint_interval="5m") as cluster:
-        wait_for_shards(cluster.nodes[0])
-        check_failover(cluster)

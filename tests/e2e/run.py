@@ -18,6 +18,7 @@ BUILDS = ("package_test",)  # needs what `make package-test` builds
 BY_NAME = (
     "drills_belfry_test",
     "drills_deployments_test",
+    "drills_events_test",
     "drills_hosts_test",
     "drills_services_test",
     "cluster_upgrade_test",
@@ -34,7 +35,7 @@ ONE_SERVER = {
     "cluster_restore_test": "starts clusters itself",
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
-    "events_test": "restarts servers, and starts clusters itself",
+    "events_test": "restarts servers",
     "full_disk_test": "fills the disk of one process",
     "kubernetes_test": "counts the watches of one server",
     "fleet_test": "starts agents and clusters itself",

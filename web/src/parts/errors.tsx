@@ -102,8 +102,8 @@ export default function Errors({ entity }: { entity?: EntityFilter }) {
 function Badge({ group }: { group: ErrorGroup }) {
   const { fromMs } = range.value;
   if (group.status !== 'unresolved') return <span class="chip">{group.status}</span>;
-  if (group.returned_ms > fromMs) return <span class="chip c-alarm">returned</span>;
-  return group.first_seen_ms > fromMs ? <span class="chip c-alarm">new</span> : null;
+  if (group.returned_ms > fromMs) return <span class="chip">returned</span>;
+  return group.first_seen_ms > fromMs ? <span class="chip">new</span> : null;
 }
 
 const Table = ({ groups, withService }: { groups: ErrorGroup[]; withService: boolean }) => (

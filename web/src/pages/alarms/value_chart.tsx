@@ -19,7 +19,7 @@ import { LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Strip, useWidth } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { unitOf } from '../../state/catalog.ts';
-import { useQueryMarkers } from '../../state/markers.tsx';
+import { EventMarkers, useQueryMarkers } from '../../state/markers.tsx';
 import { now, range, setAbsolute, setRange } from '../../state/time.ts';
 import { useRange } from '../../state/query.ts';
 import { href, param, place } from '../../state/url.ts';
@@ -88,15 +88,17 @@ export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch
         </span>
       </header>
       {q ? (
-        <QueryChart
-          query={q}
-          language={d.chart!.language}
-          limit={d.chart!.threshold}
-          unit={chartUnit(q, unitWord(d.alarm))}
-          segs={segs}
-          title={`Value of ${d.alarm.name}`}
-          lastMs={lastMs}
-        />
+        <EventMarkers entity={d.alarm.entity}>
+          <QueryChart
+            query={q}
+            language={d.chart!.language}
+            limit={d.chart!.threshold}
+            unit={chartUnit(q, unitWord(d.alarm))}
+            segs={segs}
+            title={`Value of ${d.alarm.name}`}
+            lastMs={lastMs}
+          />
+        </EventMarkers>
       ) : (
         <Empty icon="metrics" title="No chart for this alarm">
           It comes from a rule file or an external system, or it has multiple conditions.
