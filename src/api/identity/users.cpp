@@ -40,9 +40,10 @@ http::Role base_role(const IdentityService& service, const std::vector<std::stri
 }
 
 /// Custom roles stay valid, because other services that use the identity API may rely on them.
-http::Response user_answer(const IdentityService& service, const Account& account) {
+http::Response user_answer(const IdentityService& service, const Account& account, const Account* before) {
     Warnings warnings;
     for (const auto& [project, roles] : account.projects) {
+        if (before != nullptr && before->projects.contains(project) && before->projects.at(project) == roles) continue;
         const http::Role role = base_role(service, roles);
         if (role == http::Role::none)
             (void)warnings.add(
@@ -181,8 +182,10 @@ auto with_body(Act act) {
         }
         if (const Status checked = check_access_fields(*body); !checked.ok())
             return http::error_response(checked.error());
+        const auto before = parts.service.accounts().index()->find("", name_of(request));
         const auto account = act(*body, request, parts.service);
-        return account.ok() ? user_answer(parts.service, *account) : http::error_response(account.error());
+        return account.ok() ? user_answer(parts.service, *account, before.get())
+                            : http::error_response(account.error());
     };
 }
 
