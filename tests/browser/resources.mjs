@@ -7,6 +7,8 @@ import { startServer } from './server.mjs';
 import { picture, signIn, until, watched } from './tools.mjs';
 
 const FILE = `- {kind: uptime_monitor, name: backup, type: heartbeat}
+- {kind: silence, name: window, matchers: [{name: a, value: b}], ends_ms: 2999-01-01T00:00:00Z, comment: Planned}
+- {kind: loki_rules, name: shop, text: 'groups: [{name: g, rules: [{alert: A, expr: vector(0) > 1}]}]'}
 - {kind: dashboard, name: shop, dashboard: {format: 1, title: Shop, panels: []}}`;
 
 async function ownedResources(browser, server) {
@@ -30,6 +32,16 @@ async function ownedResources(browser, server) {
   await click('More dashboard actions');
   await picture(page, 'resources-dashboard');
   await copies(/^kind: dashboard\nname: shop\n/);
+
+  for (const [path, kind] of [
+    ['/alarms/notifications?tab=silences', 'silence'],
+    ['/rules', 'loki_rules'],
+  ]) {
+    await page.goto(server.base + path);
+    await owner.waitFor();
+    await picture(page, `resources-${kind}`);
+    await copies(new RegExp(`^kind: ${kind}`));
+  }
 
   await page.goto(server.base + '/uptime');
   await page.getByRole('link', { name: 'backup', exact: true }).click();

@@ -934,6 +934,7 @@ export function startMock(o = {}) {
     if (path === '/api/v1/belfry/errors') return ok({ groups: [], truncated: false, ungrouped: 0 });
     if (method === 'GET' && /\/resources\/\w+\/./.test(path))
       return ok({ resource: {}, metadata: { owner: null } });
+    if (path.endsWith('/resources/silence')) return ok({ resources: [], metadata: [] });
     return fail(404, `There is nothing at ${path}.`, 'not_found');
   }
 

@@ -12,6 +12,11 @@ const pathOf = (r: ResourceRef): string => `${RESOURCES}/${r.kind}/${encodeURICo
 
 export const getMetadata = async (r: ResourceRef, signal: AbortSignal): Promise<ResourceMetadata> =>
   (await get<Responses['GET resources/:kind/*name']>(pathOf(r), signal)).metadata;
+/** The IDs of the resources that files own. */
+export const getOwnedIds = async (kind: string, signal: AbortSignal): Promise<string[]> =>
+  (await get<{ metadata: ResourceMetadata[] }>(`${RESOURCES}/${kind}`, signal)).metadata
+    .filter((m) => m.owner)
+    .map((m) => m.id);
 export const getYaml = async (r: ResourceRef): Promise<string> =>
   (await ask<string>(`${pathOf(r)}?format=yaml`, { plain: true })).body;
 export const releaseResource = (r: ResourceRef): Promise<unknown> =>

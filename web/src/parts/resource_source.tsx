@@ -1,6 +1,12 @@
 import { useState } from 'preact/hooks';
 import { messageOf } from '../api/http.ts';
-import { getMetadata, getYaml, releaseResource, type ResourceRef } from '../api/resource_source.ts';
+import {
+  getMetadata,
+  getOwnedIds,
+  getYaml,
+  releaseResource,
+  type ResourceRef,
+} from '../api/resource_source.ts';
 import { useAsk } from '../state/live.ts';
 import { copy, toast } from '../state/toast.ts';
 import { param } from '../state/url.ts';
@@ -21,6 +27,10 @@ export const copyAsYaml = (resource: ResourceRef): Promise<void> =>
     (text) => copy(text, 'YAML'),
     report('The resource could not be exported'),
   );
+
+/** For lists, which show `FileOwner` only in these rows. */
+export const useOwnedIds = (kind: string): string[] =>
+  useAsk((s) => getOwnedIds(kind, s), [kind, param('tenant')]).value.data ?? [];
 
 /** Names the file that a resource was applied from; nothing if there is none. */
 export function FileOwner({ kind, name, version }: Props) {

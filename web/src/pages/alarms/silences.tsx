@@ -17,6 +17,7 @@ import { Fld } from '../../parts/ask.tsx';
 import { Choose } from '../../parts/choose.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { copyAsYaml, FileOwner, useOwnedIds } from '../../parts/resource_source.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip, Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -37,6 +38,7 @@ const EVERY_MS = 5000,
   RANK = { active: 0, pending: 1, expired: 2 };
 
 export function Silences() {
+  const owned = useOwnedIds('silence');
   const [turn, setTurn] = useState(0),
     [again, setAgain] = useState<Silence | null>(null),
     l = usePoll(listSilences, EVERY_MS, false, [turn]).value,
@@ -163,6 +165,9 @@ export function Silences() {
                       />
                     ))}
                   </span>
+                  {owned.includes(s.id) && (
+                    <FileOwner kind="silence" name={s.id} version={s.ends_ms} />
+                  )}
                 </td>
                 <td class="dim" title={`${fullTime(s.starts_ms)} –\n${fullTime(s.ends_ms)}`}>
                   {s.status === 'active'
@@ -176,6 +181,15 @@ export function Silences() {
                 </td>
                 <td class="num only-l">{whole(s.alarms)}</td>
                 <td class="num acts">
+                  <button
+                    type="button"
+                    class="ctl sm ghost icon"
+                    title="Copy as YAML"
+                    aria-label="Copy as YAML"
+                    onClick={() => copyAsYaml({ kind: 'silence', name: s.id })}
+                  >
+                    <Ico n="copy" s />
+                  </button>
                   {may &&
                     (s.status === 'expired' ? (
                       <button type="button" class="ctl sm ghost" onClick={() => setAgain(s)}>

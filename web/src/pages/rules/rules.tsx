@@ -12,6 +12,7 @@ import { fmt, plural } from '../../lib/units.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Chip, Glyph, StateBadge } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { filtersSaid, keeps } from '../../state/filter.ts';
@@ -257,6 +258,11 @@ function Group({ g, rules, now }: { g: RuleGroup; rules: Rule[]; now: number }) 
         <span class="sub mono only-l" title={g.file}>
           {g.file}
         </span>
+        {g.file.startsWith('loki:') && (
+          <div class="only-l">
+            <ResourceSource kind="loki_rules" name={g.file.slice('loki:'.length)} />
+          </div>
+        )}
         <span class="r sub">
           <span>
             <span class="only-l">every {durationText(g.interval_ms)}, </span>
