@@ -3,6 +3,7 @@
 #include "api/pixie/pixie_api.h"
 #include "api/pixie/telemetry_tables.h"
 #include "base/json.h"
+#include "http/access.h"
 #include "support/loop_change_log.h"
 #include "support/memory_logs.h"
 #include "support/memory_source.h"
@@ -109,6 +110,7 @@ struct PxlFixture {
         const http::RouteMatch match = router.find(method, path);
         REQUIRE(match.route != nullptr);
         request.identity = identity;
+        if (auto denied = http::authorize(request, match.route->access)) return *std::move(denied);
         return match.route->handler(request);
     }
     [[nodiscard]] http::Response post(std::string body, std::string accept = "") const {

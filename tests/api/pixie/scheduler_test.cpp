@@ -64,6 +64,7 @@ struct SchedulerFixture : tests::PxlFixture {
         http::Router routes;
         pixie::add_schedule_routes(routes, *scheduler);
         const http::RouteMatch match = routes.find(method, path);
+        if (auto denied = http::authorize({.identity = identity}, match.route->access)) return *std::move(denied);
         return match.route->handler(
             {.method = method, .body = body, .identity = identity, .path_params = match.path_params});
     }
