@@ -22,24 +22,29 @@ const follow = (page, navigation, name) =>
   page.getByRole('navigation', { name: navigation }).getByRole('link', { name }).click();
 async function selectEnvironment(page, name) {
   await page.getByRole('button', { name: /^Environment:/ }).click();
-  await page.getByRole('button', { name, exact: true }).click();
+  await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 }
 
 async function incident(page, base) {
-  await page.goto(`${base}/services/checkout?env=production&refresh=2s`);
+  // Spans of the last five minutes count when they arrive, which is a spike for this batch.
+  const toMs = Date.now() - 360_000,
+    address = `${base}/services/checkout?env=production`;
+  await page.goto(`${address}&refresh=2s`);
   await shows(
     page,
     /requests fail[^]*Version 1\.5\.0 was deployed at[^]*New exception: KeyError/,
     '.incident',
   );
-  await page.locator('.trends3 .uplot').nth(2).waitFor();
+  await page.goto(`${address}&t=${toMs - 660_000}..${toMs}`);
+  await shows(page, /requests fail\.\s+firing[^]*Request rate\s+[01][^]*Error rate\s+1\d[^]*p95/);
+  await guidePicture(page, 'service');
+  await page.goBack();
   for (const [tab, content] of Object.entries(TABS)) {
     await follow(page, 'Views of checkout', tab);
     await shows(page, content);
     const panels = await page.locator('main .panel').allInnerTexts();
     assert.doesNotMatch(panels.join(), /staging|Could not/, tab);
     assert.deepEqual(await unspoken(page), [], tab);
-    if (tab === 'Overview') await guidePicture(page, 'service');
     await page.setViewportSize({ width: 390, height: 844 });
     await until('no sideways scrolling', () => noSideways(page, tab).then(() => true));
     await page.setViewportSize({ width: 1440, height: 900 });
@@ -106,7 +111,7 @@ async function run({ browser }) {
     const { page, done } = await watched(browser, server.base);
     await signIn(page, server);
     await sendShop(page, server.base);
-    for (const steps of [exactIntegers, incident, environments, infrastructure, history])
+    for (const steps of [exactIntegers, incident, infrastructure, environments, history])
       await steps(page, server.base);
     await done();
   } finally {

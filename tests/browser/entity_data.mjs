@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto';
 
 /** A double cannot represent it. */
 export const FAILING_ORDER = '9223372036854775201';
-const HISTORY_S = 900,
-  DEPLOYED_S = 300,
+const HISTORY_S = 1140,
+  DEPLOYED_S = 600,
   SERVER = 2,
   CLIENT = 3,
   ERROR = 2;
@@ -153,5 +153,6 @@ export async function sendShop(page, base) {
     entity: { name: 'checkout', namespace: 'shop', environment: 'production' },
     threshold: 0.05,
     for_ms: 0,
+    interval_ms: 1000,
   });
 }

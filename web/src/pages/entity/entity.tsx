@@ -1,4 +1,5 @@
 // The page of a service, dependency, host, container, pod or workload. The server supplies its relations and selectors.
+import { computed } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { listAlarms } from '../../api/alarms.ts';
@@ -12,7 +13,7 @@ import { later } from '../../parts/later.tsx';
 import { LinkTabs } from '../../parts/link_tabs.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { entityHref, entityInUrl } from '../../state/entity_links.ts';
-import { usePoll } from '../../state/live.ts';
+import { frame, usePoll } from '../../state/live.ts';
 import { EventMarkers } from '../../state/markers.tsx';
 import { pageTitle } from '../../state/title.ts';
 import { href, page, param } from '../../state/url.ts';
@@ -27,6 +28,8 @@ import { Traces } from './traces.tsx';
 
 const REFRESH_MS = 10_000,
   FIRING_SHOWN = 3;
+
+const firingCount = computed(() => frame.value.data?.alarms_ringing);
 
 const TABS: readonly { id: string; title: string; Body: ComponentType<TabProps> }[] = [
   { id: 'overview', title: 'Overview', Body: Overview },
@@ -111,6 +114,7 @@ function Content({ entity }: { entity: EntityDetail }) {
         ),
       REFRESH_MS,
       true,
+      [firingCount.value],
     ).value.data,
     // A link to an operation needs no tab.
     current = TABS.find((t) => t.id === (param('tab') || (param('op') && 'requests'))) ?? TABS[0]!;
