@@ -21,6 +21,7 @@ BY_NAME = (
     "drills_events_test",
     "drills_hosts_test",
     "drills_services_test",
+    "drills_slos_test",
     "cluster_upgrade_test",
     "cluster_hosts_test",
     "cluster_outage_test",
