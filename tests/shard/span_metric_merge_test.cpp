@@ -55,7 +55,7 @@ TEST_CASE("merged span metrics equal those of one server, although shards drop i
         REQUIRE(all.size() > 20);
         for (const auto& [series, expected] : all) {
             const std::string name = series.substr(2, series.find('{') - 2);
-            if (name.ends_with("_distribution")) continue;
+            if (model::shard_merge_of(name) == model::ShardMerge::none) continue;
             std::map<int64_t, double> merged;
             for (int64_t from_ms = START_MS, to_ms = 0; from_ms < now_ms; from_ms = to_ms) {
                 to_ms = from_ms + SPAN_METRIC_INTERVAL_MS * static_cast<int64_t>(1 + random() % 100);

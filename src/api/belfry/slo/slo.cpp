@@ -27,8 +27,8 @@ SloEvents slow_requests(const Slo& slo, const std::string& histograms) {
 
 }  // namespace
 
-Slo Slo::read(std::string name, const JsonView& fields) {
-    return {.name = std::move(name),
+Slo Slo::read(std::string resource_name, const JsonView& fields) {
+    return {.name = std::move(resource_name),
             .service = fields.string_or("service", ""),
             .name_space = fields.string_or("namespace", ""),
             .environment = fields.string_or("environment", ""),

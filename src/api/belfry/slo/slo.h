@@ -31,7 +31,7 @@ struct Slo {
     bool has_alarms = true;
 
     /// `fields` are those of the resource.
-    [[nodiscard]] static Slo read(std::string name, const JsonView& fields);
+    [[nodiscard]] static Slo read(std::string resource_name, const JsonView& fields);
 
     /// The share of events that may be bad.
     [[nodiscard]] double budget_ratio() const { return (100 - objective) / 100; }
