@@ -142,6 +142,8 @@ void EventComponent::start() {
         next_backfill_ms_ = INT64_MAX;
     } else {
         new_from_ms_ = end_of_learning_ms(*definitions_, started_ms_);
+        // Shards take a while to open.
+        if (shared_.config.shards.is_enabled()) next_backfill_ms_ = shared_.clock.monotonic_ms() + EVENTS_MINUTE_MS;
     }
     tracker_.emplace(parts_, shared_.event_collector.get(), new_from_ms_);
     is_started_ = true;
@@ -294,9 +296,12 @@ Status EventComponent::backfill() {
 
 Status EventComponent::backfill_tenant(const std::string& tenant, model::TimeRange range) {
     const query::TraceSource& spans = uses_.data.traces().source();
-    query::Context lookup = context_of(tenant);
-    const auto services = TRY(spans.services(lookup, ns_of_ms(range.from_ms), ns_of_ms(range.to_ms)));
-    if (services.empty()) return {};
+    constexpr int64_t day_ms = 24 * EVENTS_HOUR_MS;
+    for (; range.from_ms < range.to_ms; range.from_ms += day_ms) {  // skips the days before the first span
+        query::Context lookup = context_of(tenant);
+        const auto services = TRY(spans.services(lookup, ns_of_ms(range.from_ms), ns_of_ms(range.from_ms + day_ms)));
+        if (!services.empty()) break;
+    }
     events::DeploymentBackfill deployments;
     for (int64_t from_ms = range.from_ms; from_ms < range.to_ms && !*stopping_; from_ms += EVENTS_HOUR_MS) {
         query::Context context = context_of(tenant);
