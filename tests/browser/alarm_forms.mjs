@@ -99,6 +99,7 @@ async function routingForm(p, base, call) {
   await until('the defaults are saved', async () => (await routing()).route?.routes.length === 1);
 
   const before = await call('PUT', 'routing', {
+    templates: { 'mine.tmpl': '{{ define "mine" }}x{{ end }}' },
     yaml: `route:
   receiver: ops
   routes:
@@ -127,6 +128,7 @@ time_intervals:
     { matchers: [matchers], receiver: 'pager', group_by: ['alertname', 'service'] },
     before.route.routes[0],
   ]);
+  assert.match(JSON.stringify(await call('GET', 'resources/routing/default')), /mine\.tmpl/);
   assert.equal(rest(after), rest(before));
   await p.setViewportSize({ width: 390, height: 844 });
   await noSideways(p, 'the routing form');

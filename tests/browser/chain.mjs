@@ -170,8 +170,8 @@ export const journeys = [
       const rangMs = alarms[0].since_ms;
 
       // And back.
-      await p.getByRole('link', { name: /^Logs for link-1/ }).click();
-      await until('the lines of the host', () => /^\/hosts\/link-1.*tab=logs/.test(path(p)));
+      await p.getByRole('link', { name: /^Logs for chain/ }).click();
+      await until('the lines of the service', () => /^\/services\/chain.*tab=logs/.test(path(p)));
       shows(p, rangMs);
       await p.goBack();
       await p.getByRole('link', { name: /^link-1/ }).click();

@@ -79,7 +79,7 @@ http::Response read(const NotificationParts& parts, const http::Request& request
 }
 
 /// The body is YAML whatever it is called, unless it is an object with a member `yaml`.
-Result<notify::RoutingSource> read_body(const http::Request& request) {
+Result<notify::RoutingSource> read_body(const NotificationParts& parts, const http::Request& request) {
     notify::RoutingSource out;
     const std::string_view body = trim_blanks(request.body);
     const auto json = body.starts_with('{') ? JsonView::parse(body) : Result<JsonView>(JsonView());
@@ -91,6 +91,8 @@ Result<notify::RoutingSource> read_body(const http::Request& request) {
     const auto yaml = json->get("yaml").as_string();
     if (!yaml) return make_error(Code::invalid, "yaml must be a string");
     out.yaml = *yaml;
+    if (json->bool_or("keep_templates", false) && !json->has("templates"))
+        out.templates = stored_routing(parts, request.identity.tenant).templates;
     const JsonView templates = json->get("templates");
     for (const std::string& name : templates.keys()) {
         const auto text = templates.get(name).as_string();
@@ -101,7 +103,7 @@ Result<notify::RoutingSource> read_body(const http::Request& request) {
 }
 
 Result<http::Response> write(const NotificationParts& parts, const http::Request& request) {
-    const notify::RoutingSource given = TRY(read_body(request));
+    const notify::RoutingSource given = TRY(read_body(parts, request));
     std::vector<std::string> warnings;
     const resource::SaveRequest change{.author = request.identity,
                                        .spec = resource::json_view(notify::routing_document("", given).json),

@@ -61,7 +61,12 @@ export const expireSilence = async (of: string): Promise<void> => {
 };
 export const getRouting = (s?: AbortSignal): Promise<Routing> => get(B + '/routing', s);
 export const saveRouting = async (yaml: string): Promise<Routing | undefined> =>
-  (await ask<Routing | undefined>(B + '/routing', { method: 'PUT', body: { yaml } })).body;
+  (
+    await ask<Routing | undefined>(B + '/routing', {
+      method: 'PUT',
+      body: { yaml, keep_templates: !!yaml.trim() },
+    })
+  ).body;
 /** Changes who receives all alarms. Does nothing to a routing configuration that was written by hand. */
 export async function changeDefaultReceivers(change: (names: string[]) => string[]): Promise<void> {
   const now = await getRouting(),
