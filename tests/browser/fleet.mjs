@@ -195,6 +195,7 @@ export const journeys = [
       await shows(page, '.hosts-t', /edge-1/);
       await stopAgent();
       await link(page, 'Agents').click();
+      await page.getByRole('heading', { name: 'Agents', level: 1 }).waitFor();
       await link(page, 'edge-1').click();
       await shows(page, '.drawer', /Silent/);
       assert.match(await link(page, 'Open host').getAttribute('href'), /^\/hosts\/edge-1/);

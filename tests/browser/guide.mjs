@@ -133,7 +133,7 @@ async function home({ browser }) {
   try {
     const { page, done } = await watched(browser, mock.base);
     await page.goto(mock.base);
-    await shows(page, /firing[^]*gateway[^]*timed out[^]*Memory pressure[^]*pid \d/);
+    await shows(page, /FIRING[^]*gateway[^]*timed out[^]*Memory pressure[^]*pid \d/);
     await guidePicture(page, 'home');
     await done();
   } finally {

@@ -483,7 +483,7 @@ export const journeys = [
     for (const [keyword, title] of [
       ['kafka', 'Queue'],
       ['consumer lag', 'Queue'],
-      ['exception', 'Dependencies'],
+      ['exception', 'Errors'],
       ['service map', 'Services'],
     ]) {
       await box.fill(keyword);

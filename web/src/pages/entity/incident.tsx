@@ -10,7 +10,8 @@ import { serverNow } from '../../state/time.ts';
 import { href } from '../../state/url.ts';
 import { tabHref, type TabProps } from './tab.ts';
 
-const LOOKBACK_MS = 3_600_000;
+const LOOKBACK_MS = 3_600_000,
+  REFRESH_MS = 15_000;
 
 /** A summary can end with the changes. They are shown once below all alarms, with links and in local time. */
 const beforeChanges = (summary: string, changes: readonly ChangeEvent[]): string =>
@@ -21,7 +22,7 @@ const beforeChanges = (summary: string, changes: readonly ChangeEvent[]): string
 
 export function Incident({ entity, firing }: TabProps & { firing: AlarmList }) {
   const fromMs = Math.min(...firing.alarms.map((a) => a.since_ms)) - LOOKBACK_MS,
-    period = { fromMs, toMs: serverNow() },
+    period = { fromMs, toMs: Math.ceil(serverNow() / REFRESH_MS) * REFRESH_MS },
     events = useEvents(entity, period).data?.changes ?? [],
     more = firing.total - firing.alarms.length;
   return (

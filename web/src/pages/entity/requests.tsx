@@ -84,6 +84,7 @@ export function Requests({ entity }: TabProps) {
     operations = useOperations({ entity }, due),
     inboundOnly = hasInbound(operations),
     operation = param('op'),
+    captureOnly = entity.signals.includes('capture') && !entity.signals.includes('traces'),
     spans = operation
       ? ` && name = ${quote(operation)}`
       : inboundOnly && entity.type !== 'dependency'
@@ -105,16 +106,18 @@ export function Requests({ entity }: TabProps) {
         <Charts entity={entity} operation={operation} inboundOnly={inboundOnly} />
       )}
       {entity.type === 'service' && (
-        <div class="service-b">
+        <div class={captureOnly ? '' : 'service-b'}>
           <div class="stack">
             <Operations entity={entity} l={operations} chosen={operation} />
-            <OperationCalls entity={entity} operation={operation} />
+            {!captureOnly && <OperationCalls entity={entity} operation={operation} />}
           </div>
-          <Examples selector={spanMatchers(entity, operation, inboundOnly)} due={due} />
+          {!captureOnly && (
+            <Examples selector={spanMatchers(entity, operation, inboundOnly)} due={due} />
+          )}
         </div>
       )}
       <Captured entity={entity} view="requests" />
-      {entity.selectors.traces && <Heat q={spanQuery(entity, spans)} />}
+      {!captureOnly && <Heat q={spanQuery(entity, spans)} />}
     </>
   );
 }
