@@ -184,20 +184,30 @@ std::vector<const Entity*> Graph::candidates(const EntityRef& claimed, const Ent
 
 void Graph::add_call(const Observation& observation, int64_t seen_ms) {
     const model::LabelsView labels = observation.labels();
+    // An end that sends no spans has no environment label.
+    std::string_view environment = labels.get("client_environment");
+    if (environment.empty()) environment = labels.get("server_environment");
     const auto end_of = [&](const std::string& side) -> Entity* {
         EntityRef ref{EntityType::service, std::string(labels.get(side)),
                       std::string(labels.get(side + "_service_namespace")),
                       std::string(labels.get(side + "_environment"))};
         if (ref.name.empty()) return nullptr;
+        if (environment == model::DEMO_ENVIRONMENT) ref.environment = environment;
         // Capture adds a port to the name of a server that it does not observe.
         if (const std::string host(model::host_without_port(ref.name));
             !named(EntityType::service, host).empty() ||
             !named(EntityType::dependency, model::canonical_dependency(host)).empty())
             ref.name = host;
-        std::vector<const Entity*> found = candidates(ref, {});
+        const auto find_candidates = [&] {
+            std::vector<const Entity*> out = candidates(ref, {});
+            const auto is_elsewhere = [&](const Entity* known) { return known->ref.environment != environment; };
+            if (!std::ranges::all_of(out, is_elsewhere)) std::erase_if(out, is_elsewhere);
+            return out;
+        };
+        std::vector<const Entity*> found = find_candidates();
         if (found.empty()) {
             ref = with_canonical_name({EntityType::dependency, ref.name, ref.name_space, ref.environment});
-            found = candidates(ref, {});
+            found = find_candidates();
             // Capture and log files rarely know the environment of a database, which several may share.
             if (found.empty() && ref.environment != model::DEMO_ENVIRONMENT) {
                 found = named(ref.type, ref.name);

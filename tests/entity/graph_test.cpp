@@ -103,6 +103,23 @@ TEST_CASE("a database is one dependency for its clients, its logs and capture") 
     CHECK(api->relations.contains({Relation::calls, graph.find({EntityType::service, "postgres", "", ""})}));
 }
 
+TEST_CASE("a client calls the database of its own environment, and the demo has its own") {
+    std::vector<std::pair<Origin, Labels>> seen;
+    for (const char* environment : {"prod", "test"})
+        seen.emplace_back(Origin::logs, Labels{{"service_name", "redis"}, {"env", environment}});
+    for (const char* environment : {"prod", "belfry-demo"}) {
+        seen.emplace_back(Origin::spans, Labels{{"service", "api"}, {"environment", environment}});
+        seen.emplace_back(Origin::call, Labels{{"client", "api"},
+                                               {"client_environment", environment},
+                                               {"server", "redis"},
+                                               {"connection_type", "database"}});
+    }
+    const Graph graph = graph_of(seen);
+    REQUIRE(names_in(graph, EntityType::dependency) == "redis (belfry-demo);redis (prod);redis (test);");
+    CHECK(graph.find({EntityType::dependency, "redis", "", "prod"})->relations.size() == 1);
+    CHECK(graph.find({EntityType::dependency, "redis", "", "test"})->relations.empty());
+}
+
 TEST_CASE("a client calls the database of its own namespace") {
     const Graph graph = graph_of({
         {Origin::spans, {{"service", "api"}, {"service_namespace", "b"}}},
