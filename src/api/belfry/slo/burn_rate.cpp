@@ -20,17 +20,25 @@ constexpr BurnWindow SIX_HOUR_BURN{0.05, 21'600'000, 1'800'000};
 constexpr BurnWindow THREE_DAY_BURN{0.1, 3 * SLO_DAY_MS, 21'600'000};
 constexpr int BAD_EVENTS_MIN = 3;  // with little traffic, a single failure exceeds any threshold
 
-/// The share of bad events in the short window, while both windows exceed the threshold.
-std::string burn_condition(const Slo& slo, const BurnWindow& window) {
+double burn_threshold(const Slo& slo, const BurnWindow& window) {
     const double budget = slo.budget_ratio();
     const double factor =
         window.budget_share * static_cast<double>(slo.period_days * SLO_DAY_MS) / static_cast<double>(window.long_ms);
     // A rate that meets the objective never fires, and a total outage always does.
-    const double threshold = std::clamp(factor * budget, budget, (1 + budget) / 2);
-    const SloEvents recent = slo.recent_events(window.short_ms);
+    return std::clamp(factor * budget, budget, (1 + budget) / 2);
+}
+
+std::string long_burn_condition(const Slo& slo, const BurnWindow& window) {
     const SloEvents longer = slo.recent_events(window.long_ms);
-    return fmt::format("({0} / {1} > {4:.6g} and ({2} >= {5}) / {3} > {4:.6g})", recent.bad, recent.total, longer.bad,
-                       longer.total, threshold, BAD_EVENTS_MIN);
+    return fmt::format("({} >= {}) / {} > {:.6g}", longer.bad, BAD_EVENTS_MIN, longer.total,
+                       burn_threshold(slo, window));
+}
+
+/// The share of bad events in the short window, while both windows exceed the threshold.
+std::string burn_condition(const Slo& slo, const BurnWindow& window) {
+    const SloEvents recent = slo.recent_events(window.short_ms);
+    return fmt::format("({} / {} > {:.6g} and {})", recent.bad, recent.total, burn_threshold(slo, window),
+                       long_burn_condition(slo, window));
 }
 
 /// Labels and annotations are templates.
@@ -86,8 +94,9 @@ std::array<catalog::AlarmDefinition, 2> burn_rate_alarms(const Slo& slo, const c
                         {"unit", "none"},
                         {"what_to_do", "Act now: check recent changes, and roll back if one is the cause."}};
 
-    // One outage sends one message.
-    const std::string is_slow = fmt::format("({} unless {})", burn_condition(slo, THREE_DAY_BURN), is_fast);
+    // One outage sends one message, although it stays in both windows of the slow burn for six hours.
+    const std::string is_slow = fmt::format("({} unless ({} or {}))", burn_condition(slo, THREE_DAY_BURN),
+                                            burn_condition(slo, HOUR_BURN), long_burn_condition(slo, SIX_HOUR_BURN));
     catalog::AlarmDefinition slow = burn_alarm(slo, document, "slow", is_slow, SIX_HOUR_BURN.short_ms);
     slow.severity = model::Severity::low;
     slow.interval_ms = 300'000;
