@@ -35,8 +35,6 @@ model::Dimensions labels_of(const model::Alarm& alarm) {
     return out;
 }
 
-// FNV-1a over names and values, each closed by the byte 255, which no UTF-8 has (model/signature.go of
-// prometheus/common).
 std::string host_of(const model::Alarm& alarm) {
     using Field = model::EntityField;
     const model::EntityIdentity identity = model::identify_pairs(alarm.labels);
@@ -50,6 +48,8 @@ std::string host_of(const model::Alarm& alarm) {
     return "";
 }
 
+// FNV-1a over names and values, each closed by the byte 255, which no UTF-8 has (model/signature.go of
+// prometheus/common).
 std::string fingerprint_of(const model::Alarm& alarm) {
     uint64_t hash = 14695981039346656037U;
     const auto add = [&](uint8_t byte) { hash = (hash ^ byte) * 1099511628211U; };
