@@ -145,7 +145,7 @@ export function startFrame(): void {
     async (s) => {
       const began = Date.now();
       try {
-        if (needLogin.peek()) {
+        if (needLogin.peek() && frame.peek().status === 401) {
           // Checks only the connection, so that an open login page adds no denials to the audit log.
           await get('/api/v1/belfry/session', s);
           if (needLogin.peek()) throw new ApiError(401, 'unauthorized', 'Not signed in.');
