@@ -29,8 +29,8 @@ constexpr ResourceFields RESOURCE_FIELDS[] = {
     {"invitations", "role note expires_ms", "", true},
     {"alarm-definitions",
      "name description language expression severity no_data match_by alarm_actions ok_actions undetermined_actions "
-     "actions_enabled interval_ms for_ms keep_firing_for_ms labels annotations",
-     "id ready_made created_ms updated_ms last_error alarms parts"},
+     "actions_enabled interval_ms for_ms keep_firing_for_ms labels annotations indicator entity threshold",
+     "id ready_made created_ms updated_ms last_error alarms parts condition"},
     {"silences", "matchers starts_ms ends_ms comment", "id created_by status alarms"},
 };
 

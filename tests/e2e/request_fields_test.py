@@ -43,3 +43,11 @@ def test_a_definition_for_another_tenant_is_not_created_in_the_default_one():
         shop = {**server.admin(), "X-Scope-OrgID": "shop"}
         status, _, headers = server.request("POST", API + "alarm-definitions", json.dumps(wanted), shop)
         check(status == 201 and "for" in headers["warning"], headers)
+
+
+def test_the_fields_of_an_indicator_cause_no_warning():
+    with Server() as server:
+        wanted = {"name": "a", "indicator": "host_memory", "entity": {"name": "db-1"}, "threshold": 0.8}
+        created = call(server, "POST", API + "alarm-definitions", wanted, 201)
+        saved = call(server, "PUT", API + "alarm-definitions/" + created["id"], created)
+        check("warnings" not in created and "warnings" not in saved, saved)
