@@ -55,10 +55,11 @@ struct TwoNodes {
                 return http::json_response(fmt::format("{} {} {}", name, r.identity.user, r.body));
             };
             router->add("POST", "/change/:id", Access::change, tell);
-            router->add("POST", "/tsdb/delete_series", Access::change, [this](const http::Request& request) {
+            const auto erase = [this](const http::Request& request) {
                 on_deletion(request);
                 return http::empty_response();
-            });
+            };
+            router->add("POST", "/tsdb/delete_series", Access::change, erase, {.deletes = "series"});
             router->add("GET", "/read", Access::read, tell);
             router->add("GET", "/rules", Access::read, [name](const http::Request&) {
                 http::Response out = http::json_response(name);
