@@ -2,6 +2,7 @@
 
 #include "api/mcp/transport.h"
 #include "base/json.h"
+#include "http/route_table.h"
 #include "http/subrequest.h"
 
 #include <algorithm>
@@ -148,7 +149,7 @@ struct ToolCaller {
         return std::move(response.body);
     }
 
-    http::Response operator()(const http::Request& request) const {
+    [[nodiscard]] http::Response serve(const http::Request& request) const {
         std::vector<Tool> bound;
         for (const auto* group : {&entity_tools(), &query_tools()})
             for (const RouteTool& tool : *group)
@@ -162,8 +163,9 @@ struct ToolCaller {
 
 void add_routes(http::Router& router, const http::AccessPolicy& policy, Clock& clock) {
     // Alarms are served by the leader, and a subrequest has no credential with which it could be forwarded.
-    router.add("POST", "/mcp", http::Access::read, ToolCaller{router, policy, clock},
-               {.plain_body = true, .placement = http::Placement::leader});
+    const http::RouteTable<ToolCaller> rows = {
+        {"POST", "/mcp", http::Access::read, &ToolCaller::serve, {.placement = http::Placement::leader}}};
+    http::add_routes(router, {router, policy, clock}, rows, {.plain_body = true});
 }
 
 }  // namespace belfry::api::mcp
