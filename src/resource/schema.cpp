@@ -5,7 +5,9 @@ namespace {
 
 constexpr double RESOURCE_NAME_BYTES_MAX = 1024;
 // The command line and the applied directory resolve such references before the registry sees them.
-constexpr std::string_view SECRET_SCHEMA =
+constexpr std::string_view ELEMENT_SCHEMA =
+    R"({"type":["string","integer","boolean","object"],"properties":{"env":{"type":"string"},"file":{"type":"string"}},"additionalProperties":false})";
+constexpr std::string_view STRING_SCHEMA =
     R"({"type":["string","object"],"properties":{"env":{"type":"string"},"file":{"type":"string"}},"additionalProperties":false})";
 
 struct TypeKeywords {
@@ -34,10 +36,10 @@ void write_properties(JsonWriter& json, const std::vector<Field>& fields);
 
 void write_field_schema(JsonWriter& json, const Field& field) {
     const TypeKeywords keywords = keywords_of(field.type);
-    const std::string_view element = field.secret ? SECRET_SCHEMA : R"({"type":["string","integer","boolean"]})";
+    const std::string_view element = field.secret ? STRING_SCHEMA : ELEMENT_SCHEMA;
     json.begin_object().field("description", field.help);
-    if (field.secret && field.type == Type::string)
-        json.key("allOf").begin_array().raw(SECRET_SCHEMA).end_array();
+    if (field.choices.empty() && field.type == Type::string)
+        json.key("allOf").begin_array().raw(STRING_SCHEMA).end_array();
     else
         json.key("type").raw(keywords.type);
     if (!field.fallback.empty()) json.key("default").raw(field.fallback);
@@ -97,11 +99,12 @@ std::string json_schema(const Kinds& kinds) {
     Field selector{.name = "kind", .help = "The kind of resource.", .required = true};
     JsonWriter json;
     json.begin_object().field("$schema", "http://json-schema.org/draft-07/schema#").field("title", "Belfry resource");
-    json.field("type", "object").key("required").raw(R"(["kind"])").key("allOf").begin_array();
+    json.key("type").raw(R"(["object","array"])").key("items").raw(R"({"$ref":"#"})");
+    json.key("required").raw(R"(["kind"])").key("allOf").begin_array();
     for (const auto& kind : kinds) {
         selector.choices.push_back(kind->name);
-        json.begin_object().key("if").raw(
-            fmt::format(R"({{"required":["kind"],"properties":{{"kind":{{"const":"{}"}}}}}})", kind->name));
+        json.begin_object().key("if").raw(fmt::format(
+            R"({{"type":"object","required":["kind"],"properties":{{"kind":{{"const":"{}"}}}}}})", kind->name));
         json.key("then")
             .begin_object()
             .field("$ref", fmt::format("#/definitions/{}", kind->name))
