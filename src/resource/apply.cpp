@@ -236,8 +236,9 @@ class Planner {
         const auto owner = target.before ? OwnerRecord::find(draft.catalog, *target.before) : std::nullopt;
         if (owner && !request_.set.empty() && !request_.force) {
             if (!is_own(*owner))
-                return make_error(Code::conflict, "it belongs to set '{}' ({}); use --force to take it over",
-                                  owner->set, owner->file);
+                return make_error(Code::conflict,
+                                  "it belongs to set '{}' of tenant {} ({}); use --force to take it over", owner->set,
+                                  owner->set_tenant, owner->file);
             if (current != owner->fingerprint && current != wanted) {
                 if (wanted != owner->fingerprint)
                     return make_error(Code::conflict,
@@ -289,6 +290,8 @@ class Planner {
             catalog::RemoveDocument{std::string(OwnerRecord::KIND), OwnerRecord::id_for(*target.before)});
         const Status removed = transaction_.remove(kind, draft);
         report(target, removed, draft.is_denied);
+        for (const std::string& warning : draft.warnings)
+            result_.warnings.push_back({target.index, "", warning});
         return {};
     }
 

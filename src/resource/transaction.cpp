@@ -51,7 +51,7 @@ Status Transaction::put_document(catalog::Document& document) {
     document.json = TRY(canonical_json(document.json));
     const catalog::Document* before = staged_.document(document.kind, document.id, document.tenant);
     if (before == nullptr && staged_.documents(document.kind)->contains(document.id))
-        return make_error(Code::conflict, "name: '{}' cannot be used; choose another", document.id);
+        return make_error(Code::conflict, "name: '{}' must be unique among all tenants; choose another", document.id);
     TRY(changes_.check_room(staged_, document));
     // The revision must change even within one millisecond.
     const bool is_same_ms = before != nullptr && before->updated_ms == now_ms_;
@@ -66,7 +66,7 @@ Status Transaction::put_dashboard(catalog::Document& document) {
     const auto found = staged_.dashboards.find(document.id);
     const bool exists = found != staged_.dashboards.end();
     if (exists && found->second.tenant != document.tenant)
-        return make_error(Code::conflict, "name: '{}' cannot be used; choose another", document.id);
+        return make_error(Code::conflict, "name: '{}' must be unique among all tenants; choose another", document.id);
     const catalog::DashboardRequest request{document.id, document.tenant, exists ? found->second.version : 0,
                                             document.json, by_};
     catalog::Dashboard next = TRY(changes_.next_dashboard(staged_, request));

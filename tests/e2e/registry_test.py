@@ -55,7 +55,13 @@ def examples(address):
         (
             "alarm",
             "CPU / no",
-            dict(expression="max(cpu) > 90", match_by=["host"], alarm_actions=["hook"], labels={"env": "no"}),
+            dict(
+                language="monasca",
+                expression="max(cpu) > 90",
+                match_by=["host"],
+                alarm_actions=["hook"],
+                labels={"env": "no"},
+            ),
         ),
         (
             "alarm",
@@ -93,7 +99,10 @@ def examples(address):
 
 
 def many_alarms(count, threshold=1):
-    return [dict(kind="alarm", name=f"alarm {i}", expression=f"max(m{i}) > {threshold}") for i in range(count)]
+    return [
+        dict(kind="alarm", name=f"alarm {i}", language="monasca", expression=f"max(m{i}) > {threshold}")
+        for i in range(count)
+    ]
 
 
 def apply(server, resources, want=200, headers=None, **options):

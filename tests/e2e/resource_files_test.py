@@ -67,11 +67,25 @@ def test_errors_name_the_file_and_line_and_change_nothing():
             ("HOOK", "UNSET", 13),
             ("type:", "\ttype:", 12),
             ("kind: alarm", "kind: alarn", 1),
+            ("language: promql", "", 1),
+            ("language: promql", "indicator: error_rate", 5),
+            ("description: no", "tenant: production", 3),
         ):
             path.write_text(FILE.replace(old, new))
-            output = belfry(server, "apply", directory, status=2)
+            output = belfry(server, "apply", directory, "--tenant", "default", status=2)
             check(f"{path}:{line}: " in output, output)
         check(belfry(server, "get", "all") == "", "something was written")
+
+
+def test_pruning_an_override_restores_the_built_in_alarm():
+    with Server(env=QUIET | {"BELFRY_ALARMS__READY_MADE": "true"}) as server:
+        wait("built-in alarms", lambda: b"CPU busy" in server.request("GET", "/api/v1/belfry/alarm-definitions")[1])
+        # The server creates the second one only with the first monitor.
+        for name in ("CPU busy", "Uptime monitor is down"):
+            belfry(server, "apply", "-", text=f"{{kind: alarm, name: {name}, language: promql, expression: cups > 1}}")
+            check("is restored" in belfry(server, "apply", "-", "--prune", "--yes", text=""), name)
+            check("cups" not in belfry(server, "get", "alarm", name), name)
+        check(belfry(server, "get", "all") == "", "a restored alarm counts as edited")
 
 
 def test_the_server_follows_its_directory():

@@ -1,8 +1,13 @@
 #include "alarm/desk/definitions.h"
+#include "alarm/desk/ready_made.h"
 #include "alarm/rules/indicators.h"
 #include "alarm/rules/split.h"
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/kinds.h"
+#include "catalog/alarm_log.h"
+#include "resource/ownership.h"
+
+#include <algorithm>
 
 namespace belfry::api {
 namespace {
@@ -24,8 +29,7 @@ std::vector<resource::Field> alarm_fields() {
                     {"environment", Type::string, "The service's environment."}}},
         {"threshold", Type::number, "The indicator's threshold."},
         {.name = "language",
-         .help = "The expression's language. It cannot be changed.",
-         .fallback = R"("monasca")",
+         .help = "Required with an expression. It cannot be changed.",
          .choices = {"monasca", "promql", "logql"}},
         {"expression", Type::string, "The condition on which the alarm fires."},
         {.name = "severity",
@@ -66,7 +70,18 @@ JsonView show_alarm(const catalog::Document& document) {
     return resource::with_fields(stored, omitted);
 }
 
-Status build_alarm(const alarm::Definitions& definitions, resource::Draft& draft) {
+/// There is no default language: `up < 1` is valid in both PromQL and Monasca, with different meanings.
+Status check_declared_expression(const JsonView& spec) {
+    if (spec.string_or("expression", "").empty()) return {};
+    if (!spec.string_or("indicator", "").empty())
+        return make_error(Code::invalid, "expression cannot be combined with indicator; remove one of them");
+    if (!spec.has("language"))
+        return make_error(Code::invalid, "language is required with an expression: promql, logql or monasca");
+    return {};
+}
+
+Status build_alarm(const alarm::Definitions& definitions, bool has_built_ins, resource::Draft& draft) {
+    if (draft.is_declared) TRY(check_declared_expression(draft.spec));
     catalog::AlarmDefinition definition = TRY(read_definition(draft.spec));
     definition.id = draft.document.id;
     definition.tenant = draft.document.tenant;
@@ -74,21 +89,45 @@ Status build_alarm(const alarm::Definitions& definitions, resource::Draft& draft
     if (draft.before != nullptr) {
         const catalog::AlarmDefinition before = TRY(catalog::read_alarm_definition(*draft.before));
         TRY(definitions.prepare_update(definition, before, alarm::ChangeRules::free));
+    } else if (has_built_ins && definition.language == catalog::AlarmLanguage::promql) {
+        // A file can override a built-in alarm before the server has created it.
+        const std::span<const alarm::ReadyMade> built_ins = alarm::ready_made();
+        definition.ready_made =
+            std::ranges::find(built_ins, definition.name, &alarm::ReadyMade::name) != built_ins.end();
     }
     draft.document = catalog::to_document(definition);
     return {};
 }
 
+/// Removing an override from the files must not remove the built-in alarm.
+Status restore_built_in_alarm(resource::Draft& draft) {
+    if (!resource::OwnerRecord::find(draft.catalog, *draft.before)) return {};
+    const catalog::AlarmDefinition removed = TRY(catalog::read_alarm_definition(*draft.before));
+    const alarm::ReadyMade* entry = alarm::find_ready_made(removed);
+    if (entry == nullptr) return {};
+    catalog::AlarmDefinition original = alarm::to_definition(*entry);
+    original.id = catalog::random_uuid();
+    original.tenant = removed.tenant;
+    catalog::Document document = catalog::to_document(original);
+    document.updated_by = "belfry";
+    draft.related.emplace_back(std::move(document));
+    draft.warnings.push_back("the built-in alarm '" + removed.name + "' is restored with its defaults");
+    return {};
+}
+
 }  // namespace
 
-resource::Kind alarm_kind(alarm::Definitions& definitions) {
+resource::Kind alarm_kind(alarm::Definitions& definitions, bool has_built_ins) {
     resource::Kind kind{.name = "alarm",
                         .help = "An alarm definition.",
                         .stored_as = catalog::ALARM_DEFINITION,
                         .write = "alarms.write",
                         .fields = alarm_fields(),
                         .show = show_alarm};
-    kind.build = [&definitions](resource::Draft& draft) { return build_alarm(definitions, draft); };
+    kind.build = [&definitions, has_built_ins](resource::Draft& draft) {
+        return build_alarm(definitions, has_built_ins, draft);
+    };
+    if (has_built_ins) kind.remove = restore_built_in_alarm;
     kind.after_commit = [&definitions](std::span<const resource::Edit> edits, std::string_view by) -> Status {
         for (const resource::Edit& edit : edits)
             if (!edit.after) TRY(definitions.desk().remove_of_definition(edit.before->tenant, edit.before->id, by));

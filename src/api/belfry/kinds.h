@@ -17,7 +17,8 @@ struct ScrapeJobParts;
 
 // The resource kinds behind this directory's routes. References outlive the kind; `parts` is copied.
 
-[[nodiscard]] resource::Kind alarm_kind(alarm::Definitions& definitions);
+/// With `has_built_ins`, a resource that has the name of a built-in alarm overrides it.
+[[nodiscard]] resource::Kind alarm_kind(alarm::Definitions& definitions, bool has_built_ins = false);
 [[nodiscard]] resource::Kind anomaly_monitor_kind();
 [[nodiscard]] resource::Kind dashboard_kind();
 [[nodiscard]] resource::Kind receiver_kind(const notify::NotifyConfig& config);

@@ -116,6 +116,17 @@ Outcome rejected_apply(const std::string& errors, size_t count) {
             .err = fmt::format("{}belfry: {}; nothing was changed\n", printable(errors, true), plural(count, "error"))};
 }
 
+/// Otherwise, applying an export of production with `--tenant staging` would change production.
+void reject_other_tenants(const std::string& tenant, resource::ResourceFiles& files) {
+    for (const resource::FileResource& one : files.resources) {
+        const YamlNode* named = one.node.find("tenant");
+        if (named != nullptr && named->is_scalar() && named->text() != tenant)
+            files.errors.push_back(
+                fmt::format("{}: tenant: {} does not match --tenant {}; remove the field or the flag",
+                            one.location("tenant"), named->text(), tenant));
+    }
+}
+
 Result<Outcome> apply_files(const config::CommandLine& line, const Remote& remote, std::FILE* input) {
     resource::ResourceFiles files{.schema = TRY(JsonView::parse(TRY(fetch_resources(line, remote, "/schema"))))};
     for (const std::string& path : line.files) {
@@ -124,6 +135,7 @@ Result<Outcome> apply_files(const config::CommandLine& line, const Remote& remot
         else
             files.read_path(path);
     }
+    if (!line.tenant.empty()) reject_other_tenants(line.tenant, files);
     if (!files.errors.empty())
         return rejected_apply(fmt::format("{}\n", fmt::join(files.errors, "\n")), files.errors.size());
     if (files.resources.empty() && !line.prune)

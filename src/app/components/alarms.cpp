@@ -38,7 +38,7 @@ Status AlarmComponent::open() {
                                   .config = shared_.config.alarm_desk,
                                   .expressions = shared_.config.threshold.limits,
                                   .has_shards = shared_.config.shards.is_enabled()});
-    catalog_.resources().add(api::alarm_kind(*definitions_));
+    catalog_.resources().add(api::alarm_kind(*definitions_, shared_.config.alarm_desk.ready_made));
     return consumer_->start().context("start the alarm consumer");
 }
 
