@@ -46,21 +46,21 @@ bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog
 }
 
 /// The built-in alarms, with their services, that can be the cause of a service's alarm.
-std::vector<std::pair<std::string_view, std::string>> service_causes(
-    const std::map<std::string, TenantEvidence::Service>& services, std::string_view key, const std::string& name) {
-    std::vector<std::pair<std::string_view, std::string>> out;
-    if (key != SERVICE_ERRORS) out.emplace_back(SERVICE_ERRORS, name);
-    const auto own = services.find(name);
+std::vector<std::pair<std::string_view, ServiceKey>> service_causes(
+    const std::map<ServiceKey, TenantEvidence::Service>& services, std::string_view key, const ServiceKey& service) {
+    std::vector<std::pair<std::string_view, ServiceKey>> out;
+    if (key != SERVICE_ERRORS) out.emplace_back(SERVICE_ERRORS, service);
+    const auto own = services.find(service);
     if (own == services.end()) return out;
     if (key == SERVICE_SILENT) {
         // A caller that is gone, or that fails before it calls, leaves the service idle.
-        for (const std::string& caller : own->second.callers) {
+        for (const ServiceKey& caller : own->second.callers) {
             out.emplace_back(SERVICE_SILENT, caller);
             if (!services.at(caller).has_failed_calls) out.emplace_back(SERVICE_ERRORS, caller);
         }
         return out;
     }
-    for (const std::string& callee : own->second.callees)
+    for (const ServiceKey& callee : own->second.callees)
         for (const std::string_view cause : {SERVICE_SILENT, SERVICE_ERRORS, SERVICE_LATENCY})
             if (own->second.has_failed_calls || (key == SERVICE_LATENCY && cause == key))
                 out.emplace_back(cause, callee);
@@ -68,6 +68,12 @@ std::vector<std::pair<std::string_view, std::string>> service_causes(
 }
 
 }  // namespace
+
+ServiceKey service_key(model::LabelsView labels, const std::string& side) {
+    const std::string prefix = side.empty() ? side : side + "_";
+    return {std::string(side.empty() ? labels.get("service") : labels.get(side)),
+            std::string(labels.get(prefix + "service_namespace")), std::string(labels.get(prefix + "environment"))};
+}
 
 std::string host_of_target(std::string_view target) {
     if (const size_t scheme = target.find("://"); scheme != std::string_view::npos) target.remove_prefix(scheme + 3);
@@ -179,25 +185,23 @@ class Causes::Index {
         });
     }
 
-    [[nodiscard]] const std::map<std::string, TenantEvidence::Service>& services() const {
+    [[nodiscard]] const std::map<ServiceKey, TenantEvidence::Service>& services() const {
         std::call_once(services_once_, [this] {
             if (evidence_.services) services_ = evidence_.services();
         });
         return services_;
     }
 
-    /// The alarm `key` of that service, in the effect's environment, reports the cause.
+    /// The alarm `key` of that service reports the cause.
     [[nodiscard]] bool is_covered_by_service(const ReviewedAlarm& effect,
                                              std::string_view key,
-                                             std::string_view service) const {
+                                             const ServiceKey& service) const {
         const BuiltIn* cause = cause_for(key, effect);
         return cause != nullptr && std::ranges::any_of(cause->alarms, [&](const auto& entry) {
                    const model::Dimensions& labels = entry.second->labels;
-                   const auto is_same = [&](std::string_view name) {
-                       return dimension(labels, name) == effect.labels.get(name);
-                   };
-                   return dimension(labels, "service") == service && is_same("environment") &&
-                          (!is_same("service") || is_same("service_namespace")) &&
+                   return dimension(labels, "service") == service.name &&
+                          dimension(labels, "service_namespace") == service.name_space &&
+                          dimension(labels, "environment") == service.environment &&
                           explains(*entry.second, effect, COINCIDENCE_MS);
                });
     }
@@ -260,7 +264,7 @@ class Causes::Index {
     std::map<std::string, std::string> by_address_;
     std::map<std::string, int64_t> last_sample_ms_;
     mutable std::once_flag services_once_;
-    mutable std::map<std::string, TenantEvidence::Service> services_;
+    mutable std::map<ServiceKey, TenantEvidence::Service> services_;
 };
 
 std::shared_ptr<const Causes::Index> Causes::index_of(const std::string& tenant) {
@@ -290,38 +294,33 @@ bool Causes::is_retired(const std::string& tenant, const std::string& host) {
 }
 
 void Causes::note_suspect(const ReviewedAlarm& alarm, std::string_view key, const std::string& cause_id) {
-    const auto label = [&](std::string_view name) { return std::string(alarm.labels.get(name)); };
     const std::lock_guard lock(mutex_);
     const int64_t now_ms = clock_.monotonic_ms();
     std::erase_if(suspects_, [now_ms](const auto& entry) { return now_ms - entry.second.seen_ms > SUSPECT_MS; });
-    suspects_[{alarm.definition.tenant, std::string(key), label("environment"), label("service"),
-               label("service_namespace")}] = {now_ms, cause_id};
+    suspects_[{alarm.definition.tenant, std::string(key), service_key(alarm.labels)}] = {now_ms, cause_id};
 }
 
 bool Causes::is_service_covered(const Index& index, const ReviewedAlarm& alarm, const ReadyMade& entry) {
-    const std::string name(alarm.labels.get("service"));
-    const auto own = index.services().find(name);
+    const ServiceKey affected = service_key(alarm.labels);
+    const auto own = index.services().find(affected);
     for (const std::string_view key : causes_of(entry)) {
         const auto covers = [&](const std::string& host) { return index.is_covered(alarm, index.resolve(host), key); };
         if (key.starts_with('*') && covers("")) return true;
-        if (key == HOST_DOWN && own != index.services().end() && std::ranges::any_of(own->second.hosts, covers))
-            return true;
+        if (key != HOST_DOWN || own == index.services().end() || own->second.hosts.empty()) continue;
+        // One dead host does not explain why the replicas on other hosts are gone.
+        if (std::ranges::all_of(own->second.hosts, covers)) return true;
+        if (alarm.cause_id != nullptr) alarm.cause_id->clear();
     }
     bool has_suspect = false;
-    for (const auto& [key, service] : service_causes(index.services(), entry.key, name)) {
+    for (const auto& [key, service] : service_causes(index.services(), entry.key, affected)) {
         if (index.is_covered_by_service(alarm, key, service)) return true;
         if (!index.may_cover(key, alarm)) continue;
-        const std::array<std::string, 5> first = {alarm.definition.tenant, std::string(key),
-                                                  std::string(alarm.labels.get("environment")), service, ""};
         const std::lock_guard lock(mutex_);
-        for (auto at = suspects_.lower_bound(first);
-             at != suspects_.end() && std::equal(first.begin(), first.end() - 1, at->first.begin()); ++at) {
-            if (clock_.monotonic_ms() - at->second.seen_ms > SUSPECT_MS) continue;
-            if (service == name && at->first.back() != alarm.labels.get("service_namespace")) continue;
-            // What covers the cause covers its effects.
-            if (!at->second.cause_id.empty() && index.is_covered_by_alarm(alarm, at->second.cause_id)) return true;
-            has_suspect = true;
-        }
+        const auto at = suspects_.find(std::make_tuple(alarm.definition.tenant, std::string(key), service));
+        if (at == suspects_.end() || clock_.monotonic_ms() - at->second.seen_ms > SUSPECT_MS) continue;
+        // What covers the cause covers its effects.
+        if (!at->second.cause_id.empty() && index.is_covered_by_alarm(alarm, at->second.cause_id)) return true;
+        has_suspect = true;
     }
     return has_suspect && clock_.now_ms() - alarm.since_ms < alarm.definition.for_ms + SERVICE_VERDICT_MS;
 }

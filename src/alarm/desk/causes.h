@@ -4,7 +4,7 @@
 #include "alarm/rules/state_review.h"
 #include "base/clock.h"
 
-#include <array>
+#include <compare>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,9 +12,18 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace belfry::alarm {
+
+/// Identifies a service within a tenant.
+struct ServiceKey {
+    std::string name;
+    std::string name_space;
+    std::string environment;
+    std::strong_ordering operator<=>(const ServiceKey&) const = default;
+};
 
 /// What is known about the built-in alarms and the hosts of a tenant.
 struct TenantEvidence {
@@ -29,15 +38,18 @@ struct TenantEvidence {
     std::optional<std::map<std::string, int64_t>> last_sample_ms;  // by instance; none if the query has failed
     bool rejects_writes = false;
     std::string rejected_series;  // recent examples
-    /// By service name. Collected only for the review of a service's alarm.
+    /// Collected only for the review of a service's alarm.
     struct Service {
-        std::set<std::string> callers;
-        std::set<std::string> callees;
+        std::set<ServiceKey> callers;
+        std::set<ServiceKey> callees;
         std::set<std::string> hosts;
         bool has_failed_calls = false;  // outgoing ones
     };
-    std::function<std::map<std::string, Service>()> services = {};
+    std::function<std::map<ServiceKey, Service>()> services = {};
 };
+
+/// The service of a series or an alarm. In the service graph, `side` is "client" or "server".
+[[nodiscard]] ServiceKey service_key(model::LabelsView labels, const std::string& side = "");
 
 /// "db-1" for "DB-1:9100" and "https://db-1/health".
 [[nodiscard]] std::string host_of_target(std::string_view target);
@@ -73,8 +85,8 @@ class Causes {
     std::map<std::string, std::pair<int64_t, std::shared_ptr<const Index>>>
         indexes_;                                                        // by tenant, with their monotonic time
     std::map<std::pair<std::string, std::string>, int64_t> retired_ms_;  // by tenant and host; monotonic
-    std::map<std::array<std::string, 5>, Suspect>
-        suspects_;  // by tenant, built-in alarm, environment, service, namespace
+    std::map<std::tuple<std::string, std::string, ServiceKey>, Suspect>
+        suspects_;  // by tenant, built-in alarm and service
 };
 
 }  // namespace belfry::alarm

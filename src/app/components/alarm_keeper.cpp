@@ -29,9 +29,9 @@ constexpr std::pair<std::string_view, Watches> WATCHED_METRICS[] = {
 LogLimiter install_log;
 
 // After a failed query, the services look unrelated, and their alarms fire.
-std::map<std::string, alarm::TenantEvidence::Service> service_relations(QueryComponent& queries,
-                                                                        const std::string& tenant) {
-    std::map<std::string, alarm::TenantEvidence::Service> out;
+std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> service_relations(QueryComponent& queries,
+                                                                              const std::string& tenant) {
+    std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> out;
     const auto rows = [&](const std::string& query) {
         std::vector<model::Labels> found;
         if (const auto result = queries.run_own(tenant, query); result.ok())
@@ -40,19 +40,20 @@ std::map<std::string, alarm::TenantEvidence::Service> service_relations(QueryCom
         return found;
     };
     for (const model::Labels& row :
-         rows("group by (client, server) (last_over_time(traces_service_graph_request_total[1d]))")) {
-        const std::string client(row.get("client"));
-        const std::string server(row.get("server"));
-        if (client == server) continue;
+         rows("group by (client, client_service_namespace, client_environment, server, server_service_namespace, "
+              "server_environment) (last_over_time(traces_service_graph_request_total[1d]))")) {
+        const alarm::ServiceKey client = alarm::service_key(row.view(), "client");
+        const alarm::ServiceKey server = alarm::service_key(row.view(), "server");
+        if (client == server || client.environment != server.environment) continue;
         out[client].callees.insert(server);
         out[server].callers.insert(client);
     }
-    for (const model::Labels& row :
-         rows("group by (service, host) (last_over_time(belfry_service_info{host!=\"\"}[1d]))"))
-        out[std::string(row.get("service"))].hosts.insert(alarm::host_of_target(row.get("host")));
-    for (const model::Labels& row :
-         rows("sum by (client) (increase(traces_service_graph_request_failed_total[5m])) >= 5"))
-        out[std::string(row.get("client"))].has_failed_calls = true;
+    for (const model::Labels& row : rows("group by (service, service_namespace, environment, host) "
+                                         "(last_over_time(belfry_service_info{host!=\"\"}[1d]))"))
+        out[alarm::service_key(row.view())].hosts.insert(alarm::host_of_target(row.get("host")));
+    for (const model::Labels& row : rows("sum by (client, client_service_namespace, client_environment) "
+                                         "(increase(traces_service_graph_request_failed_total[5m])) >= 5"))
+        out[alarm::service_key(row.view(), "client")].has_failed_calls = true;
     return out;
 }
 

@@ -177,10 +177,12 @@ TEST_CASE("a device with several mount points has one alarm") {
 
 TEST_CASE("a service's alarm is covered by the failing service that it calls, and names it") {
     Fleet fleet;
-    std::map<std::string, TenantEvidence::Service> services = {
-        {"web", {.callees = {"cart"}, .has_failed_calls = true}},
-        {"cart", {.callers = {"web"}, .callees = {"stock"}, .has_failed_calls = true}},
-        {"stock", {.callers = {"cart"}}}};
+    const auto production = [](const char* name) { return ServiceKey{name, "", "production"}; };
+    std::map<ServiceKey, TenantEvidence::Service> services = {
+        {production("web"), {.callees = {production("cart")}, .has_failed_calls = true}},
+        {production("cart"),
+         {.callers = {production("web")}, .callees = {production("stock")}, .has_failed_calls = true}},
+        {production("stock"), {.callers = {production("cart")}}}};
     fleet.evidence.services = [&] { return services; };
     const auto stock = fleet.add("service_errors", {{"environment", "production"}, {"service", "stock"}});
     stock->id = "root";
@@ -202,11 +204,26 @@ TEST_CASE("a service's alarm is covered by the failing service that it calls, an
     CHECK(cause_of("service_latency", "stock") == "root");
     CHECK(cause_of("service_errors", "cart", "staging").empty());
     CHECK(cause_of("service_errors", "mailer").empty());
-    services["cart"].has_failed_calls = false;
+    services[production("cart")].has_failed_calls = false;
     CHECK(cause_of("service_errors", "cart").empty());
 
-    services["mailer"].hosts = {"db-1"};
+    services[production("mailer")].hosts = {"db-1"};
     fleet.host->id = "host";
     fleet.set(*fleet.host, model::AlarmState::alarm);
     CHECK(cause_of("service_silent", "mailer") == "host");
+
+    // The dead host ran a service of the same name, or only one of the replicas.
+    services[ServiceKey{"search", "", "staging"}].hosts = {"db-1"};
+    services[ServiceKey{"search", "blog", "production"}].hosts = {"db-1"};
+    CHECK(cause_of("service_silent", "search", "staging") == "host");
+    CHECK(cause_of("service_silent", "search").empty());
+    services[production("mailer")].hosts.insert("db-2");
+    CHECK(cause_of("service_silent", "mailer").empty());
+}
+
+TEST_CASE("each side of a call has its own namespace and environment") {
+    const model::Labels call{
+        {"client", "web"}, {"client_environment", "staging"}, {"server", "cart"}, {"server_service_namespace", "shop"}};
+    CHECK((service_key(call.view(), "client") == ServiceKey{"web", "", "staging"}));
+    CHECK((service_key(call.view(), "server") == ServiceKey{"cart", "shop", ""}));
 }
