@@ -1,5 +1,6 @@
 #include "audit/requests.h"
 
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/scope_exit.h"
 
@@ -22,11 +23,27 @@ std::string credential_type(const http::Request& request) {
     return identity.user.starts_with("key:") || request.header("x-auth-token").empty() ? "key" : "token";
 }
 
+/// A malformed heartbeat URL matches no route, but still contains its token.
+std::string path_without_token(const std::string& path) {
+    std::string out = path.substr(0, PATH_BYTES_MAX);
+    for (const char* marker : {"/ping", "/api/push"}) {
+        const size_t start = lower(out).find(marker);
+        if (start == std::string::npos) continue;
+        const size_t end = start + std::string_view(marker).size();
+        if (end == out.size()) continue;
+        out.resize(end);
+        out += "/***";
+    }
+    return out;
+}
+
 /// Omits the query string and the body, which can contain secrets.
 Entry request_entry(Category category, const http::Request& request, const http::Action& action) {
     Entry entry{.category = category, .actor = actor_of(request), .action = std::string(action.name)};
     const bool is_path_secret = action.name == "monitors.ping";
-    if (!is_path_secret) entry.target = request.method + " " + request.path.substr(0, PATH_BYTES_MAX);
+    const std::string path =
+        category == Category::denial ? path_without_token(request.path) : request.path.substr(0, PATH_BYTES_MAX);
+    if (!is_path_secret) entry.target = request.method + " " + path;
     const bool is_unattributed = category == Category::denial && request.identity.user.empty();
     if (request.identity.tenant_bound || (action.scope != http::Scope::installation && !is_unattributed))
         entry.tenants = {request.identity.tenant};
