@@ -55,7 +55,7 @@ constexpr Action ACTION_TABLE[] = {
     {"monitors.write", Access::change, EDITORS, "Change uptime monitors"},
     {"rules.write", Access::change, EDITORS, "Change LogQL rule groups"},
     {"slos.write", Access::change, EDITORS, "Change SLOs"},
-    {"errors.write", Access::change, EDITORS, "Resolve and ignore error groups"},
+    {"errors.write", Access::change, EDITORS, "Resolve, ignore and delete error groups"},
 
     {"keys.manage", Access::change, TENANT_ADMIN, "List, create and revoke the tenant's API keys"},
     {"members.manage", Access::change, TENANT_ADMIN, "Invite and remove the tenant's members, and change their roles"},

@@ -17,5 +17,7 @@ export const listErrors = (
 export const getError = (id: string, period: Period, signal?: AbortSignal): Promise<ErrorDetail> =>
   get(pathOf(id) + filterQuery({}, period), signal);
 
+export const deleteError = (id: string): Promise<unknown> => ask(pathOf(id), { method: 'DELETE' });
+
 export const setErrorStatus = (id: string, status: ErrorStatus): Promise<unknown> =>
   ask(`${pathOf(id)}/status`, { method: 'PUT', body: { status } });

@@ -1,6 +1,7 @@
 // Error groups of one service or of all, with the details of the selected one.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import {
+  deleteError,
   getError,
   listErrors,
   setErrorStatus,
@@ -19,6 +20,7 @@ import { usePoll } from '../state/live.ts';
 import { now, range, refreshMs } from '../state/time.ts';
 import { toast } from '../state/toast.ts';
 import { environment, href, param, setParams } from '../state/url.ts';
+import { Ask } from './ask.tsx';
 import { Empty, Panel } from './empty.tsx';
 import { Seg } from './seg.tsx';
 import { Spark } from './spark.tsx';
@@ -185,6 +187,7 @@ function Details({ id, edits, onEdit }: { id: string; edits: number; onEdit: () 
       true,
       [param('t'), edits],
     ).value,
+    [deleting, setDeleting] = useState(false),
     box = useRef<HTMLElement>(null);
   useEffect(() => box.current?.focus(), []);
   const change = (status: ErrorStatus) =>
@@ -233,11 +236,34 @@ function Details({ id, edits, onEdit }: { id: string; edits: number; onEdit: () 
                     {s.action}
                   </button>
                 ))}
+              {can('errors.write') && (
+                <button type="button" class="ctl sm" onClick={() => setDeleting(true)}>
+                  Delete
+                </button>
+              )}
             </div>
             {g.stacktrace && <pre class="code">{g.stacktrace}</pre>}
           </div>
         )}
       </Panel>
+      {deleting && (
+        <Ask
+          title="Delete this error group?"
+          verb="Delete group"
+          danger
+          onClose={() => setDeleting(false)}
+          run={async () => {
+            await deleteError(id);
+            setParams({ group: undefined }, true);
+            onEdit();
+          }}
+        >
+          <p class="dim">
+            Its example message and stack trace are deleted. Logs and spans are kept. The group
+            reappears if the exception occurs again.
+          </p>
+        </Ask>
+      )}
     </section>
   );
 }
