@@ -3,6 +3,7 @@
 #include "base/plural.h"
 #include "fleet/heartbeat.h"
 #include "fleet/json_fields.h"
+#include "notify/networks.h"
 #include "uptime/http_probe.h"
 #include "uptime/ping_probe.h"
 #include "uptime/tcp_probe.h"
@@ -23,6 +24,15 @@ std::string literal_pattern(std::string_view text) {
     return out;
 }
 
+/// Valid as long as `monitor`.
+AddressCheck address_check_of(const Monitor& monitor) {
+    if (!monitor.is_restricted) return {};
+    return [&monitor](const sockaddr_storage& address) -> Status {
+        const notify::Networks networks = TRY(notify::Networks::make(monitor.allow_networks, monitor.deny_networks));
+        return networks.check(address);
+    };
+}
+
 }  // namespace
 
 Checker::Checker(Clock& clock)
@@ -35,7 +45,8 @@ Status Checker::check_http(const Monitor& monitor, CheckResult& result) const {
                       .headers = monitor.request.request_headers(),
                       .timeout_ms = monitor.timeout_ms,
                       .follows_redirects = monitor.follow_redirects,
-                      .tenant = monitor.tenant};
+                      .tenant = monitor.tenant,
+                      .admit = address_check_of(monitor)};
     request.url = TRY(parse_probe_url(monitor.target));
     if (!monitor.keyword.empty()) request.pattern = TRY(model::Pattern::make(literal_pattern(monitor.keyword)));
     const Result<HttpOutcome> outcome = probe_http(clock_, request);
@@ -53,6 +64,7 @@ Status Checker::check_certificate(const Monitor& monitor, CheckResult& result) c
     const int64_t deadline_ms = clock_.monotonic_ms() + monitor.timeout_ms;
     const auto handshake = [&](const std::shared_ptr<http::TlsClient>& tls) -> Status {
         http::FetchConnection connection(clock_, url.server, tls);
+        connection.admit(address_check_of(monitor));
         const int64_t left_ms =
             TRY(connection.certificate_end_ms(deadline_ms - clock_.monotonic_ms())) - clock_.now_ms();
         result.certificate_days = (left_ms >= 0 ? left_ms : left_ms - VALIDITY_DAY_MS + 1) / VALIDITY_DAY_MS;
@@ -75,11 +87,14 @@ Status Checker::probe(const Monitor& monitor, CheckResult& result) const {
     if (monitor.type == Monitor::Type::certificate) return check_certificate(monitor, result);
     const http::Url server = monitor.server();
     if (monitor.type == Monitor::Type::tcp) {
-        const TcpProbe connection{.host = server.host, .port = server.port, .timeout_ms = monitor.timeout_ms};
+        const TcpProbe connection{.host = server.host,
+                                  .port = server.port,
+                                  .timeout_ms = monitor.timeout_ms,
+                                  .admit = address_check_of(monitor)};
         TRY(probe_tcp(clock_, connection));
         return {};
     }
-    const Result<std::string> failure = probe_ping(clock_, server.host, monitor.timeout_ms);
+    const Result<std::string> failure = probe_ping(clock_, server.host, monitor.timeout_ms, address_check_of(monitor));
     result.has_run = failure.ok();
     if (!failure.ok()) return failure.error();
     return failure->empty() ? Status() : Status(make_error(Code::unavailable, "no ping reply: {}", *failure));

@@ -128,6 +128,7 @@ Result<HttpOutcome> probe_http(Clock& clock, const HttpProbe& probe) {
         cookies.add_to(request);
         if (probe.tenant) request = http::with_origin_tenant(std::move(request), at.server, *probe.tenant);
         http::FetchConnection connection(clock, at.server, probe.tls);
+        connection.admit(probe.admit);
         const http::FetchResponse response =
             TRY(probe_exchange(clock, connection, probe.pattern, std::move(request), deadline_ms));
         if (const int64_t own_ms = connection.certificate_expiry_ms(); own_ms != 0)

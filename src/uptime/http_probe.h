@@ -3,6 +3,7 @@
 #include "http/fetch.h"
 #include "http/redirect.h"
 #include "model/pattern.h"
+#include "uptime/tcp_probe.h"
 
 #include <cstdint>
 #include <memory>
@@ -24,6 +25,7 @@ struct HttpProbe {
     int64_t timeout_ms = 0;  // including all redirects
     bool follows_redirects = false;
     std::optional<std::string> tenant = {};  // of a monitor: see http/origin_tenant.h. Empty on an agent.
+    AddressCheck admit = {};
 };
 
 struct HttpOutcome {

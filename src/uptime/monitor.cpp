@@ -143,6 +143,7 @@ http::Url Monitor::server() const {
 }
 
 int64_t Monitor::required_protocol() const {
+    if (is_restricted) return 3;
     const bool has_default_retries = retries == DEFAULT_RETRIES && retry_interval_ms == DEFAULT_RETRY_INTERVAL_MS;
     return has_default_retries && request == HttpOptions() && !is_ipv6_address(target) ? 1 : 2;
 }
@@ -170,6 +171,7 @@ void Monitor::write_settings(JsonWriter& json, Secrets secrets) const {
 
 void Monitor::write_assignment(JsonWriter& json) const {
     write_settings(json.begin_object().field("id", id).field("revision", revision), Secrets::included);
+    if (is_restricted) json.field("restricted", true);
     json.end_object();
 }
 
@@ -184,6 +186,7 @@ Result<Monitor> Monitor::from_assignment(const JsonView& json) {
     Monitor out = TRY(read_settings(json));
     out.id = json.string_or("id", "");
     out.revision = json.int_or("revision", 0);
+    out.is_restricted = TRY(flag_field(json, "restricted", false));
     return out;
 }
 
@@ -194,6 +197,7 @@ Result<Monitor> Monitor::from_document(const catalog::Document& document) {
     out.tenant = document.tenant;
     out.revision = document.updated_ms;
     out.token = json.string_or("token", "");
+    out.is_restricted = TRY(flag_field(json, "restricted", false));
     return out;
 }
 

@@ -17,7 +17,8 @@ namespace belfry::uptime {
 
 inline constexpr size_t MONITORS_MAX = 10'000;  // per tenant
 /// What an agent supports. Version 2 adds HTTP options, retries and IPv6 ping, and reports every result.
-inline constexpr int64_t MONITOR_PROTOCOL = 2;
+/// Version 3 enforces `Monitor::is_restricted`.
+inline constexpr int64_t MONITOR_PROTOCOL = 3;
 inline constexpr std::string_view SERVER_LOCATION = "server";
 
 /// An uptime monitor. A `heartbeat` monitor waits for requests to its URL; the others check a target from their locations.
@@ -51,6 +52,11 @@ struct Monitor {
     std::string time_zone;
     std::optional<CronSchedule> cron;
     std::string schedule_error;  // a stored time zone can be missing on this node
+
+    bool is_restricted = false;  // last saved by a tenant-bound caller, so the network rules of receivers apply
+    // Added to the default rules by the location that runs it. They are neither stored nor sent.
+    std::vector<std::string> allow_networks;
+    std::vector<std::string> deny_networks;
 
     [[nodiscard]] std::string_view type_name() const;
     [[nodiscard]] bool runs_at(std::string_view location) const;

@@ -47,9 +47,9 @@ Status MonitorBook::prepare_update(const Monitor& monitor, std::string_view by) 
 Result<std::string> MonitorBook::save(Monitor monitor, std::string_view by) {
     JsonWriter json;
     monitor.write_settings(json.begin_object(), Secrets::included);
-    const resource::SaveRequest request{{.user = std::string(by), .tenant = monitor.tenant},
-                                        resource::json_view(json.end_object().text()),
-                                        std::move(monitor.id)};
+    http::Identity author{.user = std::string(by), .tenant = monitor.tenant};
+    author.tenant_bound = monitor.is_restricted;
+    const resource::SaveRequest request{author, resource::json_view(json.end_object().text()), std::move(monitor.id)};
     return TRY(resource::save(parts_.changes, resource_kind(), request)).id;
 }
 

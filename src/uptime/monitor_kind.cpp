@@ -51,6 +51,7 @@ Status build_monitor(resource::Draft& draft) {
     TRY(choose_ping_token(monitor, before.token, draft));
     JsonWriter json;
     monitor.write_settings(json.begin_object().field("token", monitor.token), Secrets::included);
+    if (draft.author.tenant_bound) json.field("restricted", true);
     draft.document.name = monitor.name;
     draft.document.json = json.end_object().take();
     return {};

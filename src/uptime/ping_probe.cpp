@@ -40,7 +40,7 @@ bool is_echo_reply(std::string_view packet, int socket_type, bool is_ipv6, std::
 
 }  // namespace
 
-Result<std::string> probe_ping(Clock& clock, const std::string& host, int64_t timeout_ms) {
+Result<std::string> probe_ping(Clock& clock, const std::string& host, int64_t timeout_ms, const AddressCheck& admit) {
     const int type = may_use_icmp(SOCK_DGRAM) ? SOCK_DGRAM : SOCK_RAW;
     if (!may_use_icmp(type))
         return make_error(Code::unavailable,
@@ -51,13 +51,15 @@ Result<std::string> probe_ping(Clock& clock, const std::string& host, int64_t ti
     const auto ipv4 = std::find_if(addresses->begin(), addresses->end(),
                                    [](const http::ResolvedAddress& one) { return one.address.ss_family == AF_INET; });
     const bool is_ipv6 = ipv4 == addresses->end();
+    const http::ResolvedAddress& to = is_ipv6 ? addresses->front() : *ipv4;
+    if (const Status allowed = admit ? admit(to.address) : Status(); !allowed.ok()) return allowed.error().message;
     const std::string request = echo_request(static_cast<uint16_t>(random_between(0, UINT16_MAX)), is_ipv6);
     const DatagramProbe probe{
         .timeout_ms = deadline_ms - clock.monotonic_ms(),
         .type = type,
         .protocol = is_ipv6 ? int{IPPROTO_ICMPV6} : int{IPPROTO_ICMP},
         .is_response = [&](std::string_view packet) { return is_echo_reply(packet, type, is_ipv6, request); }};
-    const auto reply = probe_datagram_at(clock, is_ipv6 ? addresses->front() : *ipv4, probe, request);
+    const auto reply = probe_datagram_at(clock, to, probe, request);
     return reply.ok() ? std::string() : reply.error().message;
 }
 

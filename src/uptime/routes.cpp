@@ -68,6 +68,7 @@ Result<http::Response> get_monitor(const MonitorApi& api, const http::Request& r
 Result<http::Response> save_monitor(const MonitorApi& api, const http::Request& request) {
     Monitor monitor = TRY(Monitor::from_request(request.body));
     monitor.tenant = request.identity.tenant;
+    monitor.is_restricted = request.identity.tenant_bound;
     const bool is_new = request.method == "POST";
     if (!is_new) monitor.id = request.path_params.at("id");
     const std::string id = TRY(api.monitors.save(std::move(monitor), request.identity.user));
@@ -111,7 +112,6 @@ Result<http::Response> push(const MonitorApi& api, const http::Request& request)
 
 void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock& clock) {
     using http::Access;
-    // A monitor makes the server and its agents connect to any address, so only admins change them.
     const http::RouteTable<MonitorApi> rows = {
         {"GET", "/api/v1/belfry/monitors", Access::read, get_monitors, {.skips_query_queue = true}},
         {"POST", "/api/v1/belfry/monitors", "monitors.write", save_monitor},

@@ -67,6 +67,10 @@ Result<std::string> probe_tcp(Clock& clock, const TcpProbe& probe) {
     const auto addresses = TRY(http::resolve(clock, probe.host, probe.port, deadline_ms));
     Error last = make_error(Code::unavailable, "{} has no address", probe.host);
     for (size_t i = 0; i < addresses.size(); ++i) {
+        if (const Status allowed = probe.admit ? probe.admit(addresses[i].address) : Status(); !allowed.ok()) {
+            last = allowed.error();
+            continue;
+        }
         // time is shared among the addresses that are left: a dead one does not hide a living one
         const int64_t now_ms = clock.monotonic_ms();
         const auto left = static_cast<int64_t>(addresses.size() - i);

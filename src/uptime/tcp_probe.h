@@ -11,11 +11,15 @@
 
 namespace belfry::uptime {
 
+/// Called for each resolved address before anything is sent to it; an error skips the address. Unset: all are allowed.
+using AddressCheck = std::function<Status(const sockaddr_storage&)>;
+
 struct TcpProbe {
     std::string host;
     int port = 0;
     int64_t timeout_ms = 0;
     size_t banner_bytes = 0;  // that are waited for; 0: connecting is enough
+    AddressCheck admit = {};
 };
 
 /// Connects and reads up to so many bytes of what the other side says first. Ends by its deadline.

@@ -3,6 +3,7 @@ import base64
 import http.server
 import json
 import os
+import select
 import socket
 import ssl
 import subprocess
@@ -14,6 +15,7 @@ from fleet_network_test import Site, serving
 from fleet_rig import FAST, bearer, new_key, plain_agent
 from fleet_test import ALARMING, MONITORS, statuses
 from harness import Server, check
+from roles_test import API, ENV, post, sign_in
 
 
 def create(server, name, **settings):
@@ -84,6 +86,37 @@ def test_credentials_reach_only_the_target_and_the_alarm_names_the_cause():
         until("the alarm", lambda: summary in json.dumps(call(server, "GET", ALARMS)), 60)
         shown = [elsewhere, call(server, "GET", MONITORS), call(server, "GET", ALARMS), results(server, wrong)]
         check(elsewhere and "s3cret" not in str([shown, server.output]), shown)
+
+
+def test_monitors_of_a_tenant_editor_obey_the_network_rules_of_receivers():
+    rules = ("--set", 'notify.deny_networks=["127.0.0.2"]')
+    with socket.create_server(("127.0.0.2", 0)) as mock, Server(*FAST, *rules, env=ENV) as server:
+        denied = f"127.0.0.2:{mock.getsockname()[1]}"
+        editor = sign_in(server, "ann", {"default": ["editor"]})
+        save = lambda name, **settings: post(server, "monitors", {"name": name, "retries": 0, **settings}, editor)
+        is_denied = lambda name: "notify.deny_networks" in str(statuses(server)[name])
+        with responding(lambda _: (302, {"Location": f"http://{denied}/"})) as port:
+            save("allowed", type="tcp", target=f"127.0.0.1:{port}", interval_ms=1000)
+            save("redirect", type="http", target=f"http://127.0.0.1:{port}", interval_ms=1000)
+            types = ("http", "tcp", "certificate")
+            for name in types:
+                save(name, type=name, target=denied, interval_ms=1000)
+            until("the allowed monitor is up", lambda: statuses(server)["allowed"]["state"] == "up", 60)
+            until("the denials", lambda: all(map(is_denied, ("redirect", *types))), 60)
+        check(not select.select([mock], [], [], 0)[0], "a connection to the denied address")
+        monitor = create(server, "admin", type="tcp", target=denied)
+        until("the admin's monitor is up", lambda: statuses(server)["admin"]["state"] == "up", 60)
+        check(server.request("PUT", f"{MONITORS}/{monitor['id']}", json.dumps(monitor), editor)[0] == 200, "the edit")
+        until("an editor's save restricts it", lambda: is_denied("admin"), 60)
+
+
+def test_a_malformed_heartbeat_url_leaves_no_token_in_the_audit_log():
+    with Server() as server:
+        for path in ("/ping/s3cret/0/x", "/Ping/s3cret", "/belfry/ping/s3cret", "/api/push/s3cret/x", "/api/last"):
+            check(server.request("POST", path, "", {"Authorization": "Bearer wrong"})[0] == 401, path)
+        audit = lambda: str(call(server, "GET", API + "audit?category=denial"))
+        until("the denials", lambda: "/api/last" in audit(), 60)
+        check("s3cret" not in audit() and "/ping/***" in audit(), audit())
 
 
 def test_https_and_certificate_monitors_export_the_expiry():

@@ -65,8 +65,14 @@ std::vector<uptime::CheckResult> UptimeComponent::take_server_results() {
 
 void UptimeComponent::evaluate() {
     if (!shared_.leadership.may_act()) return;
-    if (const auto current = documents(); std::exchange(assigned_, current) != current)
-        runner_.assign(monitors_.assigned_to(std::nullopt, uptime::SERVER_LOCATION));
+    if (const auto current = documents(); std::exchange(assigned_, current) != current) {
+        std::vector<uptime::Monitor> local = monitors_.assigned_to(std::nullopt, uptime::SERVER_LOCATION);
+        for (uptime::Monitor& monitor : local) {
+            monitor.allow_networks = shared_.config.notify.allow_networks;
+            monitor.deny_networks = shared_.config.notify.deny_networks;
+        }
+        runner_.assign(local);
+    }
     const bool republishes = shared_.clock.monotonic_ms() >= next_publish_ms_;
     if (republishes) next_publish_ms_ = shared_.clock.monotonic_ms() + UPTIME_REPUBLISH_MS;
     for (const uptime::StateSnapshot& snapshot : monitors_.states().take_snapshots(republishes)) {
