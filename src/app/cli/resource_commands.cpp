@@ -8,6 +8,8 @@
 #include "http/url.h"
 #include "resource/files.h"
 
+#include <fmt/format.h>
+
 #include <map>
 
 namespace belfry::app {
