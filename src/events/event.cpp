@@ -52,8 +52,13 @@ bool EntityFilter::matches(const model::EntityRef& entity) const {
     return fits(name_space, entity.name_space) && fits(environment, entity.environment);
 }
 
+bool EntityFilter::excludes_versioned(const model::EntityRef& service) const {
+    return type == model::EntityType::service && !name.empty() && environment && *environment != service.environment;
+}
+
 bool EntityFilter::matches(const Event& event) const {
     if (event.entities.empty()) return true;
+    if (event.author.empty() && !event.version.empty() && excludes_versioned(event.entities.front())) return false;
     if (name.empty()) return matches(event.entities.front());
     return std::any_of(event.entities.begin(), event.entities.end(),
                        [&](const model::EntityRef& one) { return matches(one); });

@@ -61,6 +61,9 @@ struct EntityFilter {
     }
     [[nodiscard]] bool matches(const model::EntityRef& entity) const;
     [[nodiscard]] bool matches(const Event& event) const;
+    /// A log file or a pipeline may not know the environment. A service that reports its own version does, so without
+    /// one it is another service, such as a developer's copy.
+    [[nodiscard]] bool excludes_versioned(const model::EntityRef& service) const;
 };
 
 void write_entity_ref(JsonWriter& json, const model::EntityRef& entity);

@@ -269,8 +269,11 @@ Extractor::Parsed Extractor::parse(const ExceptionText& text, uint64_t service) 
         !stack.type.empty() && (stack.is_cause || stack.syntax == StackSyntax::node || stack.type.ends_with(text.type));
     std::string_view type = first_line(uses_header ? stack.type : text.type, NAME_BYTES_MAX);
     if (type.empty()) type = "Error";
+    // Python's log records have only the exception's first argument as their message, such as the errno of an OSError.
+    const bool is_python_header = uses_header && stack.syntax == StackSyntax::python;
     const std::string_view message =
-        first_line(stack.is_cause || text.message.empty() ? stack.message : text.message, EXAMPLE_MESSAGE_BYTES_MAX);
+        first_line(stack.is_cause || is_python_header || text.message.empty() ? stack.message : text.message,
+                   EXAMPLE_MESSAGE_BYTES_MAX);
     // A Go panic has its type only in a span.
     const uint64_t type_hash = stack.syntax == StackSyntax::go ? 0 : hash64(model::unqualified_type(type));
 

@@ -152,6 +152,7 @@ Result<http::Response> list_errors(const EventApi& api, const http::Request& req
     for (const auto& [count, id] : by_count) {
         Result<ErrorGroup> group = tracker->groups().find(selection.tenant, id);
         if (!group.ok() || (status && group->status != *status)) continue;
+        if (!group->versions.empty() && selection.entity.excludes_versioned(group->service)) continue;
         if (++listed > limit) break;
         begin_group(json, *std::move(group), totals[id]).end_object();
     }

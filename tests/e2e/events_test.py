@@ -45,10 +45,10 @@ def serve(node, version, start_ms):
     )
 
 
-def exception(version, *functions):
+def exception(version, *functions, message="'eur'"):
     frames = "".join(f'  File "/srv/{version}/shop.py", line {version[-1]}, in {name}\n' for name in functions)
     stack = f"Traceback (most recent call last):\n{frames}KeyError: 'eur'\n"
-    return attributes({"exception.type": "KeyError", "exception.message": "'eur'", "exception.stacktrace": stack})
+    return attributes({"exception.type": "KeyError", "exception.message": message, "exception.stacktrace": stack})
 
 
 def fail(node, version, function="price"):
@@ -70,7 +70,7 @@ def fail(node, version, function="price"):
         "severityNumber": 17,
         "traceId": f"{trace:032x}",
         "body": {"stringValue": "failed"},
-        "attributes": exception(version, "pay", function),
+        "attributes": exception(version, "pay", function, message="eur"),  # as Python's logging handler sends it
     }
     body = json.dumps({"resourceLogs": [{"resource": resource(version), "scopeLogs": [{"logRecords": [record]}]}]})
     return lambda to=node: wait(
@@ -172,6 +172,20 @@ def test_a_bad_deployment_is_stored_once_across_restarts():
         )
         check(server.request("DELETE", f"{API}errors/{tax['id']}", headers=server.admin())[0] == 204, "a deletion")
         check(counts(server) == {"price (shop)": 3}, "the deleted group is gone")
+
+
+def test_a_copy_without_an_environment_is_not_production():
+    with Server(env=QUIET) as server:
+        event = {"name": "exception", "attributes": exception("0.1", "draft")}
+        spans = [make_span(next(trace_numbers), 1, 0, "GET", time.time_ns(), 1, events=[event])]
+        copy = {"attributes": attributes({"service.name": "checkout", "service.version": "0.1"})}
+        check(send_spans(server, [{"resource": copy, "scopeSpans": [{"spans": spans}]}])[0] == 200, "the span")
+        line = "ERROR failed\njava.io.IOException: closed\n\tat shop.Cart.add(Cart.java:1)"
+        check(push(server, {"app": "checkout"}, [[str(time.time_ns()), line]])[0] == 204, "a line of a log file")
+        expect(lambda: (len(counts(server)), len(titles(server))), (2, 2))
+        production = {"name": "checkout", "environment": "production"}
+        expect(lambda: counts(server, **production), {"shop.Cart.add": 1})
+        expect(lambda: titles(server, **production), ["New exception: IOException"])
 
 
 def test_spans_from_before_the_upgrade_have_their_deployments():
