@@ -71,7 +71,9 @@ def test_a_latency_jump_outlasts_its_baseline_and_a_restart(site):
 @drill(step_s=5)
 def test_a_service_disappears_between_its_caller_and_its_callee(site):
     with running(site, web={"rate": 1, "calls": "payment"}, payment={"calls": "ledger"}, ledger={}) as services:
+        services["mail"] = {"rate": 1, "environment": ""}
         site.stay_silent(270)
+        services["mail"] = {"rate": 1}  # gaining an environment is no outage
         payment = services.pop("payment")
         site.expect({GONE: r"payment \(production\): it has stopped reporting"})
         site.stay_silent(200)

@@ -31,12 +31,14 @@ def test_burning_an_error_budget_sends_one_message_and_single_failures_none(site
     send(2, error=True, ms=900)
     send(8, "staging", error=True, ms=900)
     site.stay_silent(200)
+    site.call("POST", "events", {"service": "checkout", "environment": "production", "version": "1.5.0"})
     send(8, error=True, ms=900)
     site.call("POST", ping + "/fail")
     burning = r"checkout \(production\) is burning its error budget fast: [\d.]+ ?% of recent requests "
     site.expect(
         {
-            AVAILABILITY: burning + r"failed\. Objective: 99\.9 % of requests succeed over 30 days",
+            AVAILABILITY: burning
+            + r"failed\. Objective: 99\.9 % of requests succeed over 30 days\. Version 1\.5\.0 was",
             LATENCY: burning + "took over 500ms",
             UPTIME: "backup is burning its error budget fast: it was recently down",
         },

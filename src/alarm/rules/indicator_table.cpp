@@ -53,6 +53,13 @@ std::string has_spans(std::string_view kinds) {
         kinds);
 }
 
+/// A service without an environment, while its name has just appeared with one.
+std::string gained_environment() {
+    return fmt::format("({} and on (service) ({} > 0 unless {}))",
+                       over_requests("last_over_time", "[10m]", ", environment=\"\""), request_count("[1m]"),
+                       over_requests("last_over_time", "[1d] offset 8m"));
+}
+
 std::vector<Indicator> make_indicator_table() {
     const std::string has_traffic = fmt::format("{} >= 20 and {} > 0", request_count("[2m]"), request_count("[1m]"));
     const std::string mean_latency = fmt::format("histogram_avg({})", duration_histogram("[2m]"));
@@ -101,7 +108,7 @@ std::vector<Indicator> make_indicator_table() {
                   "(belfry_exception_new{$scope})",
          .no_data = catalog::NoData::ok,
          .condition = "A new exception occurs in $entity, or a resolved one returns",
-         .summary = "$type is new or has returned"},
+         .summary = "$novelty exception $type"},
         {.key = "error_jump",
          .title = "Jump in error rate",
          .measure = "Error rate",
@@ -140,7 +147,7 @@ std::vector<Indicator> make_indicator_table() {
          .lag_ms = 120'000,
          // It was busy until it stopped. It has run for most of an hour, or it is a new server that has never paused.
          .guards =
-             {request_count("[6m]") + " >= 30", has_spans("SERVER|CONSUMER"),
+             {request_count("[6m]") + " >= 30 unless " + gained_environment(), has_spans("SERVER|CONSUMER"),
               fmt::format(
                   "sum_over_time({0}) >= 45 or (sum_over_time({0}) >= 3 and {2} unless resets({0}) > 1 unless {1})",
                   was_active, over_requests("last_over_time", "[8d] offset 1h"), has_spans("SERVER"))}},

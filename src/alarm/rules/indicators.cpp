@@ -152,6 +152,7 @@ std::string condition_in_words(const catalog::AlarmDefinition& definition) {
 std::string indicator_summary(const Indicator& indicator, model::LabelsView labels, double value) {
     const auto entity = model::identify(labels).subject();
     const std::string fact = fill_placeholders(indicator.summary, [&](std::string_view name) {
+        if (name == "novelty") return std::string(value > 1 ? "returning" : "new");  // see belfry_exception_new
         return name == "value" ? quantity_text(value, indicator.unit, 2) : std::string(labels.get(name));
     });
     return fmt::format("{}: {}.", entity ? entity->display_name() : std::string(labels.get("instance")), fact);

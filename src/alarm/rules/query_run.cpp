@@ -394,7 +394,7 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
         out.annotations.emplace_back("__onset_ms", std::to_string(entry.machine.bad_since_ms - silence_ms));
         std::sort(out.annotations.begin(), out.annotations.end());
     }
-    if (indicator_ != nullptr) add_indicator_texts(entry, at_ms, out.annotations);
+    add_indicator_texts(entry, at_ms, out.annotations);
     if (live_version_ != 0) add_live_annotations(entry.live_annotations, out.annotations);
     out.state = entry.machine.state;
     out.reason = reason_of(entry);

@@ -81,6 +81,25 @@ bool QueryRun::is_guarded() const {
 }
 
 void QueryRun::add_indicator_texts(const Entry& entry, int64_t at_ms, model::Dimensions& annotations) const {
+    const auto append_changes = [&](std::string& text, const model::Labels& subject) {
+        if (!parts_.changes) return;
+        const int64_t from_ms = entry.changed_ms - definition_->for_ms - CHANGES_BEFORE_ONSET_MS;
+        // A later deployment, such as the rollback, is not the cause.
+        const std::string changes =
+            parts_.changes(definition_->tenant, subject.view(), from_ms, std::min(at_ms, entry.changed_ms) + 1);
+        if (!changes.empty()) text += " " + changes;
+    };
+    // A burn-rate alarm has a summary of its own, and is often the first to report a bad deployment.
+    if (indicator_ == nullptr) {
+        if (entry.machine.state != model::AlarmState::alarm) return;
+        model::LabelsBuilder shown;
+        for (const auto& label : entry.shown_labels)
+            shown.set(label.first, label.second);
+        if (shown.get("slo").empty()) return;
+        for (auto& annotation : annotations)
+            if (annotation.first == "summary") append_changes(annotation.second, shown.build());
+        return;
+    }
     const auto add = [&](std::string_view name, std::string_view text) {
         if (std::ranges::none_of(annotations, [name](const auto& pair) { return pair.first == name; }))
             annotations.emplace_back(name, text);
@@ -89,12 +108,12 @@ void QueryRun::add_indicator_texts(const Entry& entry, int64_t at_ms, model::Dim
     if (entry.machine.state == model::AlarmState::alarm) {
         const model::Labels labels = entry.known_labels();
         std::string summary = indicator_summary(*indicator_, labels.view(), entry.last_value);
-        const int64_t from_ms = entry.changed_ms - definition_->for_ms - CHANGES_BEFORE_ONSET_MS;
-        // A later deployment, such as the rollback, is not the cause.
-        const std::string changes = parts_.changes ? parts_.changes(definition_->tenant, labels.view(), from_ms,
-                                                                    std::min(at_ms, entry.changed_ms) + 1)
-                                                   : "";
-        if (!changes.empty()) summary += " " + changes;
+        append_changes(summary, labels);
+        // The alarm on an exception has already named it.
+        for (const char* adjective : {" New", " Returning"}) {
+            const std::string repeated = fmt::format("{} exception: {}.", adjective, labels.get("type"));
+            if (const size_t at = summary.find(repeated); at != std::string::npos) summary.erase(at, repeated.size());
+        }
         add("summary", summary);
         if (entry.baseline) add(BASELINE_ANNOTATION, fmt::format("{}", *entry.baseline));
     }

@@ -37,6 +37,14 @@ TEST_CASE("an indicator gives the condition in words and rejects a percentage as
     CHECK(apply_indicator(made).error().message.starts_with("indicator must be one of error_rate, "));
 }
 
+TEST_CASE("the indicator for exceptions tells a new one from a returning one") {
+    const model::Labels labels{{"service", "cart"}, {"type", "KeyError"}};
+    const Indicator* indicator = find_indicator("new_exception");
+    REQUIRE(indicator != nullptr);
+    CHECK(indicator_summary(*indicator, labels.view(), 1) == "cart: new exception KeyError.");
+    CHECK(indicator_summary(*indicator, labels.view(), 2) == "cart: returning exception KeyError.");
+}
+
 TEST_CASE("a host indicator finds its host by instance or by node name") {
     constexpr int64_t AT_MS = 1'700'000'000'000;
     test::MemorySource source;
