@@ -1,4 +1,6 @@
 """Definitions that start from an indicator, and the entity of an alarm from any source."""
+import pathlib
+
 from alarms_test import ALARMS, DEFINITIONS, call, put, until
 from harness import Server, check
 
@@ -45,8 +47,38 @@ def test_alarms_are_filtered_by_entity_and_environment():
         for query, expected in {
             "entity_type=service&entity=cart": ["staged", "sum"],
             "entity=cart&environment=production": ["sum"],
+            "entity=cart&environment=": [],
             "entity_type=Host&entity=db-1": ["disk", "staged"],
             "environment=staging": ["disk", "plain", "staged"],
         }.items():
             check(names(s, query) == expected, (query, names(s, query)))
         call(s, "GET", ALARMS + "?entity_type=planet", None, 400)
+
+
+def test_the_list_shows_pending_alerts_of_rule_files():
+    server = Server()
+    path = pathlib.Path(server.own_dir, "rules.yml")
+    path.write_text("groups: [{name: g, interval: 1s, rules: [{alert: Deep, expr: depth > 5, for: 1h}]}]")
+    server.flags += ("--set", f"rules.files={path}", "--set", "alarm.hold_back=0s")
+    with server as s:
+        put(s, "depth", 9, service="cart")
+        until("it is pending", lambda: names(s, "pending_rules=true&entity=cart") == ["Deep"])
+        (alarm,) = call(s, "GET", ALARMS + "?pending_rules=true&source=rule")["alarms"]
+        check(alarm["value"] == 9 and alarm["pending"]["until_ms"] - alarm["pending"]["since_ms"] == 3_600_000, alarm)
+        detail = call(s, "GET", f"{ALARMS}/{alarm['id']}")
+        check(detail["alarm"]["pending"] and detail["chart"]["threshold"] == 5, detail)
+        check(call(s, "GET", f"{ALARMS}/{alarm['id']}/history")["entries"] == [], "it has never fired")
+        check(names(s, "source=rule") == [], "the default list has only stored alarms")
+        put(s, "depth", 1, service="cart")
+        until("it is inactive", lambda: names(s, "pending_rules=true&source=rule") == [])
+
+
+def test_a_service_without_an_environment_has_its_own_alarms():
+    with Server("--set", "alarm.hold_back=0s", "--set", "alarms.ready_made=false") as s:
+        put(s, "belfry_service_requests_total", 1, service="cart")
+        put(s, "belfry_service_requests_total", 1, service="cart", environment="production")
+        call(s, "POST", DEFINITIONS, {"name": "idle", "indicator": "request_rate", "interval_ms": 1000}, 201)
+        until("two alarms", lambda: len(names(s, "entity=cart")) == 2)
+        for environment in "", "production":
+            found = call(s, "GET", f"{ALARMS}?entity=cart&environment={environment}")["alarms"]
+            check([alarm["labels"].get("environment", "") for alarm in found] == [environment], found)

@@ -33,9 +33,9 @@ class RuleAlarms {
     [[nodiscard]] static std::string definition_id(std::string_view file,
                                                    std::string_view group,
                                                    std::string_view rule);
+    [[nodiscard]] model::Alarm alarm_of(const Transition& transition) const;
 
   private:
-    [[nodiscard]] model::Alarm alarm_of(const Transition& transition) const;
     void ring(const Transition& transition, std::vector<model::AlarmEvent>& out);
     AlarmOutbox& outbox_;
     Clock& clock_;  // outlives this

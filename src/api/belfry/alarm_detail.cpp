@@ -37,13 +37,32 @@ Result<std::string> sub_alarms(const AlarmApiParts& parts, const Alarm& alarm) {
     return last.empty() ? std::string("[]") : last.front().event.sub_alarms;
 }
 
+std::optional<PendingRule> find_pending_rule(const AlarmApiParts& parts,
+                                             const std::string& tenant,
+                                             const std::string& id) {
+    const alarm::AlarmPtr stored = parts.store.find(tenant, id);
+    if (stored && (stored->source != model::AlarmSource::rule || stored->state != model::AlarmState::ok))
+        return std::nullopt;
+    const PendingRules rules = parts.pending_rules(tenant);
+    const auto found = rules.find(id);
+    if (found == rules.end()) return std::nullopt;
+    return found->second;
+}
+
 Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& request) {
     const std::string& tenant = request.identity.tenant;
-    const alarm::AlarmPtr alarm = TRY(parts.desk.find(tenant, path_id(request)));
+    const std::string id = path_id(request);
+    alarm::AlarmPtr alarm = parts.store.find(tenant, id);
+    const std::optional<PendingRule> of_rule = find_pending_rule(parts, tenant, id);
+    StateCounts siblings{};
+    if (!alarm && of_rule) {
+        alarm = of_rule->record;
+        ++siblings[static_cast<size_t>(alarm->state)];
+    }
+    if (!alarm || tenant.empty()) return make_error(Code::not_found, "alarm {} not found", id);
     const int64_t now_ms = parts.clock.now_ms();
     const SilencesNow silences(parts.catalog, tenant, now_ms);
     const std::optional<double> value = parts.value_now ? parts.value_now(*alarm) : std::nullopt;
-    StateCounts siblings{};
     for (const alarm::AlarmPtr& other : parts.store.alarms(tenant)) {
         const bool same =
             alarm->definition_id.empty() ? other->id == alarm->id : other->definition_id == alarm->definition_id;
@@ -52,7 +71,7 @@ Result<http::Response> detail(const AlarmApiParts& parts, const http::Request& r
     std::optional<AlarmChart> chart;
     JsonWriter json;
     json.begin_object().key("alarm");
-    const std::optional<Pending> pending = parts.pending(*alarm);
+    const std::optional<Pending> pending = of_rule ? std::optional<Pending>(of_rule->pending) : parts.pending(*alarm);
     write_alarm_view(
         json,
         {.alarm = *alarm, .silences = silences, .now_ms = now_ms, .value = value, .pending = pending, .parts = &parts});
@@ -114,7 +133,8 @@ Result<http::Response> history(const AlarmApiParts& parts, const http::Request& 
                                                   .limit = static_cast<size_t>(limit)}));
     // what happened to an alarm is kept longer than the alarm
     const alarm::AlarmPtr alarm = parts.store.find(tenant, id);
-    if (entries.empty() && !alarm) return make_error(Code::not_found, "alarm {} not found", id);
+    if (entries.empty() && !alarm && !find_pending_rule(parts, tenant, id))
+        return make_error(Code::not_found, "alarm {} not found", id);
     std::map<std::string, std::vector<NotifiedFacts>, std::less<>> told;
     if (!entries.empty())
         for (NotifiedFacts& n : notified(parts, entries.front().event.alarm, NOTIFIED_HISTORY_MAX))

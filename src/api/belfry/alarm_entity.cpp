@@ -21,6 +21,11 @@ const std::string& AlarmEntities::query_of(const model::Alarm& alarm) {
     return at->second;
 }
 
+bool AlarmEntities::has_indicator(const model::Alarm& alarm) const {
+    const auto found = parts_.definitions.find(alarm.tenant, alarm.definition_id);
+    return found.ok() && !(**found).indicator.empty();
+}
+
 AlarmEntities::Found AlarmEntities::of(const model::Alarm& alarm) {
     model::EntityIdentity identity = model::identify_pairs(alarm.labels);
     entity::add_query_matchers(query_of(alarm), identity);

@@ -19,6 +19,8 @@ class AlarmEntities {
         std::string environment;
     };
     [[nodiscard]] Found of(const model::Alarm& alarm);
+    /// Its labels then name one entity in full: a missing environment means none, rather than any.
+    [[nodiscard]] bool has_indicator(const model::Alarm& alarm) const;
 
   private:
     [[nodiscard]] const std::string& query_of(const model::Alarm& alarm);

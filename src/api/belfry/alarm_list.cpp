@@ -26,7 +26,7 @@ struct Filter {
     std::optional<model::EntityType> entity_type;
     std::string entity;
     std::optional<std::string> name_space;
-    std::string environment;
+    std::optional<std::string> environment;
 };
 
 template <typename Parse>
@@ -57,7 +57,8 @@ Result<Filter> filter_of(const http::Request& request) {
     }
     out.entity = request.query.get("entity").value_or("");
     out.name_space = request.query.get("namespace");
-    out.environment = request.query.get("environment").value_or("");
+    out.environment = request.query.get("environment");
+    if (out.entity.empty() && out.environment == "") out.environment.reset();
     const std::string q = lower(request.query.get("q").value_or(""));
     for (size_t at = 0; at < q.size();) {
         const size_t end = std::min(q.find(' ', at), q.size());
@@ -93,17 +94,19 @@ bool accepts(const Filter& filter, const Alarm& a) {
     return std::all_of(filter.words.begin(), filter.words.end(), [&](const auto& word) { return has_word(a, word); });
 }
 
-/// An alarm without an environment or a namespace belongs to all of them.
+/// An alarm without an environment or a namespace belongs to all of them. An empty filter selects only those.
 bool accepts_entity(const Filter& filter, const Alarm& a, AlarmEntities& entities) {
     const bool needs_entity = filter.entity_type || !filter.entity.empty() || filter.name_space;
-    if (!needs_entity && filter.environment.empty()) return true;
+    if (!needs_entity && !filter.environment) return true;
     const AlarmEntities::Found found = entities.of(a);
-    if (!filter.environment.empty() && !found.environment.empty() && found.environment != filter.environment)
-        return false;
+    if (filter.environment && !found.environment.empty() && found.environment != *filter.environment) return false;
     return !needs_entity || std::ranges::any_of(found.entities, [&](const model::EntityRef& entity) {
-        return entity.type == filter.entity_type.value_or(entity.type) &&
-               (filter.entity.empty() || entity.name == filter.entity) &&
-               (entity.name_space.empty() || entity.name_space == filter.name_space.value_or(entity.name_space));
+        if (entity.type != filter.entity_type.value_or(entity.type)) return false;
+        if (!filter.entity.empty() && entity.name != filter.entity) return false;
+        const bool is_in_namespace = entity.name_space == filter.name_space.value_or(entity.name_space);
+        if (entity.type == model::EntityType::service && entities.has_indicator(a))
+            return is_in_namespace && found.environment == filter.environment.value_or(found.environment);
+        return is_in_namespace || entity.name_space.empty();
     });
 }
 
@@ -160,12 +163,21 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
         return make_error(Code::invalid, "limit must be at most {}; use offset for the next page", LIMIT_MAX);
     const uint64_t version = parts.store.version();
     std::vector<AlarmPtr> found = parts.store.alarms(request.identity.tenant);
+    const PendingRules rules =
+        request.query.get("pending_rules") == "true" ? parts.pending_rules(request.identity.tenant) : PendingRules();
+    for (const auto& [id, rule] : rules)
+        if (!parts.store.find(request.identity.tenant, id)) found.push_back(rule.record);
+    const auto pending_of = [&](const Alarm& a) -> std::optional<Pending> {
+        const auto of_rule = rules.find(a.id);
+        if (of_rule == rules.end() || a.state != model::AlarmState::ok) return parts.pending(a);
+        return of_rule->second.pending;
+    };
     StateCounts counts{};
     std::unordered_set<const Alarm*> pending;
     AlarmEntities entities(parts);
     std::erase_if(found, [&](const AlarmPtr& a) {
         if (!accepts(filter, *a) || !accepts_entity(filter, *a, entities)) return true;
-        if (parts.pending(*a)) pending.insert(a.get());
+        if (pending_of(*a)) pending.insert(a.get());
         ++counts[static_cast<size_t>(a->state)];  // of all states, so that a page can offer them
         return (filter.states & (1U << static_cast<uint32_t>(a->state))) == 0;
     });
@@ -194,7 +206,7 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
                                 .silences = silences,
                                 .now_ms = now_ms,
                                 .value = parts.value_now ? parts.value_now(a) : std::nullopt,
-                                .pending = parts.pending(a),
+                                .pending = pending_of(a),
                                 .parts = &parts});
     }
     json.end_array().end_object();

@@ -14,6 +14,7 @@
 #include "query/trace_source.h"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,6 +45,13 @@ struct Pending {
     std::string covered_by = {};  // the ID of the alarm that reports its cause
 };
 
+/// A pending alert of a rule file. Its alarm is stored only once it has fired.
+struct PendingRule {
+    alarm::AlarmPtr record;
+    Pending pending;
+};
+using PendingRules = std::map<std::string, PendingRule>;  // by alarm ID
+
 /// What the resources of alarms stand on; all outlive the router.
 struct AlarmApiParts {
     Clock& clock;
@@ -68,6 +76,9 @@ struct AlarmApiParts {
     std::function<std::vector<model::EntityRef>(const std::string& tenant, const model::EntityIdentity&)> resolve = {};
     /// Gives a firing alarm the texts of its last evaluation.
     std::function<void(model::Alarm&)> refresh_texts = {};
+    std::function<PendingRules(std::string_view tenant)> pending_rules = [](std::string_view) {
+        return PendingRules();
+    };
 
     [[nodiscard]] std::optional<Pending> pending(const model::Alarm& alarm) const {
         return pending_of && alarm.state != model::AlarmState::alarm ? pending_of(alarm) : std::nullopt;

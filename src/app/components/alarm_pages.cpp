@@ -25,6 +25,17 @@ std::vector<api::NotifiedFacts> notified(notify::Engine& engine, const api::Noti
     return out;
 }
 
+api::PendingRules pending_alerts_of(const RuleComponent& rules, std::string_view tenant) {
+    api::PendingRules out;
+    rules.visit_pending(tenant, [&out](model::Alarm record, int64_t for_ms) {
+        api::PendingRule& entry = out[record.id];
+        entry.pending.since_ms = record.state_updated_ms;
+        entry.pending.until_ms = record.state_updated_ms + for_ms;
+        entry.record = std::make_shared<const model::Alarm>(std::move(record));
+    });
+    return out;
+}
+
 }  // namespace
 
 void AlarmPagesComponent::add_routes(http::Router& router) {
@@ -70,7 +81,8 @@ void AlarmPagesComponent::add_routes(http::Router& router) {
          .pending_of = pending_of,
          .error_of = error_of,
          .resolve = std::bind_front(&entity::Index::resolve, &uses_.entities.index()),
-         .refresh_texts = [this](model::Alarm& alarm) { uses_.query_alarms.book().refresh_texts(alarm); }});
+         .refresh_texts = [this](model::Alarm& alarm) { uses_.query_alarms.book().refresh_texts(alarm); },
+         .pending_rules = [this](std::string_view tenant) { return pending_alerts_of(uses_.rules, tenant); }});
 }
 
 }  // namespace belfry::app

@@ -117,6 +117,30 @@ std::optional<catalog::AlarmDefinition> RuleComponent::definition_of(const model
     return std::nullopt;
 }
 
+void RuleComponent::visit_pending(std::string_view tenant,
+                                  const std::function<void(model::Alarm, int64_t for_ms)>& visit) const {
+    for (const auto& view : book_->groups()) {
+        if (view->tenant != tenant) continue;
+        for (const alarm::RuleView& evaluated : view->rules) {
+            for (const alarm::Alert& alert : evaluated.alerts) {
+                if (alert.state != alarm::AlertState::pending) continue;
+                model::Alarm record = alarms_->alarm_of({.tenant = view->tenant,
+                                                         .file = view->group->file,
+                                                         .group = view->group->name,
+                                                         .rule = evaluated.rule->name,
+                                                         .expression = evaluated.rule->expr_text,
+                                                         .from = alarm::AlertState::pending,
+                                                         .to = alarm::AlertState::firing,
+                                                         .at_ms = alert.active_at_ms,
+                                                         .alert = alert,
+                                                         .external_labels = view->group->defaults.external_labels});
+                record.state = model::AlarmState::ok;
+                visit(std::move(record), evaluated.rule->for_ms);
+            }
+        }
+    }
+}
+
 void RuleComponent::add_routes(http::Router& router) {
     api::add_rule_routes(router, *book_, shared_.clock);
     catalog_.resources().add(loki_->resource_kind(*book_));

@@ -14,6 +14,7 @@
 #include "app/shared_files.h"
 #include "datapath/metrics.h"
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -40,6 +41,8 @@ class RuleComponent final : public Component {
     void load_if_changed() { book_->load_if_changed(); }
     /// The rule that decides an alarm, as a definition of its own would say it. Any thread.
     [[nodiscard]] std::optional<catalog::AlarmDefinition> definition_of(const model::Alarm& alarm) const;
+    /// Visits each pending alert as the alarm that it will become, with its rule's `for` period. Any thread.
+    void visit_pending(std::string_view tenant, const std::function<void(model::Alarm, int64_t for_ms)>& visit) const;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;

@@ -25,19 +25,33 @@ export const listAlarms = (
     source?: string;
     entity_type?: string;
     entity?: string;
-    namespace?: string;
-    environment?: string;
+    namespace?: string | string[];
+    environment?: string | string[];
     sort?: string;
     offset?: number;
     limit?: number;
   },
   s?: AbortSignal,
-): Promise<AlarmList> => get(A + qs(p), s);
-export const alarmsOfEntity = (e: EntityRef, s?: AbortSignal): Promise<AlarmList> =>
-  listAlarms(
-    { entity_type: e.type, entity: e.name, namespace: e.namespace, environment: e.environment },
+): Promise<AlarmList> => get(A + qs({ ...p, pending_rules: 'true' }), s);
+export function alarmsOfEntity(
+  e: EntityRef & { alternatives?: readonly EntityRef[] },
+  s?: AbortSignal,
+  only: { state?: string; limit?: number } = {},
+): Promise<AlarmList> {
+  // In a list, an empty value is sent too. It excludes the alarms of entities with the same name.
+  const scope = (field: 'namespace' | 'environment') =>
+    e.alternatives?.some((other) => other[field]) ? [e[field]] : e[field];
+  return listAlarms(
+    {
+      entity_type: e.type,
+      entity: e.name,
+      namespace: scope('namespace'),
+      environment: scope('environment'),
+      ...only,
+    },
     s,
   );
+}
 export const getStrips = (
   fromMs: number,
   toMs: number,

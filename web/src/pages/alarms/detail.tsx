@@ -117,6 +117,8 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       a.state === 'ALARM'
         ? a.since_ms
         : (history.data?.entries.find((e) => e.new === 'ALARM')?.at_ms ?? null),
+    // The alarm of a rule file is stored only once it has fired.
+    editable = can('alarms.write') && !(a.source === 'rule' && a.pending && firedMs === null),
     // Such a definition covers every service, so its backtest says nothing about this one.
     isServiceBuiltIn = !!d.definition?.indicator && d.definition.ready_made;
   return (
@@ -130,7 +132,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         <Sev s={a.severity} word />
         <span class="grow" />
         <span class="dacts">
-          {can('alarms.write') && (
+          {editable && (
             <>
               {' '}
               {a.acknowledged ? (
@@ -239,7 +241,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                   <Ico n="copy" s />
                   Copy ID
                 </button>
-                {can('alarms.write') && (
+                {editable && (
                   <button type="button" class="pi" onClick={() => setOpen('delete')}>
                     <Ico n="trash" s />
                     Delete…

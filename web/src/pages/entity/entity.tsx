@@ -2,7 +2,7 @@
 import { computed } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { listAlarms } from '../../api/alarms.ts';
+import { alarmsOfEntity } from '../../api/alarms.ts';
 import { getEntity, type EntityDetail } from '../../api/entities.ts';
 import { displayName, entityKey, type EntityRef } from '../../lib/entity.ts';
 import { Panel } from '../../parts/empty.tsx';
@@ -98,20 +98,8 @@ function Lookup({ wanted }: { wanted: EntityRef }) {
 }
 
 function Content({ entity }: { entity: EntityDetail }) {
-  const { type, name, namespace, environment } = entity,
-    firing = usePoll(
-      (s) =>
-        listAlarms(
-          {
-            entity_type: type,
-            entity: name,
-            namespace,
-            environment,
-            state: 'ALARM',
-            limit: FIRING_SHOWN,
-          },
-          s,
-        ),
+  const firing = usePoll(
+      (s) => alarmsOfEntity(entity, s, { state: 'ALARM', limit: FIRING_SHOWN }),
       REFRESH_MS,
       true,
       [firingCount.value],
@@ -123,7 +111,7 @@ function Content({ entity }: { entity: EntityDetail }) {
       {!!firing?.alarms.length && <Incident entity={entity} firing={firing} />}
       <LinkTabs
         class="entity-tabs"
-        label={`Views of ${name}`}
+        label={`Views of ${entity.name}`}
         current={current.id}
         tabs={TABS.map(({ id, title }) => ({
           id,
