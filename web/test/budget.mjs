@@ -9,7 +9,7 @@ const KB = 1024;
  * In KiB after gzip. `initial` is loaded with any page, `home` is all that the first sight of Home needs, `editor` comes with
  * the first focus of a query. `page` is what opening any page adds. `viewer` goes into traces that are saved as pages.
  */
-const BUDGET = { initial: 150, home: 150, editor: 160, page: 101, viewer: 24 }; // dashboards take just over 100
+const BUDGET = { initial: 150, home: 150, editor: 160, page: 101, viewer: 24 };
 const { initial, pages, editor, files } = await once();
 const size = (f) => {
   const packed = join(dist, f + '.gz');

@@ -1,8 +1,10 @@
 // Dashboards: /dash is the list, /dash/<id> one of them, /dash/new one that is not saved yet.
+import { later } from '../../parts/later.tsx';
 import { param, place } from '../../state/url.ts';
-import { Import } from './import.tsx';
 import { List } from './list.tsx';
 import { One } from './one.tsx';
+
+const Import = later(() => import('./import.tsx'));
 
 export default function Dashboards() {
   const id = decode(place.value.path.split('/')[2] ?? '');

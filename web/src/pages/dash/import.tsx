@@ -14,7 +14,7 @@ import { parseJson, readJson } from './files.ts';
 import { handed } from './one.tsx';
 import { ReportTable } from './report.tsx';
 
-export function Import() {
+export default function Import() {
   const [text, setText] = useState(''),
     [fault, setFault] = useState(''),
     [d, setD] = useState<Dashboard | null>(null),
