@@ -60,10 +60,16 @@ async function manageTeam(browser, server) {
   await inviteAnn(server, { admin, ann }, 'shop', 'tenant-admin');
   await ann.goto(await inviteAnn(server, { admin, ann }, 'billing', 'viewer'));
   await shows(ann, /already used/);
+  const newAlarm = ann.getByRole('link', { name: 'New alarm' });
+  await ann.goto(server.base + '/alarms?tenant=billing');
+  await shows(ann, /No alarms yet/);
+  assert.equal(await newAlarm.count(), 0, 'a viewer cannot save an alarm');
   await admin.reload();
   await admin.getByLabel('Role of ann').selectOption('editor');
   await shows(admin, /Role of ann changed/);
   await picture(admin, 'team-members');
+  await ann.reload();
+  await newAlarm.first().waitFor();
 
   await ann.goto(server.base + '/settings?tab=account');
   await press(ann, 'Change password…');

@@ -6,7 +6,7 @@ import { listEntities } from '../api/entities.ts';
 import { getLabels } from '../api/metrics.ts';
 import { labelNames, labelValues } from '../api/prom.ts';
 import { getQueue } from '../api/queue.ts';
-import { canSignIn, session } from '../api/session.ts';
+import { can, canSignIn, session } from '../api/session.ts';
 import { servicesSeen } from '../api/traces.ts';
 import { forText, WORD } from '../lib/alarm_words.ts';
 import { chipHead, chipOf, mayBeName, readChips } from '../lib/bar_filters.ts';
@@ -128,6 +128,7 @@ const ACTIONS: readonly Action[] = [
     icon: 'alarms',
     text: 'New alarm',
     words: 'alert alerting rule threshold create',
+    when: () => can('alarms.write'),
     run: () => go('/alarms/new'),
   },
   {

@@ -139,9 +139,11 @@ function List() {
           icon="alarms"
           title="No definitions yet"
           actions={
-            <a class="ctl sm primary" href={href('/alarms/new')}>
-              New alarm
-            </a>
+            may && (
+              <a class="ctl sm primary" href={href('/alarms/new')}>
+                New alarm
+              </a>
+            )
           }
         >
           A definition specifies a condition and who to notify. Start from a service or a host, or

@@ -1,6 +1,7 @@
 // What the tabs of Alarms share: their head, and the filters that go along.
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
+import { can } from '../../api/session.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { noticesDenied, noticesMissing, noticesOn, setNotices } from '../../state/notices.ts';
 import { href, param } from '../../state/url.ts';
@@ -61,10 +62,12 @@ export function Head({ tab, children }: { tab: Tab; children?: ComponentChildren
           <Ico n="alarms" s />
         </button>
       )}
-      <a class="ctl sm primary new-alarm" href={href('/alarms/new')} aria-label="New alarm">
-        <Ico n="add" s />
-        <span class="word">New alarm</span>
-      </a>
+      {can('alarms.write') && (
+        <a class="ctl sm primary new-alarm" href={href('/alarms/new')} aria-label="New alarm">
+          <Ico n="add" s />
+          <span class="word">New alarm</span>
+        </a>
+      )}
     </div>
   );
 }

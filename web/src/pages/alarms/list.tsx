@@ -1,6 +1,7 @@
 // The list: ALARM first. On wide screens the chosen alarm stands beside it.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { AlarmState } from '../../api/alarms.ts';
+import { can } from '../../api/session.ts';
 import {
   GROUPS,
   listRows,
@@ -389,9 +390,11 @@ function Nothing({
       title="No alarms yet"
       actions={
         <>
-          <a class="ctl sm primary" href={href('/alarms/new')}>
-            New alarm
-          </a>
+          {can('alarms.write') && (
+            <a class="ctl sm primary" href={href('/alarms/new')}>
+              New alarm
+            </a>
+          )}
           <a class="ctl sm" href={href('/alarms/definitions')}>
             Definitions
           </a>

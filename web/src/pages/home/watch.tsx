@@ -1,5 +1,6 @@
 // The watch: the last day of all alarms together, the worst state wins.
 import { getStrips } from '../../api/alarms.ts';
+import { can } from '../../api/session.ts';
 import { segsOf, worstOf } from '../../lib/alarm_words.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { Glyph } from '../../parts/state.tsx';
@@ -63,7 +64,7 @@ export function Watch() {
           worst state of {said ? `alarms with ${said}` : 'all alarms'} in the last 24 hours: {words}
         </span>
         <span class="grow" />
-        {l.data && !segs.length && !said ? (
+        {l.data && !segs.length && !said && can('alarms.write') ? (
           <a class="link small" href={href('/alarms/new', { t: undefined })}>
             New alarm
           </a>
