@@ -3,7 +3,7 @@ import { go, param, place } from '../../state/url.ts';
 import { AlarmList } from './list.tsx';
 import { Definitions } from './definitions.tsx';
 import { Editor } from './editor.tsx';
-import { keep } from './head.tsx';
+import { keep } from '../../parts/alarms_head.tsx';
 import { Notifications } from './notifications.tsx';
 
 export default function AlarmsPage() {

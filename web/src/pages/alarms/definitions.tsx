@@ -23,7 +23,7 @@ import { usePoll } from '../../state/live.ts';
 import { refreshMs, serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { href, param, setParams } from '../../state/url.ts';
-import { Head } from './head.tsx';
+import { Head } from '../../parts/alarms_head.tsx';
 import { draftOf } from './draft.ts';
 import { Monitors } from './monitors.tsx';
 import { MonascaText } from './rings_when.tsx';

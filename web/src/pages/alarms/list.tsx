@@ -34,7 +34,7 @@ import { wantAlarmUnits } from '../../state/alarm_units.ts';
 import { refreshMs } from '../../state/time.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import { Detail } from './detail.tsx';
-import { Head } from './head.tsx';
+import { Head } from '../../parts/alarms_head.tsx';
 import { AlarmCard, AlarmRow, GroupRow } from './rows.tsx';
 
 const FIRST = 200,

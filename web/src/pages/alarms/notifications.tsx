@@ -1,7 +1,7 @@
 // Who is notified: methods, silences, routing, and what was sent.
 import { Seg } from '../../parts/seg.tsx';
 import { param, setParams } from '../../state/url.ts';
-import { Head } from './head.tsx';
+import { Head } from '../../parts/alarms_head.tsx';
 import { Deliveries } from './deliveries.tsx';
 import { Methods } from './methods.tsx';
 import { RoutingPanel } from './routing.tsx';

@@ -17,7 +17,7 @@ import { MiniStrip } from '../../parts/strip.tsx';
 import { alarmValue } from '../../state/alarm_units.ts';
 import { now, serverNow } from '../../state/time.ts';
 import { href } from '../../state/url.ts';
-import { keep } from './head.tsx';
+import { keep } from '../../parts/alarms_head.tsx';
 import { strips, wantStrip } from './strips.ts';
 
 const to = (a: Alarm): string => href(`/alarms/${encodeURIComponent(a.id)}`, keep());

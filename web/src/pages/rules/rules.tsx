@@ -19,7 +19,7 @@ import { filtersSaid, keeps } from '../../state/filter.ts';
 import { usePoll } from '../../state/live.ts';
 import { refreshMs } from '../../state/time.ts';
 import { href, param, setParams } from '../../state/url.ts';
-import { Head } from '../alarms/head.tsx';
+import { Head } from '../../parts/alarms_head.tsx';
 import { EXAMPLE, judge, matches, SHOWS, type Show } from './judge.ts';
 
 const LATE_TURNS = 3; // a group that was not evaluated for so many of its intervals is late

@@ -1,10 +1,10 @@
 // What the tabs of Alarms share: their head, and the filters that go along.
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
-import { can } from '../../api/session.ts';
-import { Ico } from '../../parts/icon.tsx';
-import { noticesDenied, noticesMissing, noticesOn, setNotices } from '../../state/notices.ts';
-import { href, param } from '../../state/url.ts';
+import { can } from '../api/session.ts';
+import { Ico } from './icon.tsx';
+import { noticesDenied, noticesMissing, noticesOn, setNotices } from '../state/notices.ts';
+import { href, param } from '../state/url.ts';
 
 export type Tab = 'alarms' | 'definitions' | 'rules' | 'notifications';
 const TABS: readonly (readonly [Tab, string, string])[] = [
