@@ -229,13 +229,13 @@ http::Response change_password(const IdentityParts& parts, const http::Request& 
 
 void add_directory_routes(http::Router& router, const IdentityParts& parts) {
     const http::RouteTable<IdentityParts> rows = {
-        {"GET", "/identity/v3/users", "users.manage", with_caller(users)},
+        {"GET", "/identity/v3/users", "identity.use", with_admin(users)},
         {"GET", "/identity/v3/users/:id", "identity.use", with_caller(user)},
         {"GET", "/identity/v3/users/:id/projects", "identity.use", with_caller(projects_of_user)},
         {"POST", "/identity/v3/users/:id/password", "identity.use", change_password, {.plain_body = true}},
         {"GET", "/identity/v3/auth/projects", "identity.use", with_caller(projects_of_caller)},
         {"GET", "/identity/v3/auth/domains", "identity.use", with_caller(domains_of_caller)},
-        {"GET", "/identity/v3/projects", "users.manage", with_caller(projects)},
+        {"GET", "/identity/v3/projects", "identity.use", with_admin(projects)},
         {"GET", "/identity/v3/projects/:id", "identity.use", with_caller(project)},
         {"GET", "/identity/v3/roles", "identity.use", with_caller(roles)},
         {"GET", "/identity/v3/roles/:id", "identity.use", with_caller(role)},
