@@ -81,7 +81,7 @@ Status check_ignored_fields(const http::Request& request, const ResourceFields* 
     if (!body.ok()) return {};  // YAML, or the handler's to reject
     for (const std::string& name : body->keys()) {
         const JsonView value = body->get(name);
-        if (value.is_null() ||
+        if (value.is_null() || name == "warnings" ||
             (resource != nullptr && (is_listed(resource->accepted, name) || is_listed(resource->read_only, name))))
             continue;
         const bool is_default = name == "enabled" && body->bool_or(name, false);
