@@ -82,3 +82,16 @@ def test_a_service_without_an_environment_has_its_own_alarms():
         for environment in "", "production":
             found = call(s, "GET", f"{ALARMS}?entity=cart&environment={environment}")["alarms"]
             check([alarm["labels"].get("environment", "") for alarm in found] == [environment], found)
+
+
+def test_a_past_range_does_not_show_a_later_firing():
+    with Server("--set", "alarm.hold_back=0s", "--set", "alarms.ready_made=false") as s:
+        put(s, "depth", 1)
+        wish = {"name": "deep", "language": "promql", "expression": "depth > 5", "interval_ms": 1000}
+        call(s, "POST", DEFINITIONS, wish, 201)
+        until("it is OK", lambda: names(s, "state=OK"))
+        put(s, "depth", 9)
+        until("it fires", lambda: names(s, "state=ALARM"))
+        (alarm,) = call(s, "GET", ALARMS)["alarms"]
+        strips = call(s, "GET", f"{ALARMS}/strips?ids={alarm['id']}&to={alarm['since_ms'] - 1}")["strips"]
+        check([segment[2] for segment in strips[alarm["id"]]] == ["OK"], strips)

@@ -51,7 +51,12 @@ Result<bool> write_strip(JsonWriter& json, const AlarmApiParts& parts, const Ala
         } else if (!entries.empty()) {
             segments.push_back({begin_ms, end_ms, entries.back().event.old_state, ""});
         } else {
-            segments.push_back({begin_ms, end_ms, alarm.state, alarm.reason});
+            const auto later = TRY(
+                parts.store.history({.tenant = alarm.tenant, .alarm_id = alarm.id, .from_ms = span.to_ms, .limit = 1}));
+            if (later.empty())
+                segments.push_back({begin_ms, end_ms, alarm.state, alarm.reason});
+            else
+                segments.push_back({begin_ms, end_ms, later.front().event.old_state, ""});
         }
     }
     json.begin_array();

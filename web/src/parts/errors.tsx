@@ -60,7 +60,8 @@ export default function Errors({ entity }: { entity?: EntityFilter }) {
             label="Status"
             value={status}
             options={STATUSES.map(
-              ({ id, word }) => [id, `${word} ${withStatus(id).length}`] as const,
+              ({ id, word }) =>
+                [id, loaded.data ? `${word} ${withStatus(id).length}` : word] as const,
             )}
             onPick={(id) => setParams({ status: id === 'unresolved' ? undefined : id })}
           />

@@ -38,8 +38,9 @@ export function Moment({ d, rang }: { d: AlarmDetail; rang: number | null }) {
             ).strips;
             return list
               .flatMap((x) => {
+                // A segment at the start of the range is clipped: that alarm fired earlier.
                 const seg = strips[x.id]?.find(
-                  (g) => g[2] === 'ALARM' && g[0] >= rang - NEAR_MS && g[0] <= rang + NEAR_MS,
+                  (g) => g[2] === 'ALARM' && g[0] > rang - NEAR_MS && g[0] <= rang + NEAR_MS,
                 );
                 return seg ? [{ alarm: x, at: seg[0] }] : [];
               })
