@@ -38,7 +38,9 @@ constexpr RejectionReason REJECTION_REASONS[] = {
 };
 
 void append_sentence(std::string& text, std::string_view sentence) {
-    if (text.find(sentence) == std::string::npos) text.append(text.empty() ? "" : " ").append(sentence);
+    if (text.find(sentence) != std::string::npos) return;
+    if (!text.empty()) text += text.ends_with('.') || text.ends_with('?') ? " " : ". ";
+    text += sentence;
 }
 
 void find_storage_faults(const StatusFacts& facts, std::vector<ProblemFacts>& out) {

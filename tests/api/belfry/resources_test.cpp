@@ -123,6 +123,8 @@ TEST_CASE("the judgement is the worst that is true") {
                       {false, "A warning."},
                       {true, "Topics reject all producers: the disk is full."}};
     CHECK(judge(facts).sentence == "The disk is full: new data is rejected until space is freed. The buffer is kept.");
+    facts.problems = {{true, "HTTP 404"}, {true, "/etc/rules.yml is not in effect."}};
+    CHECK(judge(facts).sentence.ends_with("HTTP 404. /etc/rules.yml is not in effect."));
     facts.consumers[0].state = api::ConsumerState::stopped;
     facts.consumers[0].error = "bad crc";
     CHECK(judge(facts).sentence == "The metric store has stopped: bad crc.");
