@@ -88,6 +88,15 @@ def test_pruning_an_override_restores_the_built_in_alarm():
         check(belfry(server, "get", "all") == "", "a restored alarm counts as edited")
 
 
+def test_check_config_says_that_it_does_not_validate_resources():
+    with tempfile.TemporaryDirectory() as directory:
+        pathlib.Path(directory, "a.yaml").write_text("kind: receiver\nname: chat\ntype: slak\n")
+        config = pathlib.Path(directory, "belfry.toml")
+        config.write_text(f'[server]\nresources_dir = "{directory}"\n')
+        done = subprocess.run([BINARY, "check-config", config], capture_output=True, text=True, timeout=60)
+        check(done.returncode == 0 and f"--dry-run {directory}" in done.stderr, done)
+
+
 def test_the_server_follows_its_directory():
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory, "a.yaml")

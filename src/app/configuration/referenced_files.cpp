@@ -86,6 +86,11 @@ Status read_resource_dir(const Config&, const std::string& path, FileReport& out
     files.read_path(path);
     for (const std::string& error : files.errors)
         out.findings.push_back({FileFinding::Kind::rejected, path, error});
+    if (!files.resources.empty())
+        out.findings.push_back({FileFinding::Kind::offline, path,
+                                fmt::format("{0}: only the YAML syntax was checked; to validate the resources, run "
+                                            "`belfry apply --set directory --prune --dry-run {0}`",
+                                            path)});
     return {};
 }
 
