@@ -44,7 +44,7 @@ export const pageOf = (
 };
 /** What the value is called: its metric, where it is one. */
 export const nameOfValue = (c: AlarmDetail['chart']): string | undefined =>
-  c && (c.language ?? 'promql') === 'promql'
+  c && (c.language ?? 'promql') === 'promql' && new Set(metricsOf(c.query)).size === 1
     ? metricsOf(c.query)[0]?.concat(c.query.includes('count_over_time(') ? ' samples' : '')
     : undefined;
 export const chartUnit = (query: string, word?: string | null): Unit =>
