@@ -58,6 +58,9 @@ async function manageTeam(browser, server) {
     ann = second.page;
   await signIn(admin, server);
   await inviteAnn(server, { admin, ann }, 'shop', 'tenant-admin');
+  await shows(ann, /WAL lag/);
+  await until('no host panels', async () => !/Top processes/.test(await text(ann, 'main')));
+  await picture(ann, 'team-home');
   await ann.goto(await inviteAnn(server, { admin, ann }, 'billing', 'viewer'));
   await shows(ann, /already used/);
   const newAlarm = ann.getByRole('link', { name: 'New alarm' });

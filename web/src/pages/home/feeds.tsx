@@ -209,11 +209,11 @@ export function Feeds({
   bell,
 }: {
   status: Loaded<Status>;
-  host: Loaded<HostLive>;
+  host: Loaded<HostLive> | null;
   bell: Loaded<AlarmList>;
 }) {
   return (
-    <div class="cols3">
+    <div class={host ? 'cols3' : 'cols2'}>
       <section class="panel feed" aria-labelledby="f1">
         <header>
           <h2 id="f1">Needs attention</h2>
@@ -225,13 +225,15 @@ export function Feeds({
           {(s) => <Noticed s={s} bell={bell} />}
         </Panel>
       </section>
-      <section class="panel feed" aria-labelledby="f2">
-        <header>
-          <h2 id="f2">Top processes</h2>
-          <span class="sub">CPU, as a fraction of one core</span>
-        </header>
-        <Busiest l={host} />
-      </section>
+      {host && (
+        <section class="panel feed" aria-labelledby="f2">
+          <header>
+            <h2 id="f2">Top processes</h2>
+            <span class="sub">CPU, as a fraction of one core</span>
+          </header>
+          <Busiest l={host} />
+        </section>
+      )}
       <section class="panel feed" aria-labelledby="f3">
         <header>
           <h2 id="f3">Belfry server</h2>

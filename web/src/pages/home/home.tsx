@@ -1,5 +1,6 @@
 // Home: this host and Belfry's own pipeline, live, with nothing to configure.
 import { useEffect } from 'preact/hooks';
+import { session } from '../../api/session.ts';
 import { getStatus } from '../../api/status.ts';
 import { later } from '../../parts/later.tsx';
 import { wantMetrics } from '../../state/catalog.ts';
@@ -20,6 +21,8 @@ export default function Home() {
   const status = usePoll(getStatus, STATUS_MS).value;
   const bell = useBell();
   const host = usePoll(liveHost, HOST_MS).value;
+  // The server's host belongs to the default tenant; members of other tenants get no series.
+  const hasHost = (session.value?.tenant || 'default') === 'default' || !!host.data?.series.length;
   useEffect(() => {
     void wantMetrics();
   }, []);
@@ -29,8 +32,8 @@ export default function Home() {
       <Watch />
       <Tiles status={status.data} bell={bell} />
       <Services />
-      <HostPanel l={host} />
-      <Feeds status={status} host={host} bell={bell} />
+      {hasHost && <HostPanel l={host} />}
+      <Feeds status={status} host={hasHost ? host : null} bell={bell} />
     </div>
   );
 }
