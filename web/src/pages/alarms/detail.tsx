@@ -255,7 +255,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       </div>
       <Lead d={d} firedMs={firedMs} />
       <Sentence d={d} a={a} stale={l.error} />
-      <ValueChart d={d} segs={segs} />
+      <ValueChart firedMs={firedMs} d={d} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
       <RingsWhen d={d} />
       {d.definition && !isServiceBuiltIn && (

@@ -51,15 +51,24 @@ export const chartUnit = (query: string, word?: string | null): Unit =>
   unitFromWord(word ?? undefined) ?? unitFromQuery(splitCondition(query)?.query ?? query, unitOf);
 
 /** Unless a time range is selected, a recent incident is shown in the last 1 or 6 hours. 0 is the whole range. */
-function recentMs(a: AlarmDetail['alarm']): number {
-  if (param('t') || (a.state !== 'ALARM' && !a.pending)) return 0;
-  const ageMs = now.value - (a.pending ?? a).since_ms;
+function recentMs(a: AlarmDetail['alarm'], firedMs: number | null): number {
+  const beganMs = a.state === 'ALARM' || a.pending ? (a.pending ?? a).since_ms : firedMs;
+  if (param('t') || beganMs == null) return 0;
+  const ageMs = now.value - beganMs;
   return [NEAR_MS, 6 * NEAR_MS].find((ms) => ageMs < ms / 2) ?? 0;
 }
 
-export function ValueChart({ d, segs }: { d: AlarmDetail; segs: readonly Stretch[] }) {
+export function ValueChart({
+  d,
+  firedMs,
+  segs,
+}: {
+  d: AlarmDetail;
+  firedMs: number | null;
+  segs: readonly Stretch[];
+}) {
   const q = d.chart?.query ?? '',
-    lastMs = recentMs(d.alarm),
+    lastMs = recentMs(d.alarm, firedMs),
     r = lastMs ? { fromMs: range.value.toMs - lastMs, toMs: range.value.toMs } : range.value,
     shown = segs.flatMap((s) =>
       s.toMs > r.fromMs ? [{ ...s, fromMs: Math.max(s.fromMs, r.fromMs) }] : [],
