@@ -70,18 +70,9 @@ Result<http::Response> put_script(const PxlParts& parts, const http::Request& re
         return make_error(Code::invalid, "the body must be a JSON object with the string \"script\"");
     const JsonView vis = body->get("vis");
     if (!vis.is_null() && !vis.is_object()) return make_error(Code::invalid, "\"vis\" must be an object");
-    const http::Identity& author = request.identity;
-    const NamedScript script{
-        .name = request.query.get("name").value_or(body->string_or("name", "")),
-        .title = body->string_or("title", ""),
-        .description = body->string_or("description", ""),
-        .text = body->string_or("script", ""),
-        .vis = vis.is_null() ? "{}" : vis.dump(),
-        .may_export = http::has_permission(author, http::Permission::exporting),
-        .may_trace = http::has_permission(author, http::Permission::tracing),
-        .version = body->get("version").is_null() ? std::nullopt : std::optional(body->int_or("version", 0))};
-    TRY(save_script(parts.changes, author.tenant, script, author.user));
-    return script_response(parts, author.tenant, script.name);
+    const std::string name = request.query.get("name").value_or(body->string_or("name", ""));
+    TRY(save_script(parts.changes, request.identity, name, *body));
+    return script_response(parts, request.identity.tenant, name);
 }
 
 Result<http::Response> delete_script(const PxlParts& parts, const http::Request& request) {

@@ -4,6 +4,7 @@
 #include "base/embedded.h"
 #include "base/json.h"
 #include "http/permission.h"
+#include "resource/adapter.h"
 
 namespace belfry::pixie {
 namespace {
@@ -85,7 +86,7 @@ Status build_script(resource::Draft& draft) {
                              .title = draft.spec.string_or("title", ""),
                              .description = draft.spec.string_or("description", ""),
                              .text = draft.spec.string_or("script", ""),
-                             .vis = draft.spec.get("vis").dump(),
+                             .vis = draft.spec.get("vis").is_null() ? "{}" : draft.spec.get("vis").dump(),
                              .may_export = http::has_permission(draft.author, http::Permission::exporting),
                              .may_trace = http::has_permission(draft.author, http::Permission::tracing)};
     draft.document = TRY(script_document(draft.author.tenant, script));
@@ -145,9 +146,14 @@ Result<NamedScript> find_script(const catalog::Snapshot& catalog, std::string_vi
     return make_error(Code::not_found, "unknown script '{}'", name.substr(0, NAME_BYTES_MAX));
 }
 
-Status save_script(catalog::Changes& changes, std::string_view tenant, const NamedScript& script, std::string_view by) {
-    catalog::Document document = TRY(script_document(tenant, script));
-    TRY(changes.save_document(std::move(document), by, script.version));
+Status save_script(catalog::Changes& changes,
+                   const http::Identity& author,
+                   std::string_view name,
+                   const JsonView& body) {
+    resource::SaveRequest request{author,
+                                  resource::with_fields(body, {{"name", resource::json_string(without_prefix(name))}})};
+    if (!body.get("version").is_null()) request.revision = body.int_or("version", 0);
+    TRY(resource::save(changes, script_kind(), request));
     return {};
 }
 

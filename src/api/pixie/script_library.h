@@ -1,6 +1,8 @@
 #pragma once
 
+#include "base/json.h"
 #include "catalog/changes.h"
+#include "http/message.h"
 
 #include <optional>
 #include <string>
@@ -41,9 +43,9 @@ inline constexpr size_t SAVED_SCRIPT_BYTES_MAX = size_t{256} << 10;
                                               std::string_view name);
 /// Creates or replaces a saved script. `conflict`: the name is that of a built-in script, or `version` is outdated.
 [[nodiscard]] Status save_script(catalog::Changes& changes,
-                                 std::string_view tenant,
-                                 const NamedScript& script,
-                                 std::string_view by);
+                                 const http::Identity& author,
+                                 std::string_view name,
+                                 const JsonView& body);
 [[nodiscard]] Status remove_script(catalog::Changes& changes,
                                    std::string_view tenant,
                                    std::string_view name,
