@@ -81,6 +81,13 @@ Result<RolesByTenant> map_roles(const Claims& claims, const std::vector<OidcRole
 }
 
 std::string suggested_user_name(const Claims& claims, const OidcConfig& config) {
+    for (const std::string_view claim : std::initializer_list<std::string_view>{config.username_claim, "email"}) {
+        const std::vector<std::string> values = claims.values(claim);
+        if (values.empty()) continue;
+        std::string name = values.front().substr(0, SUGGESTED_NAME_BYTES_MAX);
+        if (catalog::is_account_name(name)) return name;
+    }
+    // Neither is valid, so replace the invalid characters.
     for (const std::string_view claim :
          std::initializer_list<std::string_view>{config.username_claim, "email", "sub"}) {
         const std::vector<std::string> values = claims.values(claim);

@@ -30,6 +30,8 @@ TEST_CASE("OIDC role rules match only the email address that was verified") {
 
 TEST_CASE("OIDC user names fall back to the next usable claim") {
     CHECK(suggested_user_name(claims_from(R"({"preferred_username":"李","sub":"auth0|12"})"), {}) == "auth0_12");
+    CHECK(suggested_user_name(claims_from(R"({"preferred_username":"José García","email":"j@b.c"})"), {}) == "j@b.c");
+    CHECK(suggested_user_name(claims_from(R"({"preferred_username":"jose","email":"j@b.c"})"), {}) == "jose");
 }
 
 TEST_CASE("OIDC rules cannot name an unknown role, or the server's admin in one tenant") {
