@@ -86,10 +86,19 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
     };
 }
 
+/// The UI starts loading data before it knows that it must show the login page. A wrong key or token is still a denial.
+bool is_signed_out_browser_read(const http::AccessEvent& event) {
+    if (event.status != 401 || event.action.access != http::Access::read) return false;
+    for (const char* name : {"authorization", "x-api-key", "x-auth-token", "pixie-api-key", "x-direct-vizier-key"})
+        if (!event.request.header(name).empty()) return false;
+    return event.request.header("user-agent").starts_with("Mozilla/");
+}
+
 void note_access(Log& log, const http::AccessEvent& event) {
     const http::Request& request = event.request;
     if (event.kind == http::AccessEvent::Kind::denied) {
         if (event.action.name == "public" && request.method == "POST") return;  // a login records its own failure
+        if (is_signed_out_browser_read(event)) return;
         Entry entry = request_entry(Category::denial, request, event.action);
         entry.detail = event.status == 401 ? "not authenticated" : "forbidden";
         const std::string_view requested = request.header("x-scope-orgid").substr(0, 64);

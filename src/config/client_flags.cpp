@@ -89,15 +89,17 @@ void FlagTree::add_keys() {
     keys->require_subcommand(1);
     CLI::App* create = command(*keys, "create", Command::keys_create, "Create an API key; it is shown only once");
     create->add_option("NAME", line.key_name, "Name that describes the key's purpose")->required();
-    create->add_option("--scope", line.scope, "Scope: ingest, read or admin")
+    create->add_option("--scope", line.scope, "Scope: ingest, read, editor or admin")
         ->required()
-        ->check(CLI::IsMember({"ingest", "read", "admin"}));
+        ->check(CLI::IsMember({"ingest", "read", "editor", "admin"}));
     create
-        ->add_option("--permission", line.permissions,
-                     "Additional permission of a read key: pxl-payloads, pxl-trace or pxl-export; may be repeated")
+        ->add_option(
+            "--permission", line.permissions,
+            "Additional permission of a read or editor key: pxl-payloads, pxl-trace or pxl-export; may be repeated")
         ->type_name("P")
         ->allow_extra_args(false);
     create->add_option("--expires", line.expires, "Lifetime of the key, such as 90d")->type_name("TIME");
+    create->add_option("--tenant", line.tenant, "Tenant of the new key")->type_name("NAME");
     add_client_flags(create);
     add_client_flags(command(*keys, "list", Command::keys_list, "List API keys"));
     CLI::App* revoke = command(*keys, "revoke", Command::keys_revoke, "Revoke an API key");

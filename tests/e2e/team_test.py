@@ -8,6 +8,7 @@ import urllib.parse
 
 from cluster_test import Cluster, wait
 from harness import BINARY, Server, check
+from pxl_api_test import new_key
 
 FAST = {"BELFRY_IDENTITY__PASSWORD_COST_LOG2": "4"}
 PASSWORD = "planted-password"
@@ -186,6 +187,34 @@ def test_the_audit_log_has_no_secrets_and_survives_log_deletion_a_crash_and_a_re
         check(audit(server)[0]["action"] == "backups.download", "the download")
         with Server(data=restored) as copy:
             check(audit(copy) == everything, "the restored log differs")
+
+
+def test_an_editor_key_applies_resources_only_in_its_tenant():
+    with Server(env=FAST) as server:
+        ann = add_user(server, "ann", shop="tenant-admin")
+        wanted = {"name": "ci", "scope": "read", "permissions": ["editor"]}
+        call(server, ann, "POST", "keys", {**wanted, "permissions": ["editor", "pxl-export"]}, 403)
+        key = {"Authorization": "Bearer " + call(server, ann, "POST", "keys", wanted)["key"]}
+        editor = add_user(server, "bob", shop="editor")
+        actions = [call(server, who, "GET", "session")["actions"] for who in (key, editor)]
+        check(actions[0] == actions[1], actions)
+        body = {"resources": [{"resource": {"kind": "pxl_script", "name": "mine", "script": "import px"}}]}
+        call(server, key, "POST", "resources/apply", body)
+        call(server, {**key, "X-Scope-OrgID": "default"}, "POST", "resources/apply", body, 403)
+        call(server, key, "POST", "keys", wanted, 403)
+        new_key(server, "--scope", "editor", "--tenant", "shop")
+        keys = call(server, ann, "GET", "keys")["keys"]
+        check([(one["scope"], one["permissions"]) for one in keys] == [("read", ["editor"])] * 2, keys)
+
+
+def test_reads_of_a_signed_out_browser_are_not_audited():
+    with Server(env=FAST) as server:
+        browser = {"User-Agent": "Mozilla/5.0", "X-Forwarded-For": "192.0.2.1"}
+        call(server, browser, "GET", "dashboards", expect=401)
+        call(server, {**browser, "X-Api-Key": "wrong"}, "GET", "silences", expect=401)
+        wait("the wrong key's denial", lambda: "silences" in str(audit(server, category="denial")))
+        denials = audit(server, category="denial")
+        check(sum(entry["count"] for entry in denials) == 1, denials)
 
 
 def test_a_flood_of_denials_is_counted_and_hides_no_user():

@@ -3,6 +3,9 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "catalog/key_permissions.h"
+#include "http/roles.h"
+
+#include <algorithm>
 
 namespace belfry::api {
 namespace {
@@ -80,6 +83,9 @@ Result<http::Identity> Authenticator::use_key(std::string_view key, http::Identi
     identity.tenant = found->tenant;
     identity.tenant_bound = found->scope != catalog::Scope::admin;
     identity.roles = catalog::key_permissions(*snapshot, *found);
+    // An editor key is stored with the scope read, which is all that an older release grants it.
+    if (identity.role == http::Role::read && std::ranges::count(identity.roles, http::EDITOR_ROLE) > 0)
+        identity.role = http::Role::editor;
     catalog_.note_key_used(found->id, now_ms);
     return identity;
 }

@@ -5,6 +5,7 @@
 #include "catalog/key_permissions.h"
 #include "http/access.h"
 #include "http/permission.h"
+#include "http/roles.h"
 #include "http/route_table.h"
 
 namespace belfry::api {
@@ -51,8 +52,9 @@ Result<std::vector<std::string>> read_permissions(const JsonView& names, catalog
     std::set<std::string> out;
     for (size_t i = 0; i < names.size(); ++i) {
         const std::string name = names.at(i).as_string().value_or("");
-        if (std::ranges::find(http::PERMISSION_NAMES, name) == http::PERMISSION_NAMES.end())
-            return make_error(Code::invalid, "a permission must be pxl-payloads, pxl-trace or pxl-export");
+        if (name != http::EDITOR_ROLE &&
+            std::ranges::find(http::PERMISSION_NAMES, name) == http::PERMISSION_NAMES.end())
+            return make_error(Code::invalid, "a permission must be editor, pxl-payloads, pxl-trace or pxl-export");
         out.insert(name);
     }
     if (!out.empty() && scope != catalog::Scope::read)
@@ -83,7 +85,9 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
         return http::error_response(make_error(Code::invalid, "expires_ms must be a Unix timestamp in milliseconds"));
     const auto permissions = read_permissions(body->get("permissions"), *scope);
     if (!permissions.ok()) return http::error_response(permissions.error());
-    if (*scope == catalog::Scope::admin || !permissions->empty())
+    const bool grants_pxl =
+        std::ranges::any_of(*permissions, [](const std::string& name) { return name != http::EDITOR_ROLE; });
+    if (*scope == catalog::Scope::admin || grants_pxl)
         if (auto denied = http::authorize(request, "users.manage")) return *std::move(denied);
     const Result<std::string> tenant = tenant_of_key(body->get("tenant"), request);
     if (!tenant.ok()) return http::error_response(tenant.error());

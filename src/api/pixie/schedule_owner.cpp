@@ -15,7 +15,7 @@ http::Identity current_owner(const ScheduleOwners& owners, std::string_view owne
     const auto snapshot = owners.parts.catalog.snapshot();
     http::Identity out;
     if (owner.starts_with(KEY_OWNER)) {
-        // Only admin keys can save schedules, and a key's scope never changes.
+        // A key's permissions never change, so a valid key keeps all that the schedule was saved with.
         const auto key = snapshot->keys.find(owner.substr(KEY_OWNER.size()));
         if (key != snapshot->keys.end() && key->second.expires_ms.value_or(INT64_MAX) > owners.parts.clock.now_ms())
             out = {.role = http::Role::admin, .user = std::string(owner)};

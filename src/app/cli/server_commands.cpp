@@ -111,14 +111,18 @@ Outcome demo_command(const config::CommandLine& line, const Remote& remote) {
 Outcome keys_create_command(const config::CommandLine& line, const Remote& remote, Clock& clock) {
     JsonWriter json;
     std::string note;
-    json.begin_object().field("name", line.key_name).field("scope", line.scope);
+    const bool is_editor = line.scope == "editor";
+    const std::string stored_scope = is_editor ? std::string("read") : line.scope;
+    json.begin_object().field("name", line.key_name).field("scope", stored_scope);
+    if (!line.tenant.empty()) json.field("tenant", line.tenant);
     if (!line.expires.empty()) {
         const auto after_ms = length_flag_ms("--expires", line.expires, note);
         if (!after_ms.ok()) return failed(after_ms.error());
         json.field("expires_ms", clock.now_ms() + *after_ms);
     }
-    if (!line.permissions.empty()) {
+    if (is_editor || !line.permissions.empty()) {
         json.key("permissions").begin_array();
+        if (is_editor) json.string(line.scope);
         for (const std::string& permission : line.permissions)
             json.string(permission);
         json.end_array();

@@ -12,9 +12,14 @@ import { useAsk } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 
-const SCOPES: readonly (readonly [Scope, string])[] = [
+/** In the API, an editor key is a read key with the permission `editor`. */
+type KeyRole = Scope | 'editor';
+const roleOf = (k: ApiKey): KeyRole => (k.permissions?.includes('editor') ? 'editor' : k.scope);
+
+const SCOPES: readonly (readonly [KeyRole, string])[] = [
   ['ingest', 'write only'],
   ['read', 'read only'],
+  ['editor', 'editor'],
   ['admin', 'admin'],
 ];
 const ENDS: readonly (readonly [string, number | null])[] = [
@@ -31,7 +36,7 @@ export function KeysPanel({ may }: { may: boolean }) {
     [made, setMade] = useState<{ name: string; key: string } | null>(null),
     [revoking, setRevoking] = useState<ApiKey | null>(null);
   const [name, setName] = useState(''),
-    [scope, setScope] = useState<Scope>('ingest'),
+    [scope, setScope] = useState<KeyRole>('ingest'),
     [granted, setGranted] = useState<string[]>([]),
     [end, setEnd] = useState('never'),
     [busy, setBusy] = useState(false);
@@ -41,8 +46,13 @@ export function KeysPanel({ may }: { may: boolean }) {
     e.preventDefault();
     const days = ENDS.find(([t]) => t === end)?.[1];
     setBusy(true);
-    const permissions = scope === 'read' ? granted : [];
-    createKey(name.trim(), scope, days ? serverNow() + days * DAY_MS : undefined, permissions)
+    const permissions = scope === 'read' ? granted : scope === 'editor' ? [scope] : [];
+    createKey(
+      name.trim(),
+      scope === 'editor' ? 'read' : scope,
+      days ? serverNow() + days * DAY_MS : undefined,
+      permissions,
+    )
       .then(
         (k) => {
           setMade({ name: name.trim(), key: k.key });
@@ -90,7 +100,7 @@ export function KeysPanel({ may }: { may: boolean }) {
               class="inp"
               aria-label="Key role"
               value={scope}
-              onChange={(e) => setScope(e.currentTarget.value as Scope)}
+              onChange={(e) => setScope(e.currentTarget.value as KeyRole)}
             >
               {SCOPES.filter(([v]) => v !== 'admin' || can('users.manage')).map(([v, t]) => (
                 <option key={v} value={v}>
@@ -171,8 +181,8 @@ export function KeysPanel({ may }: { may: boolean }) {
                         {k.name}
                       </td>
                       <td class="dim" data-head="Role">
-                        {SCOPES.find(([v]) => v === k.scope)?.[1] ?? k.scope}
-                        {k.permissions?.map((p) => ', ' + p)}
+                        {SCOPES.find(([v]) => v === roleOf(k))?.[1] ?? k.scope}
+                        {k.permissions?.filter((p) => p !== 'editor').map((p) => ', ' + p)}
                       </td>
                       <td class="dim only-l">{k.created_ms ? ago(k.created_ms, now) : '–'}</td>
                       <td class="dim" data-head="Last used">
