@@ -208,7 +208,7 @@ export const journeys = [
       /^FIRING/.test((await w.page.locator('.rules-a tbody tr').first().innerText()).trim()),
     );
     assert.match(
-      await w.page.locator('.head').innerText(),
+      await w.page.locator('.head [role=status]').innerText(),
       /1 alert firing, 2 pending; 7 rules in 2 groups/,
     );
     await until(
@@ -341,6 +341,19 @@ export const journeys = [
     holds = false;
     await w.page.getByRole('button', { name: 'Run again' }).click();
     await until('the answer', () => w.page.locator('.legend-t tbody tr').count());
+  }),
+
+  journey('Home loads host metrics that take longer than a refresh', {}, async (w, m) => {
+    const LONGER_THAN_REFRESH_MS = 12_000;
+    await w.page.route('**/query_range*', async (route) => {
+      const request = route.request();
+      if (/node_load1/.test(request.url() + request.postData()))
+        await new Promise((resolve) => setTimeout(resolve, LONGER_THAN_REFRESH_MS));
+      await route.continue();
+    });
+    await w.page.goto(m.base + '/?t=now-30m..now');
+    await w.page.getByText(/^stored data, /).waitFor();
+    await w.page.unrouteAll({ behavior: 'ignoreErrors' });
   }),
 
   journey(
