@@ -79,6 +79,9 @@ export const journeys = [
       await w.page.getByText('Open trace').waitFor();
 
       await w.page.goto(server.base + '/calls?service=till-of-journey');
+      await w.page.getByText('2 exceptions in 1 group').waitFor();
+      assert.match(w.page.url(), /\/errors\?f=service:till-of-journey$/);
+      await w.page.getByRole('link', { name: 'Outbound calls' }).click();
       await until('the query', async () => /postgresql/.test(await text(w.page, 'table')));
       await w.page.getByRole('radio', { name: 'Queues' }).click();
       await until('nothing', async () =>

@@ -12,6 +12,8 @@ export interface Page {
   /** How it follows the environment selector, if it does. A page with forms updates, because remounting discards input. */
   environment?: 'remounts' | 'updates';
   keys?: string;
+  /** Default query parameters of links to the page. */
+  linkParams?: Record<string, string>;
   /** Range when the URL names none. Pages without `range` show no time picker. */
   range?: RangeSpec;
   /** How often it asks again while live, in ms; 0 for pages that stand still. */
@@ -151,6 +153,7 @@ const TABLE = [
     keys: 'g q',
     range: HOUR,
     refreshMs: 10_000,
+    linkParams: { kind: 'databases' },
     path: '/calls',
   },
   {

@@ -38,7 +38,7 @@ const TRAVEL = ['t', 'tenant', 'env', 'f'];
 export function href(path: string, params: Record<string, string | undefined> = {}): string {
   const keep: Record<string, string | undefined> = {};
   for (const k of TRAVEL) keep[k] = place.value.params[k];
-  return BASE + path + formatQuery({ ...keep, ...params });
+  return BASE + path + formatQuery({ ...keep, ...pageOf(path)?.linkParams, ...params });
 }
 
 /** Asked before the path changes (not its parameters). A guard that holds it back keeps `proceed` for when the person agrees. */

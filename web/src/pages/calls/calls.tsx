@@ -1,10 +1,12 @@
 // What services call: databases, queues, and whoever is not traced. Made of the spans of the range.
+import { useEffect } from 'preact/hooks';
 import {
   getSpanGroups,
   type GroupKind,
   type SpanGroup,
   type SpanGroups,
 } from '../../api/span_groups.ts';
+import { formatChips } from '../../lib/query_string.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { wordsOfChips } from '../../lib/bar_filters.ts';
@@ -53,8 +55,24 @@ const words = (kind: GroupKind, g: SpanGroup): [string, string] => {
 };
 
 export default function CallsPage() {
-  const kind = KINDS.find(([id]) => id === param('kind'))?.[0] ?? 'databases',
-    service = param('service'),
+  const kind = KINDS.find(([id]) => id === param('kind'))?.[0];
+  return kind ? <Calls kind={kind} /> : <RedirectToErrors />;
+}
+
+/** Bookmarks without a kind, or with `kind=exceptions`, refer to exceptions. */
+function RedirectToErrors() {
+  useEffect(() => {
+    const value = param('service'),
+      f = formatChips(
+        value ? [...chips.value, { name: 'service', value, not: false }] : chips.value,
+      );
+    location.replace(href('/errors', { f }));
+  }, []);
+  return null;
+}
+
+function Calls({ kind }: { kind: GroupKind }) {
+  const service = param('service'),
     bar = wordsOfChips(chips.value.filter((c) => c.name === 'service')),
     // The server knows one service; the rest is left out here.
     asked =
