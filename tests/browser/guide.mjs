@@ -8,6 +8,7 @@ import { startServer } from './server.mjs';
 import { picture, PICTURES, signIn, text, until, watched } from './tools.mjs';
 
 const CONTROLS = ':is(a, button):visible';
+const BACKFILL_MS = 300_000;
 
 /** `make screenshots` copies these files to docs/images. Playwright itself cannot write WebP. */
 export async function guidePicture(page, name) {
@@ -112,6 +113,14 @@ async function buildDashboard(page) {
 
 async function investigate(page, server) {
   await promisify(execFile)(process.env.BELFRY, ['demo', '--data', server.data]);
+  // The backfill writes the most recent data last.
+  const start = Math.floor(Date.now() / 1000) - 120,
+    search = `${server.base}/api/search?q={}&limit=1&start=${start}&end=${start + 60}`;
+  await until(
+    'the backfill',
+    async () => (await (await fetch(search)).json()).traces.length,
+    BACKFILL_MS,
+  );
   await click(page, 'Services');
   await page.locator('.graph .node', { hasText: 'payment' }).click();
   await shows(page, /Inbound calls[^]*POST \/charge/, '.drawer');

@@ -65,8 +65,8 @@ const browser = await launch();
 let server,
   failed = 0,
   passed = 0;
-async function printOpenPages() {
-  for (const page of browser.contexts().flatMap((context) => context.pages())) {
+async function printOpenPages(contexts) {
+  for (const page of contexts.flatMap((context) => context.pages())) {
     const shown = await page
       .locator('main')
       .innerText({ timeout: 2000 })
@@ -76,9 +76,15 @@ async function printOpenPages() {
 }
 async function runInOrder(journeys) {
   for (const j of journeys) {
-    const began = Date.now();
+    const began = Date.now(),
+      contexts = [];
+    const newContext = async (options) => {
+      const context = await browser.newContext(options);
+      contexts.push(context);
+      return context;
+    };
     try {
-      await j.run({ browser, server });
+      await j.run({ browser: { newContext }, server });
       passed++;
       console.log(`ok    ${j.name} (${Date.now() - began} ms)`);
     } catch (e) {
@@ -89,8 +95,10 @@ async function runInOrder(journeys) {
           .slice(0, 14)
           .join('\n      ')}`,
       );
-      await printOpenPages();
+      await printOpenPages(contexts);
     }
+    // A page that stays open keeps polling and slows every later journey.
+    await Promise.all(contexts.map((context) => context.close()));
   }
 }
 try {
