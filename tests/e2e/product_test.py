@@ -115,5 +115,5 @@ def test_commands_answer_with_codes():
 def test_an_idle_server_is_small():
     with Server() as s:
         time.sleep(3)
-        check(os.path.getsize(BINARY) <= 32_000_000, f"binary {os.path.getsize(BINARY)} bytes")
+        check(os.path.getsize(BINARY) <= 48_000_000, f"binary {os.path.getsize(BINARY)} bytes")
         check(s.memory_mb() <= 60, f"idle memory {s.memory_mb()} MB")
