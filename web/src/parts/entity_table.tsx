@@ -44,7 +44,7 @@ export function EntityTable({ entities }: { entities: readonly Entity[] }) {
               <td>
                 <span class="entity-name">
                   <Ico n={ENTITY_ICONS[e.type]} c="faint" s />
-                  <a class="name" href={entityHref(e)}>
+                  <a class="name" href={entityHref(e)} aria-label={e.name}>
                     <Mid text={e.name} />
                   </a>
                   <span class="faint cut">{scopeText(e)}</span>
