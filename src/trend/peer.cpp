@@ -8,7 +8,7 @@
 namespace belfry::trend {
 namespace {
 
-constexpr const auto& NAMING = model::PEER_ATTRIBUTES;
+using model::PEER_ATTRIBUTES;
 
 constexpr size_t FIRST_QUEUE = 2;
 constexpr size_t FIRST_ADDRESS = 4;
@@ -20,23 +20,23 @@ constexpr size_t FIRST_DATABASE_SYSTEM = 13;
 constexpr size_t LENGTH_MAX = 31;
 constexpr auto BY_LENGTH = [] {
     std::array<uint32_t, LENGTH_MAX + 1> out{};
-    for (size_t i = 0; i < std::size(NAMING); ++i)
-        out[NAMING[i].size()] |= 1U << i;
+    for (size_t i = 0; i < std::size(PEER_ATTRIBUTES); ++i)
+        out[PEER_ATTRIBUTES[i].size()] |= 1U << i;
     return out;
 }();
 
-/// Where the key stands in NAMING; its end for others.
+/// Where the key stands in PEER_ATTRIBUTES; its end for others.
 size_t place_of(std::string_view key) {
     uint32_t places = key.size() <= LENGTH_MAX ? BY_LENGTH[key.size()] : 0;
     for (; places != 0; places &= places - 1) {
         const auto place = static_cast<size_t>(std::countr_zero(places));
-        if (NAMING[place] == key) return place;
+        if (PEER_ATTRIBUTES[place] == key) return place;
     }
-    return std::size(NAMING);
+    return std::size(PEER_ATTRIBUTES);
 }
 
-/// The values of NAMING's attributes; "" for those that the span lacks.
-using Names = std::array<std::string_view, std::size(NAMING)>;
+/// The values of PEER_ATTRIBUTES's attributes; "" for those that the span lacks.
+using Names = std::array<std::string_view, std::size(PEER_ATTRIBUTES)>;
 
 Names names_of(const model::SpanBatch& batch, const model::Span& span) {
     Names out;
@@ -47,7 +47,7 @@ Names names_of(const model::SpanBatch& batch, const model::Span& span) {
     return out;
 }
 
-std::string_view first_of(const Names& names, size_t from, size_t to = std::size(NAMING)) {
+std::string_view first_of(const Names& names, size_t from, size_t to = std::size(PEER_ATTRIBUTES)) {
     for (; from < to; ++from)
         if (!names[from].empty()) return names[from];
     return {};
