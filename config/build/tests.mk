@@ -107,7 +107,7 @@ corruption: release
 	@BELFRY=build/release/belfry python3 tests/e2e/random_corruption_test.py --seed $(or $(SEED),1)
 
 # The release that the rolling upgrade starts from. It is compiled without optimization, by the current build rules.
-OLD_RELEASE := 9baf215d
+OLD_RELEASE := c2c6d0fa
 OLD_TREE := build/release-$(OLD_RELEASE)
 BELFRY_OLD ?= $(OLD_TREE)/build/dev/belfry
 $(OLD_TREE)/build/dev/belfry: | dev-deps $(RDKAFKA) web/node_modules/.package-lock.json

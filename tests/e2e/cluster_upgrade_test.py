@@ -206,11 +206,11 @@ def test_a_rolling_upgrade_under_load_keeps_every_acknowledged_write_exactly_onc
     everyone = [*writers, IdempotentProducer(cluster)]
     failed = True
     try:
-        for node in cluster.nodes:  # not `with cluster`, which waits for /-/writable
+        for node in cluster.nodes:
             node.launcher = [os.environ["BELFRY_OLD"]]
             node.start(START_S)
         wait("all nodes vote", lambda: cluster.report()["voters_there"] == 3)
-        check(first.request("GET", "/-/writable")[0] == 404, "BELFRY_OLD is not the old release")
+        check(first.request("GET", API + "resources")[0] == 404, "BELFRY_OLD is not the old release")
         for writer in everyone:
             writer.start()
         move_leader(cluster, first)

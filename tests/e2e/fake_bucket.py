@@ -3,11 +3,13 @@ import calendar
 import hashlib
 import hmac
 import http.server
+import json
 import socket
 import ssl
 import threading
 import time
 import urllib.parse
+import zipfile
 from xml.sax.saxutils import escape
 
 BUCKET, REGION = "bucket", "eu-west-1"
@@ -195,6 +197,20 @@ class FakeBucket(http.server.ThreadingHTTPServer):
 
     def keys(self, prefix):
         return sorted(key for key in list(self.objects) if key.startswith(prefix))
+
+    def save(self, path):
+        with zipfile.ZipFile(path, "w") as archive:
+            for key, content in sorted(self.objects.items()):
+                entry = zipfile.ZipInfo(key)
+                entry.comment = json.dumps(self.metadata.get(key, {})).encode()
+                archive.writestr(entry, content)
+
+    def load(self, path):
+        with zipfile.ZipFile(path) as archive:
+            for entry in archive.infolist():
+                key = entry.filename
+                self.objects[key], self.metadata[key] = archive.read(entry), json.loads(entry.comment)
+                self.modified_s[key] = time.time()
 
     def read(self, key):
         return self.objects[key]

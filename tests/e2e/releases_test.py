@@ -15,7 +15,13 @@ import tempfile
 import time
 import urllib.parse
 
+import s3_test
+from capture_rig import CaptureServer, in_namespace
+from drill_clock import DrillClock
+from fake_bucket import BUCKET, FakeBucket
 from harness import BINARY, Failure, Server, check
+from ports import free_port
+from shards_rig import Backends, wait_for_shards
 
 RELEASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden", "releases")
 PASSWORD = "open sesame 1"
@@ -39,6 +45,7 @@ DELIVERY_LOG_S = 9 * 365 * 86400
 FIXTURE_HOST = "127.155.175.33"
 NODE_PORTS = (21531, 21532, 21533)
 LOCK_PORT = 21530
+UPSTREAM = f"{FIXTURE_HOST}:21534"  # of the agent's backlog
 CLUSTER_SECRET = "the cluster secret of the release fixtures"
 
 
@@ -183,6 +190,10 @@ def case_answers(server, fixture):
             *("at_ms", "alarm_id", "transition_id", "state", "method_id", "type", "attempts", "code"),
         ),
         "transitions topic": [[key, t["old"], t["alarm"]["state"], t["at_ms"]] for key, t in transitions],
+        "uptime monitors": picked(call(server, "GET", API + "monitors")["monitors"], "id", "name", "interval_ms"),
+        "saved scripts": call(server, "GET", "/api/v1/pxl/script?name=rooms")["script"]
+        if "saved_script" in fixture
+        else None,
         "span metrics": instant_query(server, '{__name__=~"traces_.*"}', fixture["counted_s"]),
         "compacted records": records(server, "settings"),
         "committed records": records(server, "payments", until_ms),
@@ -269,7 +280,36 @@ def running(nodes):
 
 
 @contextlib.contextmanager
-def open_case(path):
+def sharded_server(directory, bucket, *flags):
+    """Runs the broker in `directory`/broker, and yields a server for `directory`/data."""
+    address = f"127.0.0.1:{free_port()}"
+    with Server(*FLAGS, *flags, "--set", f"kafka.listen={address}", data=f"{directory}/broker"):
+        env = Backends(address, bucket).env(topic="fixture", bucket=f"s3://{BUCKET}/fixture", count=2)
+        yield Server(*FLAGS, *flags, env=env, data=f"{directory}/data")
+
+
+def at_fixture_time(server, directory, fixture):
+    """Sets a server's clock back, for data that cannot be retained for more than a day."""
+    clock = DrillClock(directory, 0)
+    clock.shift_wall("server", fixture["written_ms"] / 1000 + 60 - time.time())
+    server.env |= clock.environment("server")
+    return server
+
+
+def buffering_agent(directory, *flags):
+    agent = Server(
+        "--set", "server.retention=200y", *FLAGS[2:], *flags, "--to", f"http://{UPSTREAM}", data=f"{directory}/agent"
+    )
+    agent.command = "agent"
+    return agent
+
+
+def capture_server(directory):
+    return CaptureServer("capture.persist=true", "capture.profile_hz=0", *SETTINGS, data=f"{directory}/data")
+
+
+@contextlib.contextmanager
+def open_case(path, fixture):
     """Runs the servers of a fixture case on a temporary copy of its data."""
     with tempfile.TemporaryDirectory(prefix="belfry-e2e-") as directory, contextlib.ExitStack() as stack:
         shutil.copytree(path, directory, dirs_exist_ok=True)
@@ -277,12 +317,28 @@ def open_case(path):
         if os.path.exists(backup):
             done = subprocess.run([BINARY, "restore", backup, "--data", data], capture_output=True, text=True)
             check(done.returncode == 0, f"restore: {done.stdout}{done.stderr}")
-        if os.path.exists(data):
+        if os.path.exists(f"{directory}/bucket.zip"):
+            bucket = stack.enter_context(FakeBucket())
+            bucket.load(f"{directory}/bucket.zip")
+        case = os.path.basename(path)
+        if case == "bucket_backup":
+            s3_test.belfry(bucket, "restore", s3_test.URL, "--data", data)
+        if case == "shards":
+            del bucket.objects["fixture/shards/installation"]  # a copy of a server must take its bucket over
+            nodes = [stack.enter_context(sharded_server(directory, bucket))]
+        elif case == "backlog":
+            stack.enter_context(fixture_addresses())
+            stack.enter_context(at_fixture_time(buffering_agent(directory), directory, fixture))
+            nodes = [Server(*FLAGS, "--set", f"server.aliases={UPSTREAM}", data=data)]
+        elif os.path.exists(data):
             nodes = [Server(*FLAGS, data=data)]
         else:
             stack.enter_context(fixture_addresses())
             nodes = cluster_nodes(directory)
-        yield stack.enter_context(running(nodes))
+        stack.enter_context(running(nodes))
+        if case == "shards":
+            wait_for_shards(nodes[0])
+        yield nodes
 
 
 def cases(name):
@@ -322,6 +378,16 @@ def check_answers(server, fixture, when):
     if time.time() > fixture["written_ms"] / 1000 + DELIVERY_LOG_S:
         del expected["deliveries"]
     compare(case_answers(server, fixture), expected, when)
+
+
+def telemetry_answers(server, fixture):
+    found = answers(server, fixture["begin_s"], {"read": "none"})
+    kinds = ("floats", "rates", "histograms", "quantiles", "exemplars", "lines", "traces")
+    return {what: answer for what, answer in found.items() if what.startswith(kinds)}
+
+
+def check_telemetry(server, fixture, when):
+    compare(telemetry_answers(server, fixture), fixture["answers"], when)
 
 
 def check_span_counts(server, fixture):
@@ -376,7 +442,7 @@ class Writes:
 
 def check_single_server(case):
     for path, fixture in cases(case):
-        with open_case(path) as (server,):
+        with open_case(path, fixture) as (server,):
             check_answers(server, fixture, f"{path}, first start")
             if "resumed_span_counts" in fixture:
                 check_span_counts(server, fixture)
@@ -401,9 +467,36 @@ def test_a_backup_restores():
     check_single_server("backup")
 
 
+def test_a_bucket_backup_restores():
+    check_single_server("bucket_backup")
+
+
+def test_shards_open_from_their_bucket_and_topic():
+    for path, fixture in cases("shards"):
+        with open_case(path, fixture) as (server,):
+            eventually(check_telemetry, server, fixture, path)
+
+
+def test_the_backlog_of_an_agent_is_delivered():
+    for path, fixture in cases("backlog"):
+        with open_case(path, fixture) as (server,):
+            eventually(check_telemetry, server, fixture, path)
+
+
+@in_namespace
+def test_captured_tables_open():
+    for path, fixture in cases("captured"):
+        with tempfile.TemporaryDirectory(prefix="belfry-e2e-") as directory:
+            shutil.copytree(path, directory, dirs_exist_ok=True, copy_function=shutil.copy)
+            with at_fixture_time(capture_server(directory), directory, fixture) as server:
+                rows = wait("rows are restored", lambda: server.rows("http_events", "df.req_path == '/fixture'"))
+                found = [{name: row[name] for name in fixture["rows"][0]} for row in rows]
+                check(found == fixture["rows"], f"{path}: {found}")
+
+
 def test_a_three_node_cluster_opens_and_fails_over():
     for path, fixture in cases("cluster"):
-        with open_case(path) as nodes:
+        with open_case(path, fixture) as nodes:
             writes = Writes()
             for number, node in enumerate(nodes, 1):
                 eventually(check_answers, node, fixture, f"{path}, node {number}")

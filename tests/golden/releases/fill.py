@@ -14,7 +14,11 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "e2e"))
+import capture_rig  # noqa: E402
 import releases_test  # noqa: E402
+import s3_test  # noqa: E402
+import shards_rig  # noqa: E402
+from fake_bucket import FakeBucket  # noqa: E402
 from harness import BINARY, Server, check, encode_series, snappy  # noqa: E402
 from releases_test import API, FIXTURE_HOST, FLAGS, PASSWORD, QUEUE, TRACES, WAIT_S, call, records, wait  # noqa: E402
 
@@ -127,6 +131,15 @@ def spans(server, begin_s):
     check(status == 204, f"a body: HTTP {status} {answer}")
 
 
+def current_span(server, digit):
+    """Unlike a late span, it starts a series that continues after a restart."""
+    now_ns = str(time.time_ns())
+    span = {"traceId": digit * 32, "spanId": digit * 16, "name": "GET /items", "kind": 2}
+    span |= {"startTimeUnixNano": now_ns, "endTimeUnixNano": now_ns}
+    resource = {"resource": {"attributes": attributes(service_name="web")}, "scopeSpans": [{"spans": [span]}]}
+    call(server, "POST", "/v1/traces", {"resourceSpans": [resource]})
+
+
 def transaction(server, name, topic, new_records, outcome, positions=None):
     """`outcome` is "commit", "cancel", or None to leave the transaction open."""
     path = f"{QUEUE}transactions/{name}"
@@ -189,6 +202,8 @@ def definitions(server):
     call(server, "POST", API + "anomaly-monitors", monitor, 201)
     panel = {"id": 1, "type": "text", "x": 0, "y": 0, "w": 24, "h": 4, "text": "Rooms of the house"}
     call(server, "POST", API + "dashboards", {"format": 1, "title": "Rooms", "panels": [panel]})
+    call(server, "POST", API + "monitors", {"name": "backup", "type": "heartbeat", "interval_ms": 86_400_000}, 201)
+    call(server, "PUT", "/api/v1/pxl/script?name=rooms", {"script": "import px\npx.display(px.DataFrame('metrics'))"})
 
 
 def alarms(server):
@@ -211,6 +226,7 @@ def fill(nodes, broker):
     samples(server, begin_s * 1000)
     lines(server, begin_s)
     spans(server, begin_s)
+    current_span(server, "e")
     spans_written_s = time.time()
     topics(server, broker)
     definitions(server)
@@ -227,7 +243,7 @@ def fill(nodes, broker):
     # A periodic checkpoint of the span counts, so that the killed server has one too.
     checkpoint = os.path.join(server.data, "trends", "counts")
     wait("span counts are saved", lambda: os.stat(checkpoint).st_mtime > spans_written_s + 30)
-    return {"begin_s": begin_s, "counted_s": int(time.time()) - 15, "keys": keys}
+    return {"begin_s": begin_s, "counted_s": int(time.time()) - 15, "keys": keys, "saved_script": True}
 
 
 def snapshot_answers(server, fixture):
@@ -250,9 +266,12 @@ def write_stopped_and_backup(work):
     with Server(*FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/stopped/data") as server:
         fixture = snapshot_answers(server, fill([server], broker))
         belfry(server, "backup", f"{work}/backup/backup.tar")
+        with FakeBucket() as bucket:
+            s3_test.back_up(bucket, server)
+            bucket.save(f"{work}/bucket_backup/bucket.zip")
         backup = fixture | {"written_ms": int(time.time() * 1000)}
         stop(server)
-    return {"backup": backup, "stopped": fixture | {"written_ms": int(time.time() * 1000)}}
+    return {"backup": backup, "bucket_backup": backup, "stopped": fixture | {"written_ms": int(time.time() * 1000)}}
 
 
 def write_killed(work):
@@ -262,11 +281,7 @@ def write_killed(work):
         transaction(server, "cashier", "payments", {"value": "left open"}, None)
         fixture = snapshot_answers(server, fixture)
         # The checkpoint of the span counts does not include this span.
-        now_ns = str(time.time_ns())
-        span = {"traceId": "f" * 32, "spanId": "f" * 16, "name": "GET /items", "kind": 2}
-        span |= {"startTimeUnixNano": now_ns, "endTimeUnixNano": now_ns}
-        resource = {"resource": {"attributes": attributes(service_name="web")}, "scopeSpans": [{"spans": [span]}]}
-        call(server, "POST", "/v1/traces", {"resourceSpans": [resource]})
+        current_span(server, "f")
         server.kill()
     check(not glob.glob(f"{server.data}/*/*.mdb"), "the stores were flushed before the kill")
     return {"killed": fixture | {"written_ms": int(time.time() * 1000)}}
@@ -291,8 +306,55 @@ def write_cluster(work):
     return {"cluster": fixture | {"written_ms": int(time.time() * 1000)}}
 
 
+def write_telemetry(server):
+    fixture = {"begin_s": int(time.time()) // 3600 * 3600 - 7200}
+    samples(server, fixture["begin_s"] * 1000)
+    spans(server, fixture["begin_s"])
+    lines(server, fixture["begin_s"])
+    return fixture | {
+        "answers": releases_test.telemetry_answers(server, fixture),
+        "written_ms": int(time.time() * 1000),
+    }
+
+
+def write_shards(work):
+    with FakeBucket() as bucket:
+        with releases_test.sharded_server(f"{work}/shards", bucket, *SMALL_SEGMENTS) as server, server:
+            shards_rig.wait_for_shards(server)
+            fixture = write_telemetry(server)
+            shards_rig.wait_for_checkpoints(server)
+        bucket.save(f"{work}/shards/bucket.zip")
+    return {"shards": fixture}
+
+
+def write_backlog(work):
+    with releases_test.buffering_agent(f"{work}/backlog", *SMALL_SEGMENTS) as agent:
+        return {"backlog": write_telemetry(agent)}
+
+
+def write_captured(work):
+    capture_rig.enter_namespace()  # of this thread only
+    with releases_test.capture_server(f"{work}/captured") as server:
+        with capture_rig.program(8080, "/usr/bin/python3", "-m", "http.server", "-b", "127.0.0.1", "8080", cwd="/tmp"):
+            capture_rig.output_of("curl", "http://127.0.0.1:8080/fixture")
+            rows = server.exactly(2, "http_events", "df.req_path == '/fixture'")
+    return {"captured": {"rows": rows, "written_ms": int(time.time() * 1000)}}
+
+
+def verify(target, fixture):
+    """Checks that the release itself can open the copy."""
+    with releases_test.open_case(target, fixture) as (server, *_):
+        if "keys" not in fixture:
+            return releases_test.eventually(releases_test.check_telemetry, server, fixture, target)
+        releases_test.check_answers(server, fixture, target)
+        if os.path.basename(target) in RESUMES_SPAN_COUNTS:
+            wait("span counts resume", lambda: releases_test.resumed_span_counts(server, fixture))
+            time.sleep(1)  # for the rest of that interval's samples
+            fixture["resumed_span_counts"] = releases_test.resumed_span_counts(server, fixture)
+
+
 def save(source, target, fixture):
-    """Copies a case as Git will store it, then checks that the release itself can open the copy."""
+    """Copies a case as Git will store it."""
     shutil.rmtree(target, ignore_errors=True)
     for directory, _, names in os.walk(source):
         for name in set(names) - {"lock", "server.json", "secret"}:
@@ -304,12 +366,8 @@ def save(source, target, fixture):
             with open(copy, "wb") as f:
                 f.write(content)
     fixture = json.loads(json.dumps(fixture))
-    with releases_test.open_case(target) as (server, *_):
-        releases_test.check_answers(server, fixture, target)
-        if os.path.basename(target) in RESUMES_SPAN_COUNTS:
-            wait("span counts resume", lambda: releases_test.resumed_span_counts(server, fixture))
-            time.sleep(1)  # for the rest of that interval's samples
-            fixture["resumed_span_counts"] = releases_test.resumed_span_counts(server, fixture)
+    if "answers" in fixture:
+        verify(target, fixture)
     with open(os.path.join(target, "answers.json"), "w") as f:
         json.dump(fixture, f, sort_keys=True)
         f.write("\n")
@@ -329,12 +387,21 @@ def main():
     check(socket.gethostname() == HOST_NAME, f"nodes store the host name, so it must be {HOST_NAME}: see README.md")
     fixtures = {}
     with tempfile.TemporaryDirectory(prefix="belfry-fill-") as work:
-        for case in ("stopped", "killed", "backup", "cluster"):
+        for case in ("stopped", "killed", "backup", "cluster", "bucket_backup", "shards", "backlog", "captured"):
             os.mkdir(os.path.join(work, case))
         with releases_test.fixture_addresses(), http.server.HTTPServer((FIXTURE_HOST, WEBHOOK_PORT), Webhook) as hook:
             threading.Thread(target=hook.serve_forever, daemon=True).start()
             with concurrent.futures.ThreadPoolExecutor() as pool:
-                for job in [pool.submit(f, work) for f in (write_stopped_and_backup, write_killed, write_cluster)]:
+                # The capture comes last, because its thread stays in another network namespace.
+                writers = (
+                    write_stopped_and_backup,
+                    write_killed,
+                    write_cluster,
+                    write_shards,
+                    write_backlog,
+                    write_captured,
+                )
+                for job in [pool.submit(f, work) for f in writers]:
                     fixtures |= job.result()
             hook.shutdown()
         for case, fixture in fixtures.items():
