@@ -21,7 +21,6 @@ from drill_clock import DrillClock
 from fake_bucket import BUCKET, FakeBucket
 from harness import BINARY, Failure, Server, check
 from ports import free_port
-from shards_rig import Backends, wait_for_shards
 
 RELEASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden", "releases")
 PASSWORD = "open sesame 1"
@@ -282,6 +281,8 @@ def running(nodes):
 @contextlib.contextmanager
 def sharded_server(directory, bucket, *flags):
     """Runs the broker in `directory`/broker, and yields a server for `directory`/data."""
+    from shards_rig import Backends  # it imports this module through cluster_test
+
     address = f"127.0.0.1:{free_port()}"
     with Server(*FLAGS, *flags, "--set", f"kafka.listen={address}", data=f"{directory}/broker"):
         env = Backends(address, bucket).env(topic="fixture", bucket=f"s3://{BUCKET}/fixture", count=2)
@@ -335,10 +336,7 @@ def open_case(path, fixture):
         else:
             stack.enter_context(fixture_addresses())
             nodes = cluster_nodes(directory)
-        stack.enter_context(running(nodes))
-        if case == "shards":
-            wait_for_shards(nodes[0])
-        yield nodes
+        yield stack.enter_context(running(nodes))
 
 
 def cases(name):
