@@ -25,7 +25,9 @@ DECLARATION = re.compile(
     rf'(?:\b(\w+) )?\b(\w+)(?:>| =\s+)?[({{]\s*"((?:belfry|process|kafka)_\w+)",\s*((?:{STRING}\s*)+)'
 )
 # STORED describes the gauges without a declaration, most of which are written directly to a store.
-STORED_NAME = re.compile(r'(?:\bset\([^";]+"(?=belfry_)|= "(?=belfry_(?:anomaly|forecast|health|monitor)_))(\w+)"')
+STORED_NAME = re.compile(
+    r'(?:(?<!\)\.)\bset\([^";]*"(?=belfry_)|= "(?=belfry_(?:anomaly|forecast|health|monitor)_))(\w+)"'
+)
 AGENT = "agent agent_id site"
 STORED = {
     "belfry_agent_backlog_records": (AGENT, "Forwarding backlog: WAL records with `--listen`, otherwise samples."),

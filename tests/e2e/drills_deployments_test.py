@@ -44,7 +44,7 @@ def test_a_bad_deployment_of_a_young_service(site):
             r"checkout \(production\): 16 % of requests fail\. "
             r"Version 1\.5\.0 was deployed at \d\d:\d\d[^.]*\. New exception: KeyError\."
         )
-        site.expect({ERRORS: facts})
+        site.expect({"Service error rate jumped": facts})
         site.stay_silent(120)
         alarm = alarm_of(site, ERRORS, "checkout")
         check(re.fullmatch(facts, alarm["summary"]), alarm)
@@ -59,7 +59,7 @@ def test_a_latency_jump_outlasts_its_baseline_and_a_restart(site):
     with running(site, web={"rate": 1, "calls": "search"}, search={"latency_ms": 300}) as services:
         site.stay_silent(120)
         services["search"] = {"latency_ms": 2400}
-        site.expect({LATENCY: r"search \(production\): p95 latency is 2\.\d s"})
+        site.expect({"Service latency jumped": r"search \(production\): p95 latency is 2\.\d s"})
         site.stay_silent(360)
         site.server.stop()
         site.server.start(60)
@@ -75,7 +75,7 @@ def test_a_service_disappears_between_its_caller_and_its_callee(site):
         site.stay_silent(270)
         services["mail"] = {"rate": 1}  # gaining an environment is no outage
         payment = services.pop("payment")
-        site.expect({GONE: r"payment \(production\): it has stopped reporting"})
+        site.expect({"Service has disappeared": r"payment \(production\): it has stopped reporting"})
         site.stay_silent(200)
         services["payment"] = payment
         site.expect_resolved(GONE)

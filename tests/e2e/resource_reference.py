@@ -10,7 +10,7 @@ COMMON = ("kind", "name", "tenant", "revision", "renamed_from")
 
 def rows(schema, prefix=""):
     for name, field in schema.get("properties", {}).items():
-        if prefix + name in COMMON:
+        if prefix + name in COMMON or "description" not in field:  # such as `env` in a substitution
             continue
         notes = [field["description"]]
         if "enum" in field:
