@@ -28,8 +28,9 @@ TEST_CASE("no built-in alarm needs label_replace to select an instance") {
     for (const alarm::ReadyMade& entry : alarm::ready_made()) {
         if (entry.watches == alarm::Watches::belfry || entry.key == "agent_no_data") continue;  // no instance label
         CAPTURE(entry.key);
+        const char* const label = entry.watches == alarm::Watches::services ? "service" : "instance";
         const std::string query =
-            api::promql_for_labels(*alarm::read_condition(entry.expression)->value, {{"instance", "a"}});
+            api::promql_for_labels(*alarm::read_condition(entry.expression)->value, {{label, "a"}});
         CHECK(query.find("label_replace") == std::string::npos);
     }
 }
