@@ -1,25 +1,15 @@
 #include "model/span_text.h"
 
+#include "base/hex.h"
+
 namespace belfry::model {
-namespace {
-
-template <size_t N>
-std::string hex(const std::array<uint8_t, N>& id) {
-    static constexpr std::string_view DIGITS = "0123456789abcdef";
-    std::string out;
-    for (const uint8_t byte : id)
-        (out += DIGITS[byte >> 4]) += DIGITS[byte & 15];
-    return out;
-}
-
-}  // namespace
 
 std::string hex_of(const TraceId& id) {
-    return hex(id);
+    return hex_encode(id);
 }
 
 std::string hex_of(const SpanId& id) {
-    return id == SpanId{} ? std::string() : hex(id);
+    return id == SpanId{} ? std::string() : hex_encode(id);
 }
 
 Result<TraceId> parse_trace_id(std::string_view text) {

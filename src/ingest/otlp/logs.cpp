@@ -1,5 +1,6 @@
 #include "ingest/otlp/logs.h"
 
+#include "base/hex.h"
 #include "codec/otlp_schema.h"
 #include "codec/otlp_value.h"
 #include "codec/protobuf.h"
@@ -175,10 +176,7 @@ class Decoder {
 
     void add_id(std::string_view name, std::string_view bytes) {
         if (bytes.find_first_not_of('\0') == std::string_view::npos) return;
-        std::string hex;
-        for (const char c : bytes)
-            hex += fmt::format("{:02x}", static_cast<unsigned char>(c));
-        to_front({name, to_.keep(std::move(hex))});
+        to_front({name, to_.keep(hex_encode(bytes))});
     }
 
     LineBuilder& to_;
