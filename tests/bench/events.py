@@ -86,7 +86,9 @@ def load(servers, signal, bodies, seconds, exceptions):
 
 def measure(signal, item, options):
     bodies = [request_of(item, options.exceptions) for _ in range(8)]
-    with Server(env=QUIET) as on, Server(env={**QUIET, "BELFRY_EVENTS__DETECT": "false"}) as off:
+    off = Server(env=QUIET if options.baseline else {**QUIET, "BELFRY_EVENTS__DETECT": "false"})
+    off.launcher = options.baseline and [options.baseline]
+    with Server(env=QUIET) as on, off:
         load((on, off), signal, bodies, 0, options.exceptions)  # creates the groups
         on_ns, off_ns = load((on, off), signal, bodies, options.seconds, options.exceptions)
     print(f"{signal}: {off_ns:.0f} ns of CPU per item, {on_ns:.0f} ns with events ({on_ns / off_ns - 1:+.1%})")
@@ -96,5 +98,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=20, help="per signal")
     parser.add_argument("--exceptions", type=int, default=2, help=f"per {SERVICES * ITEMS} spans or lines")
+    parser.add_argument("--baseline", help="a release without events, entities and service metrics, to compare with")
     measure("traces", span, parser.parse_args())
     measure("logs", line, parser.parse_args())
