@@ -11,7 +11,7 @@ import time
 from cluster_restore_test import refused_start, restore, write
 from cluster_test import QUIET, Cluster, wait
 from corruption_test import belfry, fill
-from harness import BINARY, Failure, Server, check
+from harness import BINARY, Failure, Server, check, freeze
 
 
 def test_restore_keeps_an_existing_target_directory():
@@ -53,7 +53,7 @@ def test_overlapping_backups_to_one_path_do_not_corrupt_each_other():
             stale = pathlib.Path(f"{target}.making" if target.endswith(".tar") else f"{target}.making/stale")
             stale.parent.mkdir(exist_ok=True)
             stale.write_text("of an interrupted backup")
-            server.process.send_signal(signal.SIGSTOP)
+            freeze(server.process)
             with subprocess.Popen([BINARY, "backup", target, "--data", server.data]) as first:
                 try:
                     wait("the first backup begins", lambda: not stale.exists() or not stale.read_text())
@@ -179,7 +179,7 @@ def test_queries_of_an_outdated_store_return_a_warning():
 
 def test_status_reports_a_frozen_server():
     with Server(env=QUIET) as server:
-        server.process.send_signal(signal.SIGSTOP)
+        freeze(server.process)
         try:
             done = subprocess.run([BINARY, "status", "--data", server.data], capture_output=True, timeout=60)
         finally:

@@ -9,7 +9,7 @@ import signal
 import tarfile
 
 from drill_rig import Endpoint, drill, mount
-from harness import check
+from harness import check, freeze
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -243,7 +243,7 @@ def test_suspend_and_resume_stay_silent(site):
         420
     ):
         for one in site.processes:
-            one.process.send_signal(signal.SIGSTOP)
+            freeze(one.process)
         sleep()
         for one in site.processes:
             one.process.send_signal(signal.SIGCONT)

@@ -13,7 +13,7 @@ from alarms_test import call, until
 from capture_rig import in_namespace, program
 from cluster_test import QUIET, Cluster, wait
 from fleet_rig import FAST, CaptureAgent, Host, agents, bearer, get, new_key, run_script
-from harness import Server, check
+from harness import Server, check, freeze
 from pxl_export_test import otlp_receiver
 
 WEB = """
@@ -97,7 +97,7 @@ def test_three_agents_return_what_one_node_would_and_a_frozen_one_is_named():
         check(paths[0][0].endswith("?<restricted>"), paths)
 
         frozen = fleet[1][1].process
-        frozen.send_signal(signal.SIGSTOP)
+        freeze(frozen)
         partial = run_script(server, BY_NODE)
         check(partial["rows"] == [counts[0], counts[2]] and partial["incomplete"] == ["edge2"], partial)
         check(partial["warnings"] == ["edge2: its rows are missing: no complete response within 5s"], partial)

@@ -26,6 +26,12 @@ def check(condition, message):
         raise Failure(message)
 
 
+def freeze(process):
+    """Stops a child process. Its other threads run on until one of them handles the signal, so this waits for all."""
+    process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+
 # What Belfry watches and reads by itself is off, so that a test sees its own alarms and lines only. Ports that belong to protocols are off, so that servers run side by side; a test that needs one asks for a free one.
 NO_PORTS = {
     "BELFRY_SERVER__DEFAULT_ALIASES": "",

@@ -10,7 +10,7 @@ import tempfile
 import time
 
 from cluster_test import QUIET, Cluster, free_ports, wait
-from harness import Server, check
+from harness import Server, check, freeze
 from late_requests import read_frame
 from queue_test import eventually, forwarding, values
 
@@ -98,7 +98,7 @@ def test_a_paused_leader_does_not_answer_from_its_old_state_after_a_failover():
         ask(old, "POST", "topics/a/records", {"value": "a"})
         host, port = cluster.ports[cluster.nodes.index(old)].split(":")
         clients = [socket.create_connection((host, int(port))) for _ in requests]
-        old.process.send_signal(signal.SIGSTOP)
+        freeze(old.process)
         others = [node for node in cluster.nodes if node is not old]
         wait("a failover", lambda: cluster.report(others[0])["leader"] not in (None, 0, cluster.nodes.index(old) + 1))
         eventually("it takes writes", lambda: others[0].request("POST", ROOT + "topics/a/records", "{}")[0] == 200)

@@ -12,7 +12,7 @@ import time
 
 from capture_rig import CaptureServer, in_namespace, output_of, program
 from cluster_test import Cluster, wait
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, freeze
 
 JSON = {"Content-Type": "application/json"}
 STREAM = "import px\npx.display(px.DataFrame('http_events').stream(), 'live')\n"
@@ -310,7 +310,7 @@ def test_px_live_refreshes_and_restores_the_terminal():
                     s.start()
                     push_logs(s, ["restarted"])
                     read_until(b"restarted")
-                    s.process.send_signal(signal.SIGSTOP)
+                    freeze(s.process)
                     read_until(b"stale: no response")
                 live.send_signal(signal.SIGTERM) if ending == "signal" else os.write(terminal, b"q")
                 read_until(b"\x1b[?1049l")

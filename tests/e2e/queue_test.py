@@ -9,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster_test import status_of
-from harness import Server, check
+from harness import Server, check, freeze
 from ports import free_port
 from web_socket import WebSocket
 
@@ -413,7 +413,7 @@ def test_ingestion_starts_over_when_the_external_topic_is_recreated():
         feeds = '[{topic = "air", as = "influx", brokers = "%s"}]' % address
         with Server("--set", "kafka.ingest=" + feeds, env=QUIET) as server:
             eventually("the old topic is ingested", lambda: len(server.query("air_t")) == 3)
-            server.process.send_signal(signal.SIGSTOP)  # so that it never sees the new topic shorter than its offset
+            freeze(server.process)  # so that it never sees the new topic shorter than its offset
             check(broker.request("DELETE", ROOT + "topics/air", headers=broker.admin())[0] == 204, "it is deleted")
             produce("defgh")
             server.process.send_signal(signal.SIGCONT)

@@ -6,7 +6,7 @@ import signal
 
 from bucket_proxy import BucketProxy
 from cluster_test import Cluster, wait
-from harness import check
+from harness import check, freeze
 from shards_rig import NumberedLoad, get, shard_status, wait_for_balance, wait_for_checkpoints
 from shards_test import restart_without_shard_files, status_text
 
@@ -79,7 +79,7 @@ def check_an_owner_that_wakes_up_damages_nothing(backends):
     with faulty_cluster(backends) as rig:
         for step, late_status in ((UPLOAD, 200), (PUBLISH, 412), (LIST, 200), (CLEAN_UP, 204)):
             with rig.owner_at(step) as (owner, request):
-                owner.process.send_signal(signal.SIGSTOP)
+                freeze(owner.process)
                 rig.wait_for_successor()
                 check(request.forward() == late_status, f"{step}: {request.response}")
             owner.process.send_signal(signal.SIGCONT)
@@ -94,7 +94,7 @@ def check_a_lost_response_damages_nothing(backends):
                 check(request.forward() == 200, step)
                 request.lose_response()
                 if is_replaced:
-                    owner.process.send_signal(signal.SIGSTOP)
+                    freeze(owner.process)
                     rig.wait_for_successor()
             owner.process.send_signal(signal.SIGCONT)
             wait_for_balance(rig.cluster)

@@ -7,7 +7,7 @@ import time
 
 from apache_kafka import restart_kafka, start_kafka, wait_for
 from cluster_test import wait
-from harness import check
+from harness import check, freeze
 from logs_test import push
 from shards_rig import count_lines, restart_all, shard_status
 from shards_test import status_text
@@ -53,7 +53,7 @@ def check_reused_offsets_are_reported(backends, jars):
             stop(3)
             send(5)
             check(count_lines(other) == 10, "the lines before the election")
-            owner.process.send_signal(signal.SIGSTOP)  # until the new leader's log has passed its offset
+            freeze(owner.process)  # until the new leader's log has passed its offset
             try:
                 stop(2)
                 brokers[3] = restart_kafka(jars, data[3])

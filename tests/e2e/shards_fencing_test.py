@@ -6,7 +6,7 @@ import tempfile
 import time
 
 from cluster_test import wait
-from harness import Server, check
+from harness import Server, check, freeze
 from shards_rig import AS_JSON, own_backends, restart_all, start_all, wait_for_balance, wait_for_shards
 
 BLOB = "/api/v1/belfry/blobs/key"
@@ -75,7 +75,7 @@ def test_a_delta_point_of_a_failed_write_counts_once_and_causes_no_reset():
     with own_backends() as backends, Server(env=backends.env(count=1)) as server:
         wait_for_shards(server)
         check(send_delta(server, then_s, 1000) == 200, "the first point")
-        backends.broker.process.send_signal(signal.SIGSTOP)
+        freeze(backends.broker.process)
         try:
             check(send_delta(server, then_s + 10, 50) == 503, "the write times out")
         finally:

@@ -29,7 +29,7 @@ import shards_thresholds_test
 from apache_kafka import start_kafka, wait_for
 from cluster_test import wait
 from fake_bucket import BUCKET
-from harness import Failure, Server, check
+from harness import Failure, Server, check, freeze
 from logs_test import lines_of, push
 from s3_seaweedfs import seaweedfs
 from shards_rig import (
@@ -186,7 +186,7 @@ def check_recovery_from_an_empty_broker(backends, jars):
         load.stop()
         load.check_stored_once(server)
         for node in cluster.nodes:
-            node.process.send_signal(signal.SIGSTOP)
+            freeze(node.process)
         backends.kafka.kill()
         backends.kafka.wait()
         directory = stack.enter_context(tempfile.TemporaryDirectory())

@@ -6,7 +6,7 @@ import time
 
 from alarms_test import call
 from cluster_test import wait
-from harness import Server, check
+from harness import Server, check, freeze
 from logs_test import push
 from shards_rig import count_lines, own_backends, start_all, wait_for_shards
 from trends_test import check_deleted_span_metrics_do_not_return
@@ -58,7 +58,7 @@ def test_syslog_lines_are_stored_once_although_their_write_timed_out():
             for sent in (1, 2):
                 send("equal")
                 wait("a line that equals an earlier one", lambda: count("equal") == sent)
-            backends.broker.process.send_signal(signal.SIGSTOP)
+            freeze(backends.broker.process)
             try:
                 send("delayed")
                 wait("a failed write", lambda: server.counter("belfry_shards_failing") == 1)

@@ -4,7 +4,7 @@ import time
 
 import alarms_test
 from cluster_test import wait
-from harness import check
+from harness import check, freeze
 from notify_test import Hook
 from shards_rig import NumberedLoad, restart_all, shard_status, wait_for_balance, wait_for_checkpoints
 from shards_test import restart_without_shard_files, write_now
@@ -23,7 +23,7 @@ def check_minutes_without_kafka(backends):
         states = lambda: [alarm["state"] for alarm in alarms_test.alarms(leader)]
         wait("the alarm", lambda: (alarms_test.put(leader, "temp", 1), states())[1] == ["ALARM"] * 2)
         before_mb = [node.memory_mb() for node in cluster.nodes]
-        backends.kafka.send_signal(signal.SIGSTOP)
+        freeze(backends.kafka)
         try:
             end = time.monotonic() + 160  # two periods of the alarm, and its delay
             while time.monotonic() < end:
@@ -48,7 +48,7 @@ def check_writes_continue_without_the_bucket(backends):
     with backends.cluster() as cluster:
         load = NumberedLoad(cluster)
         load.advance()
-        backends.bucket.process.send_signal(signal.SIGSTOP)
+        freeze(backends.bucket.process)
         try:
             load.advance(100)  # longer than the checkpoint interval
             load.stop()
@@ -96,7 +96,7 @@ def check_a_fenced_owner_claims_a_shard_that_returns_to_it(backends):
             return [shard.get("epoch", 0) for shard in shard_status(at)["shards"]]
 
         before = sum(epochs(node))
-        node.process.send_signal(signal.SIGSTOP)
+        freeze(node.process)
         wait("the takeover", lambda: sum(epochs(others[0])) > before)
         claimed = epochs(others[0])
         for other in others:

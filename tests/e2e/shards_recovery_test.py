@@ -9,7 +9,7 @@ import tempfile
 import time
 
 from cluster_test import wait
-from harness import Server, check
+from harness import Server, check, freeze
 from logs_test import push
 from queue_test import ask
 from ports import free_port
@@ -55,7 +55,7 @@ def check_truncated_partition(has_checkpoint):
         broker = backends.broker
         wait_for_shards(server)
         write_lines(server, 3)
-        broker.process.send_signal(signal.SIGSTOP)
+        freeze(broker.process)
         shutil.copytree(broker.data, broker.data + ".earlier")
         broker.process.send_signal(signal.SIGCONT)
         write_lines(server, 5)
@@ -300,7 +300,7 @@ def test_a_frozen_broker_blocks_no_probes_and_causes_no_later_rejections():
         write_lines(server, 1)
         send = lambda app: push(server, {"app": str(app)}, [[str(time.time_ns()), "line"]])[0]
         with concurrent.futures.ThreadPoolExecutor(40) as pool:
-            backends.broker.process.send_signal(signal.SIGSTOP)
+            freeze(backends.broker.process)
             try:
                 writes = [pool.submit(send, app) for app in range(40)]
                 time.sleep(1)
@@ -325,7 +325,7 @@ def test_proxied_writes_that_wait_for_a_frozen_broker_block_no_other_calls_to_th
 
         wait("an accepted write", lambda: send(0) == 204)
         with concurrent.futures.ThreadPoolExecutor(40) as pool:
-            backends.broker.process.send_signal(signal.SIGSTOP)
+            freeze(backends.broker.process)
             try:
                 writes = [pool.submit(send, number) for number in range(40)]
                 time.sleep(1)
@@ -347,7 +347,7 @@ def test_a_leader_that_resumes_does_not_run_the_writes_that_were_retried_at_its_
                 wait("an accepted blob", lambda: follower.request("POST", path, body)[0] == 204)
 
         overwrite(paths[0])
-        leader.process.send_signal(signal.SIGSTOP)
+        freeze(leader.process)
         try:
             with concurrent.futures.ThreadPoolExecutor(len(paths)) as pool:
                 list(pool.map(overwrite, paths))

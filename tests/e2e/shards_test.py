@@ -10,7 +10,7 @@ import urllib.parse
 import alarms_test
 import s3_test
 from cluster_test import QUIET, wait
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, freeze
 from logs_test import lines_of, push
 from shards_golden import check_golden_scripts
 from shards_queries import FROM_S, NOW_S, check_same_responses, difference, send_telemetry
@@ -102,7 +102,7 @@ def check_a_frozen_owner_is_reported_and_fenced(backends):
             alarms_test.put(leader, "temp", 1, host=f"h{host}")
         wait("a threshold over all shards", lambda: list(alarms_test.state(leader, total).values()) == ["ALARM"], 120)
 
-        frozen.process.send_signal(signal.SIGSTOP)
+        freeze(frozen.process)
         errors = []
 
         def is_complete():
