@@ -256,7 +256,12 @@ bool JsonView::bool_or(std::string_view name, bool fallback) const {
 }
 
 std::string JsonView::dump() const {
-    if (!node_) return "null";
+    if (is_null()) return "null";
+    // The library's serializer allocates buffers on each call, which common scalars do not need.
+    if (const std::optional<bool> boolean = as_bool()) return *boolean ? "true" : "false";
+    if (const std::optional<int64_t> integer = as_int()) return std::to_string(*integer);
+    const auto* const text = node_->get_ptr<const std::string*>();
+    if (text != nullptr && json_plain_prefix(*text) == text->size()) return fmt::format("\"{}\"", *text);
     return node_->dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 

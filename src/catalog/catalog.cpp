@@ -33,13 +33,19 @@ CREATE TABLE IF NOT EXISTS session_clients(digest BLOB PRIMARY KEY, address TEXT
 void replace_document(Snapshot& snapshot, const std::string& kind, const std::string& id, DocumentPtr now) {
     auto& held = snapshot.documents_by_kind[kind];
     auto next = held ? std::make_shared<Documents>(*held) : std::make_shared<Documents>();
+    std::string new_key = now && !now->name.empty() ? name_key(kind, now->tenant, now->name) : "";
     if (const auto before = next->find(id); before != next->end() && !before->second->name.empty()) {
         const std::string key = name_key(kind, before->second->tenant, before->second->name);
         const auto named = snapshot.document_ids.find(key);
-        if (named != snapshot.document_ids.end() && named->second == id) snapshot.document_ids.erase(key);
+        if (named != snapshot.document_ids.end() && named->second == id) {
+            if (key == new_key)
+                new_key.clear();  // already indexed, and each write copies a group of entries
+            else
+                snapshot.document_ids.erase(key);
+        }
     }
     if (now) {
-        if (!now->name.empty()) snapshot.document_ids[name_key(kind, now->tenant, now->name)] = id;
+        if (!new_key.empty()) snapshot.document_ids[new_key] = id;
         (*next)[id] = std::move(now);
     } else {
         next->erase(id);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace belfry::resource {
 namespace {
@@ -23,6 +24,7 @@ struct Target {
     http::Identity author = {};
     std::string name = {};
     std::optional<catalog::Document> before = {};
+    std::optional<OwnerRecord> owner = {};  // of `before`
     bool deletes = false;
     Difference outcome = {};
 };
@@ -139,6 +141,7 @@ class Planner {
         }
         if (target.deletes && !target.before)
             return make_error(Code::not_found, "there is no {} named '{}'", target.kind->name, target.name);
+        if (target.before) target.owner = OwnerRecord::find(transaction_.lookup().snapshot, *target.before);
         const int64_t current = target.before ? target.before->updated_ms : 0;
         const int64_t expected = head.int_or("revision", current);
         if (expected == current) return {};
@@ -153,17 +156,21 @@ class Planner {
     Status find_pruned() {
         const Lookup lookup = transaction_.lookup();
         const size_t named = targets_.size();
-        size_t owned = 0;
+        std::set<std::string> retained;  // the IDs of this set's records whose resources the request names
+        for (const Target& target : targets_)
+            if (target.owner && is_own(*target.owner)) retained.insert(OwnerRecord::id_for(*target.before));
+        size_t owned = retained.size();
         for (const auto records = lookup.snapshot.documents(OwnerRecord::KIND); const auto& entry : *records) {
             const catalog::Document& record = *entry.second;
-            if (!is_own(OwnerRecord::from_document(record))) continue;
+            if (retained.contains(record.id) || !is_own(OwnerRecord::from_document(record))) continue;
             for (const auto& kind : kinds_) {
                 const std::string prefix =
                     OwnerRecord::id_for({.kind = std::string(kind->document_kind()), .tenant = record.tenant});
                 if (!record.id.starts_with(prefix)) continue;
                 Target target{.kind = kind.get(), .deletes = true};
                 target.before = TRY(lookup.by_id(*kind, record.tenant, record.id.substr(prefix.size())));
-                if (!target.before || !OwnerRecord::find(lookup.snapshot, *target.before)) {
+                if (target.before) target.owner = OwnerRecord::find(lookup.snapshot, *target.before);
+                if (!target.owner) {
                     TRY(transaction_.add({catalog::RemoveDocument{record.kind, record.id}}));
                     continue;
                 }
@@ -201,15 +208,15 @@ class Planner {
     /// False after reporting errors.
     bool build(const Target& target, Draft& draft) {
         const Kind& kind = *target.kind;
-        FieldEdits head = {{"kind", ""}};
+        std::vector<std::string_view> head = {"kind"};
         for (const Field& field : common_fields(kind))
-            head.emplace_back(field.name, "");
+            head.push_back(field.name);
         std::vector<FieldError> errors;
-        const JsonView checked =
-            check_fields(kind.fields, with_fields(request_.resources[*target.index].resource, head), errors);
+        const JsonView checked = check_fields(kind.fields, request_.resources[*target.index].resource, errors, head);
         if (!report_fields(target, errors)) return false;
-        draft.spec =
-            with_fields(references(target).resolve(kind, checked, errors), {{"name", json_string(target.name)}});
+        FieldEdits edits = references(target).resolve(kind, checked, errors);
+        edits.emplace_back("name", json_string(target.name));
+        draft.spec = with_fields(checked, edits);
         restore_secrets(kind, draft, errors);
         if (!report_fields(target, errors)) return false;
         const Status built = build_document(kind, target.name, draft);
@@ -231,9 +238,11 @@ class Planner {
             if (!target.before) (void)transaction_.add({std::move(placeholder)});
             return {};
         }
-        const std::string wanted = fingerprint(kind, draft.document);
-        const std::string current = target.before ? fingerprint(kind, *target.before) : "";
-        const auto owner = target.before ? OwnerRecord::find(draft.catalog, *target.before) : std::nullopt;
+        const ParsedResource before = parse_resource(kind, draft.before);
+        const ParsedResource after = parse_resource(kind, &draft.document);
+        const std::string wanted = fingerprint(kind, after);
+        const std::string current = target.before ? fingerprint(kind, before) : "";
+        const std::optional<OwnerRecord>& owner = target.owner;
         if (owner && !request_.set.empty() && !request_.force) {
             if (!is_own(*owner))
                 return make_error(Code::conflict,
@@ -255,7 +264,7 @@ class Planner {
             TRY(transaction_.add(std::move(draft.related)));
         } else {
             TRY(transaction_.save(kind, draft));
-            target.outcome = difference(references(target), kind, draft.before, &draft.document, true);
+            target.outcome = difference(references(target), kind, before, after, true);
         }
         if (request_.set.empty()) return {};
         const OwnerRecord record{request_.set, caller_.tenant, request_.resources[*target.index].file, wanted};
@@ -279,13 +288,14 @@ class Planner {
     Status remove(Target& target) {
         const Kind& kind = *target.kind;
         Draft draft = transaction_.draft(target.author, target.before);
-        const auto owner = OwnerRecord::find(draft.catalog, *target.before);
-        if (!target.index && !request_.force && owner && owner->fingerprint != fingerprint(kind, *target.before)) {
+        const ParsedResource before = parse_resource(kind, draft.before);
+        if (!target.index && !request_.force && target.owner &&
+            target.owner->fingerprint != fingerprint(kind, before)) {
             keep_manual_edit(target);
             return {};
         }
         TRY(check_former_name(target));
-        target.outcome = difference(references(target), kind, draft.before, nullptr, true);
+        target.outcome = difference(references(target), kind, before, {}, true);
         draft.related.emplace_back(
             catalog::RemoveDocument{std::string(OwnerRecord::KIND), OwnerRecord::id_for(*target.before)});
         const Status removed = transaction_.remove(kind, draft);

@@ -39,42 +39,48 @@ void compare_values(const std::string& path,
 
 }  // namespace
 
+ParsedResource parse_resource(const Kind& kind, const catalog::Document* document) {
+    return {document, document != nullptr ? fields_of(kind, *document) : JsonView()};
+}
+
 void write_fields(JsonWriter& json, const Kind& kind, const JsonView& fields) {
     for (const Field& field : kind.fields)
         if (const JsonView value = fields.get(field.name); !is_default(field, value))
             json.key(field.name).raw(value.dump());
 }
 
-std::string fingerprint(const Kind& kind, const catalog::Document& document) {
+std::string fingerprint(const Kind& kind, const ParsedResource& parsed) {
     JsonWriter json;
-    write_fields(json.begin_object().field("name", name_of(kind, document)), kind, fields_of(kind, document));
+    write_fields(json.begin_object().field("name", name_of(kind, *parsed.document)), kind, parsed.fields);
     return catalog::to_hex(catalog::digest(json.text()));
 }
 
 Difference difference(const References& references,
                       const Kind& kind,
-                      const catalog::Document* before,
-                      const catalog::Document* after,
+                      const ParsedResource& before,
+                      const ParsedResource& after,
                       bool is_writer) {
-    const catalog::Document& newest = after != nullptr ? *after : *before;
+    const catalog::Document& newest = after.document != nullptr ? *after.document : *before.document;
     Difference out{std::string(kind.name), newest.tenant, name_of(kind, newest),
-                   before == nullptr  ? "created"
-                   : after == nullptr ? "deleted"
-                                      : "updated"};
-    const auto read = [&](const catalog::Document* document) {
-        if (document == nullptr) return ComparedValue();
-        const JsonView fields = fields_of(kind, *document);
-        return ComparedValue{fields, references.with_names(kind, mask_secrets(kind, fields, is_writer))};
-    };
-    const ComparedValue old_fields = read(before);
-    const ComparedValue new_fields = read(after);
-    if (before != nullptr && name_of(kind, *before) != out.name)
-        out.fields.push_back({"name", json_string(name_of(kind, *before)), json_string(out.name)});
+                   before.document == nullptr  ? "created"
+                   : after.document == nullptr ? "deleted"
+                                               : "updated"};
+    if (before.document != nullptr && name_of(kind, *before.document) != out.name)
+        out.fields.push_back({"name", json_string(name_of(kind, *before.document)), json_string(out.name)});
+    const JsonView old_masked = before.document != nullptr ? mask_secrets(kind, before.fields, is_writer) : JsonView();
+    const JsonView new_masked = after.document != nullptr ? mask_secrets(kind, after.fields, is_writer) : JsonView();
     for (const Field& field : kind.fields) {
-        const ComparedValue a = old_fields.get(field.name);
-        const ComparedValue b = new_fields.get(field.name);
-        if (!is_default(field, a.actual) || !is_default(field, b.actual))
-            compare_values(std::string(field.name), a, b, out.fields);
+        const JsonView a = before.fields.get(field.name);
+        const JsonView b = after.fields.get(field.name);
+        if (is_default(field, a) && is_default(field, b)) continue;
+        if (field.stores_id && a.dump() == b.dump()) continue;  // avoids looking up the names
+        const std::string name(field.name);
+        const auto shown = [&](const JsonView& masked) {
+            JsonView value = masked.get(name);
+            if (!field.stores_id || value.is_null()) return value;
+            return references.with_names(kind, with_fields({}, {{name, value.dump()}})).get(name);
+        };
+        compare_values(name, {a, shown(old_masked)}, {b, shown(new_masked)}, out.fields);
     }
     return out;
 }

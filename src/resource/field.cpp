@@ -62,9 +62,12 @@ class FieldChecker {
   public:
     explicit FieldChecker(std::vector<FieldError>& errors) : errors_(errors) {}
 
-    std::string object(const std::vector<Field>& fields, const JsonView& given, const std::string& prefix) {
+    std::string object(const std::vector<Field>& fields,
+                       const JsonView& given,
+                       const std::string& prefix,
+                       const std::vector<std::string_view>& ignored = {}) {
         for (const std::string& name : given.keys())
-            if (std::ranges::find(fields, name, &Field::name) == fields.end())
+            if (std::ranges::find(fields, name, &Field::name) == fields.end() && std::ranges::count(ignored, name) == 0)
                 errors_.push_back({prefix + name, unknown_field_message(fields, name)});
         JsonWriter json;
         json.begin_object();
@@ -159,8 +162,11 @@ class FieldChecker {
 
 }  // namespace
 
-JsonView check_fields(const std::vector<Field>& fields, const JsonView& object, std::vector<FieldError>& errors) {
-    return json_view(FieldChecker(errors).object(fields, object, ""));
+JsonView check_fields(const std::vector<Field>& fields,
+                      const JsonView& object,
+                      std::vector<FieldError>& errors,
+                      const std::vector<std::string_view>& ignored) {
+    return json_view(FieldChecker(errors).object(fields, object, "", ignored));
 }
 
 std::optional<std::string> unknown_field(const JsonView& object,
@@ -180,7 +186,10 @@ bool is_default(const Field& field, const JsonView& value) {
 }
 
 JsonView with_fields(const JsonView& object, const FieldEdits& edits) {
-    if (edits.empty()) return object;
+    return edits.empty() ? object : json_view(json_with_fields(object, edits));
+}
+
+std::string json_with_fields(const JsonView& object, const FieldEdits& edits) {
     JsonWriter json;
     json.begin_object();
     for (const std::string& name : object.keys())
@@ -188,7 +197,7 @@ JsonView with_fields(const JsonView& object, const FieldEdits& edits) {
             json.key(name).raw(object.get(name).dump());
     for (const auto& [name, value] : edits)
         if (!value.empty()) json.key(name).raw(value);
-    return json_view(json.end_object().text());
+    return json.end_object().take();
 }
 
 std::string json_string(std::string_view text) {

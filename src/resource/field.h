@@ -51,10 +51,11 @@ struct FieldError {
     std::string message;
 };
 
-/// Validates `object`, and returns it with defaults added and values in canonical form.
+/// Validates `object`, and returns it with defaults added and values in canonical form. Drops the `ignored` keys.
 [[nodiscard]] JsonView check_fields(const std::vector<Field>& fields,
                                     const JsonView& object,
-                                    std::vector<FieldError>& errors);
+                                    std::vector<FieldError>& errors,
+                                    const std::vector<std::string_view>& ignored = {});
 /// The first key that is not `name`, one of `fields`, or a field of responses that clients send back.
 [[nodiscard]] std::optional<std::string> unknown_field(const JsonView& object,
                                                        const std::vector<Field>& fields,
@@ -65,6 +66,8 @@ struct FieldError {
 /// Pairs of a field name and its JSON. Empty JSON removes the field.
 using FieldEdits = std::vector<std::pair<std::string, std::string>>;
 [[nodiscard]] JsonView with_fields(const JsonView& object, const FieldEdits& edits);
+/// The same as text, which saves parsing it.
+[[nodiscard]] std::string json_with_fields(const JsonView& object, const FieldEdits& edits);
 [[nodiscard]] std::string json_string(std::string_view text);
 /// For JSON that this program wrote. Null if it is invalid.
 [[nodiscard]] JsonView json_view(std::string_view json);

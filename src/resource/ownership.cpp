@@ -3,22 +3,29 @@
 #include "resource/field.h"
 
 namespace belfry::resource {
+namespace {
+
+OwnerRecord read_owner_record(const JsonView& json) {
+    return {json.string_or("set", ""), json.string_or("set_tenant", ""), json.string_or("file", ""),
+            json.string_or("fingerprint", "")};
+}
+
+}  // namespace
 
 std::string OwnerRecord::id_for(const catalog::Document& resource) {
     return fmt::format("{}/{}/{}", resource.kind, resource.tenant, resource.id);
 }
 
 OwnerRecord OwnerRecord::from_document(const catalog::Document& record) {
-    const JsonView json = json_view(record.json);
-    return {json.string_or("set", ""), json.string_or("set_tenant", ""), json.string_or("file", ""),
-            json.string_or("fingerprint", "")};
+    return read_owner_record(json_view(record.json));
 }
 
 std::optional<OwnerRecord> OwnerRecord::find(const catalog::Snapshot& snapshot, const catalog::Document& resource) {
     const catalog::Document* record = snapshot.document(KIND, id_for(resource), resource.tenant);
-    if (record == nullptr || json_view(record->json).int_or("created_ms", 0) != resource.created_ms)
-        return std::nullopt;
-    return from_document(*record);
+    if (record == nullptr) return std::nullopt;
+    const JsonView json = json_view(record->json);
+    if (json.int_or("created_ms", 0) != resource.created_ms) return std::nullopt;
+    return read_owner_record(json);
 }
 
 catalog::Document OwnerRecord::to_document(const catalog::Document& resource) const {

@@ -12,7 +12,7 @@ namespace {
 using ReferenceEdit = std::function<std::string(
     const Field& field, const Kind& target, const std::string& path, const std::string& value)>;
 
-JsonView edit_references(const Kinds& kinds, const Kind& kind, const JsonView& fields, const ReferenceEdit& edit) {
+FieldEdits edit_references(const Kinds& kinds, const Kind& kind, const JsonView& fields, const ReferenceEdit& edit) {
     FieldEdits edits;
     for (const Field& field : kind.fields) {
         const Kind* target = field.reference.empty() ? nullptr : find_kind(kinds, field.reference);
@@ -30,7 +30,7 @@ JsonView edit_references(const Kinds& kinds, const Kind& kind, const JsonView& f
         }
         edits.emplace_back(field.name, list.end_array().take());
     }
-    return with_fields(fields, edits);
+    return edits;
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ const Kind* find_kind(const Kinds& kinds, std::string_view name) {
     return nullptr;
 }
 
-JsonView References::resolve(const Kind& kind, const JsonView& spec, std::vector<FieldError>& errors) const {
+FieldEdits References::resolve(const Kind& kind, const JsonView& spec, std::vector<FieldError>& errors) const {
     return edit_references(
         kinds, kind, spec,
         [&](const Field& field, const Kind& target, const std::string& path, const std::string& name) {
@@ -54,13 +54,13 @@ JsonView References::resolve(const Kind& kind, const JsonView& spec, std::vector
 }
 
 JsonView References::with_names(const Kind& kind, const JsonView& fields) const {
-    return edit_references(kinds, kind, fields,
-                           [&](const Field& field, const Kind& target, const std::string&, const std::string& value) {
-                               if (!field.stores_id) return value;
-                               const Lookup::Found found = lookup.by_id(target, tenant, value);
-                               if (found.ok() && *found) return name_of(target, **found);
-                               return keeps_unknown_ids ? value : std::string();
-                           });
+    const auto to_name = [&](const Field& field, const Kind& target, const std::string&, const std::string& value) {
+        if (!field.stores_id) return value;
+        const Lookup::Found found = lookup.by_id(target, tenant, value);
+        if (found.ok() && *found) return name_of(target, **found);
+        return keeps_unknown_ids ? value : std::string();
+    };
+    return with_fields(fields, edit_references(kinds, kind, fields, to_name));
 }
 
 Status check_unused(const Referrers& referrers, const std::string& name) {

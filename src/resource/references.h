@@ -23,9 +23,9 @@ struct References {
     std::string tenant;
     bool keeps_unknown_ids = false;  // `with_names` otherwise drops them
 
-    /// Checks that the named resources exist, and substitutes their IDs where the kind stores IDs.
-    [[nodiscard]] JsonView resolve(const Kind& kind, const JsonView& spec, std::vector<FieldError>& errors) const;
-    /// The reverse.
+    /// Checks that the named resources exist, and returns the edits that substitute their IDs where the kind stores IDs.
+    [[nodiscard]] FieldEdits resolve(const Kind& kind, const JsonView& spec, std::vector<FieldError>& errors) const;
+    /// Substitutes names for stored IDs.
     [[nodiscard]] JsonView with_names(const Kind& kind, const JsonView& fields) const;
     [[nodiscard]] Result<Referrers> referrers(const Kind& target) const;
 };

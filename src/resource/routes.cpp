@@ -212,13 +212,15 @@ Result<http::Response> apply_resources(const Service* service, const http::Reque
     };
     if (!request.query.items().empty()) return make_error(Code::invalid, "options such as dry_run belong in the body");
     const JsonView given = TRY(object_body(request));
-    const JsonView body = TRY(checked_options(fields, given));
+    const JsonView resources = given.get("resources");
+    // The service validates the resources, so they are not copied here.
+    const JsonView options = resources.is_array() ? with_fields(given, {{"resources", "[]"}}) : given;
+    const JsonView body = TRY(checked_options(fields, options));
     ApplyRequest apply{.set = body.string_or("set", ""),
                        .dry_run = body.bool_or("dry_run", false),
                        .prune = body.bool_or("prune", false),
                        .force = body.bool_or("force", false),
                        .confirm_prune = body.bool_or("confirm_prune", false)};
-    const JsonView resources = body.get("resources");
     for (size_t i = 0; i < resources.size(); ++i) {
         const JsonView one = resources.at(i);
         apply.resources.push_back(one.has("resource") && !one.has("kind")

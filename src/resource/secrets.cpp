@@ -21,7 +21,7 @@ JsonView edit_secrets(const Kind& kind, const JsonView& fields, const SecretEdit
         for (const std::string& key : value.keys())
             if (const std::string text = value.string_or(key, ""); !text.empty())
                 entries.emplace_back(key, json_string(edit(field, key, text)));
-        if (!entries.empty()) edits.emplace_back(field.name, with_fields(value, entries).dump());
+        if (!entries.empty()) edits.emplace_back(field.name, json_with_fields(value, entries));
     }
     return with_fields(fields, edits);
 }

@@ -44,13 +44,14 @@ Exported export_document(const References& references,
                  .id = document.id,
                  .revision = document.updated_ms,
                  .updated_by = document.updated_by};
+    const ParsedResource parsed = parse_resource(kind, &document);
     JsonWriter json;
     json.begin_object().field("kind", kind.name).field("name", out.name);
     if (document.tenant != tenant_of(kind, model::DEFAULT_TENANT)) json.field("tenant", document.tenant);
-    write_fields(json, kind, references.with_names(kind, mask_secrets(kind, fields_of(kind, document), is_writer)));
+    write_fields(json, kind, references.with_names(kind, mask_secrets(kind, parsed.fields, is_writer)));
     out.json = json.end_object().take();
     if (const auto owner = OwnerRecord::find(references.lookup.snapshot, document))
-        out.owner = Ownership{owner->set, owner->file, owner->fingerprint != fingerprint(kind, document)};
+        out.owner = Ownership{owner->set, owner->file, owner->fingerprint != fingerprint(kind, parsed)};
     return out;
 }
 
@@ -168,7 +169,8 @@ std::optional<Difference> Service::describe(const catalog::Snapshot& before, con
     const catalog::Document* previous = stored.ok() && *stored ? &**stored : is_removed ? &document : nullptr;
     // The same batch may create the resources that this one refers to.
     const References references{all, {changes_.catalog(), before}, document.tenant, true};
-    return difference(references, **kind, previous, is_removed ? nullptr : &document, false);
+    return difference(references, **kind, parse_resource(**kind, previous),
+                      parse_resource(**kind, is_removed ? nullptr : &document), false);
 }
 
 }  // namespace belfry::resource

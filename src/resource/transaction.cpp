@@ -17,7 +17,7 @@ Result<std::string> canonical_json(const std::string& json) {
 Status build_document(const Kind& kind, const std::string& name, Draft& draft) {
     draft.document = new_document(kind, draft.author.tenant, name);
     if (draft.before != nullptr) draft.document.id = draft.before->id;
-    draft.document.json = with_fields(draft.spec, {{"name", ""}}).dump();
+    draft.document.json = json_with_fields(draft.spec, {{"name", ""}});
     return kind.build ? kind.build(draft) : Status();
 }
 
@@ -48,7 +48,6 @@ void Transaction::record(const Kind& kind, const Draft& draft, bool exists) {
 }
 
 Status Transaction::put_document(catalog::Document& document) {
-    document.json = TRY(canonical_json(document.json));
     const catalog::Document* before = staged_.document(document.kind, document.id, document.tenant);
     if (before == nullptr && staged_.documents(document.kind)->contains(document.id))
         return make_error(Code::conflict, "name: '{}' must be unique among all tenants; choose another", document.id);
@@ -89,7 +88,12 @@ Status Transaction::count_new(const Kind& kind, const std::string& tenant) {
 Status Transaction::save(const Kind& kind, Draft& draft) {
     if (draft.before == nullptr) TRY(count_new(kind, draft.document.tenant));
     draft.document.updated_by = by_;
-    TRY(kind.document_kind() == DASHBOARD_DOCUMENT ? put_dashboard(draft.document) : put_document(draft.document));
+    if (kind.document_kind() == DASHBOARD_DOCUMENT) {
+        TRY(put_dashboard(draft.document));
+    } else {
+        draft.document.json = TRY(canonical_json(draft.document.json));
+        TRY(put_document(draft.document));
+    }
     record(kind, draft, true);
     return add(std::move(draft.related));
 }
@@ -108,8 +112,9 @@ Status Transaction::remove(const Kind& kind, Draft& draft) {
 Status Transaction::add(std::vector<catalog::Definition> definitions) {
     for (catalog::Definition& definition : definitions) {
         if (auto* document = std::get_if<catalog::Document>(&definition)) {
+            document->json = TRY(canonical_json(document->json));
             const catalog::Document* before = staged_.document(document->kind, document->id, document->tenant);
-            if (before == nullptr || before->name != document->name || before->json != json_view(document->json).dump())
+            if (before == nullptr || before->name != document->name || before->json != document->json)
                 TRY(put_document(*document));
         } else if (const auto* gone = std::get_if<catalog::RemoveDocument>(&definition);
                    gone == nullptr || staged_.documents(gone->kind)->contains(gone->id)) {

@@ -36,6 +36,7 @@ class Transaction {
     [[nodiscard]] Status notify() const;
 
   private:
+    /// Its JSON must be canonical.
     [[nodiscard]] Status put_document(catalog::Document& document);
     [[nodiscard]] Status put_dashboard(catalog::Document& document);
     [[nodiscard]] Status count_new(const Kind& kind, const std::string& tenant);
