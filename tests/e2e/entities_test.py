@@ -102,6 +102,13 @@ def test_one_program_seen_through_otlp_scraping_a_log_file_and_capture_is_one_en
             check_selected(server, lookup(server, "checkout"), "otlp scraped", "otlp file", "otlp")
             rows = server.rows("http_events", "df.ctx['environment'] == 'production'")
             check({row["service"].split("/")[1] for row in rows} == {"checkout"}, rows[:1])
+            for table, column in ("http_events", "ctx['service']"), ("spans", "service"):
+                script = (
+                    f"import px\ndf = px.DataFrame({table!r})\npx.display(df[px.contains(df.{column}, 'checkout')])"
+                )
+                for environment in "production", "staging":
+                    rows = server.pxl(script=script, environment=environment)["output"]
+                    check(bool(rows) == (environment == "production"), f"{table} in {environment}: {rows[:1]}")
 
 
 def test_selectors_keep_services_of_the_same_name_apart():

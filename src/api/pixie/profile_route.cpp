@@ -23,6 +23,7 @@ struct ProfileSelection {
     std::string service;
     std::string exact_service;
     std::string pod;
+    std::string environment;
     std::optional<uint64_t> pid;
 };
 
@@ -37,7 +38,8 @@ Result<int64_t> profile_time_ns(const std::string& text, const TimeContext& cont
 Result<ProfileSelection> read_profile_selection(const http::Request& request, int64_t now_ms) {
     ProfileSelection selection{.service = request.query.get("service").value_or(""),
                                .exact_service = request.query.get("exact_service").value_or(""),
-                               .pod = request.query.get("pod").value_or("")};
+                               .pod = request.query.get("pod").value_or(""),
+                               .environment = request.query.get("environment").value_or("")};
     const std::string start = request.query.get("start").value_or("-5m");
     const std::string end = request.query.get("end").value_or("now");
     selection.from_ns = TRY(profile_time_ns(start, {.now_ms = now_ms}).context("start"));
@@ -97,7 +99,8 @@ Status add_profile_samples(const PxlParts& parts,
                                            {"service", selection.service},
                                            {"exact_service", selection.exact_service},
                                            {"pod", selection.pod}},
-                             .entry_points = {{.output = "samples", .function = "samples"}}};
+                             .entry_points = {{.output = "samples", .function = "samples"}},
+                             .deployment_environment = selection.environment};
     pxl::SourcePosition position;
     pxl::Plan plan = TRY(pxl::compile(script, visible, context, position));
     plan.rows_max = UINT64_MAX;

@@ -119,6 +119,7 @@ Result<RunRequest> parse_script_request(std::string_view body, const FindScript&
     RunRequest out;
     out.allows_exports = json->bool_or("export", true);
     out.script.text = text.value_or("");
+    out.script.deployment_environment = json->string_or("environment", "");
     if (name) {
         NamedScript named = TRY(find(*name));
         out.script.text = std::move(named.text);

@@ -35,6 +35,7 @@ Result<Plan> compile_unoptimized(const Script& script,
     const ScriptSyntax syntax = TRY(parse_script(script.text, error_position));
     Compilation compilation{
         .environment = environment, .context = context, .has_entry_points = !script.entry_points.empty()};
+    compilation.deployment_environment = script.deployment_environment;
     for (const ScriptSetting& setting : syntax.settings) {
         error_position = setting.position;
         TRY(apply_setting(setting, compilation.plan));

@@ -25,7 +25,8 @@ struct Script {
     std::string text;
     ScriptArguments arguments;  // for the parameters that an entry point leaves open; unused ones are ignored
     std::vector<EntryPoint> entry_points;
-    bool reports_mutations = false;  // the client wants the states of the tracepoints that the script changes
+    bool reports_mutations = false;      // the client wants the states of the tracepoints that the script changes
+    std::string deployment_environment;  // if set, tables omit the rows of other environments
 };
 
 /// Counted from 1, and always within the user's script.

@@ -1,5 +1,6 @@
 #include "query/pxl/data_frame.h"
 
+#include "query/pxl/environment_filter.h"
 #include "query/pxl/plan_edit.h"
 #include "query/pxl/script_limits.h"
 #include "query/pxl/script_time.h"
@@ -313,11 +314,17 @@ Result<ScriptValue> read_table(Compilation& compilation, const CallArguments& ar
         const int64_t last_ns = TRY(as_time(values[3], "end_time", now_ns));  // inclusive, as in Pixie
         request.to_ns = std::min(last_ns, request.to_ns - 1) + 1;
     }
+    const ColumnIndexes selected = request.columns;
+    const bool is_filtered = !compilation.deployment_environment.empty();
+    if (is_filtered) request.columns = columns_except(stored, {});  // the optimizer prunes the unused ones
     Relation relation;
     for (const size_t column : request.columns)
         relation.push_back(stored[column]);
-    return ScriptValue(
-        TRY(add_node(compilation, {}, {without_descriptions(std::move(relation)), {}, std::move(scan)})));
+    const DataFrame all =
+        TRY(add_node(compilation, {}, {without_descriptions(std::move(relation)), {}, std::move(scan)}));
+    if (!is_filtered) return ScriptValue(all);
+    const DataFrame filtered = TRY(filter_by_environment(compilation, all));
+    return derive(compilation, filtered, projection(filtered.node, selected));
 }
 
 Result<ScriptValue> read_table_function(Compilation& compilation, const TableFunction& function) {

@@ -130,6 +130,7 @@ struct Compilation {
     query::Context& context;
     bool has_entry_points = false;
     bool has_mutations = false;
+    std::string_view deployment_environment;  // of the script
     Plan plan;
     std::vector<ColumnReference> column_references;
     // Values are owned here and not by each other, so cycles do not leak and deep nesting does not recurse when it is

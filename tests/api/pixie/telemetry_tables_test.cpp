@@ -17,6 +17,23 @@ TEST_CASE("pxl: the metrics table has the samples of a half-open range, without 
     CHECK(f.rows("df = px.DataFrame('metrics').agg(n=('value', px.count))") == "[[4]]");
 }
 
+TEST_CASE("pxl: an environment hides only the rows of other environments") {
+    tests::PxlFixture f;
+    f.metrics.add({{"__name__", "a"}, {"env", "production"}}, 1, 1);
+    f.metrics.add({{"__name__", "b"}, {"deployment_environment", "staging"}}, 2, 1);
+    f.metrics.add({{"__name__", "c"}}, 3, 1);
+    const auto names_in = [&f](std::string_view environment) {
+        const std::string_view script =
+            "import px\npx.display(px.DataFrame('metrics', select=['name']).sort('name'))\n";
+        JsonWriter json;
+        json.begin_object().field("script", script).field("environment", environment).end_object();
+        return tests::PxlFixture::rows_of(f.post(json.take()));
+    };
+    CHECK(names_in("production") == R"([["a"],["c"]])");
+    CHECK(names_in("staging") == R"([["b"],["c"]])");
+    CHECK(names_in("") == R"([["a"],["b"],["c"]])");
+}
+
 TEST_CASE("pxl: logs join with spans by trace ID") {
     tests::PxlFixture f;
     const std::string trace_id = std::string(31, '0') + "7";
