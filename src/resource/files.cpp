@@ -2,7 +2,9 @@
 
 #include "base/ascii.h"
 #include "base/file.h"
+#include "base/file_signature.h"
 #include "base/text.h"
+#include "resource/schema.h"
 
 #include <sys/stat.h>
 
@@ -60,6 +62,7 @@ struct DocumentConverter {
             return std::string(value);
         }
         files.referenced.push_back(name.starts_with('/') ? name : parent_dir(path) + "/" + name);
+        files.referenced_signature += signature_of_files({files.referenced.back()});
         std::string text = TRY(read_text(files.referenced.back(), FILE_LIMITS.text_bytes_max));
         text.erase(text.find_last_not_of("\r\n") + 1);
         return text;
@@ -93,16 +96,12 @@ struct DocumentConverter {
     }
 };
 
-/// Like the server, this accepts plurals, hyphens and any letter case.
 JsonView schema_of_kind(const JsonView& definitions, std::string_view kind) {
     if (definitions.has(kind)) return definitions.get(kind);
-    const auto letters = [](std::string_view name) {
-        std::string out = lower(name);
-        std::erase_if(out, [](char c) { return c == '-' || c == '_' || c == ' '; });
-        return out.ends_with('s') ? out.substr(0, out.size() - 1) : out;
-    };
-    for (const std::string& name : definitions.keys())
-        if (letters(name) == letters(kind)) return definitions.get(name);
+    for (const std::string& name : definitions.keys()) {
+        JsonView schema = definitions.get(name);
+        if (is_same_kind_name(kind, name) || is_same_kind_name(kind, schema.string_or("x-alias", name))) return schema;
+    }
     return {};
 }
 

@@ -30,6 +30,7 @@ struct ResourceFiles {
     std::vector<FileResource> resources = {};
     std::vector<std::string> errors = {};      // each starts with the path, and the line if there is one
     std::vector<std::string> referenced = {};  // the paths in `{file: PATH}`
+    std::string referenced_signature = {};     // of those files, taken before they were read
 
     /// A file, or a directory with its subdirectories.
     void read_path(const std::string& path);

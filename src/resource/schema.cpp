@@ -1,5 +1,7 @@
 #include "resource/schema.h"
 
+#include "base/ascii.h"
+
 namespace belfry::resource {
 namespace {
 
@@ -73,7 +75,18 @@ void write_properties(JsonWriter& json, const std::vector<Field>& fields) {
     json.end_object();
 }
 
+std::string kind_spelling(std::string_view name) {
+    std::string out = lower(name);
+    std::erase_if(out, [](char c) { return c == '_' || c == '-'; });
+    if (out.ends_with('s')) out.pop_back();
+    return out;
+}
+
 }  // namespace
+
+bool is_same_kind_name(std::string_view a, std::string_view b) {
+    return kind_spelling(a) == kind_spelling(b);
+}
 
 std::vector<Field> common_fields(const Kind& kind) {
     std::vector<Field> out = {
@@ -120,6 +133,7 @@ std::string json_schema(const Kinds& kinds) {
         fields.insert(fields.end(), kind->fields.begin(), kind->fields.end());
         write_properties(json.key(kind->name).begin_object().field("description", kind->help).field("type", "object"),
                          fields);
+        if (kind->document_kind() != kind->name) json.field("x-alias", kind->document_kind());
         json.end_object();
     }
     return json.end_object().end_object().take();

@@ -1,9 +1,9 @@
 #include "resource/service.h"
 
-#include "base/ascii.h"
 #include "model/labels.h"
 #include "resource/difference.h"
 #include "resource/ownership.h"
+#include "resource/schema.h"
 #include "resource/secrets.h"
 
 #include <algorithm>
@@ -21,13 +21,6 @@ void add_after_dependencies(const Kinds& all, std::string_view name, std::set<st
     for (const std::string_view other : found.depends_on)
         add_after_dependencies(all, other, seen, out);
     out.push_back(*kind);
-}
-
-std::string kind_spelling(std::string_view name) {
-    std::string out = lower(name);
-    std::erase_if(out, [](char c) { return c == '_' || c == '-'; });
-    if (out.ends_with('s')) out.pop_back();
-    return out;
 }
 
 bool is_allowed(const Kind& kind, http::Policy action, const http::Identity& caller, const http::AccessPolicy& policy) {
@@ -111,10 +104,11 @@ Kinds Service::kinds() const {
 }
 
 Result<std::shared_ptr<const Kind>> Service::kind(std::string_view name) const {
-    const std::string spelling = kind_spelling(name);
+    const Kinds all = kinds();
+    if (const auto exact = std::ranges::find(all, name, &Kind::name); exact != all.end()) return *exact;
     std::string known;
-    for (const auto& one : kinds()) {
-        if (kind_spelling(one->name) == spelling || kind_spelling(one->document_kind()) == spelling) return one;
+    for (const auto& one : all) {
+        if (is_same_kind_name(name, one->name) || is_same_kind_name(name, one->document_kind())) return one;
         known.append(known.empty() ? "" : ", ").append(one->name);
     }
     if (name.empty()) return make_error(Code::invalid, "a kind is required: one of {}", known);

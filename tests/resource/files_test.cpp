@@ -14,6 +14,7 @@ namespace {
 
 resource::ResourceFiles parsed(std::string_view text) {
     const resource::Kind kind{.name = "wall_clock",
+                              .stored_as = "timepiece",
                               .fields = {{"text"},
                                          {"ticks", Type::boolean},
                                          {"hands", Type::integer},
@@ -73,6 +74,13 @@ TEST_CASE("the schema decides what an unquoted value means") {
     CHECK(field_json("every", "5m") == R"("5m")");
     CHECK(field_json("free", "{a: no, b: True, c: 012, d: 1.5, e: '1'}") ==
           R"({"a":"no","b":true,"c":"012","d":1.5,"e":"1"})");
+}
+
+TEST_CASE("every name that the server accepts for a kind selects its schema") {
+    for (const char* kind : {"wall_clock", "WallClocks", "timepiece", "Timepieces"}) {
+        const auto files = parsed(std::string("text: 1.10\nkind: ") + kind);
+        CHECK(resource::json_view(files.resources.at(0).json).string_or("text", "") == "1.10");
+    }
 }
 
 TEST_CASE("variables and files are substituted only for strings") {
