@@ -58,7 +58,8 @@ void ConfigurationComponent::update(const std::function<void(Watched&)>& visit) 
 
 Status ConfigurationComponent::open() {
     for (ReferencedFile& file : referenced_files(shared_.config, shared_.config_file))
-        if (!is_stream(file.path)) files_.push_back({std::move(file)});
+        if (file.applied != ReferencedFile::Applied::on_change && !is_stream(file.path))
+            files_.push_back({std::move(file)});
     update([this](Watched& watched) { load(watched); });
     return {};
 }

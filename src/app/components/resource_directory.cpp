@@ -31,13 +31,13 @@ void ResourceDirectoryComponent::ready() {
 
 std::string ResourceDirectoryComponent::signature() const {
     const Result<std::vector<std::string>> files = resource::list_resource_files(directory_);
-    return files.ok() ? signature_of_files(*files) + signature_of_files(referenced_) : files.error().message;
+    return files.ok() ? signature_of_files(*files) : files.error().message;
 }
 
 void ResourceDirectoryComponent::watch() {
     std::unique_lock lock(apply_mutex_);
     // Files must be unchanged for one interval, or a checkout in progress would prune what it has not written yet.
-    const std::string before = std::exchange(seen_signature_, signature());
+    const std::string before = std::exchange(seen_signature_, signature() + signature_of_files(referenced_));
     const bool is_due = seen_signature_ != applied_signature_ || shared_.clock.monotonic_ms() >= retry_at_ms_;
     if (before != seen_signature_ || !is_due) return;
     lock.unlock();
@@ -47,7 +47,9 @@ void ResourceDirectoryComponent::watch() {
 std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     const resource::Service& service = catalog_.resources();
     resource::ResourceFiles files{.schema = resource::json_view(resource::json_schema(service.kinds()))};
+    applied_signature_ = signature();
     files.read_path(directory_);
+    applied_signature_ += files.referenced_signature;
     referenced_ = files.referenced;
     if (!files.errors.empty()) return directory_rejection(directory_, files.errors.front());
 
@@ -72,7 +74,6 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
 Status ResourceDirectoryComponent::reload() {
     if (directory_.empty()) return {};
     const std::lock_guard applying(apply_mutex_);
-    applied_signature_ = signature();
     const std::vector<FileFinding> findings = apply();
     const bool is_rejected = !findings.empty() && findings[0].is_error();
     retry_at_ms_ = is_rejected ? shared_.clock.monotonic_ms() + DIRECTORY_RETRY_MS : INT64_MAX;

@@ -311,7 +311,7 @@ std::vector<ReferencedFile> referenced_files(const Config& config, const std::st
          "The previous certificate is served, and a restart would fail."},
         {"server.ca_file", config.server.ca_file, on_use, read_ca_file, "Outgoing TLS connections fail."},
         {"server.web_dir", config.server.web_dir, on_use, read_web_dir, "The web UI is unavailable."},
-        {"server.resources_dir", config.server.resources_dir, on_reload, read_resource_dir},
+        {"server.resources_dir", config.server.resources_dir, on_change, read_resource_dir},
         {"auth.admin_key_file", config.auth.admin_key_file, on_use, read_api_keys, OLD_KEYS},
         {"auth.ingest_key_file", config.auth.ingest_key_file, on_use, read_api_keys, OLD_KEYS},
         {"cluster.secret_file", config.cluster.secret_file, at_startup, read_cluster_secret, UNCHANGED},

@@ -17,6 +17,7 @@ struct ReferencedFile {
     enum class Applied : uint8_t {
         on_use,
         on_reload,    // its component knows which version is in effect, and reports a rejection itself
+        on_change,    // its component alone loads, watches and reports it; the row serves `belfry check-config`
         at_election,  // at startup, and when a cluster node becomes the leader; replicated to nodes that lack it
         at_startup,
     };
