@@ -24,7 +24,7 @@ INNER_SOURCES_release_gcc := $(addprefix src/,codec/chunk.cpp codec/%_column.cpp
   ingest/prometheus/decode% ingest/prometheus/map% ingest/logs/level.cpp ingest/loki/decode.cpp store/log/text_values.cpp \
   store/log/text_writer.cpp store/log/words.cpp capture/protocol/http1% capture/protocol/http_message.cpp capture/tracker% \
   capture/%_secrets.cpp capture/redactor% capture/service_metrics.cpp capture/protocol/span_export.cpp \
-  ingest/traces/secret_prefilter.cpp cluster/forwarding/forwarded_samples.cpp shard/split.cpp \
+  ingest/traces/secret_prefilter.cpp cluster/forwarding/forwarded_samples.cpp shard/split.cpp api/belfry/service_calls.cpp \
   codec/otlp_spans.cpp store/trace/block_writer.cpp store/trace/span_rows.cpp trend/row_table.cpp trend/service_graph.cpp trend/span_%)
 INNER_SOURCES := $(INNER_SOURCES_$(BUILD)_$(FAMILY))
 
@@ -98,7 +98,7 @@ units = $(if $(COMPILING),$(shell python3 -B config/build/units.py --out $(OUT) 
   $(filter 0,$(.SHELLSTATUS)),,$(error config/build/units.py failed)))
 INNER_OBJECTS := $(if $(INNER_SOURCES),$(call units,inner,$(filter $(INNER_SOURCES),$(SOURCES))))
 HOT_OBJECTS := $(INNER_OBJECTS) $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES) $(INNER_SOURCES),$(SOURCES)))
-COLD_OBJECTS := $(call units,cold$(if $(ROOMS),-rooms),$(filter $(COLD_SOURCES),$(SOURCES)))
+COLD_OBJECTS := $(call units,cold$(if $(ROOMS),-rooms),$(filter-out $(INNER_SOURCES),$(filter $(COLD_SOURCES),$(SOURCES))))
 # The linker keeps the first copy of an inline function, and that has to be the optimized one.
 OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS) $(OUT)/embedded.o
 

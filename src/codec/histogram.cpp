@@ -44,6 +44,7 @@ bool get_spans(ByteReader& in, std::vector<Histogram::Span>& spans, std::vector<
     uint64_t count = 0;
     if (!in.varint(&count) || count > in.left() || count > HISTOGRAM_BUCKETS_MAX) return false;
     spans.clear();
+    spans.reserve(count);
     uint64_t total = 0;
     for (uint64_t i = 0; i < count; i++) {
         int64_t offset = 0;

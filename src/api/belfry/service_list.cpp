@@ -11,14 +11,20 @@
 namespace belfry::api {
 namespace {
 
+/// Most sums have one term, whose buckets need no copy.
+void add_count(CallCount& sum, CallCount count) {
+    if (sum.fine.empty()) std::swap(sum, count);
+    sum += count;
+}
+
 /// A service's requests are its spans of the best `model::request_rank`.
 Result<TrendReader::Counts> requests_from_spans(const TrendReader& trends,
                                                 const std::set<std::string>& names,
                                                 const ServiceAliases& aliases) {
     std::map<ServiceKey, std::array<CallCount, model::REQUEST_RANKS>> ranked;
     for (const std::string& matcher : matchers_for("service", names))
-        for (const auto& [key, count] : TRY(trends.calls(matcher)))
-            ranked[aliases.resolve({key[0], key[2], key[3]})][model::request_rank(key[1])] += count;
+        for (auto& [key, count] : TRY(trends.calls(matcher)))
+            add_count(ranked[aliases.resolve({key[0], key[2], key[3]})][model::request_rank(key[1])], std::move(count));
     TrendReader::Counts out;
     for (auto& [key, ranks] : ranked) {
         const auto best = std::find_if(ranks.begin(), ranks.end(), [](const CallCount& c) { return c.calls > 0; });
@@ -59,13 +65,8 @@ Result<ServiceList> read_services(const TrendReader& trends) {
 
     ServiceList out;
     TRY(out.aliases.add(trends, uncovered));
-    for (auto& [key, count] : counted) {
-        const auto [entry, is_new] = out.services.try_emplace(out.aliases.resolve(key));
-        if (is_new)
-            entry->second = std::move(count);
-        else
-            entry->second += count;
-    }
+    for (auto& [key, count] : counted)
+        add_count(out.services[out.aliases.resolve(key)], std::move(count));
     for (auto& [key, from_spans] : TRY(requests_from_spans(trends, uncovered, out.aliases))) {
         CallCount& count = out.services[key];
         // Either can be too high: request counters by a pending correction, span metrics by the first captured requests.

@@ -23,19 +23,21 @@ double upper_bound(int32_t index, int schema, const std::vector<double>& bounds)
 }
 
 Side unpack(const std::vector<Histogram::Span>& spans, const std::vector<double>& buckets, double factor) {
-    Side out;
-    out.reserve(buckets.size());
+    Side out(buckets.size());
     int32_t index = 0;
     size_t next = 0;
     for (const Histogram::Span& span : spans) {
         index += span.offset;
-        for (uint32_t k = 0; k < span.length && next < buckets.size(); k++, index++)
-            out.push_back({index, {buckets[next++] * factor, 0}});
+        for (uint32_t k = 0; k < span.length && next < buckets.size(); k++, index++, next++)
+            out[next] = {index, {buckets[next] * factor, 0}};
     }
+    out.resize(next);
     return out;
 }
 
 void pack(const Side& side, std::vector<Histogram::Span>& spans, std::vector<double>& buckets) {
+    buckets.reserve(
+        static_cast<size_t>(std::ranges::count_if(side, [](const Cell& c) { return c.count.value() != 0; })));
     int32_t next = 0;
     for (const Cell& cell : side) {
         const double count = cell.count.value();
@@ -80,27 +82,23 @@ std::vector<double> common_bounds(const std::vector<double>& a, const std::vecto
     return out;
 }
 
-void add_side(Side& into, const Side& from) {
-    if (std::ranges::equal(into, from, {}, &Cell::index, &Cell::index)) {
-        for (size_t k = 0; k < into.size(); k++)
-            into[k].count.add(from[k].count);
-        return;
+// In place, so that adding a few known buckets to a large sum does not copy it.
+void add_side(Side& into, Side from) {
+    size_t missing = 0;  // these move to the front of `from`
+    auto at = into.begin();
+    for (const Cell& cell : from) {
+        if (at != into.end() && at->index < cell.index)
+            at = std::partition_point(at + 1, into.end(), [&](const Cell& own) { return own.index < cell.index; });
+        if (at != into.end() && at->index == cell.index)
+            (at++)->count.add(cell.count);
+        else
+            from[missing++] = cell;
     }
-    Side out;
-    out.reserve(into.size() + from.size());
-    size_t a = 0;
-    size_t b = 0;
-    while (a < into.size() || b < from.size()) {
-        if (b == from.size() || (a < into.size() && into[a].index < from[b].index)) {
-            out.push_back(into[a++]);
-        } else if (a == into.size() || from[b].index < into[a].index) {
-            out.push_back(from[b++]);
-        } else {
-            out.push_back(into[a++]);
-            out.back().count.add(from[b++].count);
-        }
-    }
-    into = std::move(out);
+    size_t own = into.size();
+    into.reserve(own + missing);  // exactly, because the capacity counts against the query's memory limit
+    into.resize(own + missing);
+    for (size_t to = into.size(); missing > 0;)
+        into[--to] = own > 0 && into[own - 1].index > from[missing - 1].index ? into[--own] : from[--missing];
 }
 
 // Widens the zero bucket to at least `threshold`, further when that lies inside a populated bucket: what it covers then
@@ -209,8 +207,8 @@ bool HistogramBuilder::add(const Histogram& other, double factor) {
     zero_.add(zero);
     count_.add(other.count * factor);
     sum_.add(other.sum * factor);
-    add_side(positive_, positive);
-    add_side(negative_, negative);
+    add_side(positive_, std::move(positive));
+    add_side(negative_, std::move(negative));
     return true;
 }
 

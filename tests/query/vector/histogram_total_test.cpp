@@ -35,6 +35,31 @@ TEST_CASE("a running total of histograms equals that of their list, wherever it 
     }
 }
 
+TEST_CASE("the sum of sparse histograms equals the sum of their dense forms") {
+    constexpr int32_t BUCKETS = 40;
+    std::mt19937 random(2);
+    for (int round = 0; round < 200; ++round) {
+        model::Histogram expected;
+        expected.positive_spans = {{0, BUCKETS}};
+        expected.positive_buckets.resize(BUCKETS);
+        std::vector<HistogramPtr> all(1 + random() % 6);
+        for (HistogramPtr& one : all) {
+            model::Histogram sparse;
+            const auto spacing = 1 + random() % 20;
+            for (int32_t index = 0, next = 0; index < BUCKETS; ++index) {
+                if (random() % spacing != 0) continue;
+                sparse.positive_spans.push_back({index - next, 1});
+                next = index + 1;
+                sparse.positive_buckets.push_back(static_cast<double>(random() % 100));
+                expected.positive_buckets[static_cast<size_t>(index)] += sparse.positive_buckets.back();
+            }
+            one = std::make_shared<model::Histogram>(sparse);
+        }
+        HistogramNotes notes;
+        CHECK(equal_histograms(*sum_of_histograms(all, notes), expected));
+    }
+}
+
 TEST_CASE("a running mean of histograms does not overflow") {
     HistogramTotal small;
     HistogramTotal large;
