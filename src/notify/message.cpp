@@ -44,6 +44,8 @@ model::Dimensions location_labels(const model::Alarm& alarm) {
         }
     const bool has_mountpoint = !value_of(out, "mountpoint").empty();
     const std::string check(health_check_of(alarm));
+    for (auto& label : out)
+        if (check == "configuration" && label.first == "subject") label.first = "file";
     std::erase_if(out, [&](const auto& label) {
         const auto& [name, value] = label;
         if (!check.empty() && (name == "check" || (name == "subject" && check != "receivers"))) return true;
@@ -165,11 +167,12 @@ class MessageWriter {
     // The annotations describe the failure in the present tense, so a resolution has none of them.
     void write_resolved() {
         const bool has_fired = event_.old_state == model::AlarmState::alarm || alarm_.started_ms != 0;
-        set_headline(has_fired ? "RESOLVED" : "OK", fmt::format("\"{}\" is {} firing{}", alarm_.name,
-                                                                has_fired ? "no longer" : "not", located("for")));
         if (alarm_.reason.starts_with("The alarm was removed") || alarm_.reason.starts_with("The alarm was deleted"))
             set_headline("RESOLVED",
                          fmt::format("\"{}\" was removed{}; no recovery was observed", alarm_.name, located("for")));
+        else
+            set_headline(has_fired ? "RESOLVED" : "OK", fmt::format("\"{}\" is {} firing{}", alarm_.name,
+                                                                    has_fired ? "no longer" : "not", located("for")));
         add_value("Value now");
         if (!reading_ && alarm_.reason != summary_) add("Reason", alarm_.reason);
         if (reading_ && alarm_.reason.starts_with("No data")) add("Reason", "Its query no longer returns a value");
@@ -189,8 +192,12 @@ class MessageWriter {
         std::ranges::replace_if(
             text, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
         const std::string whole = fmt::format("[{}] {}", status, text);
-        out_.headline = clip(whole, HEADLINE_CHARACTERS_MAX);
-        if (out_.headline != whole) add("Summary", text);
+        out_.headline = whole;
+        if (characters_of(whole) <= HEADLINE_CHARACTERS_MAX) return;
+        size_t end = first_characters(whole, HEADLINE_CHARACTERS_MAX - 3).size();
+        if (const size_t space = whole.rfind(' ', end); space > end / 2) end = space;
+        out_.headline = whole.substr(0, end) + "...";
+        add("Continued", trim_blanks(std::string_view(whole).substr(end)));
     }
 
     void add(std::string_view name, std::string_view text) {

@@ -121,3 +121,18 @@ TEST_CASE("an alarm that recovers and is then deleted reads as recovered") {
     REQUIRE(f.network.seen.size() == 2);
     CHECK(f.network.seen[1].body.find("is no longer firing") != std::string::npos);
 }
+
+TEST_CASE("a long headline is continued, not repeated") {
+    model::AlarmEvent event = full_disk_event();
+    const std::string start(185, 'x');
+    event.alarm.annotations = {{"summary", start + " overflows here"}};
+    CHECK(whole_message(event).starts_with("[FIRING] " + start + "...\nContinued: overflows here\nAlarm: "));
+}
+
+TEST_CASE("the resolution of the configuration alarm names the file") {
+    model::AlarmEvent event = full_disk_event();
+    event.alarm.name = "Belfry: a configuration file is not in effect";
+    event.alarm.labels = {{"check", "configuration"}, {"host", "web-1"}, {"subject", "/etc/rules.yml"}};
+    event.alarm.state = model::AlarmState::ok;
+    CHECK(notify::message_of(event, "").headline.ends_with("for web-1, file=/etc/rules.yml"));
+}
