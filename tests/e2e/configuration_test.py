@@ -75,8 +75,10 @@ def test_a_broken_file_fails_the_check_the_reload_and_the_status_until_it_is_fix
             until(f"{name} is reported", lambda: status_is(server, 1, name, "is not in effect"))
             check(not status_is(server, 1, "require a restart"), f"a restart does not fix {name}")
             check(server.api("rules")["groups"], f"the rules survive {name}")
+            check(not server.api("status/runtimeinfo")["reloadConfigSuccess"], f"runtimeinfo with a broken {name}")
             (directory / name).write_text(valid)
             until(f"the watcher sees the fix of {name}", lambda: status_is(server, 0))
+            check(server.api("status/runtimeinfo")["reloadConfigSuccess"], f"runtimeinfo with a fixed {name}")
 
 
 def test_a_file_that_is_broken_at_startup_says_what_is_missing():

@@ -9,6 +9,7 @@
 #include "query/promql/engine.h"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,6 +30,7 @@ class PrometheusApi {
         std::string retention;  // as configured: "90d"
         std::map<std::string, std::string> flags;
         const query::ExemplarSource* exemplars = nullptr;  // outlives the API; null: none are kept
+        std::function<bool()> has_config_error = {};
     };
 
     /// All outlive this; `router` must not outlive it.

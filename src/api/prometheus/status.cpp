@@ -50,7 +50,7 @@ PrometheusApi::Answer PrometheusApi::runtime_info(const http::Request&) const {
     JsonWriter json;
     json.begin_object().field("startTime", start).field("CWD", "").field("hostname", "");
     json.field("serverTime", rfc3339(clock_.now_ms()))
-        .field("reloadConfigSuccess", true)
+        .field("reloadConfigSuccess", !options_.has_config_error || !options_.has_config_error())
         .field("lastConfigTime", start);
     json.field("corruptionCount", 0)
         .field("goroutineCount", 0)

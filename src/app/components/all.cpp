@@ -84,7 +84,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& forwarding = *TRY(all.open_at_leader<ForwardComponent>(shared, wal, metrics, files));
 
     // queries, and engines that run them periodically
-    auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog));
+    auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog, &all));
     auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
     TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));

@@ -3,10 +3,13 @@
 #include "api/belfry/cardinality.h"
 #include "api/loki/deletions.h"
 #include "api/loki/loki_api.h"
+#include "app/component_list.h"
 #include "app/configuration/prometheus_file.h"
 #include "base/number.h"
 #include "model/external_labels.h"
 #include "shard/metric_source.h"
+
+#include <algorithm>
 
 namespace belfry::app {
 
@@ -38,6 +41,14 @@ Status QueryComponent::open() {
     std::map<std::string, std::string> flags;
     for (const api::ConfigRow& row : shared_.server.config)
         flags.emplace(row.key, row.value);
+    const auto has_config_error = [this] {
+        api::StatusFacts facts;
+        facts.now_ms = shared_.clock.now_ms();
+        if (all_ != nullptr) all_->for_each([&](const Component& component) { component.add_status(facts); });
+        return std::ranges::any_of(facts.problems, [](const api::ProblemFacts& problem) {
+            return problem.is_error && problem.check == model::HealthCheck::configuration;
+        });
+    };
     prometheus_ = std::make_unique<api::PrometheusApi>(
         *engine_, *source_, *admin_, shared_.clock,
         api::PrometheusApi::Options{.limits = config.query,
@@ -45,7 +56,8 @@ Status QueryComponent::open() {
                                     .version = shared_.server.version,
                                     .retention = format_duration_ms(config.metric_store.retention_ms),
                                     .flags = std::move(flags),
-                                    .exemplars = exemplars_});
+                                    .exemplars = exemplars_,
+                                    .has_config_error = has_config_error});
     model::Labels external = TRY(api::parse_external_labels(config.bulk.external_labels));
     const auto with_global = [external, file = std::make_shared<PrometheusFile>(config.scrape.config_file)] {
         const ingest::scrape::TextPairs pairs = file->current().external_labels;

@@ -17,11 +17,17 @@
 
 namespace belfry::app {
 
+class ComponentList;
+
 /// Queries of samples and lines, with the APIs of Prometheus and Loki.
 class QueryComponent final : public Component {
   public:
-    QueryComponent(Shared& shared, datapath::Metrics& metrics, datapath::Logs& logs, CatalogComponent& catalog)
-        : shared_(shared), metrics_(metrics), logs_(logs), catalog_(catalog) {}
+    QueryComponent(Shared& shared,
+                   datapath::Metrics& metrics,
+                   datapath::Logs& logs,
+                   CatalogComponent& catalog,
+                   const ComponentList* all = nullptr)
+        : shared_(shared), metrics_(metrics), logs_(logs), catalog_(catalog), all_(all) {}
 
     [[nodiscard]] query::Workers& workers() { return *workers_; }
     /// Its answers include all that was acknowledged before the query.
@@ -44,6 +50,7 @@ class QueryComponent final : public Component {
     datapath::Metrics& metrics_;
     datapath::Logs& logs_;
     CatalogComponent& catalog_;
+    const ComponentList* const all_;
     std::unique_ptr<query::Workers> workers_;
     std::unique_ptr<query::MetricStoreSource> stored_;
     std::unique_ptr<CurrentSource> current_;
