@@ -95,11 +95,13 @@ void Engine::start() {
         const std::lock_guard lock(mutex_);
         if (started_ || stopping_) return;
         outbox_->restore(std::exchange(waiting_, {}));
+        definitions_ = parts_.catalog.snapshot()->documents(catalog::ALARM_DEFINITION);
         if (parts_.alarms)
             for (const auto& alarm : parts_.alarms(""))
-                if (is_unresolved(*alarm)) unresolved_.emplace(alarm->id, alarm);
-        for (const auto& [id, alarm] : unresolved_)
-            if (Fallback::covers(*alarm))
+                if (is_unresolved(*alarm))
+                    unresolved_[alarm->id] = {alarm, view_.definition(alarm->tenant, alarm->definition_id)};
+        for (const auto& [id, firing] : unresolved_)
+            if (const auto& alarm = firing.alarm; Fallback::covers(*alarm))
                 fallback_.note(std::make_shared<const model::AlarmEvent>(
                     model::AlarmEvent{.id = id, .at_ms = alarm->state_updated_ms, .alarm = *alarm}));
         restore_resends();
@@ -204,7 +206,7 @@ void Engine::resolve_removed(const model::AlarmEvent& deletion, uint64_t offset)
     // As in Monasca, no action runs when a user deletes an alarm or its definition.
     if (firing.empty() || !deletion.by.empty()) return;
     auto event = std::make_shared<model::AlarmEvent>(deletion);
-    model::Alarm& alarm = event->alarm = *firing.mapped();
+    model::Alarm& alarm = event->alarm = *firing.mapped().alarm;
     const auto definition = view_.definition(alarm.tenant, alarm.definition_id);
     if (!definition || !definition->actions_enabled) return;
     event->kind = model::AlarmEvent::Kind::transition;
@@ -220,15 +222,50 @@ void Engine::resolve_removed(const model::AlarmEvent& deletion, uint64_t offset)
 
 void Engine::reroute_edited(const model::AlarmEvent& change, uint64_t offset) {
     const auto firing = unresolved_.find(change.alarm.id);
-    if (firing == unresolved_.end() || firing->second->state != change.alarm.state) return;
+    if (firing == unresolved_.end() || firing->second.alarm->state != change.alarm.state) return;
     const auto event = std::make_shared<model::AlarmEvent>(change);
     model::Alarm& alarm = event->alarm;
-    alarm.started_ms = firing->second->started_ms;
-    if (alarm.metrics.empty()) alarm.metrics = firing->second->metrics;
-    firing->second = {event, &alarm};
+    alarm.started_ms = firing->second.alarm->started_ms;
+    if (alarm.metrics.empty()) alarm.metrics = firing->second.alarm->metrics;
+    firing->second.alarm = {event, &alarm};
     const RoutingPtr routing = view_.routing(alarm.tenant);
     inhibition_.note(routing, alarm);
     if (routing->has_route) (void)groups_.add(event, offset, Moment::of(parts_.clock));
+}
+
+void Engine::follow_definitions() {
+    const auto before = std::exchange(definitions_, parts_.catalog.snapshot()->documents(catalog::ALARM_DEFINITION));
+    if (!before || before == definitions_) return;
+    std::unordered_set<std::string> edited;
+    definitions_->changes_since(*before, [&](const std::string& id, const auto* /*was*/, const auto* is) {
+        if (is != nullptr) edited.insert(id);
+    });
+    for (auto& [id, firing] : unresolved_)
+        if (edited.contains(firing.alarm->definition_id)) run_added_actions(firing);
+}
+
+void Engine::run_added_actions(Firing& firing) {
+    const model::Alarm& alarm = *firing.alarm;
+    const auto definition = view_.definition(alarm.tenant, alarm.definition_id);
+    const auto before = std::exchange(firing.definition, definition);
+    if (!before || !definition || !definition->actions_enabled || alarm.state != model::AlarmState::alarm) return;
+    for (const std::string& id : definition->alarm_actions) {
+        if (std::ranges::count(before->alarm_actions, id) > 0) continue;
+        const MethodPtr method = view_.method(alarm.tenant, id);
+        // In Monasca, only a transition runs an action.
+        if (!method || (alarm.source == model::AlarmSource::threshold && method->method.format != "message")) continue;
+        const auto event =
+            std::make_shared<const model::AlarmEvent>(model::AlarmEvent{.id = catalog::random_uuid(),
+                                                                        .at_ms = alarm.state_updated_ms,
+                                                                        .alarm = alarm,
+                                                                        .old_state = model::AlarmState::ok});
+        if (method->method.period_s > 0 && !repeats_.contains(alarm.id, id))
+            (void)repeats_.add(event, *method, parts_.clock.monotonic_ms());
+        const auto stored = parts_.find_alarm ? parts_.find_alarm(alarm.tenant, alarm.id) : nullptr;
+        if (stored && stored->acknowledged) continue;
+        if (!tell(event, method, Delivery::NO_OFFSET, Why::quiet_over) && method->method.period_s == 0)
+            hushed_.add(event, id, {.offset = std::max<uint64_t>(applied_to_, 1) - 1, .index = 0});
+    }
 }
 
 void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
@@ -261,8 +298,9 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
     repeats_.clear(alarm.id);
     hushed_.clear(alarm.id, place);
     if (Fallback::covers(alarm)) fallback_.note(shared);
+    const auto definition = alarm.definition_id.empty() ? nullptr : view_.definition(alarm.tenant, alarm.definition_id);
     if (is_unresolved(alarm))
-        unresolved_[alarm.id] = {shared, &alarm};
+        unresolved_[alarm.id] = {std::shared_ptr<const model::Alarm>(shared, &alarm), definition};
     else
         unresolved_.erase(alarm.id);
     if (!alarm.actions_enabled || event.at_ms < now.wall_ms - parts_.config.ttl_ms) {
@@ -278,7 +316,6 @@ void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
         if (alarm.state == model::AlarmState::alarm && method->method.period_s == 0)
             hushed_.add(shared, method->method.id, place);
     };
-    const auto definition = alarm.definition_id.empty() ? nullptr : view_.definition(alarm.tenant, alarm.definition_id);
     if (definition) {
         for (const std::string& id : actions_of(*definition, alarm.state)) {
             const MethodPtr method = view_.method(alarm.tenant, id);
@@ -379,6 +416,7 @@ void Engine::tick() {
     const Moment now = Moment::of(parts_.clock);
     {
         const std::lock_guard lock(mutex_);
+        follow_definitions();
         for (const Repeats::Due& due : repeats_.due(now)) {
             if (outbox_->is_waiting(pair_of(due.event->alarm.id, due.method->method.id))) continue;
             tell(due.event, due.method, Delivery::NO_OFFSET, Why::repeat, due.number);

@@ -115,6 +115,13 @@ class Engine {
     void resolve_removed(const model::AlarmEvent& deletion, uint64_t offset);
     /// Routes a firing alarm again after an edit of its definition.
     void reroute_edited(const model::AlarmEvent& change, uint64_t offset);
+    struct Firing {
+        std::shared_ptr<const model::Alarm> alarm;
+        std::shared_ptr<const catalog::AlarmDefinition> definition;  // the version whose actions have run; may be null
+    };
+    /// Notifies the receivers that were added to the `alarm_actions` of firing alarms.
+    void follow_definitions();
+    void run_added_actions(Firing& firing);
     /// The event with the time when its alarm began to fire.
     [[nodiscard]] EventPtr with_start(const model::AlarmEvent& event);
     enum class Why { transition, repeat, quiet_over };
@@ -154,8 +161,9 @@ class Engine {
     Hushed hushed_;
     Resends resends_;
     Fallback fallback_{view_, lasting_};
-    std::unordered_map<std::string, int64_t> ringing_;  // alarms in the eyes of receivers, and since when
-    std::unordered_map<std::string, std::shared_ptr<const model::Alarm>> unresolved_;  // firing alarms of definitions
+    std::unordered_map<std::string, int64_t> ringing_;       // alarms in the eyes of receivers, and since when
+    std::unordered_map<std::string, Firing> unresolved_;     // firing alarms of definitions
+    std::shared_ptr<const catalog::Documents> definitions_;  // as of the last tick
     std::unordered_set<std::string> told_;  // by Store::told_key, of records that are applied a second time
     std::vector<Store::Waiting> waiting_;   // until `start`
     std::thread clock_thread_, store_thread_;

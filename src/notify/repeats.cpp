@@ -5,6 +5,8 @@
 #include "codec/alarm_record.h"
 #include "notify/stats.h"
 
+#include <algorithm>
+
 namespace belfry::notify {
 
 void Repeats::clear(const std::string& alarm_id) {
@@ -32,6 +34,11 @@ bool Repeats::add(const EventPtr& event, const Method& method, int64_t now_ms) {
     ++count_;
     dirty_.insert(id);
     return true;
+}
+
+bool Repeats::contains(const std::string& alarm_id, const std::string& method_id) const {
+    const auto found = alarms_.find(alarm_id);
+    return found != alarms_.end() && std::ranges::count(found->second.repeats, method_id, &Repeat::method_id) > 0;
 }
 
 bool Repeats::goes_on(const Alarm& alarm, const Repeat& repeat, bool* quiet) const {

@@ -26,6 +26,7 @@ class Repeats {
     void clear(const std::string& alarm_id);
     /// Told by a method with a period. False: there is no room.
     [[nodiscard]] bool add(const EventPtr& event, const Method& method, int64_t now_ms);
+    [[nodiscard]] bool contains(const std::string& alarm_id, const std::string& method_id) const;
     struct Due {
         EventPtr event;
         MethodPtr method;

@@ -157,3 +157,33 @@ TEST_CASE("after a crash a record that is applied again does not make it forgott
     CHECK(f.network.seen.size() == 2);
     CHECK(f.rows("sent").size() == 2);
 }
+
+TEST_CASE("a receiver that is added to a firing alarm is notified once") {
+    NotifyFixture f;
+    f.method("first");
+    f.method("added");
+    f.definition({"first"});
+    model::AlarmEvent event = f.transition("a1", model::AlarmState::alarm);
+    event.alarm.source = model::AlarmSource::query;
+    size_t at_once = 2;
+    size_t in_total = 2;
+    SUBCASE("at once") {}
+    SUBCASE("also if the edit just precedes the transition") {
+        f.definition({"first", "added"});
+    }
+    SUBCASE("after a silence") {
+        f.silence("s1", "host", "web-1", 60'000);
+        at_once = 0;
+    }
+    SUBCASE("but not in Monasca") {
+        event.alarm.source = model::AlarmSource::threshold;
+        at_once = in_total = 1;
+    }
+    f.apply(event);
+    f.definition({"first", "added"});
+    f.pass(0);
+    CHECK(f.network.seen.size() == at_once);
+    f.definition({"first", "added"}, {"added"});
+    f.pass(60'000);
+    CHECK(f.network.seen.size() == in_total);
+}
