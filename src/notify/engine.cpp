@@ -601,6 +601,19 @@ Engine::Quiet Engine::quiet(const model::Alarm& alarm) {
     return out;
 }
 
+bool Engine::notifies_receivers_of(model::Alarm cause, model::Alarm effect) {
+    cause.state = effect.state = model::AlarmState::alarm;
+    const Quiet held = quiet(cause);
+    if (!cause.actions_enabled || !held.silenced_by.empty() || !held.inhibited_by.empty()) return false;
+    const AlarmNames names(cause);
+    for (const RoutingPtr routing = view_.routing(cause.tenant); const Route* route : routing->find(names))
+        if (!routing->muted_by(*route, parts_.clock.now_ms()).empty()) return false;
+    const std::vector<MethodPtr> notified = view_.receivers_of(cause, names);
+    const std::vector<MethodPtr> wanted = view_.receivers_of(effect, AlarmNames(effect));
+    return !wanted.empty() &&
+           std::ranges::all_of(wanted, [&](const MethodPtr& one) { return std::ranges::count(notified, one) > 0; });
+}
+
 Status Engine::copy_to(const std::string& path) {
     TRY(flush(true));
     return store_->copy_to(path).context("copy the notifications to {}", path);

@@ -187,3 +187,17 @@ TEST_CASE("a receiver that is added to a firing alarm is notified once") {
     f.pass(60'000);
     CHECK(f.network.seen.size() == in_total);
 }
+
+TEST_CASE("an alarm can cover another only if it notifies all of its receivers") {
+    NotifyFixture f;
+    f.method("chat");
+    f.method("pager");
+    f.definition({"chat"});
+    f.routing("route: {receiver: chat, routes: [{receiver: pager, matchers: ['slo=orders']}]}");
+    const model::Alarm errors = f.transition("a1", model::AlarmState::ok).alarm;
+    const model::Alarm burn = f.transition("a2", model::AlarmState::ok, {{"slo", "orders"}}).alarm;
+    CHECK(f.engine->notifies_receivers_of(burn, errors));
+    CHECK(!f.engine->notifies_receivers_of(errors, burn));
+    f.silence("s1", "slo", "orders", 60'000);
+    CHECK(!f.engine->notifies_receivers_of(burn, errors));
+}

@@ -1,5 +1,6 @@
 #include "alarm/desk/causes.h"
 
+#include "alarm/rules/indicators.h"
 #include "base/ascii.h"
 
 #include <algorithm>
@@ -16,6 +17,7 @@ constexpr int64_t UNKNOWN_ONSET_MS = 86'400'000;  // replaces COINCIDENCE_MS aft
 constexpr int64_t RETIREMENT_MS = 900'000;        // longer than a series outlives its last sample
 constexpr int64_t SUSPECT_MS = 40'000;            // longer than two evaluations
 constexpr int64_t SERVICE_VERDICT_MS = 75'000;    // how long an effect waits for a pending cause
+constexpr int64_t BURN_RECOVERY_MS = 1'920'000;   // a failure stays in a fast burn's short window for 30 minutes
 constexpr std::string_view SERVICE_ERRORS = "service_errors";
 constexpr std::string_view SERVICE_LATENCY = "service_latency";
 constexpr std::string_view SERVICE_SILENT = "service_silent";
@@ -43,6 +45,14 @@ bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog
     return cause.actions_enabled && std::ranges::all_of(effect.alarm_actions, [&](const std::string& id) {
                return std::ranges::count(cause.alarm_actions, id) > 0;
            });
+}
+
+/// The built-in alarm that reports the same symptom as a service's fast burn; empty for other definitions.
+std::string_view counterpart_of(const catalog::AlarmDefinition& definition) {
+    if (!is_burn_rate_alarm(definition) || !definition.name.ends_with(": fast burn") ||
+        dimension(definition.labels, "service").empty())
+        return {};
+    return definition.expression.find("outcome=\"error\"") != std::string::npos ? SERVICE_ERRORS : SERVICE_LATENCY;
 }
 
 /// The built-in alarms, with their services, that can be the cause of a service's alarm.
@@ -98,6 +108,13 @@ class Causes::Index {
             if (const auto found = by_id.find(alarm->definition_id); found != by_id.end())
                 found->second->alarms.emplace(
                     host_in(std::bind_front(dimension, std::cref(alarm->labels)), alarm->annotations), alarm.get());
+        std::map<std::string_view, std::string_view> counterparts;  // by definition ID
+        for (const Definitions::Ptr& definition : evidence_.definitions)
+            if (const std::string_view key = counterpart_of(*definition); built_in_.contains(key))
+                counterparts.emplace(definition->id, key);
+        for (const AlarmPtr& alarm : evidence_.alarms)
+            if (const auto found = counterparts.find(alarm->definition_id); found != counterparts.end())
+                fast_burns_.emplace_back(found->second, alarm.get());
         for (const TenantEvidence::Agent& agent : evidence_.agents) {
             const std::string name = host_of_target(agent.name);
             agent_is_up_[name] |= !agent.is_silent;
@@ -212,6 +229,34 @@ class Causes::Index {
         });
     }
 
+    /// A fast burn has already reported what the built-in alarm `key` would.
+    [[nodiscard]] bool is_covered_by_burn(const ReviewedAlarm& effect, std::string_view key) const {
+        for (const auto& [counterpart, burn] : fast_burns_) {
+            if (counterpart != key || dimension(burn->labels, "service") != effect.labels.get("service")) continue;
+            const model::Alarm* own = only_alarm_within(*burn, key);
+            if (own != nullptr && dimension(own->labels, "environment") == effect.labels.get("environment") &&
+                dimension(own->labels, "service_namespace") == effect.labels.get("service_namespace") &&
+                evidence_.notifies_receivers_of(*burn, *own) && explains(*burn, effect, COINCIDENCE_MS))
+                return true;
+        }
+        return false;
+    }
+
+    /// A built-in alarm has already reported the failure. A burn rate starts and ends later, because its windows are longer.
+    [[nodiscard]] bool is_burn_covered(const ReviewedAlarm& effect) const {
+        for (const auto& [key, burn] : fast_burns_) {
+            const model::Alarm* cause =
+                burn->definition_id == effect.definition.id ? only_alarm_within(*burn, key) : nullptr;
+            if (cause == nullptr || cause->started_ms == 0) continue;
+            const bool is_same_failure = model::rings(*cause) || (effect.since_ms <= cause->state_updated_ms &&
+                                                                  now_ms_ - cause->state_updated_ms < BURN_RECOVERY_MS);
+            if (!is_same_failure || !evidence_.notifies_receivers_of(*cause, *burn)) continue;
+            if (effect.cause_id != nullptr) *effect.cause_id = cause->id;
+            return true;
+        }
+        return false;
+    }
+
     [[nodiscard]] bool may_cover(std::string_view key, const ReviewedAlarm& effect) const {
         return cause_for(key, effect) != nullptr;
     }
@@ -221,6 +266,21 @@ class Causes::Index {
         const catalog::AlarmDefinition* definition = nullptr;
         std::multimap<std::string, const model::Alarm*> alarms;  // by host
     };
+
+    /// The built-in alarm of the SLO's service. Null if the SLO spans several, because any of them may burn the budget.
+    [[nodiscard]] const model::Alarm* only_alarm_within(const model::Alarm& burn, std::string_view key) const {
+        const model::Alarm* out = nullptr;
+        for (const auto& entry : built_in_.at(key).alarms) {
+            const auto matches = [&](std::string_view name) {
+                const std::string_view wanted = dimension(burn.labels, name);
+                return wanted.empty() || wanted == dimension(entry.second->labels, name);
+            };
+            if (!std::ranges::all_of(SERVICE_IDENTITY, matches)) continue;
+            if (out != nullptr) return nullptr;
+            out = entry.second;
+        }
+        return out;
+    }
 
     [[nodiscard]] bool has_alarm(std::string_view key, const std::string& host) const {
         const auto found = built_in_.find(key);
@@ -259,7 +319,8 @@ class Causes::Index {
     const TenantEvidence evidence_;
     const int64_t now_ms_;
     const int64_t started_ms_;
-    std::map<std::string_view, BuiltIn> built_in_;  // by key
+    std::map<std::string_view, BuiltIn> built_in_;                              // by key
+    std::vector<std::pair<std::string_view, const model::Alarm*>> fast_burns_;  // with the key of their counterpart
     std::map<std::string, bool> agent_is_up_;
     std::map<std::string, std::string> by_address_;
     std::map<std::string, int64_t> last_sample_ms_;
@@ -301,6 +362,7 @@ void Causes::note_suspect(const ReviewedAlarm& alarm, std::string_view key, cons
 }
 
 bool Causes::is_service_covered(const Index& index, const ReviewedAlarm& alarm, const ReadyMade& entry) {
+    if (index.is_covered_by_burn(alarm, entry.key)) return true;
     const ServiceKey affected = service_key(alarm.labels);
     const auto own = index.services().find(affected);
     for (const std::string_view key : causes_of(entry)) {
@@ -327,8 +389,11 @@ bool Causes::is_service_covered(const Index& index, const ReviewedAlarm& alarm, 
 
 Review Causes::review(const ReviewedAlarm& alarm) {
     const ReadyMade* entry = find_ready_made(alarm.definition);
-    if (entry == nullptr) return Review::proceed;
     const std::string& tenant = alarm.definition.tenant;
+    if (entry == nullptr) {
+        const bool starts_burning = !alarm.was_firing && !counterpart_of(alarm.definition).empty();
+        return starts_burning && index_of(tenant)->is_burn_covered(alarm) ? Review::hold : Review::proceed;
+    }
     if (entry->watches == Watches::services) {
         if (alarm.was_firing) return Review::proceed;
         const bool is_covered = !alarm.is_pending && is_service_covered(*index_of(tenant), alarm, *entry);

@@ -46,6 +46,8 @@ struct TenantEvidence {
         bool has_failed_calls = false;  // outgoing ones
     };
     std::function<std::map<ServiceKey, Service>()> services = {};
+    /// The effect has receivers, by its actions and routes, and the cause notifies all of them.
+    std::function<bool(const model::Alarm& cause, const model::Alarm& effect)> notifies_receivers_of = {};
 };
 
 /// The service of a series or an alarm. In the service graph, `side` is "client" or "server".

@@ -215,7 +215,7 @@ void QueryRun::step(Entry& entry, Seen seen, int64_t at_ms, const Patience& pati
     const bool is_pending = is_guarded() && seen == Seen::bad && entry.machine.state != AlarmState::alarm;
     const bool needs_review = was_firing ? !entry.value : is_pending || entry.machine.state == AlarmState::alarm;
     entry.cause_id.clear();
-    if (!needs_review || !definition_->ready_made || !parts_.review) return;
+    if (!needs_review || !is_generated_ || !parts_.review) return;
     const model::Labels labels = entry.known_labels();
     const Review review =
         parts_.review({.definition = *definition_,

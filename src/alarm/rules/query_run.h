@@ -41,7 +41,7 @@ struct QueryParts {
     bool took_over = false;                      // another node evaluated them until now: nothing was missed
     DataGaps* gaps = nullptr;
     const LiveMetrics* live = nullptr;
-    StateReviewer review = {};  // of built-in alarms
+    StateReviewer review = {};  // of built-in and burn-rate alarms
     /// Sentences about the deployments and new exceptions of the entity with these labels.
     std::function<std::string(const std::string& tenant, model::LabelsView, int64_t from_ms, int64_t to_ms)> changes =
         {};
@@ -166,6 +166,7 @@ class QueryRun final : public Turn {
     const QueryParts& parts_;
     const std::shared_ptr<const catalog::AlarmDefinition> definition_;
     const int64_t interval_ms_;
+    const bool is_generated_ = definition_->ready_made || is_burn_rate_alarm(*definition_);
     const Indicator* const indicator_;  // may be null
     const Result<Condition> condition_;
     const promql::VectorSelector* const live_selector_;  // in condition_; null if it can only read the store

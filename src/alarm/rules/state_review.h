@@ -3,13 +3,20 @@
 #include "catalog/alarm_definition.h"
 #include "model/labels.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
 
 namespace belfry::alarm {
 
-/// A built-in alarm that is about to fire, or that was firing and has no data.
+/// An SLO has generated the definition.
+[[nodiscard]] inline bool is_burn_rate_alarm(const catalog::AlarmDefinition& definition) {
+    return definition.name.starts_with("SLO ") &&
+           std::ranges::any_of(definition.labels, [](const auto& label) { return label.first == "slo"; });
+}
+
+/// A built-in or burn-rate alarm that is about to fire, or that was firing and has no data.
 struct ReviewedAlarm {
     const catalog::AlarmDefinition& definition;
     model::LabelsView labels;

@@ -62,11 +62,13 @@ std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> service_relations(Qu
 AlarmKeeperComponent::AlarmKeeperComponent(Shared& shared,
                                            CatalogComponent& catalog,
                                            AlarmComponent& alarms,
-                                           QueryComponent& queries)
+                                           QueryComponent& queries,
+                                           NotifyComponent* notifications)
     : shared_(shared),
       catalog_(catalog),
       alarms_(alarms),
       queries_(queries),
+      notifications_(notifications),
       agents_(catalog.catalog()),
       causes_(shared.clock, std::bind_front(&AlarmKeeperComponent::evidence_of, this)) {}
 
@@ -157,6 +159,9 @@ alarm::TenantEvidence AlarmKeeperComponent::evidence_of(const std::string& tenan
     alarm::TenantEvidence out{.definitions = alarms_.definitions().list(tenant),
                               .alarms = alarms_.store().alarms(tenant)};
     out.services = [this, tenant] { return service_relations(queries_, tenant); };
+    out.notifies_receivers_of = [this](const model::Alarm& cause, const model::Alarm& effect) {
+        return notifications_ != nullptr && notifications_->engine().notifies_receivers_of(cause, effect);
+    };
     for (const auto agents = agents_.all(); const fleet::RegisteredAgent& agent : *agents)
         if (agent.tenant == tenant) out.agents.push_back({agent.facts.name, agent.address, agent.is_silent});
     if (const auto hosts = queries_.run_own(tenant, "max by (instance) (timestamp(node_load1))"); hosts.ok()) {

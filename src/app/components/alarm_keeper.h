@@ -3,6 +3,7 @@
 #include "alarm/desk/causes.h"
 #include "app/component.h"
 #include "app/components/alarms.h"
+#include "app/components/notifications.h"
 #include "app/components/queries.h"
 #include "app/periodic.h"
 #include "fleet/registry.h"
@@ -15,7 +16,11 @@ namespace belfry::app {
 /// Makes the alarms that come with Belfry, and removes those whose definition is gone.
 class AlarmKeeperComponent final : public Component {
   public:
-    AlarmKeeperComponent(Shared& shared, CatalogComponent& catalog, AlarmComponent& alarms, QueryComponent& queries);
+    AlarmKeeperComponent(Shared& shared,
+                         CatalogComponent& catalog,
+                         AlarmComponent& alarms,
+                         QueryComponent& queries,
+                         NotifyComponent* notifications = nullptr);
 
     [[nodiscard]] alarm::Causes& causes() { return causes_; }
 
@@ -36,6 +41,7 @@ class AlarmKeeperComponent final : public Component {
     CatalogComponent& catalog_;
     AlarmComponent& alarms_;
     QueryComponent& queries_;
+    NotifyComponent* const notifications_;
     const fleet::ParsedDocuments<fleet::RegisteredAgent> agents_;
     std::shared_ptr<const std::vector<fleet::RegisteredAgent>> known_agents_;
     alarm::Causes causes_;

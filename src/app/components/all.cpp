@@ -87,7 +87,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog, &all));
     auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
     TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
-    auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries));
+    auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries, &notifications));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules =
         *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule, &files));

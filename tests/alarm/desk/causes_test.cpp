@@ -227,3 +227,48 @@ TEST_CASE("each side of a call has its own namespace and environment") {
     CHECK((service_key(call.view(), "client") == ServiceKey{"web", "", "staging"}));
     CHECK((service_key(call.view(), "server") == ServiceKey{"cart", "shop", ""}));
 }
+
+TEST_CASE("a fast burn and its service's error alarm cover each other") {
+    Fleet fleet;
+    const auto definition = std::make_shared<catalog::AlarmDefinition>();
+    definition->id = "burn";
+    definition->name = "SLO orders: fast burn";
+    definition->expression = R"(requests{outcome="error"} > 0)";
+    definition->labels = {{"service", "cart"}, {"slo", "orders"}};
+    fleet.definitions["burn"] = definition;
+    fleet.evidence.definitions.push_back(definition);
+    bool has_same_receivers = true;
+    fleet.evidence.notifies_receivers_of = [&](const model::Alarm&, const model::Alarm&) { return has_same_receivers; };
+    const auto burn = fleet.add("burn", definition->labels);
+    const auto errors = fleet.add("service_errors", {{"environment", "production"}, {"service", "cart"}});
+    const model::Labels cart{{"environment", "production"}, {"service", "cart"}};
+    const int64_t since_ms = fleet.wait(1);
+    const auto burn_review = [&] { return fleet.review("burn", model::Labels(), since_ms); };
+    CHECK(burn_review() == Review::proceed);
+    SUBCASE("the burn is first") {
+        fleet.set(*burn, model::AlarmState::alarm);
+        CHECK(fleet.review("service_latency", cart, since_ms) == Review::proceed);
+        CHECK(fleet.review("service_errors", cart, since_ms) == Review::hold);
+        SUBCASE("another receiver") {
+            has_same_receivers = false;
+        }
+        SUBCASE("another environment") {
+            fleet.add("service_errors", {{"environment", "staging"}, {"service", "cart"}});
+        }
+        CHECK(fleet.review("service_errors", cart, since_ms) == Review::proceed);
+    }
+    SUBCASE("the error alarm is first") {
+        fleet.set(*errors, model::AlarmState::alarm);
+        CHECK(burn_review() == Review::hold);
+        fleet.set(*errors, model::AlarmState::ok);
+        fleet.wait(25);
+        CHECK(burn_review() == Review::hold);
+        SUBCASE("another receiver") {
+            has_same_receivers = false;
+        }
+        SUBCASE("the budget keeps burning") {
+            fleet.wait(10);
+        }
+        CHECK(burn_review() == Review::proceed);
+    }
+}
