@@ -1,6 +1,7 @@
 #include "notify/alarm_labels.h"
 
 #include "model/entity.h"
+#include "model/external_labels.h"
 #include "notify/notice.h"
 
 namespace belfry::notify {
@@ -23,6 +24,12 @@ void add_missing(model::Dimensions& labels, std::string_view name, std::string_v
     const auto at = std::lower_bound(labels.begin(), labels.end(), name,
                                      [](const auto& pair, std::string_view wanted) { return pair.first < wanted; });
     if (at == labels.end() || at->first != name) labels.emplace(at, std::string(name), std::string(value));
+}
+
+/// Empty if the annotation is no external label.
+std::string_view external_label_name(std::string_view annotation) {
+    constexpr std::string_view prefix = model::EXTERNAL_LABEL_PREFIX;
+    return annotation.starts_with(prefix) ? annotation.substr(prefix.size()) : std::string_view();
 }
 
 }  // namespace
@@ -74,6 +81,9 @@ std::string_view AlarmNames::name_of_ours(std::string_view name) const {
 std::string_view AlarmNames::value(std::string_view name) const {
     for (const auto& [key, own] : labels_)
         if (key == name) return own;
+    if (alarm_->source == model::AlarmSource::query && !name.empty())
+        for (const auto& [key, external] : alarm_->annotations)
+            if (external_label_name(key) == name) return external;
     return name_of_ours(name);
 }
 
@@ -103,6 +113,8 @@ bool AlarmNames::match(const model::Matchers& matchers, bool older) const {
 model::Dimensions forwarded_labels(const model::Alarm& alarm) {
     model::Dimensions out = labels_of(alarm);
     if (alarm.source == model::AlarmSource::outside) return out;
+    for (const auto& [key, value] : alarm.annotations)
+        if (const std::string_view name = external_label_name(key); !name.empty()) add_missing(out, name, value);
     add_missing(out, "alarm_id", alarm.id);
     add_missing(out, "alarmname", alarm.name);
     add_missing(out, "tenant", alarm.tenant);

@@ -25,7 +25,7 @@ class AlarmNames {
     explicit AlarmNames(const model::Alarm& alarm) : alarm_(&alarm), labels_(labels_of(alarm)) {}  // outlives this
 
     [[nodiscard]] const model::Dimensions& labels() const { return labels_; }
-    /// Of a label or a name; "" when there is none.
+    /// Of a label, an external label or a name; "" when there is none.
     [[nodiscard]] std::string_view value(std::string_view name) const;
     /// All of them. `older`: they were saved when Belfry replaced an alert's own `severity` by one of low, medium, high
     /// and critical, and its `state`, `tenant`, `alarmname` and `alarm_id`: what matched then goes on matching.

@@ -603,6 +603,7 @@ Engine::Quiet Engine::quiet(const model::Alarm& alarm) {
 
 bool Engine::notifies_receivers_of(model::Alarm cause, model::Alarm effect) {
     cause.state = effect.state = model::AlarmState::alarm;
+    effect.annotations = cause.annotations;  // for the external labels, which may be outdated in an alarm that is OK
     const Quiet held = quiet(cause);
     if (!cause.actions_enabled || !held.silenced_by.empty() || !held.inhibited_by.empty()) return false;
     const AlarmNames names(cause);

@@ -41,7 +41,10 @@ def test_a_rule_file_is_broken_and_a_rule_fails(site):
     rules = lambda expression: site.file(
         "rules.yml", json.dumps({"groups": [{"name": "shop", "rules": [{"alert": "Errors", "expr": expression}]}]})
     )
-    site.install("rules.files=" + rules("errors > 1"), agent=False)
+    prometheus = site.file("prometheus.yml", "global: {external_labels: {env: prod}}")
+    site.install("rules.files=" + rules("errors > 1"), "scrape.config_file=" + prometheus, agent=False)
+    route = "{receiver: chat, matchers: [env=prod], group_by: [alertname], group_wait: 10s, group_interval: 30s}"
+    site.call("PUT", "routing", f"route: {{receiver: none, routes: [{route}]}}\nreceivers: [{{name: none}}]\n")
     rules("errors >")
     fired = site.expect({"Belfry: a configuration file is not in effect": r"rules\.yml"})
     check(

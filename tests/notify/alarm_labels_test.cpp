@@ -1,6 +1,9 @@
 // What routes, silences and receivers see of an alarm.
 #include "notify/alarm_labels.h"
 
+#include "model/external_labels.h"
+#include "notify/notice.h"
+
 #include <doctest/doctest.h>
 
 using namespace belfry;
@@ -73,4 +76,19 @@ TEST_CASE("the fingerprint is Prometheus', and does not change while the alarm r
     CHECK(before == "d258efc389808447");
     alarm.state = model::AlarmState::ok;
     CHECK(notify::fingerprint_of(alarm) == before);
+}
+
+TEST_CASE("external labels route a built-in alarm without changing its payload") {
+    model::Alarm alarm = alarm_of(model::AlarmSource::query, {{"team", "db"}});
+    const model::Dimensions external = {{"env", "prod"}, {"team", "all"}};
+    const model::Dimensions before = notify::labels_of(alarm);
+    model::attach_external_labels(external, alarm);
+    CHECK(!matches(alarm, "env", "prod"));
+    alarm.tenant = "default";
+    model::attach_external_labels(external, alarm);
+    CHECK(matches(alarm, "env", "prod"));
+    CHECK(matches(alarm, "team", "db"));
+    CHECK(std::string(notify::value_of(notify::forwarded_labels(alarm), "env")) == "prod");
+    CHECK(notify::labels_of(alarm) == before);
+    CHECK(notify::shown_annotations(alarm).empty());
 }

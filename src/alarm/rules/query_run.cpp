@@ -7,6 +7,7 @@
 #include "alarm/rules/stats.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "model/external_labels.h"
 #include "query/promql/parser.h"
 #include "query/promql/print.h"
 
@@ -126,6 +127,8 @@ QueryRun::QueryRun(const QueryParts& parts,
         Entry& entry = entries_[alarm->id];
         entry.shown_labels = alarm->labels;
         if (live_selector_ != nullptr && definition_->ready_made) entry.live_annotations = alarm->annotations;
+        std::erase_if(entry.live_annotations,
+                      [](const auto& pair) { return pair.first.starts_with(model::EXTERNAL_LABEL_PREFIX); });
         entry.machine.state = alarm->state;
         entry.machine.is_unresolved = alarm->state == AlarmState::undetermined && model::rings(*alarm);
         entry.told = alarm->state;
@@ -396,6 +399,7 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
     }
     add_indicator_texts(entry, at_ms, out.annotations);
     if (live_version_ != 0) add_live_annotations(entry.live_annotations, out.annotations);
+    if (is_generated_ && parts_.external_labels) model::attach_external_labels(parts_.external_labels(), out);
     out.state = entry.machine.state;
     out.reason = reason_of(entry);
     out.value = entry.value;

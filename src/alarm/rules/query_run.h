@@ -45,6 +45,7 @@ struct QueryParts {
     /// Sentences about the deployments and new exceptions of the entity with these labels.
     std::function<std::string(const std::string& tenant, model::LabelsView, int64_t from_ms, int64_t to_ms)> changes =
         {};
+    std::function<model::Dimensions()> external_labels = {};  // for built-in and burn-rate alarms
 };
 
 /// How a definition does. Times are 0 before the first evaluation.

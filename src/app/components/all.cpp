@@ -91,8 +91,8 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules =
         *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule, &files));
-    auto& query_alarms = *TRY(
-        all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications, schedule, keeper));
+    auto& query_alarms = *TRY(all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications,
+                                                                      schedule, keeper, rules));
     auto& anomalies = *TRY(all.open_at_leader<AnomalyComponent>(shared, metrics, catalog, queries, traces, schedule));
     TRY(all.open_at_leader<TransformComponent>(shared,
                                                TransformComponent::Uses{metrics, catalog, queries, files, shards}));

@@ -6,6 +6,7 @@
 #include "alarm/rules/live_query.h"
 #include "api/belfry/health.h"
 #include "base/log.h"
+#include "model/external_labels.h"
 #include "notify/direct.h"
 
 #include <algorithm>
@@ -184,6 +185,7 @@ std::vector<DirectAlarms::Failure> HealthComponent::direct_failures(const Findin
             std::erase_if(alarm.annotations,
                           [](const auto& pair) { return pair.second.find("{{") != std::string::npos; });
             alarm::add_live_annotations(sample.annotations, alarm.annotations);
+            if (definition->ready_made) model::attach_external_labels(prometheus_.current().external_labels, alarm);
             out.push_back({std::move(alarm), std::max(definition->for_ms, DIRECT_FOR_MS_MIN)});
         }
     }

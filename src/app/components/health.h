@@ -4,6 +4,7 @@
 #include "app/component.h"
 #include "app/components/alarms.h"
 #include "app/components/queries.h"
+#include "app/configuration/prometheus_file.h"
 #include "app/direct_alarms.h"
 #include "app/outgoing_heartbeat.h"
 #include "app/periodic.h"
@@ -48,6 +49,7 @@ class HealthComponent final : public Component {
     const Uses uses_;
     const AppStatus status_;
     const std::string host_;
+    mutable PrometheusFile prometheus_{shared_.config.scrape.config_file};
     std::map<model::HealthCheck, Gauge> gauges_;
     std::vector<alarm::LiveSample> other_hosts_;                     // the failing checks of followers and agents
     int64_t other_hosts_due_ms_ = 0;                                 // monotonic

@@ -7,6 +7,7 @@
 #include "app/components/catalog.h"
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
+#include "app/components/rules.h"
 #include "datapath/traces.h"
 
 #include <memory>
@@ -22,14 +23,16 @@ class QueryAlarmComponent final : public Component {
                         datapath::Traces& traces,
                         NotifyComponent& notifications,
                         AlarmScheduleComponent& schedule,
-                        AlarmKeeperComponent& keeper)
+                        AlarmKeeperComponent& keeper,
+                        RuleComponent& rules)
         : shared_(shared),
           catalog_(catalog),
           queries_(queries),
           traces_(traces),
           notifications_(notifications),
           schedule_(schedule),
-          keeper_(keeper) {}
+          keeper_(keeper),
+          rules_(rules) {}
 
     [[nodiscard]] alarm::QueryBook& book() { return *book_; }
 
@@ -45,6 +48,7 @@ class QueryAlarmComponent final : public Component {
     NotifyComponent& notifications_;
     AlarmScheduleComponent& schedule_;
     AlarmKeeperComponent& keeper_;
+    RuleComponent& rules_;
     std::unique_ptr<alarm::QueryBook> book_;
 };
 

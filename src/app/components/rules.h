@@ -39,6 +39,8 @@ class RuleComponent final : public Component {
           config_files_(config_files) {}
 
     void load_if_changed() { book_->load_if_changed(); }
+    /// Of prometheus.yml, as of the last check of the rule files. Any thread.
+    [[nodiscard]] model::Dimensions external_labels() { return prometheus_->last_external_labels(); }
     /// The rule that decides an alarm, as a definition of its own would say it. Any thread.
     [[nodiscard]] std::optional<catalog::AlarmDefinition> definition_of(const model::Alarm& alarm) const;
     /// Visits each pending alert as the alarm that it will become, with its rule's `for` period. Any thread.

@@ -20,4 +20,9 @@ ingest::scrape::ScrapeFile PrometheusFile::current() {
     return file_;
 }
 
+ingest::scrape::TextPairs PrometheusFile::last_external_labels() {
+    const std::lock_guard lock(mutex_);
+    return file_.external_labels;
+}
+
 }  // namespace belfry::app

@@ -17,6 +17,8 @@ class PrometheusFile {
     /// The last valid version, without its jobs. Until there is one, whatever is readable, so that an invalid job does not
     /// stop the rules.
     [[nodiscard]] ingest::scrape::ScrapeFile current();
+    /// Those that `current` last returned, without reading the file.
+    [[nodiscard]] ingest::scrape::TextPairs last_external_labels();
 
   private:
     const std::string path_;
