@@ -237,9 +237,10 @@ void Engine::follow_definitions() {
     const auto before = std::exchange(definitions_, parts_.catalog.snapshot()->documents(catalog::ALARM_DEFINITION));
     if (!before || before == definitions_) return;
     std::unordered_set<std::string> edited;
-    definitions_->changes_since(*before, [&](const std::string& id, const auto* /*was*/, const auto* is) {
-        if (is != nullptr) edited.insert(id);
+    definitions_->changes_since(*before, [&](const std::string& id, const auto* was, const auto* is) {
+        if (was != nullptr && is != nullptr) edited.insert(id);
     });
+    if (edited.empty()) return;
     for (auto& [id, firing] : unresolved_)
         if (edited.contains(firing.alarm->definition_id)) run_added_actions(firing);
 }

@@ -163,6 +163,7 @@ TEST_CASE("a receiver that is added to a firing alarm is notified once") {
     f.method("first");
     f.method("added");
     f.definition({"first"});
+    f.pass(0);
     model::AlarmEvent event = f.transition("a1", model::AlarmState::alarm);
     event.alarm.source = model::AlarmSource::query;
     size_t at_once = 2;
