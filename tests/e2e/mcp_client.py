@@ -69,7 +69,7 @@ def main():
         rejected = [
             ("pxl", {"script": SCRIPT + "px.display(df)"}, "HTTP 401"),
             ("promql-instant", {"query": "sum("}, "HTTP 400"),
-            ("promql-range", {"query": "1", "start": "yesterday"}, "RFC 3339"),
+            ("promql-range", {"query": "1", "start": "recently"}, "RFC 3339"),
             ("logql", {}, "query is missing"),
             ("get-alarm", {"id": "../keys"}, "slash"),
         ]

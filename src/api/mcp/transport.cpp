@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/rfc3339.h"
+#include "base/time.h"
 
 #include <algorithm>
 
@@ -41,11 +42,13 @@ void write_tools(JsonWriter& json, std::span<const Tool> tools) {
     json.end_array();
 }
 
-Result<int64_t> seconds_of(const http::Params& given, std::string_view name, int64_t fallback) {
+Result<int64_t> seconds_of(const http::Params& given, std::string_view name, int64_t now_ms, int64_t fallback) {
     const std::optional<std::string> text = given.get(name);
     if (!text) return fallback;
-    const auto ms = parse_rfc3339_ms(*text);
-    if (!ms) return make_error(Code::invalid, "{} is not an RFC 3339 timestamp: {}", name, *text);
+    if (const auto exact_ms = parse_rfc3339_ms(*text)) return *exact_ms / 1'000;
+    const Result<int64_t> ms = read_time_ms(*text, {.now_ms = now_ms, .is_end = name == END.param});
+    if (!ms.ok())
+        return make_error(Code::invalid, "{} is not an RFC 3339 timestamp or a time such as now-1h: {}", name, *text);
     return *ms / 1'000;
 }
 
@@ -58,6 +61,21 @@ Result<std::string> call_tool(const Tool& tool, const JsonView& arguments) {
         if (!value.empty()) given.add(std::string(argument.param), value);
     }
     return tool.run(std::move(given));
+}
+
+/// Without this warning, an assistant would take an unfiltered result for a filtered one. Unknown arguments are no
+/// error, because some clients add their own to every call.
+void write_ignored_arguments(JsonWriter& json, const Tool& tool, const JsonView& arguments) {
+    std::string ignored;
+    for (const std::string& name : arguments.keys()) {
+        const JsonView value = arguments.get(name);
+        const bool is_known =
+            std::ranges::any_of(tool.arguments, [&](const Argument& one) { return one.name == name; });
+        if (value.is_null() || (is_known && (value.is_number() || value.as_string().has_value()))) continue;
+        ignored += fmt::format(" {} ({})", name, is_known ? "not a string" : "unknown");
+    }
+    if (ignored.empty()) return;
+    json.begin_object().field("type", "text").field("text", "Warning: ignored arguments:" + ignored).end_object();
 }
 
 http::Response failure(const std::string& id, int status, int code, std::string_view message) {
@@ -89,8 +107,8 @@ void write_lifetime(JsonWriter& json) {
 }  // namespace
 
 Result<Seconds> resolve_range(http::Params& given, int64_t now_ms, int64_t per_second) {
-    const int64_t end_s = TRY(seconds_of(given, END.param, now_ms / 1'000));
-    const int64_t start_s = TRY(seconds_of(given, START.param, end_s - std::min(end_s, HOUR_S)));
+    const int64_t end_s = TRY(seconds_of(given, END.param, now_ms, now_ms / 1'000));
+    const int64_t start_s = TRY(seconds_of(given, START.param, now_ms, end_s - std::min(end_s, HOUR_S)));
     http::Params out;
     for (const auto& [name, value] : given.items())
         if (name != START.param && name != END.param) out.add(name, value);
@@ -139,8 +157,9 @@ http::Response respond(std::span<const Tool> tools, const http::Request& request
         if (tool == tools.end()) return failure(id, 200, INVALID_PARAMS, "unknown tool " + name);
         const auto found = call_tool(*tool, params.get("arguments"));
         json.key("content").begin_array().begin_object().field("type", "text");
-        json.field("text", found ? *found : found.error().message).end_object().end_array();
-        json.field("isError", !found.ok());
+        json.field("text", found ? *found : found.error().message).end_object();
+        write_ignored_arguments(json, *tool, params.get("arguments"));
+        json.end_array().field("isError", !found.ok());
     } else if (method != "ping") {
         return failure(id, stateless ? 404 : 200, NO_SUCH_METHOD, "unknown method " + method);
     }

@@ -30,8 +30,8 @@ struct Tool {
 /// (2026-07-28). Nothing is kept between requests.
 [[nodiscard]] http::Response respond(std::span<const Tool> tools, const http::Request& request);
 
-inline constexpr Argument START = {"start", "start",
-                                   "Start time in RFC 3339 format. Default: one hour before the end."};
+inline constexpr Argument START = {
+    "start", "start", "Start time: RFC 3339, or relative such as now-6h. Default: one hour before the end."};
 inline constexpr Argument END = {"end", "end", "End time in RFC 3339 format. Default: now."};
 
 struct Seconds {

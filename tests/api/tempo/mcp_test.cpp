@@ -69,6 +69,16 @@ TEST_CASE("the tools find traces, count spans and name attributes") {
     CHECK(f.call("docs-traceql", R"({"name":"basic"})").find("rate()") != std::string::npos);
 }
 
+TEST_CASE("MCP tools accept relative times and report ignored arguments") {
+    const Fixture f;
+    const std::string found = f.call("traceql-search", R"({"query":"{}","start":"now-6s","end":"now-4s"})");
+    CHECK(JsonView::parse(found)->get("traces").size() == 1);
+    const JsonView result =
+        f.result("tools/call", R"({"name":"traceql-search","arguments":{"end":[],"from":"1h","query":"{}"}})");
+    CHECK(result.get("content").at(1).string_or("text", "") ==
+          "Warning: ignored arguments: end (not a string) from (unknown)");
+}
+
 TEST_CASE("mistakes of assistants are told to them") {
     const Fixture f;
     CHECK(f.call("traceql-search", R"({"query":"{ status = "})", true).size() > 10);
