@@ -169,6 +169,7 @@ std::string entries_of_change(const catalog::Change& change,
     for (Entry& entry : entries) {
         entry.actor = context.actor;
         if (entry.actor.user.empty()) entry.actor.user = change.by;
+        log.add_key_name(entry.actor);
         log.stamp(entry);
         if (context.entry_bytes <= REQUEST_BYTES_MAX) continue;
         entry.changes.clear();

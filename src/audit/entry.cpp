@@ -42,6 +42,7 @@ std::string encode_entries(std::span<const Entry> entries) {
         json.field("category", CATEGORY_NAMES.at(static_cast<size_t>(entry.category)));
         json.field("user", actor.user).field("via", actor.via).field("address", actor.address);
         if (!actor.forwarded_for.empty()) json.field("forwarded_for", actor.forwarded_for);
+        if (!actor.key_name.empty()) json.field("key_name", actor.key_name);
         json.key("tenants").begin_array();
         for (const std::string& tenant : entry.tenants)
             json.string(truncated(tenant, NAME_BYTES_MAX));

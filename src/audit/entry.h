@@ -18,6 +18,7 @@ struct Actor {
     std::string via;            // session, key, token, password, link, oidc, kafka or server
     std::string address;        // the peer of the connection
     std::string forwarded_for;  // X-Forwarded-For, which the client can choose
+    std::string key_name;       // set by the log; `user` has only the ID of an API key
 };
 
 /// One changed field. A value is absent if it is empty.

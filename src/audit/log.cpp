@@ -14,15 +14,25 @@ constexpr size_t BATCH_MAX = 200;
 
 }  // namespace
 
-Log::Log(const AuditConfig& config, Clock& clock, Write write)
-    : config_(config), clock_(clock), write_(std::move(write)), process_id_(catalog::random_text(6)) {}
+Log::Log(const AuditConfig& config, Clock& clock, Write write, KeyName key_name)
+    : config_(config),
+      clock_(clock),
+      write_(std::move(write)),
+      key_name_(std::move(key_name)),
+      process_id_(catalog::random_text(6)) {}
 
 void Log::stamp(Entry& entry) {
     entry.time_ms = clock_.now_ms();
     entry.id = fmt::format("{}{:08x}{}", id_prefix(entry.time_ms), sequence_.fetch_add(1), process_id_);
 }
 
+void Log::add_key_name(Actor& actor) const {
+    constexpr std::string_view PREFIX = "key:";
+    if (key_name_ && actor.user.starts_with(PREFIX)) actor.key_name = key_name_(actor.user.substr(PREFIX.size()));
+}
+
 void Log::note(Entry entry) {
+    add_key_name(entry.actor);
     std::string content = encode_entries({&entry, 1});
     // Failed logins have their own budget, so that other anonymous requests cannot hide them.
     const std::string source =
@@ -46,12 +56,13 @@ void Log::note(Entry entry) {
     const auto [found, is_new] = summaries_.try_emplace(source);
     Entry& summary = found->second;
     if (is_new) {
-        summary = {.category = entry.category,
-                   .actor = {.user = entry.actor.user, .address = entry.actor.address},
-                   .action = "summary",
-                   .detail = pending_.size() < PENDING_MAX ? "details omitted: audit.rate_max was exceeded"
-                                                           : "details omitted: the audit log could not be written",
-                   .count = 0};
+        summary = {
+            .category = entry.category,
+            .actor = {.user = entry.actor.user, .address = entry.actor.address, .key_name = entry.actor.key_name},
+            .action = "summary",
+            .detail = pending_.size() < PENDING_MAX ? "details omitted: audit.rate_max was exceeded"
+                                                    : "details omitted: the audit log could not be written",
+            .count = 0};
         stamp(summary);
     }
     ++summary.count;

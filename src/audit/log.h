@@ -22,7 +22,9 @@ class Log {
   public:
     /// Makes encoded entries durable. Writing an entry twice stores it once.
     using Write = std::function<Status(std::string entries)>;
-    Log(const AuditConfig& config, Clock& clock, Write write);
+    /// The name of the API key with this ID, or "".
+    using KeyName = std::function<std::string(const std::string& id)>;
+    Log(const AuditConfig& config, Clock& clock, Write write, KeyName key_name = nullptr);
 
     /// Does not block.
     void note(Entry entry);
@@ -35,6 +37,7 @@ class Log {
     [[nodiscard]] Status flush();
     /// Sets the time and the ID.
     void stamp(Entry& entry);
+    void add_key_name(Actor& actor) const;
 
   private:
     void close_window_locked();
@@ -42,6 +45,7 @@ class Log {
     const AuditConfig config_;
     Clock& clock_;  // outlives this
     const Write write_;
+    const KeyName key_name_;
     const std::string process_id_;  // keeps the IDs of different nodes apart
     std::atomic<uint32_t> sequence_{0};
     std::mutex flush_mutex_;  // only its holder removes pending entries

@@ -23,7 +23,7 @@ bool contains_words(std::string_view text, std::string_view words) {
 
 std::string searchable_text(const JsonView& entry) {
     std::string out;
-    for (const char* field : {"user", "via", "address", "forwarded_for", "action", "target", "detail"})
+    for (const char* field : {"user", "key_name", "via", "address", "forwarded_for", "action", "target", "detail"})
         out += entry.string_or(field, "") + ' ';
     const JsonView changes = entry.get("changes");
     for (size_t i = 0; i < changes.size(); ++i)

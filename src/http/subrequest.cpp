@@ -22,6 +22,8 @@ Response get_as_caller(const Router& router,
     request.path_params = std::move(match.path_params);
     request.query = std::move(query);
     request.remote_address = caller.remote_address;
+    if (const auto found = caller.headers.find("x-forwarded-for"); found != caller.headers.end())
+        request.headers.insert(*found);  // for the audit log
     request.listener = caller.listener;
     request.identity = caller.identity;
     request.disconnected = caller.disconnected;

@@ -189,6 +189,18 @@ def test_the_audit_log_has_no_secrets_and_survives_log_deletion_a_crash_and_a_re
             check(audit(copy) == everything, "the restored log differs")
 
 
+def test_audit_entries_name_the_key_and_the_forwarded_address():
+    with Server(env=FAST) as server:
+        key = call(server, server.admin(), "POST", "keys", {"name": "robot", "scope": "admin"})
+        robot = {"Authorization": "Bearer " + key["key"], "X-Forwarded-For": "192.0.2.7"}
+        params = {"name": "pxl", "arguments": {"script": "import px\npx.display(px.DataFrame('http_events'))"}}
+        call(server, robot, "POST", "/mcp", {"id": 1, "method": "tools/call", "params": params})
+        call(server, robot, "POST", "alarm-definitions", {"name": "Load", "language": "promql", "expression": "x > 4"})
+        call(server, server.admin(), "DELETE", "keys/" + key["id"])
+        found = {(entry["category"], entry["key_name"]) for entry in audit(server, q="robot 192.0.2.7")}
+        check(found == {("capture", "robot"), ("change", "robot")}, found)
+
+
 def test_an_editor_key_applies_resources_only_in_its_tenant():
     with Server(env=FAST) as server:
         ann = add_user(server, "ann", shop="tenant-admin")

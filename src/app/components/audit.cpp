@@ -24,7 +24,15 @@ AuditComponent::AuditComponent(Shared& shared, queue::Queue& wal, CatalogCompone
       wal_(wal),
       catalog_(catalog),
       table_(catalog.catalog()),
-      log_(shared.config.audit, shared.clock, [this](std::string entries) { return write(std::move(entries)); }) {}
+      log_(
+          shared.config.audit,
+          shared.clock,
+          [this](std::string entries) { return write(std::move(entries)); },
+          [this](const std::string& id) {
+              const auto snapshot = catalog_.catalog().snapshot();
+              const auto found = snapshot->keys.find(id);
+              return found != snapshot->keys.end() ? found->second.name : std::string();
+          }) {}
 
 Status AuditComponent::open() {
     shared_.audit_log = &log_;

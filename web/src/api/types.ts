@@ -347,6 +347,8 @@ export type AuditEntry = {
   address: string;
   /** X-Forwarded-For, unverified. */
   forwarded_for?: string;
+  /** The name of the API key whose ID is in `user`. */
+  key_name?: string;
   tenants: string[];
   action: string;
   target: string;

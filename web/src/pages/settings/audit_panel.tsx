@@ -92,6 +92,7 @@ const EntryRow = ({ entry }: { entry: AuditEntry }) => (
     <td>
       {entry.user || <span class="faint">anonymous</span>}{' '}
       <span class="faint">{entry.via && `via ${entry.via}`}</span>
+      {entry.key_name && <div class="audit-text">{entry.key_name}</div>}
     </td>
     <td class="dim">
       {entry.address || '–'}
