@@ -140,6 +140,9 @@ class YamlTreeBuilder {
         for (size_t i = 0; i + 1 < done.children.size(); i += 2) {
             const YamlNode& key = done.children[i].node;
             if (key.kind_ == YamlNode::Kind::null) return refusal(Code::invalid, key.line_, "a key is missing or null");
+            if (key.kind_ == YamlNode::Kind::map)
+                return refusal(Code::invalid, key.line_, "a key must be a string; quote a value that begins with {}",
+                               "{{");
             if (key.kind_ != YamlNode::Kind::scalar) return refusal(Code::invalid, key.line_, "a key must be a string");
             if (key.plain_ && key.text_ == "<<") {
                 merged.push_back(&done.children[i + 1]);

@@ -48,6 +48,17 @@ std::string scalar_json(const YamlNode& node, const JsonView& schema) {
     return JsonWriter().string(text).take();
 }
 
+/// Whether a one-line value is `$NAME` or ends with `${NAME}`, which other tools would expand.
+bool is_shell_variable(std::string_view text) {
+    const size_t dollar = text.rfind('$');
+    if (dollar == std::string_view::npos || text.find('\n') != std::string_view::npos) return false;
+    std::string_view name = text.substr(dollar + 1);
+    const bool has_braces = name.starts_with('{') && name.ends_with('}');
+    if (has_braces) name = name.substr(1, name.size() - 2);
+    return (has_braces || dollar == 0) && !name.empty() &&
+           name.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == std::string_view::npos;
+}
+
 struct DocumentConverter {
     ResourceFiles& files;
     const std::string& path;
@@ -68,19 +79,35 @@ struct DocumentConverter {
         return text;
     }
 
-    void write(const YamlNode& node, const JsonView& schema) {
+    void report(const YamlNode& node, std::string_view message) {
+        files.errors.push_back(fmt::format("{}:{}: {}", path, node.line(), message));
+    }
+
+    Result<YamlNode> substitute_document(const YamlNode::Item& reference) {
+        const std::string text = TRY(substitute(reference));
+        return parse_yaml_document(text, FILE_LIMITS).context("{}", reference.second.text());
+    }
+
+    void write(const YamlNode& node, const JsonView& schema, bool is_in_secret = false) {
+        const bool is_secret = is_in_secret || schema.has("x-secret");
         const bool is_reference = node.size() == 1 && (node.find("env") != nullptr || node.find("file") != nullptr);
         if (is_reference && allows_type(schema, "string")) {
             const Result<std::string> text = substitute(node.items()[0]);
-            if (!text.ok()) files.errors.push_back(fmt::format("{}:{}: {}", path, node.line(), text.error().message));
+            if (!text.ok()) report(node, text.error().message);
             json.string(text.ok() ? *text : "");
+        } else if (is_reference && node.items()[0].second.is_scalar() && allows_type(schema, "object") &&
+                   !schema.has("additionalProperties")) {
+            const Result<YamlNode> document = substitute_document(node.items()[0]);
+            if (!document.ok()) report(node, document.error().message);
+            write(document.ok() ? *document : YamlNode(), JsonView());  // without a schema, nothing is substituted
         } else if (node.is_map()) {
             const JsonView properties = schema.get("properties");
             json.begin_object();
             for (const auto& [key, value] : node.items()) {
                 json.key(key.text());
                 write(value,
-                      properties.has(key.text()) ? properties.get(key.text()) : schema.get("additionalProperties"));
+                      properties.has(key.text()) ? properties.get(key.text()) : schema.get("additionalProperties"),
+                      is_secret);
             }
             json.end_object();
         } else if (node.is_sequence()) {
@@ -91,6 +118,8 @@ struct DocumentConverter {
         } else if (node.is_null()) {
             json.null();
         } else {
+            if (is_secret && is_shell_variable(node.text()))
+                report(node, "$NAME and ${NAME} are not expanded; write {env: NAME} in place of the whole value");
             json.raw(scalar_json(node, schema));
         }
     }

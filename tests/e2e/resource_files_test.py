@@ -1,8 +1,10 @@
 """`belfry get`, `belfry apply` and the directory that the server applies."""
+import json
 import os
 import pathlib
 import subprocess
 import tempfile
+import urllib.parse
 
 from cluster_test import QUIET, status_of, wait
 from harness import BINARY, Server, check
@@ -97,6 +99,14 @@ def test_check_config_says_that_it_does_not_validate_resources():
         check(done.returncode == 0 and f"--dry-run {directory}" in done.stderr, done)
 
 
+def test_a_dashboard_is_read_from_its_exported_file():
+    with tempfile.TemporaryDirectory() as directory, Server(env=QUIET) as server:
+        pathlib.Path(directory, "a.yaml").write_text("kind: dashboard\nname: shop\ndashboard: {file: .shop.json}")
+        pathlib.Path(directory, ".shop.json").write_text('{"format": 1, "title": "2024"}')
+        belfry(server, "apply", directory)
+        check("title: '2024'" in belfry(server, "get", "dashboards"), "the title")
+
+
 def test_the_server_follows_its_directory():
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory, "a.yaml")
@@ -104,6 +114,10 @@ def test_the_server_follows_its_directory():
         pathlib.Path(directory, ".hidden.yaml").write_text("[")
         with Server("--set", f"server.resources_dir={directory}", env=QUIET | HOOK) as server:
             wait("the files are applied", lambda: "07:30" in belfry(server, "get", "all"))
+            name = urllib.parse.quote(json.loads(belfry(server, "get", "alarms", "--json"))[0]["name"])
+            deleted = server.request("DELETE", "/api/v1/belfry/resources/alarm/" + name, headers=server.admin())
+            check(deleted[0] == 200, deleted)
+            wait("the deleted alarm is recreated", lambda: belfry(server, "get", "alarms"))
             path.write_text(FILE.replace("5m", "soon"))
             wait("the error is reported", lambda: f"{path}:6" in status_of(server)[1])
             check(status_of(server)[0] == 1 and "07:30" in belfry(server, "get", "all"), "the old version stays")

@@ -83,12 +83,22 @@ TEST_CASE("every name that the server accepts for a kind selects its schema") {
     }
 }
 
-TEST_CASE("variables and files are substituted only for strings") {
+TEST_CASE("variables and files are not substituted inside a free-form object") {
     CHECK(field_json("free", "{a: {file: /etc/hostname}}") == R"({"a":{"file":"/etc/hostname"}})");
     const auto files = parsed("kind: wall_clock\ncode: {env: BELFRY_TEST_UNSET}\ntext: {file: missing}");
     REQUIRE(files.errors.size() == 2);
     CHECK(files.errors[0] == "dir/a.yaml:2: the environment variable BELFRY_TEST_UNSET is empty or not set");
     CHECK(files.referenced == std::vector<std::string>{"dir/missing"});
+}
+
+TEST_CASE("a shell variable is not stored as a secret") {
+    for (const std::string text : {"$KEY", "${PD_KEY}", "'Bearer ${TOKEN}'"}) {
+        CHECK(parsed("kind: wall_clock\ncode: " + text).errors.at(0).starts_with("dir/a.yaml:2: $NAME"));
+        CHECK(parsed("kind: wall_clock\ncode:\n  header: " + text).errors.size() == 1);
+        CHECK(parsed("kind: wall_clock\ntext: " + text).errors.empty());
+    }
+    for (const std::string text : {"pa$W0RD", "$ecret", "$", "${", "${}"})
+        CHECK(field_json("code", text) == '"' + text + '"');
 }
 
 TEST_CASE("messages name the line of a field or of its nearest parent") {
@@ -97,6 +107,7 @@ TEST_CASE("messages name the line of a field or of its nearest parent") {
     CHECK(files.describe(0, "free.list[1].b", "is odd") == "dir/a.yaml:9: free.list[1].b: is odd");
     CHECK(files.describe(0, "free.list[7]", "is missing") == "dir/a.yaml:6: free.list[7]: is missing");
     CHECK(files.describe(0, "", "is wrong") == "dir/a.yaml:4: is wrong");
+    CHECK(parsed("kind: a\ntext: {{ $value }}").errors.at(0).ends_with("quote a value that begins with {{"));
     CHECK(parsed("kind: a\n\tname: b").errors.at(0).starts_with("dir/a.yaml:2: "));
 }
 

@@ -3,8 +3,11 @@
 #include "base/file_signature.h"
 #include "base/log.h"
 #include "resource/files.h"
+#include "resource/references.h"
 #include "resource/schema.h"
 #include "resource/service.h"
+
+#include <algorithm>
 
 namespace belfry::app {
 namespace {
@@ -34,12 +37,26 @@ std::string ResourceDirectoryComponent::signature() const {
     return files.ok() ? signature_of_files(*files) : files.error().message;
 }
 
+bool ResourceDirectoryComponent::detect_deletion() {
+    const auto snapshot = catalog_.catalog().snapshot();
+    if (checked_snapshot_.lock() == snapshot) return false;
+    checked_snapshot_ = snapshot;
+    const resource::Kinds kinds = catalog_.resources().kinds();
+    const resource::Lookup lookup{catalog_.catalog(), *snapshot};
+    return std::ranges::any_of(applied_, [&](const AppliedResource& one) {
+        const resource::Kind* kind = resource::find_kind(kinds, one.kind);
+        if (kind == nullptr) return false;
+        const resource::Lookup::Found found = lookup.by_name(*kind, one.tenant, one.name);
+        return found.ok() && !found->has_value();
+    });
+}
+
 void ResourceDirectoryComponent::watch() {
     std::unique_lock lock(apply_mutex_);
     // Files must be unchanged for one interval, or a checkout in progress would prune what it has not written yet.
     const std::string before = std::exchange(seen_signature_, signature() + signature_of_files(referenced_));
     const bool is_due = seen_signature_ != applied_signature_ || shared_.clock.monotonic_ms() >= retry_at_ms_;
-    if (before != seen_signature_ || !is_due) return;
+    if (before != seen_signature_ || (!is_due && !detect_deletion())) return;
     lock.unlock();
     (void)reload();
 }
@@ -48,6 +65,7 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     const resource::Service& service = catalog_.resources();
     resource::ResourceFiles files{.schema = resource::json_view(resource::json_schema(service.kinds()))};
     applied_signature_ = signature();
+    applied_.clear();
     files.read_path(directory_);
     applied_signature_ += files.referenced_signature;
     referenced_ = files.referenced;
@@ -63,6 +81,8 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     };
     if (!result.errors.empty()) return directory_rejection(directory_, describe(result.errors.front()));
     if (result.has_written) log_info("app", "applied the resource directory", {{"directory", directory_}});
+    for (const resource::Difference& change : result.changes)
+        if (change.operation != "deleted") applied_.push_back({change.kind, change.tenant, change.name});
 
     std::vector<FileFinding> out;
     for (const resource::Problem& warning : result.warnings)

@@ -6,6 +6,7 @@
 #include "app/periodic.h"
 
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -13,7 +14,8 @@
 
 namespace belfry::app {
 
-/// Applies `server.resources_dir` when this node becomes the leader, when the files change, and on a reload.
+/// Applies `server.resources_dir` when this node becomes the leader, when the files change, when one of their
+/// resources is deleted, and on a reload.
 class ResourceDirectoryComponent final : public Component {
   public:
     ResourceDirectoryComponent(Shared& shared, CatalogComponent& catalog)
@@ -25,14 +27,23 @@ class ResourceDirectoryComponent final : public Component {
     void stop() override { watcher_.reset(); }
 
   private:
+    struct AppliedResource {
+        std::string kind;
+        std::string tenant;
+        std::string name;
+    };
+
     void watch();
+    [[nodiscard]] bool detect_deletion();
     [[nodiscard]] std::string signature() const;
     [[nodiscard]] std::vector<FileFinding> apply();
 
     Shared& shared_;
     CatalogComponent& catalog_;
     const std::string directory_;
-    std::mutex apply_mutex_;  // guards the four below
+    std::mutex apply_mutex_;  // guards the six below
+    std::vector<AppliedResource> applied_;
+    std::weak_ptr<const catalog::Snapshot> checked_snapshot_;
     std::vector<std::string> referenced_;
     std::string seen_signature_;
     std::string applied_signature_;
