@@ -45,22 +45,6 @@ std::string usual_level(std::string_view value, std::string_view offset) {
     return fmt::format("quantile_over_time(0.25, ({} >= 0)[1h:1m] offset {})", value, offset);
 }
 
-/// For an hour after an upgrade, it comes from the span metrics of the time without a request counter. These have no
-/// namespace or environment. A new service has no such history.
-std::string usual_error_ratio() {
-    const auto spans = [](std::string_view matchers) {
-        return fmt::format(
-            "sum by (service) (increase(traces_spanmetrics_calls_total"
-            "{{$scope, span_kind=~\"SPAN_KIND_(SERVER|CONSUMER)\"{}}}[2m]))",
-            matchers);
-    };
-    const std::string has_counter = over_requests("last_over_time", "[10m]");
-    const std::string earlier = fmt::format("({} / {} unless on (service) {})",
-                                            spans(", status_code=\"STATUS_CODE_ERROR\""), spans(""), has_counter);
-    return fmt::format("(0 * {} + on (service) group_left () {} or {})", has_counter, usual_level(earlier, "2m"),
-                       usual_level(error_ratio("[2m]"), "2m"));
-}
-
 /// A job's internal spans count as its requests too, so only their kind tells it from a server.
 std::string has_spans(std::string_view kinds) {
     return fmt::format(
@@ -135,7 +119,7 @@ std::vector<Indicator> make_indicator_table() {
          .no_data = catalog::NoData::ok,
          .condition = "The error rate of $entity is above $threshold and three times its usual level",
          .summary = "$value of requests fail",
-         .baseline = fmt::format("clamp_max(3 * {}, 0.5)", usual_error_ratio()),
+         .baseline = fmt::format("clamp_max(3 * {}, 0.5)", usual_level(error_ratio("[2m]"), "2m")),
          .guards = {has_traffic, error_count("[2m]") + " >= 5"}},
         {.key = "latency_jump",
          .title = "Jump in p95 latency",

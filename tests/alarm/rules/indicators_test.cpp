@@ -67,34 +67,4 @@ TEST_CASE("a host indicator finds its host by instance or by node name") {
     }
 }
 
-TEST_CASE("chronic errors are no jump after an upgrade, but those of a new service are") {
-    constexpr int64_t AT_MS = 1'700'000'000'000;
-    test::MemorySource source;
-    const auto count = [&](const model::Labels& labels, int64_t seconds, int64_t per_second) {
-        for (int64_t second = 0; second <= seconds; second += 15)
-            source.add(labels, AT_MS - (seconds - second) * 1000, static_cast<double>(second * per_second));
-    };
-    for (const std::string_view service : {"chronic", "new"})
-        for (const bool is_error : {false, true}) {
-            count(model::Labels{{"__name__", "belfry_service_requests_total"},
-                                {"environment", "production"},
-                                {"outcome", is_error ? "error" : "success"},
-                                {"service", service}},
-                  90, is_error ? 1 : 9);
-            count(model::Labels{{"__name__", "traces_spanmetrics_calls_total"},
-                                {"service", service},
-                                {"span_kind", "SPAN_KIND_SERVER"},
-                                {"status_code", is_error ? "STATUS_CODE_ERROR" : "STATUS_CODE_OK"}},
-                  service == "new" ? 90 : 900, is_error ? 1 : 9);
-        }
-    query::Workers workers{0};
-    const promql::Engine engine{source, workers};
-    catalog::AlarmDefinition made{.indicator = "error_jump"};
-    REQUIRE(apply_indicator(made).ok());
-    query::Context context("default", {}, system_clock());
-    const auto result = engine.run_instant(made.expression, AT_MS, {}, context).value();
-    REQUIRE(result.series.size() == 1);
-    CHECK(std::string(result.series[0].labels.get("service")) == "new");
-}
-
 }  // namespace belfry::alarm
