@@ -162,7 +162,9 @@ Result<Dashboard> Changes::next_dashboard(const Snapshot& before, const Dashboar
     const int64_t now_ms = clock_.now_ms();
     DashboardHead& head = made.head;
     head.id = request.id.empty() ? random_text(DASHBOARD_ID_LETTERS) : request.id;
-    if (!is_dashboard_id(head.id)) return make_error(Code::invalid, "an id must have 1 to 64 letters, digits, _ and -");
+    const size_t prefix_bytes = head.id.starts_with(request.tenant + "/") ? request.tenant.size() + 1 : 0;
+    if (!is_dashboard_id(head.id.substr(prefix_bytes)))
+        return make_error(Code::invalid, "an id must have 1 to 64 letters, digits, _ and -");
     if (exists && found->second.tenant != request.tenant) {
         // the id of another tenant's: not told apart from one that was never there, and not given away either
         if (request.version != 0) return make_error(Code::not_found, "there is no dashboard {}", head.id);

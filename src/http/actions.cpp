@@ -46,7 +46,7 @@ constexpr Action ACTION_TABLE[] = {
 
     {"alarms.write", Access::edit, WRITERS, "Change alarm definitions and anomaly monitors; acknowledge alarms"},
     {"silences.write", Access::edit, WRITERS, "Create and expire silences"},
-    {"notifications.write", Access::edit, WRITERS, "Change receivers and routing; see receivers' addresses"},
+    {"notifications.write", Access::edit, WRITERS, "Change receivers and routing"},
     {"transforms.write", Access::edit, WRITERS, "Change metric transforms"},
     {"queue.manage", Access::edit, WRITERS, "Delete and configure topics; delete and reset consumer groups"},
     {"monitors.tokens", Access::edit, WRITERS, "See the URLs of heartbeat monitors"},

@@ -13,6 +13,8 @@ namespace belfry::http {
 inline constexpr std::string_view VIEWER_ROLE = "viewer";
 inline constexpr std::string_view EDITOR_ROLE = "editor";
 inline constexpr std::string_view TENANT_ADMIN_ROLE = "tenant-admin";
+/// Beside `editor` or `tenant-admin`, it stands for any of `identity.user_roles`.
+inline constexpr std::string_view MONASCA_USER_ROLE = "monasca-user";
 /// The only roles that a tenant's admin may grant.
 inline constexpr std::array<std::string_view, 3> TENANT_ROLES = {VIEWER_ROLE, EDITOR_ROLE, TENANT_ADMIN_ROLE};
 

@@ -19,6 +19,7 @@ Result<std::optional<catalog::Document>> existing_document(const Lookup& lookup,
 
 /// A retry means that another writer has made progress, so the loop needs no limit.
 Status transact(catalog::Changes& changes,
+                const Kind& kind,
                 const http::Identity& author,
                 bool is_exclusive,
                 const std::function<Status(Transaction&)>& stage) {
@@ -26,7 +27,7 @@ Status transact(catalog::Changes& changes,
         auto lock = is_exclusive ? changes.lock_for_transaction() : std::unique_lock<std::mutex>();
         Transaction transaction(changes, author);
         TRY(stage(transaction));
-        const bool is_written = TRY(transaction.commit());
+        const bool is_written = TRY(transaction.commit(!kind.avoids_batches));
         lock = {};
         if (is_written) return transaction.notify();
     }
@@ -62,7 +63,7 @@ Result<catalog::Document> save(catalog::Changes& changes, const Kind& kind, cons
         return {};
     };
     // Concurrent saves share a WAL commit, unless a limit requires counting them.
-    TRY(transact(changes, author, kind.per_tenant_max != SIZE_MAX, stage));
+    TRY(transact(changes, kind, author, kind.per_tenant_max != SIZE_MAX, stage));
     return saved;
 }
 
@@ -74,7 +75,7 @@ Result<catalog::Document> save_body(catalog::Changes& changes, const Kind& kind,
 }
 
 Status remove(catalog::Changes& changes, const Kind& kind, const http::Identity& author, std::string_view id) {
-    return transact(changes, author, true, [&](Transaction& transaction) -> Status {
+    return transact(changes, kind, author, true, [&](Transaction& transaction) -> Status {
         const auto before = TRY(existing_document(transaction.lookup(), kind, tenant_of(kind, author.tenant), id));
         Draft draft = transaction.draft(author, before);
         draft.is_declared = false;

@@ -11,11 +11,12 @@
 namespace belfry::resource {
 
 // For the routes that a kind has besides the generic ones. They address resources by ID, and have authorized the caller. Only
-// the kind's hooks validate their bodies, because they accept more than `Kind::fields` does.
+// the kind's hooks validate their bodies, because they accept more than `Kind::fields` does. A route with a body format of its own
+// translates it into `spec`, or replaces `Kind::build`.
 
 struct SaveRequest {
     http::Identity author;
-    JsonView spec;
+    JsonView spec = json_view("{}");
     std::string id = {};  // of the resource to replace. Without one, Naming::named creates, and other kinds upsert.
     std::optional<int64_t> revision = {};
     std::vector<std::string>* warnings = nullptr;

@@ -7,13 +7,32 @@ namespace belfry::resource {
 catalog::Document dashboard_document(const catalog::Dashboard& dashboard) {
     const catalog::DashboardHead& head = dashboard.head;
     return {std::string(DASHBOARD_DOCUMENT),
-            head.id,
+            dashboard_name(head),
             head.tenant,
             "",
             dashboard.body,
             head.created_ms,
             head.updated_ms,
             head.updated_by};
+}
+
+std::string dashboard_key(const catalog::Snapshot& snapshot, std::string_view tenant, std::string_view name) {
+    const std::string scoped = fmt::format("{}/{}", tenant, name);
+    const auto plain = snapshot.dashboards.find(name);
+    const bool is_taken = plain != snapshot.dashboards.end() && plain->second.tenant != tenant;
+    return is_taken || snapshot.dashboards.contains(scoped) ? scoped : std::string(name);
+}
+
+std::string dashboard_name(const catalog::DashboardHead& head) {
+    const size_t slash = head.id.rfind('/');
+    return slash == std::string::npos ? head.id : head.id.substr(slash + 1);
+}
+
+const catalog::DashboardHead* find_dashboard(const catalog::Snapshot& snapshot,
+                                             std::string_view tenant,
+                                             std::string_view name) {
+    const auto found = snapshot.dashboards.find(dashboard_key(snapshot, tenant, name));
+    return found != snapshot.dashboards.end() && found->second.tenant == tenant ? &found->second : nullptr;
 }
 
 std::string name_of(const Kind& kind, const catalog::Document& document) {
@@ -43,11 +62,11 @@ Lookup::Found Lookup::by_id(const Kind& kind, std::string_view tenant, std::stri
         if (const auto* found = snapshot.document(kind.document_kind(), id, tenant)) out = *found;
         return out;
     }
-    const auto head = snapshot.dashboards.find(id);
-    if (head == snapshot.dashboards.end() || head->second.tenant != tenant) return out;
+    const catalog::DashboardHead* head = find_dashboard(snapshot, tenant, id);
+    if (head == nullptr) return out;
     // The body is gone if the dashboard was deleted after the snapshot.
-    const auto stored = TRY(storage.dashboard(head->second.id, head->second.version));
-    out = dashboard_document({head->second, stored ? stored->body : "{}"});
+    const auto stored = TRY(storage.dashboard(head->id, head->version));
+    out = dashboard_document({*head, stored ? stored->body : "{}"});
     return out;
 }
 
@@ -64,7 +83,8 @@ Result<std::vector<catalog::Document>> Lookup::all(const Kind& kind, std::string
         if (entry.second->tenant == tenant) out.push_back(*entry.second);
     if (kind.document_kind() != DASHBOARD_DOCUMENT) return out;
     for (const auto& entry : snapshot.dashboards) {
-        auto found = TRY(by_id(kind, tenant, entry.first));
+        if (entry.second.tenant != tenant) continue;
+        auto found = TRY(by_id(kind, tenant, dashboard_name(entry.second)));
         if (found) out.push_back(*std::move(found));
     }
     return out;

@@ -12,6 +12,15 @@ namespace belfry::resource {
 /// Dashboards have their own records and version history. The registry treats each as a document of this kind.
 inline constexpr std::string_view DASHBOARD_DOCUMENT = "dashboard";
 [[nodiscard]] catalog::Document dashboard_document(const catalog::Dashboard& dashboard);
+/// Names are unique per tenant, but the catalog's IDs are global: the ID is "tenant/name" if another tenant had the name first.
+[[nodiscard]] std::string dashboard_key(const catalog::Snapshot& snapshot,
+                                        std::string_view tenant,
+                                        std::string_view name);
+[[nodiscard]] std::string dashboard_name(const catalog::DashboardHead& head);
+/// Null if there is none. Valid until the snapshot changes.
+[[nodiscard]] const catalog::DashboardHead* find_dashboard(const catalog::Snapshot& snapshot,
+                                                           std::string_view tenant,
+                                                           std::string_view name);
 
 [[nodiscard]] std::string name_of(const Kind& kind, const catalog::Document& document);
 /// The tenant in which a request for `tenant` finds the kind's resources.

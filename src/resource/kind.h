@@ -17,7 +17,7 @@ namespace belfry::resource {
 enum class Naming : uint8_t {
     named,      // the document has the name and a generated ID; one without a name goes by its ID
     path,       // the document has the name, and the ID "tenant/name"
-    id,         // the name is the ID, so it is unique among all tenants
+    id,         // the name is the ID, so it is unique among all tenants, except for dashboards
     singleton,  // one per tenant, named SINGLETON_NAME; the ID is the tenant
 };
 inline constexpr std::string_view SINGLETON_NAME = "default";
@@ -56,7 +56,8 @@ struct Kind {
     http::Policy write = http::Access::change;  // the name of an action: "monitors.write"
     std::string fixed_tenant = {};              // for a kind of the whole installation: the tenant of all its documents
     Naming naming = Naming::named;
-    bool is_state = false;  // runtime state: omitted from full exports and audit records
+    bool is_state = false;        // runtime state: omitted from full exports and audit records
+    bool avoids_batches = false;  // its own routes write one record per change, which older cluster nodes can read
     size_t per_tenant_max = SIZE_MAX;
     std::vector<Field> fields = {};
     std::vector<std::string_view> depends_on = {};  // kinds that `build` looks up, besides those of references

@@ -62,12 +62,9 @@ Status Transaction::put_document(catalog::Document& document) {
 }
 
 Status Transaction::put_dashboard(catalog::Document& document) {
-    const auto found = staged_.dashboards.find(document.id);
-    const bool exists = found != staged_.dashboards.end();
-    if (exists && found->second.tenant != document.tenant)
-        return make_error(Code::conflict, "name: '{}' must be unique among all tenants; choose another", document.id);
-    const catalog::DashboardRequest request{document.id, document.tenant, exists ? found->second.version : 0,
-                                            document.json, by_};
+    const catalog::DashboardHead* head = find_dashboard(staged_, document.tenant, document.id);
+    const catalog::DashboardRequest request{dashboard_key(staged_, document.tenant, document.id), document.tenant,
+                                            head != nullptr ? head->version : 0, document.json, by_};
     catalog::Dashboard next = TRY(changes_.next_dashboard(staged_, request));
     document = dashboard_document(next);
     stage(std::move(next));
@@ -101,10 +98,12 @@ Status Transaction::save(const Kind& kind, Draft& draft) {
 Status Transaction::remove(const Kind& kind, Draft& draft) {
     if (kind.remove) TRY(kind.remove(draft));
     if (draft.keeps_document) return save(kind, draft);
-    if (kind.document_kind() == DASHBOARD_DOCUMENT)
-        stage(catalog::RemoveDashboard{draft.before->id});
-    else
+    if (kind.document_kind() == DASHBOARD_DOCUMENT) {
+        const catalog::DashboardHead* head = find_dashboard(staged_, draft.before->tenant, draft.before->id);
+        if (head != nullptr) stage(catalog::RemoveDashboard{head->id, draft.is_declared ? 0 : head->version});
+    } else {
         stage(catalog::RemoveDocument{draft.before->kind, draft.before->id});
+    }
     record(kind, draft, false);
     return add(std::move(draft.related));
 }
@@ -124,11 +123,15 @@ Status Transaction::add(std::vector<catalog::Definition> definitions) {
     return {};
 }
 
-Result<bool> Transaction::commit() {
+Result<bool> Transaction::commit(bool is_atomic) {
     for (const auto& [kind, edits] : edits_)
         for (const Edit& edit : edits)
             if (kind->before_commit) TRY(kind->before_commit(edit));
-    return changes_.make_all(std::move(definitions_), *base_, by_);
+    if (is_atomic || definitions_.empty()) return changes_.make_all(std::move(definitions_), *base_, by_);
+    const bool is_written = TRY(changes_.make_all({definitions_.front()}, *base_, by_));
+    for (size_t i = 1; is_written && i < definitions_.size(); ++i)
+        TRY(changes_.make(std::move(definitions_[i]), by_));
+    return is_written;
 }
 
 Status Transaction::notify() const {

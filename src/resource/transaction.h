@@ -31,7 +31,8 @@ class Transaction {
     [[nodiscard]] Status add(std::vector<catalog::Definition> definitions);
 
     /// False if a concurrent change has invalidated it: nothing was written, and a new transaction may retry.
-    [[nodiscard]] Result<bool> commit();
+    /// Unless `is_atomic`, each change is its own record, and only the first is checked for concurrent changes.
+    [[nodiscard]] Result<bool> commit(bool is_atomic = true);
     /// Calls all `after_commit` hooks, and returns the first error.
     [[nodiscard]] Status notify() const;
 

@@ -11,9 +11,11 @@ from alarms_test import call
 from cluster_test import QUIET, Cluster, wait
 from fleet_rig import bearer, new_key
 from harness import Server, check
+from team_test import login
 from transforms_test import PRE, SPEC
 
 API = "/api/v1/belfry/"
+RECEIVER_ROUTES = (API + "notification-methods", "/monasca/v2.0/notification-methods")
 PLANTED = "plantedsecret"
 PASSWORD = "a long enough password"
 ENV = {**QUIET, "BELFRY_IDENTITY__PASSWORD_COST_LOG2": "10"}
@@ -167,6 +169,43 @@ def test_every_kind_exports_identical_bytes_from_an_empty_server_and_a_second_ap
         check(call(second, "GET", API + "alarm-definitions")["definitions"] == [], "pruning left generated alarms")
 
 
+def check_who_reads_secrets(server):
+    """Released clients keep reading what they could. Whoever sets up a heartbeat or edits a script must see it."""
+    heartbeats = {API + "monitors"}
+    scripts = {"/api/v1/pxl/script?name=team/export"}
+    editor = heartbeats | scripts
+    released = editor | set(RECEIVER_ROUTES)
+    admin = released | {"/api/v1/pxl/schedules"}
+    callers = [("admin key", server.admin(), admin), ("read key", bearer(new_key(server, "read")), scripts)]
+    for name, exempt in (
+        ("viewer", set()),
+        ("editor", editor),
+        ("tenant-admin", editor),
+        ("monasca-user", released),
+        ("editor+monasca-user", released),
+        ("admin", admin),
+    ):
+        user = "a-" + name.replace("+", "-")
+        callers.append((name + " token", sign_in(server, user, "default", name.split("+")), exempt))
+        callers.append((name + " session", login(server, user, PASSWORD), exempt - set(RECEIVER_ROUTES)))
+    hook = call(server, "GET", API + "resources/receiver/hook")["metadata"]["id"]
+    others = ("resources/all", "resources/all?format=yaml", "routing", "scrape-jobs", "status")
+    for name, headers, exempt in callers:
+        for path in [*admin, "/api/v1/pxl/destinations", *(API + one for one in others)]:
+            count = text_of(server, path, headers).count(PLANTED) / (2 if path in heartbeats else 1)  # a doubled value
+            check(count == int(path in exempt), f"{name}: {count} secrets in {path}")
+        for path in RECEIVER_ROUTES:
+            shown = text_of(server, f"{path}/{hook}", headers)
+            status, saved, _ = server.request("PUT", f"{path}/{hook}", shown, headers)
+            check(status in ((200,) if exempt >= editor else (401, 403)), f"{name}: {status} {saved!r}")
+            check(f"{shown}{saved!r}".count(PLANTED) == 2 * (path in exempt), f"{name}: {shown} {saved!r}")
+        if exempt == editor:
+            status, error, _ = server.request("PATCH", f"{RECEIVER_ROUTES[1]}/{hook}", '{"type":"EMAIL"}', headers)
+            check(status == 400 and PLANTED not in str(error), f"{name}: {error!r}")
+    check(PLANTED in text_of(server, RECEIVER_ROUTES[0]), "saving a masked address keeps it")
+    check(PLANTED not in str(call(server, "POST", f"{RECEIVER_ROUTES[0]}/{hook}/test", {})), "a failed delivery")
+
+
 def test_a_value_planted_in_every_secret_field_appears_in_no_response_log_export_or_audit_record():
     with closed_port() as address, Server(env=ENV) as server:
         resources = examples(address)
@@ -184,17 +223,7 @@ def test_a_value_planted_in_every_secret_field_appears_in_no_response_log_export
         check(changed == planted - {("user", "initial_password")}, changed ^ planted)
         malformed = json.loads(json.dumps(resources).replace(PLANTED, PLANTED + " \\u0001"))
         seen.append(apply(server, malformed, want=400))
-        reader = bearer(new_key(server, "read"))
-        for path in ("resources/all", "resources/all?format=yaml", "routing", "scrape-jobs", "status"):
-            seen += [text_of(server, API + path, headers) for headers in (None, reader)]
-        # These show addresses, heartbeat URLs and scripts to whoever may change them.
-        for path in (
-            API + "notification-methods",
-            API + "monitors",
-            "/api/v1/pxl/schedules",
-            "/api/v1/pxl/destinations",
-        ):
-            seen.append(text_of(server, path, reader))
+        check_who_reads_secrets(server)
         seen.append(apply(server, [], prune=True, confirm_prune=True))
         audit = text_of(server, API + "audit?limit=500")
         for one in resources:
@@ -232,6 +261,40 @@ def test_a_referenced_resource_is_not_deleted_or_renamed_on_its_own():
         check(call(server, "GET", own_path)["name"] == "new", "it keeps its ID")
 
 
+def test_an_export_applies_to_an_empty_server_after_a_routed_receiver_is_renamed():
+    with Server(env=ENV) as first, Server(env=ENV) as second, closed_port() as address:
+        receiver = dict(kind="receiver", name="old", type="webhook", address="http://" + address)
+        apply(first, [receiver, dict(kind="routing", name="default", yaml="route: {receiver: old}")])
+        (stored,) = call(first, "GET", RECEIVER_ROUTES[0])["methods"]
+        call(first, "PATCH", f"{RECEIVER_ROUTES[1]}/{stored['id']}", {"name": "new"})
+        renamed, routing = call(first, "GET", API + "resources/all")["resources"]
+        apply(second, [{**renamed, "address": receiver["address"]}, routing])
+        check(call(second, "GET", API + "resources/all")["resources"] == [renamed, routing], "the exports differ")
+        call(second, "DELETE", API + "resources/receiver/new", want=409)
+
+
+def test_tenants_have_their_own_dashboard_names():
+    with Server(env=ENV) as server:
+        callers = {tenant: sign_in(server, tenant, tenant, ["editor"]) for tenant in ("shop", "billing")}
+        path = API + "dashboards/main"
+        for tenant, headers in callers.items():
+            check(server.request("GET", path, None, headers)[0] == 404, tenant)
+            body = dict(format=1, title="First", panels=[])
+            apply(server, [dict(kind="dashboard", name="main", dashboard=body)], 200, headers)
+            edited = json.dumps({**body, "title": tenant})
+            for want in (200, 409):
+                check(server.request("PUT", path + "?version=1", edited, headers)[0] == want, tenant)
+        server.kill()
+        server.start()
+        for tenant, headers in callers.items():
+            versions = json.loads(text_of(server, path + "/versions", headers))["versions"]
+            check({(one["id"], one["title"]) for one in versions} == {("main", "First"), ("main", tenant)}, versions)
+            listed = json.loads(text_of(server, API + "resources/dashboard", headers))
+            check([one["id"] for one in listed["metadata"]] == ["main"], listed)
+            for version, want in ((1, 409), (2, 204), (2, 404)):
+                check(server.request("DELETE", f"{path}?version={version}", None, headers)[0] == want, tenant)
+
+
 def test_the_generic_routes_deny_what_each_kinds_own_route_denies():
     with closed_port() as address, Server(env=ENV) as server:
         resources = examples(address)
@@ -249,7 +312,7 @@ def test_the_generic_routes_deny_what_each_kinds_own_route_denies():
         stranger = sign_in(server, "stranger", "shop", ["tenant-admin"])
         check(text_of(server, API + "resources/all?format=yaml", stranger) == "", "another tenant's resources")
         check(not apply(server, [], 200, stranger, prune=True, confirm_prune=True)["written"], "another tenant's set")
-        for kind, want in (("dashboard", 409), ("loki_rules", 403)):
+        for kind, want in (("dashboard", 200), ("loki_rules", 403)):
             apply(server, [one for one in resources if one["kind"] == kind], want, stranger)
         check(server.request("GET", API + "resources/scrape_job", None, stranger)[0] == 403, "scrape jobs")
         check(server.request("GET", API + "resources/pxl_script")[0] == 401, "PxL needs a credential on loopback")

@@ -1,8 +1,9 @@
 #include "api/alertmanager/alertmanager_api.h"
+#include "api/belfry/kinds.h"
 #include "base/rfc3339.h"
-#include "catalog/alarm_log.h"
 #include "http/route_table.h"
 #include "notify/silence_check.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -36,9 +37,10 @@ Result<Silence> find(const AlertmanagerParts& parts, const std::string& id, cons
     return catalog::read_silence(*document);
 }
 
-Result<Silence> save(const AlertmanagerParts& parts, const http::Request& request, const Silence& silence) {
-    const std::string by = request.identity.user.empty() ? silence.created_by : request.identity.user;
-    return catalog::read_silence(TRY(parts.changes.save_document(catalog::to_document(silence), by)));
+http::Identity silence_author(const http::Request& request, const Silence& silence) {
+    http::Identity out = request.identity;
+    if (out.user.empty()) out.user = silence.created_by;
+    return out;
 }
 
 Result<int64_t> time_of(const JsonView& json, std::string_view name) {
@@ -69,18 +71,18 @@ Result<Silence> read_body(const http::Request& request) {
 }
 
 /// A new one; or the one of that id changed, which takes its place.
-Result<Silence> put(const AlertmanagerParts& parts, const http::Request& request) {
+Result<catalog::Document> put(const AlertmanagerParts& parts, const http::Request& request) {
     Silence silence = TRY(read_body(request));
     const int64_t now_ms = parts.clock.now_ms();
     if (silence.id.empty()) {
-        silence.id = catalog::random_uuid();
         silence.starts_ms = std::max(silence.starts_ms, now_ms);
     } else {
         const Silence before = TRY(find(parts, silence.id, silence.tenant));
-        if (notify::status_of(before, now_ms) == "expired") silence.id = catalog::random_uuid();
+        if (notify::status_of(before, now_ms) == "expired") silence.id.clear();
     }
-    TRY(notify::check_silence(silence, now_ms));
-    return save(parts, request, silence);
+    const JsonView spec = resource::json_view(catalog::to_document(silence).json);
+    return resource::save(parts.changes, silence_kind(silence.created_by),
+                          {silence_author(request, silence), spec, silence.id});
 }
 
 http::Response list(const AlertmanagerParts& parts, const http::Request& request) {
@@ -122,9 +124,8 @@ Result<http::Response> one(const AlertmanagerParts& parts, const http::Request& 
 }
 
 Result<http::Response> expire(const AlertmanagerParts& parts, const http::Request& request) {
-    Silence silence = TRY(find(parts, id_of(request), request.identity.tenant));
-    notify::expire(silence, parts.clock.now_ms());
-    TRY(save(parts, request, silence));
+    const Silence silence = TRY(find(parts, id_of(request), request.identity.tenant));
+    TRY(resource::remove(parts.changes, silence_kind(), silence_author(request, silence), silence.id));
     return http::empty_response(200);
 }
 

@@ -1,3 +1,5 @@
+#include "api/belfry/alarm_kind.h"
+
 #include "alarm/desk/definitions.h"
 #include "alarm/desk/ready_made.h"
 #include "alarm/rules/indicators.h"
@@ -5,6 +7,7 @@
 #include "api/belfry/alarm_json.h"
 #include "api/belfry/kinds.h"
 #include "catalog/alarm_log.h"
+#include "resource/adapter.h"
 #include "resource/ownership.h"
 
 #include <algorithm>
@@ -80,15 +83,17 @@ Status check_declared_expression(const JsonView& spec) {
     return {};
 }
 
-Status build_alarm(const alarm::Definitions& definitions, bool has_built_ins, resource::Draft& draft) {
-    if (draft.is_declared) TRY(check_declared_expression(draft.spec));
-    catalog::AlarmDefinition definition = TRY(read_definition(draft.spec));
+Status build_alarm(const alarm::Definitions& definitions,
+                   catalog::AlarmDefinition definition,
+                   alarm::ChangeRules rules,
+                   bool has_built_ins,
+                   resource::Draft& draft) {
     definition.id = draft.document.id;
     definition.tenant = draft.document.tenant;
     TRY(definitions.check(definition, draft.catalog));
     if (draft.before != nullptr) {
         const catalog::AlarmDefinition before = TRY(catalog::read_alarm_definition(*draft.before));
-        TRY(definitions.prepare_update(definition, before, alarm::ChangeRules::free));
+        TRY(definitions.prepare_update(definition, before, rules));
     } else if (has_built_ins && definition.language == catalog::AlarmLanguage::promql) {
         // A file can override a built-in alarm before the server has created it.
         const std::span<const alarm::ReadyMade> built_ins = alarm::ready_made();
@@ -124,8 +129,10 @@ resource::Kind alarm_kind(alarm::Definitions& definitions, bool has_built_ins) {
                         .write = "alarms.write",
                         .fields = alarm_fields(),
                         .show = show_alarm};
-    kind.build = [&definitions, has_built_ins](resource::Draft& draft) {
-        return build_alarm(definitions, has_built_ins, draft);
+    kind.build = [&definitions, has_built_ins](resource::Draft& draft) -> Status {
+        if (draft.is_declared) TRY(check_declared_expression(draft.spec));
+        catalog::AlarmDefinition definition = TRY(read_definition(draft.spec));
+        return build_alarm(definitions, std::move(definition), alarm::ChangeRules::free, has_built_ins, draft);
     };
     if (has_built_ins) kind.remove = restore_built_in_alarm;
     kind.after_commit = [&definitions](std::span<const resource::Edit> edits, std::string_view by) -> Status {
@@ -140,6 +147,18 @@ resource::Kind alarm_kind(alarm::Definitions& definitions, bool has_built_ins) {
         return !json.bool_or("ready_made", false) && !json.get("labels").has("slo");
     };
     return kind;
+}
+
+Result<alarm::Definitions::Ptr> save_alarm(catalog::Changes& changes,
+                                           alarm::Definitions& definitions,
+                                           const http::Identity& author,
+                                           const catalog::AlarmDefinition& definition,
+                                           alarm::ChangeRules rules) {
+    resource::Kind kind = alarm_kind(definitions);
+    kind.build = [&](resource::Draft& draft) { return build_alarm(definitions, definition, rules, false, draft); };
+    const resource::SaveRequest request{.author = author, .id = definition.id};
+    const catalog::Document saved = TRY(resource::save(changes, kind, request));
+    return definitions.find(saved.tenant, saved.id);
 }
 
 }  // namespace belfry::api

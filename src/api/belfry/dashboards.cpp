@@ -1,9 +1,13 @@
 // Dashboards. A dashboard goes in and comes out as its own JSON, so that what is exported can be imported as it is; who
 // changes one says by `version` which version he has seen, and gets a 409 when it is not the newest.
+#include "api/belfry/kinds.h"
 #include "api/belfry/routes.h"
 #include "base/ascii.h"
 #include "base/json.h"
+#include "catalog/secret.h"
 #include "http/route_table.h"
+#include "resource/adapter.h"
+#include "resource/documents.h"
 
 namespace belfry::api {
 namespace {
@@ -12,7 +16,11 @@ using catalog::Dashboard;
 using catalog::DashboardHead;
 
 void write_head(JsonWriter& json, const DashboardHead& head) {
-    json.field("id", head.id).field("title", head.title).field("folder", head.folder).key("tags").begin_array();
+    json.field("id", resource::dashboard_name(head))
+        .field("title", head.title)
+        .field("folder", head.folder)
+        .key("tags")
+        .begin_array();
     for (const std::string& tag : head.tags)
         json.string(tag);
     json.end_array().field("panels", head.panels).field("version", head.version);
@@ -73,9 +81,9 @@ http::Response not_found(std::string_view id) {
 /// The head of this tenant's dashboard of that id, or nothing.
 std::optional<DashboardHead> head_of(const BelfryParts& parts, const http::Request& request) {
     const auto snapshot = parts.catalog.snapshot();
-    const auto found = snapshot->dashboards.find(id_of(request));
-    if (found == snapshot->dashboards.end() || found->second.tenant != request.identity.tenant) return std::nullopt;
-    return found->second;
+    const DashboardHead* head = resource::find_dashboard(*snapshot, request.identity.tenant, id_of(request));
+    if (head == nullptr) return std::nullopt;
+    return *head;
 }
 
 /// A version as the parameter of that name tells; nothing when it is no whole number from 1.
@@ -104,7 +112,7 @@ http::Response read(const BelfryParts& parts, const http::Request& request, std:
     if (!found.ok()) return http::error_response(found.error());
     if (!*found) {
         return http::error_response(make_error(Code::not_found, "version {} of dashboard {} is no longer retained",
-                                               version.value_or(head->version), head->id));
+                                               version.value_or(head->version), id_of(request)));
     }
     return dashboard_answer(**found);
 }
@@ -125,9 +133,10 @@ http::Response export_file(const BelfryParts& parts, const http::Request& reques
     if (!head) return not_found(id_of(request));
     auto found = parts.catalog.dashboard(head->id, head->version);
     if (!found.ok()) return http::error_response(found.error());
-    if (!*found) return not_found(head->id);
+    if (!*found) return not_found(id_of(request));
     http::Response response = http::json_response((*found)->body);
-    response.set_header("Content-Disposition", fmt::format("attachment; filename=\"{}.json\"", head->id));
+    response.set_header("Content-Disposition",
+                        fmt::format("attachment; filename=\"{}.json\"", resource::dashboard_name(*head)));
     return response;
 }
 
@@ -161,23 +170,47 @@ http::Response conflict(const DashboardHead& theirs) {
     return response;
 }
 
+/// `version` is 0 for a new dashboard. A conflict sets `newer`.
+Status check_dashboard_version(const resource::Draft& draft, int64_t version, std::optional<DashboardHead>& newer) {
+    const std::string& id = draft.document.id;
+    if (!catalog::is_dashboard_id(id))
+        return make_error(Code::invalid, "an id must have 1 to 64 letters, digits, _ and -");
+    const DashboardHead* head = resource::find_dashboard(draft.catalog, draft.document.tenant, id);
+    if (version == (head != nullptr ? head->version : 0)) return {};
+    if (head == nullptr) return make_error(Code::not_found, "there is no dashboard {}", id);
+    newer = *head;
+    return make_error(Code::conflict, "dashboard {} has changed", id);
+}
+
 http::Response save(const BelfryParts& parts, const http::Request& request, const std::string& id, int64_t version) {
-    auto saved = parts.changes.save_dashboard({.id = id,
-                                               .tenant = request.identity.tenant,
-                                               .version = version,
-                                               .body = request.body,
-                                               .by = request.identity.user});
-    if (!saved.ok()) return http::error_response(saved.error());
-    if (saved->conflict) return conflict(saved->head);
+    std::optional<DashboardHead> newer;
+    std::string key;
+    resource::Kind kind = dashboard_kind();
+    kind.build = [&](resource::Draft& draft) -> Status {
+        TRY(catalog::read_dashboard(request.body, parts.catalog.config()));  // reported before a conflict
+        draft.document.json = request.body;
+        key = resource::dashboard_key(draft.catalog, draft.document.tenant, id);
+        TRY(check_dashboard_version(draft, version, newer));
+        // For compatibility, only the generic routes create a dashboard with a name that another tenant uses.
+        if (version == 0 && key != id) return make_error(Code::invalid, "the id {} cannot be used; omit it", id);
+        return {};
+    };
+    const JsonView spec = resource::with_fields({}, {{"name", resource::json_string(id)}});
+    if (const auto saved = resource::save(parts.changes, kind, {request.identity, spec}); !saved.ok())
+        return newer ? conflict(*newer) : http::error_response(saved.error());
+    const auto stored = parts.catalog.dashboard(key, version + 1);
+    if (!stored.ok()) return http::error_response(stored.error());
+    if (!*stored) return conflict(head_of(parts, request).value_or(DashboardHead()));
     JsonWriter json;
     json.begin_object();
-    write_head(json, saved->head);
+    write_head(json, (*stored)->head);
     json.end_object();
     return http::json_response(json.take());
 }
 
 http::Response create(const BelfryParts& parts, const http::Request& request) {
-    return save(parts, request, request.query.get("id").value_or(""), 0);
+    const std::string id = request.query.get("id").value_or("");
+    return save(parts, request, id.empty() ? catalog::random_text(catalog::DASHBOARD_ID_LETTERS) : id, 0);
 }
 
 http::Response update(const BelfryParts& parts, const http::Request& request) {
@@ -193,10 +226,14 @@ http::Response remove(const BelfryParts& parts, const http::Request& request) {
     const auto asked = request.query.get("version");
     const auto version = parse_version(asked);
     if (asked && !version) return http::error_response(make_error(Code::invalid, "version must be a positive integer"));
-    auto removed = parts.changes.remove_dashboard(id_of(request), request.identity.tenant, version.value_or(0),
-                                                  request.identity.user);
-    if (!removed.ok()) return http::error_response(removed.error());
-    return removed->conflict ? conflict(removed->head) : http::empty_response();
+    if (!head_of(parts, request))
+        return http::error_response(make_error(Code::not_found, "there is no dashboard {}", id_of(request)));
+    std::optional<DashboardHead> newer;
+    resource::Kind kind = dashboard_kind();
+    if (version) kind.remove = [&](resource::Draft& draft) { return check_dashboard_version(draft, *version, newer); };
+    const Status removed = resource::remove(parts.changes, kind, request.identity, id_of(request));
+    if (removed.ok()) return http::empty_response();
+    return newer ? conflict(*newer) : http::error_response(removed.error());
 }
 
 }  // namespace

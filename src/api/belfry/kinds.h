@@ -2,8 +2,15 @@
 
 #include "resource/kind.h"
 
+#include <optional>
+#include <string>
+
 namespace belfry::alarm {
 class Definitions;
+}
+
+namespace belfry::catalog {
+struct NotificationMethod;
 }
 
 namespace belfry::notify {
@@ -24,6 +31,13 @@ struct ScrapeJobParts;
 [[nodiscard]] resource::Kind receiver_kind(const notify::NotifyConfig& config);
 [[nodiscard]] resource::Kind routing_kind(notify::Engine& engine);
 [[nodiscard]] resource::Kind scrape_job_kind(const ScrapeJobParts& parts);
-[[nodiscard]] resource::Kind silence_kind();
+/// `creator` replaces the author as `created_by`, which Alertmanager's clients choose themselves.
+[[nodiscard]] resource::Kind silence_kind(const std::optional<std::string>& creator = {});
+
+/// The address as the receivers' own routes return it. For compatibility, the keys and tokens of admins and Monasca users
+/// also get one that is a secret. `is_writer`: the reader may change receivers.
+[[nodiscard]] std::string visible_address(const catalog::NotificationMethod& method,
+                                          const http::Identity& reader,
+                                          bool is_writer);
 
 }  // namespace belfry::api

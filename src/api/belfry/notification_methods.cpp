@@ -19,18 +19,14 @@ void write_time(JsonWriter& json, std::string_view name, int64_t ms) {
         json.field(name, ms);
 }
 
-/// An address may be a secret (the URL of a Slack webhook, a PagerDuty key): who may not change methods does not see
-/// it.
-bool sees_addresses(const NotificationParts& parts, const http::Request& request) {
-    return http::authorise("notifications.write", request.identity, parts.policy) == http::Verdict::allowed;
-}
-
 void write_method(JsonWriter& json,
-                  const NotificationMethod& method,
-                  const notify::MethodHealth& health,
-                  bool with_address) {
+                  const NotificationParts& parts,
+                  const http::Identity& reader,
+                  const NotificationMethod& method) {
+    const notify::MethodHealth health = parts.engine.health(method.id);
+    const bool is_writer = http::authorise("notifications.write", reader, parts.policy) == http::Verdict::allowed;
     json.begin_object().field("id", method.id).field("name", method.name).field("type", method.type);
-    json.field("address", with_address ? method.address : "***")
+    json.field("address", visible_address(method, reader, is_writer))
         .field("period_s", method.period_s)
         .key("options")
         .begin_object();
@@ -48,7 +44,7 @@ http::Response answer(const NotificationParts& parts,
                       const NotificationMethod& method,
                       int status) {
     JsonWriter json;
-    write_method(json, method, parts.engine.health(method.id), sees_addresses(parts, request));
+    write_method(json, parts, request.identity, method);
     http::Response out = http::json_response(json.take());
     out.status = status;
     return out;
@@ -69,7 +65,7 @@ http::Response list(const NotificationParts& parts, const http::Request& request
     for (const auto& [id, document] : *documents) {
         if (document->tenant != request.identity.tenant) continue;
         const auto method = catalog::read_notification_method(*document);
-        if (method.ok()) write_method(json, *method, parts.engine.health(id), sees_addresses(parts, request));
+        if (method.ok()) write_method(json, parts, request.identity, *method);
     }
     json.end_array().end_object();
     return http::json_response(json.take());

@@ -2,6 +2,7 @@
 #include "api/belfry/kinds.h"
 #include "base/ascii.h"
 #include "catalog/document_json.h"
+#include "http/roles.h"
 #include "notify/method_check.h"
 #include "notify/method_types.h"
 #include "notify/routing_file.h"
@@ -31,6 +32,7 @@ std::vector<resource::Field> receiver_fields() {
          .fallback = R"("message")",
          .choices = {"message", "monasca", UNSET_FORMAT}},
         {.name = "options", .type = Type::labels, .help = "The options of its type.", .secret = true},
+        {"former_names", Type::strings, "Earlier names, which routes may still use. A rename adds one."},
     };
 }
 
@@ -103,9 +105,15 @@ Status build_receiver(const notify::NotifyConfig& config, resource::Draft& draft
         before = &stored;
         catalog::remember_name(method, stored);
     }
+    const JsonView names = draft.spec.get("former_names");
+    for (size_t i = 0; draft.is_declared && i < names.size(); ++i)
+        if (const std::string name = names.at(i).as_string().value_or("");
+            name != method.name && std::ranges::count(method.former_names, name) == 0)
+            method.former_names.push_back(name);
     if (method.format.empty()) method.format = stored.format;
     if (method.format == UNSET_FORMAT) method.format.clear();
-    if (draft.is_declared && method.address == resource::SECRET_MASK) TRY(restore_address(method, before));
+    if ((draft.is_declared || before != nullptr) && method.address == resource::SECRET_MASK)
+        TRY(restore_address(method, before));
     TRY(notify::keep_masked(method, before));
     if (Status checked = notify::check_method(method, config); !checked.ok()) {
         // This error quotes the address, and the errors of an apply end up in logs.
@@ -197,6 +205,14 @@ Status build_routing(const notify::NotifyConfig& config, resource::Draft& draft)
 }
 
 }  // namespace
+
+std::string visible_address(const catalog::NotificationMethod& method, const http::Identity& reader, bool is_writer) {
+    const auto has = [&](std::string_view role) { return std::ranges::count(reader.roles, role) > 0; };
+    const bool is_tenant_role = reader.role != http::Role::admin && !has(http::MONASCA_USER_ROLE) &&
+                                (has(http::EDITOR_ROLE) || has(http::TENANT_ADMIN_ROLE));
+    const bool is_hidden = has_secret_address(method.type) && (is_tenant_role || !reader.session_id.empty());
+    return is_writer && !is_hidden ? method.address : std::string(resource::SECRET_MASK);
+}
 
 resource::Kind receiver_kind(const notify::NotifyConfig& config) {
     return {.name = "receiver",

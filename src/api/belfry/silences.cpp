@@ -74,11 +74,12 @@ Result<model::Matchers> read_matchers(const JsonView& json) {
     return out;
 }
 
-Status build_silence(resource::Draft& draft) {
+Status build_silence(const std::optional<std::string>& creator, resource::Draft& draft) {
     const auto ends_ms = draft.spec.get("ends_ms").as_int();
     if (!ends_ms) return make_error(Code::invalid, "ends_ms must be a Unix timestamp in milliseconds");
     Silence silence{.starts_ms = draft.now_ms, .created_by = draft.author.user.empty() ? "api" : draft.author.user};
     if (draft.before != nullptr) silence = TRY(catalog::read_silence(*draft.before));
+    if (creator) silence.created_by = *creator;
     // A file outlives its silence, and must not fail the whole apply then.
     const bool has_expired = draft.is_declared && *ends_ms > 0 && *ends_ms <= draft.now_ms;
     if (has_expired) {
@@ -155,12 +156,12 @@ Result<http::Response> expire(const NotificationParts& parts, const http::Reques
 
 }  // namespace
 
-resource::Kind silence_kind() {
+resource::Kind silence_kind(const std::optional<std::string>& creator) {
     using resource::Type;
     resource::Kind kind{.name = catalog::SILENCE,
                         .help = "Suppresses the notifications of matching alarms. Deleting it expires it.",
                         .write = "silences.write",
-                        .build = build_silence,
+                        .build = [creator](resource::Draft& draft) { return build_silence(creator, draft); },
                         .remove = expire_silence};
     const std::vector<resource::Field> matcher = {
         {.name = "name", .help = "A label.", .required = true},

@@ -1,7 +1,9 @@
 #include "api/identity/accounts.h"
 
+#include "api/identity/user_kind.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "resource/adapter.h"
 
 namespace belfry::api {
 namespace {
@@ -9,13 +11,20 @@ namespace {
 constexpr std::string_view REVOKED_TOKEN = "revoked_token";
 constexpr size_t FORGET_AT_ONCE = 20;  // expired revocations that one revocation clears away
 
-Status create_missing_tenants(Accounts& accounts, const catalog::Account& account, std::string_view by) {
-    for (const auto& [project, roles] : account.projects) {
-        if (accounts.snapshot()->tenants.contains(project)) continue;
-        TRY(accounts.changes().make(catalog::Tenant{.id = project, .name = project, .created_ms = account.updated_ms},
-                                    by));
-    }
-    return {};
+/// With a revision, the account must exist.
+Result<catalog::Document> write_account(Accounts& accounts,
+                                        const catalog::Account& account,
+                                        std::string_view by,
+                                        std::optional<int64_t> revision) {
+    resource::Kind kind = account_kind(accounts);
+    kind.build = [&account](resource::Draft& draft) {
+        stage_account(account, draft);
+        return Status();
+    };
+    resource::SaveRequest request{.revision = revision};
+    request.author.user = by;
+    if (revision || accounts.index()->by_id.contains(account.id)) request.id = account.id;
+    return resource::save(accounts.changes(), kind, request);
 }
 
 }  // namespace
@@ -87,20 +96,16 @@ std::vector<std::string> Accounts::roles_in(const catalog::Account& account, std
 }
 
 Status Accounts::save(const catalog::Account& account, std::string_view by) {
-    TRY(create_missing_tenants(*this, account, by));
-    auto saved = changes_.save_document(catalog::to_document(account), by);
+    const auto saved = write_account(*this, account, by, std::nullopt);
     if (saved.ok()) return {};
     if (saved.error().code == Code::conflict) return make_error(Code::conflict, "user {} already exists", account.name);
     return saved.error();
 }
 
 Status Accounts::update(const catalog::Account& account, std::string_view by) {
-    TRY(create_missing_tenants(*this, account, by));
-    if (index()->find(account.id, "")) {
-        const auto saved = changes_.save_document(catalog::to_document(account), by, account.updated_ms);
-        if (saved.ok()) return {};
-        if (saved.error().code != Code::conflict) return saved.error();
-    }
+    const auto saved = write_account(*this, account, by, account.updated_ms);
+    if (saved.ok()) return {};
+    if (saved.error().code != Code::conflict && saved.error().code != Code::not_found) return saved.error();
     return make_error(Code::conflict, "another request changed user {} at the same time; retry", account.name);
 }
 
@@ -108,10 +113,8 @@ Status Accounts::remove(std::string_view name, std::string_view by) {
     const auto now = index();
     const auto account = now->find("", name);
     if (!account) return make_error(Code::not_found, "user {} not found", name);
-    TRY(changes_.remove_document(catalog::ACCOUNT, account->id, catalog::ACCOUNTS_TENANT, by));
-    for (const auto& credential : now->credentials_of(account->id))
-        TRY(remove_credential(credential->id, by));
-    return {};
+    const http::Identity author{.user = std::string(by)};
+    return resource::remove(changes_, account_kind(*this), author, account->id);
 }
 
 Status Accounts::save(const catalog::Credential& credential, std::string_view by) {

@@ -305,6 +305,10 @@ void IdentityService::describe(const std::vector<std::string>& roles, http::Iden
     // A delegate can select any tenant, so the roles that are limited to one do not apply to it.
     const auto has = [&](std::string_view role) { return !delegate && std::ranges::count(roles, role) > 0; };
     if (meets(roles, config.read_only_roles)) std::erase(identity.roles, http::VIEWER_ROLE);  // which has fewer actions
+    if (std::ranges::count(roles, http::EDITOR_ROLE) + std::ranges::count(roles, http::TENANT_ADMIN_ROLE) > 0) {
+        std::erase(identity.roles, http::MONASCA_USER_ROLE);
+        if (meets(roles, config.user_roles)) identity.roles.emplace_back(http::MONASCA_USER_ROLE);
+    }
     if (meets(roles, config.admin_roles))
         identity.role = http::Role::admin;
     else if (meets(roles, config.user_roles) || has(http::EDITOR_ROLE) || has(http::TENANT_ADMIN_ROLE))

@@ -222,37 +222,48 @@ Status build_user(IdentityService& service, resource::Draft& draft) {
         return make_error(Code::invalid, "roles: {} uses single sign-on, so oidc.roles assigns them", account.name);
     if (before.enabled && !account.enabled) account.password_changed_ms = draft.now_ms;  // ends sessions and tokens
     for (const auto& [tenant, roles] : account.projects) {
-        if (!draft.catalog.tenants.contains(tenant))
-            draft.related.emplace_back(catalog::Tenant{tenant, tenant, draft.now_ms});
         if (base_role(service, roles) == http::Role::none)
             draft.warnings.push_back(fmt::format("the roles in tenant {} grant no access", tenant));
     }
-    draft.document = catalog::to_document(account);
+    stage_account(account, draft);
     return {};
 }
 
 }  // namespace
 
-resource::Kind user_kind(IdentityService& service) {
-    using resource::Type;
+resource::Kind account_kind(const Accounts& accounts) {
     resource::Kind kind{.name = "user",
                         .help = "A local user.",
                         .stored_as = catalog::ACCOUNT,
                         .read = "users.manage",
                         .write = "users.manage",
-                        .fixed_tenant = std::string(catalog::ACCOUNTS_TENANT)};
+                        .fixed_tenant = std::string(catalog::ACCOUNTS_TENANT),
+                        .avoids_batches = true};
+    kind.remove = [&accounts](resource::Draft& draft) {
+        const auto credentials = accounts.index()->credentials_of(draft.before->id);
+        for (const auto& credential : credentials)
+            draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::CREDENTIAL), credential->id});
+        return Status();
+    };
+    return kind;
+}
+
+void stage_account(const catalog::Account& account, resource::Draft& draft) {
+    for (const auto& [tenant, roles] : account.projects)
+        if (!draft.catalog.tenants.contains(tenant))
+            draft.related.emplace_back(catalog::Tenant{tenant, tenant, draft.now_ms});
+    draft.document = catalog::to_document(account);
+}
+
+resource::Kind user_kind(IdentityService& service) {
+    using resource::Type;
+    resource::Kind kind = account_kind(service.accounts());
     kind.fields = {
         {"enabled", Type::boolean, "False blocks sign-in and ends all sessions.", "true"},
         {.name = "roles", .type = Type::object, .help = "A list of roles for each tenant.", .required = true},
         {.name = "initial_password", .help = "Used only when the user is created.", .secret = true},
     };
     kind.build = [&service](resource::Draft& draft) { return build_user(service, draft); };
-    kind.remove = [&service](resource::Draft& draft) {
-        const auto credentials = service.accounts().index()->credentials_of(draft.before->id);
-        for (const auto& credential : credentials)
-            draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::CREDENTIAL), credential->id});
-        return Status();
-    };
     kind.show = [](const catalog::Document& document) {
         const JsonView json = resource::json_view(document.json);
         return resource::with_fields({},

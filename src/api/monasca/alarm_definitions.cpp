@@ -1,5 +1,8 @@
+#include "api/belfry/alarm_kind.h"
+#include "api/belfry/kinds.h"
 #include "api/monasca/alarm_api.h"
 #include "api/monasca/page.h"
+#include "resource/adapter.h"
 
 namespace belfry::api::monasca {
 namespace {
@@ -103,7 +106,8 @@ AlarmApi::Answer AlarmApi::create_definition(const http::Request& request) const
     TRY(need(*body, {"name", "expression"}));
     TRY(take_members(*body, definition));
     definition.actions_enabled = true;
-    const DefinitionPtr made = TRY(parts_.definitions.create(std::move(definition), request.identity.user));
+    const DefinitionPtr made =
+        TRY(save_alarm(parts_.changes, parts_.definitions, request.identity, definition, alarm::ChangeRules::monasca));
     JsonWriter json;
     write_definition(json, *made, list_address(request) + "/" + made->id);
     http::Response out = http::json_response(json.take());
@@ -173,7 +177,7 @@ AlarmApi::Answer AlarmApi::change_definition(const http::Request& request) const
     AlarmDefinition definition = *TRY(definition_of(request));
     TRY(take_members(*body, definition));
     const DefinitionPtr made =
-        TRY(parts_.definitions.update(std::move(definition), alarm::ChangeRules::monasca, request.identity.user));
+        TRY(save_alarm(parts_.changes, parts_.definitions, request.identity, definition, alarm::ChangeRules::monasca));
     JsonWriter json;
     write_definition(json, *made, list_address(request));
     return http::json_response(json.take());
@@ -181,7 +185,7 @@ AlarmApi::Answer AlarmApi::change_definition(const http::Request& request) const
 
 AlarmApi::Answer AlarmApi::remove_definition(const http::Request& request) const {
     const DefinitionPtr found = TRY(definition_of(request));
-    TRY(parts_.definitions.remove(request.identity.tenant, found->id, request.identity.user));
+    TRY(resource::remove(parts_.changes, alarm_kind(parts_.definitions), request.identity, found->id));
     return http::empty_response(204);
 }
 

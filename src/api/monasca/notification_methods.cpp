@@ -1,3 +1,5 @@
+#include "api/belfry/alarm_kind.h"
+#include "api/belfry/kinds.h"
 #include "api/monasca/alarm_api.h"
 #include "api/monasca/page.h"
 #include "base/ascii.h"
@@ -6,21 +8,22 @@
 #include "http/titled_error.h"
 #include "notify/method_check.h"
 #include "notify/method_types.h"
+#include "resource/adapter.h"
 
 namespace belfry::api::monasca {
 namespace {
 
 using catalog::NotificationMethod;
 
-/// An address may be a secret (the URL of a Slack webhook, a PagerDuty key): who may not change methods does not see it.
-bool sees_addresses(const http::Request& request) {
-    return http::may(request.identity, "notifications.write");
+NotificationMethod visible_method(NotificationMethod method, const http::Request& request) {
+    method.address = visible_address(method, request.identity, http::may(request.identity, "notifications.write"));
+    return method;
 }
 
-void write_method(JsonWriter& json, const NotificationMethod& method, std::string_view href, bool with_address) {
+void write_method(JsonWriter& json, const NotificationMethod& method, std::string_view href) {
     json.begin_object().field("id", method.id);
     write_self_link(json, href);
-    json.field("name", method.name).field("type", method.type).field("address", with_address ? method.address : "***");
+    json.field("name", method.name).field("type", method.type).field("address", method.address);
     json.field("period", method.period_s).end_object();
 }
 
@@ -70,10 +73,16 @@ Result<NotificationMethod> AlarmApi::method_of(const http::Request& request) con
 }
 
 AlarmApi::Answer AlarmApi::save_method(const http::Request& request, NotificationMethod method, int status) const {
-    if (Status fits = notify::check_method(method, parts_.notify); !fits.ok()) return bad_body(fits.error());
-    TRY(parts_.changes.save_document(catalog::to_document(method), request.identity.user));
+    const JsonView spec = resource::with_fields(resource::json_view(catalog::to_document(method).json),
+                                                {{"name", resource::json_string(method.name)}});
+    const auto saved =
+        resource::save(parts_.changes, receiver_kind(parts_.notify), {request.identity, spec, method.id});
+    if (!saved.ok() && saved.error().code == Code::invalid) return bad_body(saved.error());
+    if (!saved.ok()) return saved.error();
+    method = TRY(catalog::read_notification_method(*saved));
+    method.address = visible_address(method, request.identity, true);
     JsonWriter json;
-    write_method(json, method, status == 201 ? list_address(request) + "/" + method.id : list_address(request), true);
+    write_method(json, method, status == 201 ? list_address(request) + "/" + method.id : list_address(request));
     http::Response out = http::json_response(json.take());
     out.status = status;
     return out;
@@ -82,7 +91,7 @@ AlarmApi::Answer AlarmApi::save_method(const http::Request& request, Notificatio
 AlarmApi::Answer AlarmApi::create_method(const http::Request& request) const {
     const auto body = read_body(request);
     if (!body) return bad_body(body.error());
-    NotificationMethod method{.id = catalog::random_uuid(), .tenant = request.identity.tenant, .format = "monasca"};
+    NotificationMethod method{.tenant = request.identity.tenant, .format = "monasca"};
     for (const std::string_view member : {"name", "type", "address"})
         if (!body->has(member)) return bad_body(make_error(Code::invalid, "{} is missing", member));
     if (Status taken = take_members(*body, method); !taken.ok()) return bad_body(taken.error());
@@ -97,7 +106,9 @@ AlarmApi::Answer AlarmApi::list_methods(const http::Request& request) const {
     for (const auto documents = parts_.catalog.snapshot()->documents(catalog::NOTIFICATION_METHOD);
          const auto& [id, document] : *documents) {
         if (document->tenant != request.identity.tenant) continue;
-        rows.push_back(std::make_shared<const NotificationMethod>(TRY(catalog::read_notification_method(*document))));
+        // Masked before sorting, because the order would reveal a hidden address.
+        NotificationMethod method = TRY(catalog::read_notification_method(*document));
+        rows.push_back(std::make_shared<const NotificationMethod>(visible_method(std::move(method), request)));
     }
     sort_by(rows, keys, compare);
     const size_t begin = std::min(offset, rows.size());
@@ -105,7 +116,7 @@ AlarmApi::Answer AlarmApi::list_methods(const http::Request& request) const {
     const std::string address = list_address(request);
     JsonWriter elements;
     for (size_t i = begin; i < end; i++)
-        write_method(elements, *rows[i], address + "/" + rows[i]->id, sees_addresses(request));
+        write_method(elements, *rows[i], address + "/" + rows[i]->id);
     return list_response(request, end < rows.size() ? std::optional(std::to_string(end)) : std::nullopt,
                          elements.text());
 }
@@ -113,7 +124,7 @@ AlarmApi::Answer AlarmApi::list_methods(const http::Request& request) const {
 AlarmApi::Answer AlarmApi::show_method(const http::Request& request) const {
     const NotificationMethod found = TRY(method_of(request));
     JsonWriter json;
-    write_method(json, found, list_address(request), sees_addresses(request));
+    write_method(json, visible_method(found, request), list_address(request));
     return http::json_response(json.take());
 }
 
@@ -131,8 +142,9 @@ AlarmApi::Answer AlarmApi::change_method(const http::Request& request) const {
     if (!body) return bad_body(body.error());
     NotificationMethod method = TRY(method_of(request));
     const NotificationMethod before = method;
+    method.address = visible_address(before, request.identity, true);
     if (Status taken = take_members(*body, method); !taken.ok()) return bad_body(taken.error());
-    catalog::remember_name(method, before);
+    if (method.address == resource::SECRET_MASK && upper(method.type) == before.type) method.address = before.address;
     // options are those of a type
     if (upper(method.type) != before.type) method.options.clear();
     // secrets are not seen here, so they cannot be entered again for another place
@@ -154,10 +166,9 @@ AlarmApi::Answer AlarmApi::remove_method(const http::Request& request) const {
         for (auto* actions : {&without.alarm_actions, &without.ok_actions, &without.undetermined_actions})
             removed += std::erase(*actions, found.id);
         if (removed > 0)
-            TRY(parts_.definitions.update(std::move(without), alarm::ChangeRules::free, request.identity.user));
+            TRY(save_alarm(parts_.changes, parts_.definitions, request.identity, without, alarm::ChangeRules::free));
     }
-    TRY(parts_.changes.remove_document(catalog::NOTIFICATION_METHOD, found.id, request.identity.tenant,
-                                       request.identity.user));
+    TRY(resource::remove(parts_.changes, receiver_kind(parts_.notify), request.identity, found.id));
     return http::empty_response(204);
 }
 

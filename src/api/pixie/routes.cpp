@@ -3,8 +3,13 @@
 #include "api/pixie/schema_json.h"
 #include "api/pixie/script_request.h"
 #include "api/pixie/visibility.h"
+#include "http/access.h"
 #include "http/permission.h"
+#include "http/roles.h"
 #include "http/route_table.h"
+#include "resource/field.h"
+
+#include <algorithm>
 
 namespace belfry::pixie {
 namespace {
@@ -45,8 +50,16 @@ Result<http::Response> get_scripts(const PxlParts& parts, const http::Request& r
     return http::json_response(json.end_array().end_object().take());
 }
 
-Result<http::Response> script_response(const PxlParts& parts, std::string_view tenant, std::string_view name) {
-    const NamedScript script = TRY(find_script(*parts.catalog.snapshot(), tenant, name));
+/// A viewer can neither edit nor run a script that exports, and its endpoint can hold credentials.
+bool is_script_masked(const NamedScript& script, const http::Identity& reader) {
+    const bool is_viewer = reader.role == http::Role::read && std::ranges::count(reader.roles, http::VIEWER_ROLE) > 0;
+    return is_viewer && script.saved && !http::may(reader, "pxl.export") &&
+           script.text.find("otel.Endpoint") != std::string::npos;
+}
+
+Result<http::Response> script_response(const PxlParts& parts, const http::Identity& reader, std::string_view name) {
+    NamedScript script = TRY(find_script(*parts.catalog.snapshot(), reader.tenant, name));
+    if (is_script_masked(script, reader)) script.text = resource::SECRET_MASK;
     JsonWriter json;
     write_script_head(json.begin_object(), script);
     if (script.version) json.field("version", *script.version);
@@ -61,7 +74,7 @@ Result<std::string> name_parameter(const http::Request& request) {
 
 Result<http::Response> get_script(const PxlParts& parts, const http::Request& request) {
     const std::string name = TRY(name_parameter(request));
-    return script_response(parts, request.identity.tenant, name);
+    return script_response(parts, request.identity, name);
 }
 
 Result<http::Response> put_script(const PxlParts& parts, const http::Request& request) {
@@ -72,7 +85,7 @@ Result<http::Response> put_script(const PxlParts& parts, const http::Request& re
     if (!vis.is_null() && !vis.is_object()) return make_error(Code::invalid, "\"vis\" must be an object");
     const std::string name = request.query.get("name").value_or(body->string_or("name", ""));
     TRY(save_script(parts.changes, request.identity, name, *body));
-    return script_response(parts, request.identity.tenant, name);
+    return script_response(parts, request.identity, name);
 }
 
 Result<http::Response> delete_script(const PxlParts& parts, const http::Request& request) {

@@ -159,7 +159,8 @@ Status save_script(catalog::Changes& changes,
 
 Status remove_script(catalog::Changes& changes, std::string_view tenant, std::string_view name, std::string_view by) {
     name = without_prefix(name);
-    Status removed = changes.remove_document(SAVED_SCRIPT, document_id(tenant, name), tenant, by);
+    const http::Identity author{.user = std::string(by), .tenant = std::string(tenant)};
+    Status removed = resource::remove(changes, script_kind(), author, document_id(tenant, name));
     if (removed.ok() || removed.error().code != Code::not_found) return removed;
     if (built_in_script(name))
         return make_error(Code::conflict, "'{}' is a built-in script and cannot be deleted", name);

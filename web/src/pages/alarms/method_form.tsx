@@ -189,7 +189,7 @@ function Fields({
             onChange={setPeriod}
           />
         </div>
-        <Fld label="Address">
+        <Fld label="Address" hint={address === MASK ? 'saved; type to replace' : ''}>
           <input
             class="inp mono"
             value={address}
@@ -197,6 +197,9 @@ function Fields({
             placeholder={t?.address_hint}
             spellcheck={false}
             autocomplete="off"
+            onFocus={(e) => {
+              if (address === MASK) e.currentTarget.select();
+            }}
             onInput={(e) => setAddress(e.currentTarget.value)}
           />
         </Fld>
