@@ -102,7 +102,7 @@ def test_check_config_says_that_it_does_not_validate_resources():
 def test_a_dashboard_is_read_from_its_exported_file():
     with tempfile.TemporaryDirectory() as directory, Server(env=QUIET) as server:
         pathlib.Path(directory, "a.yaml").write_text("kind: dashboard\nname: shop\ndashboard: {file: .shop.json}")
-        pathlib.Path(directory, ".shop.json").write_text('{"format": 1, "title": "2024"}')
+        pathlib.Path(directory, ".shop.json").write_text('{"format": 1, "title": "2024", "panels": []}')
         belfry(server, "apply", directory)
         check("title: '2024'" in belfry(server, "get", "dashboards"), "the title")
 
