@@ -14,8 +14,10 @@ constexpr ptrdiff_t MENTIONED_EXCEPTIONS_MAX = 3;
 std::vector<Event> main_changes(const std::vector<Event>& events) {
     std::vector<Event> out;
     for (const Event& event : events) {
+        // A deployment supersedes an earlier rollback. A rollback does not hide the deployment that it reverted.
         const auto is_alike = [&](const Event& other) {
-            return other.kind == event.kind || std::max(other.kind, event.kind) == EventKind::rollback;
+            return other.kind == event.kind ||
+                   (other.kind == EventKind::deployment && event.kind == EventKind::rollback);
         };
         if (std::count_if(out.begin(), out.end(), is_alike) < (event.group.empty() ? 1 : MENTIONED_EXCEPTIONS_MAX) &&
             std::none_of(out.begin(), out.end(), [&](const Event& other) { return other.title == event.title; }))
@@ -26,12 +28,18 @@ std::vector<Event> main_changes(const std::vector<Event>& events) {
 }
 
 std::string RecentChanges::describe(std::string_view tenant,
-                                    const model::EntityRef& entity,
+                                    const EntityFilter& filter,
                                     int64_t from_ms,
                                     int64_t to_ms) const {
     std::string out;
-    for (const Event& event : main_changes(find(tenant, EntityFilter::of(entity), from_ms, to_ms)))
+    for (const Event& event : main_changes(find(tenant, filter, from_ms, to_ms))) {
         out.append(out.empty() ? "" : " ").append(event.sentence());
+        if (event.entities.empty()) continue;
+        const model::EntityRef& subject = event.entities.front();
+        if ((!filter.environment && !subject.environment.empty()) ||
+            (!filter.name_space && !subject.name_space.empty()))
+            out.insert(out.size() - 1, " in " + subject.display_name());
+    }
     return out;
 }
 

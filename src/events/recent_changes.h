@@ -19,7 +19,7 @@ class RecentChanges {
 
     /// "Version 1.5.0 was deployed at 08:21. New exception: KeyError." Empty if nothing changed in [from_ms, to_ms].
     [[nodiscard]] std::string describe(std::string_view tenant,
-                                       const model::EntityRef& entity,
+                                       const EntityFilter& filter,
                                        int64_t from_ms,
                                        int64_t to_ms) const;
     /// Newest first. `filter` has a name.

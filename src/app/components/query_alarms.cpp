@@ -14,7 +14,13 @@ Status QueryAlarmComponent::open() {
     shared_.live_metrics->drop_stale();
     const auto changes = [this](const std::string& tenant, model::LabelsView labels, int64_t from_ms, int64_t to_ms) {
         const auto entity = model::identify(labels).subject();
-        return entity ? shared_.recent_changes->describe(tenant, *entity, from_ms, to_ms) : std::string();
+        if (!entity) return std::string();
+        events::EntityFilter filter = events::EntityFilter::of(*entity);
+        if (!labels.get("slo").empty()) {  // an SLO without a namespace or environment covers all of them
+            if (entity->name_space.empty()) filter.name_space.reset();
+            if (entity->environment.empty()) filter.environment.reset();
+        }
+        return shared_.recent_changes->describe(tenant, filter, from_ms, to_ms);
     };
     book_ = std::make_unique<alarm::QueryBook>(
         alarm::QueryParts{.engine = queries_.engine(),
