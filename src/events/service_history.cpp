@@ -15,6 +15,7 @@ constexpr uint64_t LONG_SILENCE_SPANS = 5;
 constexpr int64_t DAILY_TAKEOVERS_MAX =
     3;  // a version that returns more often alternates with another, as a cron job does
 constexpr int64_t HISTORY_DAY_MS = 86'400'000;
+constexpr int64_t STEADY_VERSION_MS = 60'000;
 constexpr size_t VERSIONS_KEPT = 20;
 constexpr size_t PROCESSES_KEPT = 1'000;
 
@@ -43,6 +44,12 @@ Event version_event(
 std::string deployment_title(EventKind kind, std::string_view version) {
     return kind == EventKind::rollback ? fmt::format("Rolled back to version {}", version)
                                        : fmt::format("Version {} was deployed", version);
+}
+
+bool ServiceHistory::Version::is_overdue(int64_t silence_ms) const {
+    const int64_t active_ms = last_ms - first_ms;
+    return active_ms >= STEADY_VERSION_MS && std::min(spans, missed) >= SILENCE_SPANS &&
+           spans * static_cast<uint64_t>(silence_ms) / static_cast<uint64_t>(active_ms) >= SILENCE_SPANS;
 }
 
 bool ServiceHistory::observe(const Activity& activity, std::vector<Event>& out) {
@@ -85,12 +92,20 @@ void ServiceHistory::add_version(const Activity& activity, std::vector<Event>& o
 bool ServiceHistory::update_version(const Activity& activity, std::vector<Event>& out) {
     const std::string& name = activity.origin->version;
     Version& own = versions_[name];
+    const bool kept_serving = activity.first_ms - own.last_ms < STEADY_VERSION_MS;
     bool changed = false;
     if (activity.last_ms > own.last_ms) {
         changed = activity.last_ms / HISTORY_DAY_MS != own.last_ms / HISTORY_DAY_MS;
         if (changed) own.takeovers = 0;
         changed |= own.is_retired;
         if (own.is_retired && activity.first_ms >= own.last_ms + SILENCE_MS) own.returned_ms = activity.first_ms;
+        if (own.is_aborted) {
+            out.push_back(version_event(*activity.origin, EventKind::deployment, name, current_, activity.first_ms));
+            current_ = name;
+            own.returned_ms = 0;
+            own.is_aborted = false;
+        }
+        own.spans += activity.count;
         own.is_retired = false;
         own.last_ms = activity.last_ms;
         own.missed = 0;
@@ -106,6 +121,9 @@ bool ServiceHistory::update_version(const Activity& activity, std::vector<Event>
             const EventKind kind = own.first_ms < other.first_ms ? EventKind::rollback : EventKind::deployment;
             if (own.returned_ms != 0 && ++own.takeovers <= DAILY_TAKEOVERS_MAX)
                 out.push_back(version_event(*activity.origin, kind, name, current_, own.returned_ms));
+            other.is_aborted = kept_serving && own.returned_ms == 0 && own.first_ms + SILENCE_MS <= other.first_ms &&
+                               other.is_overdue(silence_ms) && ++own.takeovers <= DAILY_TAKEOVERS_MAX;
+            if (other.is_aborted) out.push_back(version_event(*activity.origin, kind, name, current_, other.last_ms));
             own.returned_ms = 0;
             current_ = name;
         }

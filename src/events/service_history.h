@@ -31,6 +31,11 @@ class ServiceHistory {
         int64_t returned_ms = 0;  // it was retired and reports again, but has not taken over
         uint64_t missed = 0;      // spans of other versions since `last_ms`
         int64_t takeovers = 0;    // on the day of `last_ms`
+        uint64_t spans = 0;       // since this server started
+        bool is_aborted = false;  // its rollout was reverted while the previous version still ran
+
+        /// Whether its traffic was steady enough that this silence is not chance, or the end of a short job.
+        [[nodiscard]] bool is_overdue(int64_t silence_ms) const;
     };
     struct Process {
         Activity activity;

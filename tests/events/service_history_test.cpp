@@ -53,6 +53,14 @@ TEST_CASE("deployments: a canary with few requests is deployed once") {
     CHECK(changes_in({{"1", "aaaaaaaaaaaa"}, {"2", "..b...b....b"}}) == "deployment 2@2;");
 }
 
+TEST_CASE("deployments: an aborted rollout is a rollback, and its retry a deployment") {
+    const std::string stable(34, 'a');
+    CHECK(changes_in({{"1", stable}, {"2", "..bbbbbb" + std::string(22, '.') + "cccc"}}) ==
+          "deployment 2@2;rollback 1@7;deployment 2@30;");
+    // A database migration runs the new version briefly.
+    CHECK(changes_in({{"1", stable}, {"2", "..bb" + std::string(30, '.')}}) == "deployment 2@2;");
+}
+
 TEST_CASE("deployments: an old version that reports now and then is no rollback") {
     CHECK(changes_in({{"2", "..bbbbbbbbbb"}, {"1", "aa...a....a."}}) == "deployment 2@2;");
     CHECK(changes_in({{"1", "aa...a....a."}, {"2", "..bbbbbbbbbb"}}) == "deployment 2@2;");
