@@ -55,6 +55,28 @@ std::vector<std::string> significant_frames(const std::vector<StackFrame>& frame
     return out;
 }
 
+/// "com.shop" in Java, "Shop" in .NET and PHP.
+std::string_view root_package(std::string_view function) {
+    const size_t dot = function.find('.');
+    const bool is_domain = dot != std::string_view::npos && function.front() >= 'a';
+    return function.substr(0, is_domain ? function.find('.', dot + 1) : dot);
+}
+
+/// Java frames have no path, so an unknown library looks like the application and can fill all significant frames.
+/// The innermost frames of the next packages tell its callers apart.
+uint64_t hash_calling_packages(const std::vector<StackFrame>& frames, uint64_t hash) {
+    std::vector<std::string_view> packages;
+    for (const StackFrame& frame : frames) {
+        if (frame.is_library) continue;
+        const std::string_view package = root_package(frame.function);
+        if (std::find(packages.begin(), packages.end(), package) != packages.end()) continue;
+        if (!packages.empty()) hash = hash64(normalize_frame(frame), hash);
+        packages.push_back(package);
+        if (packages.size() == FINGERPRINT_FRAMES) break;
+    }
+    return hash;
+}
+
 Origin origin_of(std::string_view tenant, model::EntityIdentity identity) {
     if (identity.service().empty()) identity.add(model::ENTITY_SERVICE_LABEL, model::UNKNOWN_SERVICE);
     Origin out{std::string(tenant), identity.entities(), std::string(first_line(identity.version(), NAME_BYTES_MAX))};
@@ -262,7 +284,9 @@ bool Extractor::describe(const ExceptionText& text, Report& report) {
 
 Extractor::Parsed Extractor::parse(const ExceptionText& text, uint64_t service) {
     const StackTrace stack = parse_stack_trace(text.stack);
-    if (stack.frames.empty() && text.type.empty() && text.message.empty()) return {};
+    // Ruby also prints backtraces for warnings and queries.
+    const bool has_exception = !stack.frames.empty() && (stack.syntax != StackSyntax::ruby || !stack.type.empty());
+    if (!has_exception && text.type.empty() && text.message.empty()) return {};
     // The stack is what all reports have in common. Python's log records omit the module from the type, and Node.js
     // reports an error's code as its type.
     const bool uses_header =
@@ -278,7 +302,12 @@ Extractor::Parsed Extractor::parse(const ExceptionText& text, uint64_t service) 
     const uint64_t type_hash = stack.syntax == StackSyntax::go ? 0 : hash64(model::unqualified_type(type));
 
     const std::vector<std::string> frames = significant_frames(stack.frames);
-    uint64_t fingerprint = frames.empty() ? hash64(normalize_message(message), type_hash) : type_hash;
+    // All errors of an asynchronous database driver have the same frames, as do those that one Go middleware reports.
+    const bool locates_cause =
+        !stack.is_report_site &&
+        std::any_of(stack.frames.begin(), stack.frames.end(), [](const StackFrame& one) { return !one.is_library; });
+    uint64_t fingerprint = locates_cause ? type_hash : hash64(normalize_message(message), type_hash);
+    if (stack.syntax == StackSyntax::java) fingerprint = hash_calling_packages(stack.frames, fingerprint);
     for (const std::string& frame : frames)
         fingerprint = hash64(frame, fingerprint);
     std::shared_ptr<const Exception>& example = examples_[fingerprint + service + stack.frames.size()];

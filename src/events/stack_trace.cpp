@@ -38,12 +38,13 @@ std::string_view leading_name(std::string_view text) {
     return {text.begin(), std::find_if_not(text.begin(), text.end(), is_name_byte)};
 }
 
-/// "Type", "Type: message" or "Type [CODE]: message".
+/// "Type", "Type: message", "Type [CODE]: message" or .NET's "SqlException (CODE): message".
 bool read_exception_header(std::string_view line, StackTrace& out) {
     const std::string_view type = leading_name(line);
     const std::string_view rest = line.substr(type.size());
     if (type.empty() || DECIMAL_DIGITS.find(type.front()) != NOT_FOUND) return false;
-    if (!rest.empty() && rest != ":" && !starts_with_any(rest, {": ", " ["})) return false;
+    const bool has_code = type.ends_with("Exception") && rest.starts_with(" (") && contains_any(rest, {"): "});
+    if (!rest.empty() && rest != ":" && !has_code && !starts_with_any(rest, {": ", " ["})) return false;
     out.type = type;
     out.message = text_after(rest, ": ");
     return true;
@@ -62,6 +63,7 @@ void find_exception_header(StackLines lines, StackTrace& out) {
                 // console.error("Error:", error)
                 if (name == "Error" && names_exception(leading_name(out.message)))
                     read_exception_header(out.message, out);
+                out.is_cause = trim_blanks(lines[i]).starts_with("---> ");  // .NET's inner exception
                 return;
             }
             rest.remove_prefix(std::max<size_t>(1, name.size()));
@@ -106,6 +108,8 @@ std::optional<StackFrame> read_java_frame(std::string_view site) {
         name,
         {},
         contains_any(name, {"$$"}) ||
+            starts_with_any(name,
+                            {"System.", "Microsoft.", "Npgsql.", "PDO", "Illuminate.", "Symfony.", "Doctrine."}) ||
             starts_with_any(
                 name, {"java.",          "javax.",         "jakarta.",        "jdk.",        "sun.",
                        "com.sun.",       "kotlin",         "scala.",          "org.apache.", "org.springframework.",
@@ -178,12 +182,14 @@ StackTrace parse_go_stack(StackLines lines, size_t first) {
             out.message = text_after(rest.substr(0, rest.find(" [recovered")), ": ");
         }
     }
+    out.is_report_site = out.type.empty();
     for (size_t i = first; i + 1 < lines.size() && lines[i + 1].starts_with('\t'); i += 2) {
         std::string_view name = lines[i];
         if (name.starts_with("created by ")) break;
         if (name.ends_with(')')) name = name.substr(0, name.rfind('('));
         if (name == "panic" || name == "runtime.gopanic") {
             out.frames.clear();  // those of the handler that recovered
+            out.is_report_site = false;
             continue;
         }
         out.frames.push_back(
@@ -196,15 +202,54 @@ StackTrace parse_go_stack(StackLines lines, size_t first) {
     return out;
 }
 
+/// "from /app/cart.rb:12:in `total'", or "in 'Cart#total'" since Ruby 3.4
+std::optional<StackFrame> read_ruby_frame(std::string_view line) {
+    const std::string_view quoted = text_after(line, ":in ");
+    if (!starts_with_any(quoted, {"`", "'"})) return std::nullopt;
+    std::string_view file = line.substr(0, line.find(":in "));
+    file = file.substr(0, file.rfind(':'));
+    file.remove_prefix(file.find_last_of(" \t") + 1);
+    // Rails prints a gem's frame as "rack (3.0.8) lib/rack.rb:1:in".
+    const bool is_library =
+        contains_any(file, {"/gems/", "/lib/ruby/", "<internal:"}) || contains_any(line, {") lib/"});
+    return StackFrame{quoted.substr(1, quoted.find('\'', 1) - 1), file, is_library};
+}
+
+/// The first frame ends with ": message (Type)", as does that of a cause. Rails logs "Type (message):" above it instead.
+StackTrace parse_ruby_stack(StackLines lines, size_t first) {
+    StackTrace out{.syntax = StackSyntax::ruby};
+    for (const std::string_view line : lines.first(first)) {
+        const std::string_view rest = text_after(line, " (");
+        if (!out.type.empty() || !rest.ends_with("):")) continue;
+        out.type = line.substr(0, line.find(" ("));
+        out.type.remove_prefix(out.type.rfind(' ') + 1);
+        out.message = rest.substr(0, rest.size() - 2);
+    }
+    for (const std::string_view line : lines.subspan(first)) {
+        const auto frame = read_ruby_frame(line);
+        if (!frame) continue;
+        const std::string_view header = text_after(text_after(line, ":in "), "': ");
+        if (const size_t open = header.rfind(" ("); open != NOT_FOUND && header.ends_with(')')) {
+            if (!out.frames.empty()) break;
+            out.type = header.substr(open + 2, header.size() - open - 3);
+            out.message = header.substr(0, open);
+        }
+        out.frames.push_back(*frame);
+    }
+    return out;
+}
+
 /// Without the extension and a bundler's hash. Frameworks prescribe some file names, which keep their directory.
 std::string module_of_file(std::string_view path) {
     constexpr size_t HASH_LENGTH_MIN = 8;
     const size_t slash = path.find_last_of("/\\");
     std::string_view name = path.substr(slash + 1);
     name = name.substr(0, name.find('.'));
-    if (const size_t dash = name.rfind('-');
-        dash != NOT_FOUND && name.size() - dash > HASH_LENGTH_MIN &&
-        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz", dash + 1) != NOT_FOUND)
+    // Only a hash of the minimum length, as Vite's, can contain a dash.
+    if (const size_t dash = name.rfind('-', name.size() - HASH_LENGTH_MIN - 1);
+        name.size() > HASH_LENGTH_MIN && dash != NOT_FOUND &&
+        (name.size() - dash == HASH_LENGTH_MIN + 1 || dash == name.rfind('-')) &&
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", dash + 1) != NOT_FOUND)
         name = name.substr(0, dash);
     if (slash == NOT_FOUND ||
         (name != "__init__" && name != "views" && name != "models" && name != "route" && name != "page"))
@@ -232,6 +277,7 @@ StackTrace parse_stack_trace(std::string_view text) {
         if (read_node_frame(site)) return parse_node_stack(lines, i);
         if (i > 0 && lines[i].starts_with('\t') && contains_any(lines[i], {".go:"}))
             return parse_go_stack(lines, i - 1);
+        if (read_ruby_frame(lines[i])) return parse_ruby_stack(lines, i);
     }
     return {};
 }
@@ -239,11 +285,12 @@ StackTrace parse_stack_trace(std::string_view text) {
 std::string normalize_frame(const StackFrame& frame) {
     std::string out;
     out.reserve(frame.function.size());
+    const bool is_generated = contains_any(frame.function, {"__"});
     for (const char c : frame.function) {
-        // Compilers number closures and proxies: lambda$total$3, main.run.func2.1, $Proxy41.
-        const bool is_ordinal =
-            c >= '0' && c <= '9' &&
-            (out.ends_with('$') || out.ends_with('.') || out.ends_with(".func") || out.ends_with("$Proxy"));
+        // Compilers number closures and proxies: lambda$total$3, main.run.func2.1, $Proxy41, <Total>b__4_0.
+        const bool is_ordinal = c >= '0' && c <= '9' &&
+                                (is_generated || out.ends_with('$') || out.ends_with('.') || out.ends_with(".func") ||
+                                 out.ends_with("$Proxy"));
         if (!is_ordinal) out += c;
     }
     out.resize(std::min(out.size(), out.find("$$")));

@@ -7,7 +7,7 @@
 
 namespace belfry::events {
 
-enum class StackSyntax : uint8_t { none, python, node, java, go };
+enum class StackSyntax : uint8_t { none, python, node, java, go, ruby };
 
 struct StackFrame {
     std::string_view function;
@@ -21,10 +21,12 @@ struct StackTrace {
     std::string_view type;           // empty if the text names none
     std::string_view message;        // its first line
     std::vector<StackFrame> frames;  // innermost first
-    bool is_cause = false;           // it describes the root cause of a Java exception instead of the wrapper
+    bool is_cause = false;           // it describes the root cause instead of the wrapper
+    bool is_report_site = false;     // the frames show where a Go error was reported, not where it occurred
 };
 
-/// Finds a stack trace of Python, Node.js, Java or Go, which may follow a log message. Without one, there are no frames.
+/// Finds a stack trace of Python, Node.js, Java, Go or Ruby, which may follow a log message. Without one, there are no
+/// frames. .NET and OpenTelemetry's PHP SDK use Java's syntax.
 [[nodiscard]] StackTrace parse_stack_trace(std::string_view text);
 
 /// "price (shop)": without line numbers, directories and generated names, which change with a deployment.

@@ -174,6 +174,31 @@ def test_a_bad_deployment_is_stored_once_across_restarts():
         check(counts(server) == {"price (shop)": 3}, "the deleted group is gone")
 
 
+def test_shared_frames_do_not_merge_different_errors():
+    driver = "".join(f"\tat redis.clients.Protocol.{name}(Protocol.java:1)\n" for name in ("fail", "parse", "read"))
+    reports = {
+        "java": ("closed", "Error: closed\n" + driver + "\tat com.shop.Api.NAME(Api.java:1)"),
+        "node": ("no NAME", "Error: no NAME\n    at /app/node_modules/pg-pool/index.js:45:11"),
+        "go": ("no NAME", "goroutine 1 [running]:\nmain.report()\n\t/app/main.go:4 +0x1"),
+        "ruby": ("nil", "/app/shop.rb:1:in `NAME': nil (Error)\n\tfrom /app/shop.rb:4:in `run'"),
+        "dotnet": ("failed", "Error: failed\n ---> System.TimeoutException: late\n   at Shop.Api.NAME()"),
+    }
+    with Server(env=QUIET) as server:
+        for service, name in itertools.product(reports, ("cart", "cart", "user")):
+            message, stack = (text.replace("NAME", name) for text in reports[service])
+            fields = {"exception.type": "Error", "exception.message": message, "exception.stacktrace": stack}
+            event, time_ns = {"name": "exception", "attributes": attributes(fields)}, time.time_ns()
+            spans = [make_span(next(trace_numbers), 1, 0, "GET", time_ns, 1, events=[event])]
+            sender = {"attributes": attributes({"service.name": service})}
+            check(send_spans(server, [{"resource": sender, "scopeSpans": [{"spans": spans}]}])[0] == 200, "the span")
+            if service in ("ruby", "dotnet"):
+                check(push(server, {"app": service}, [[str(time_ns), stack]])[0] == 204, "its copy in a log file")
+        expect(
+            lambda: {one: [g["count"] for g in read(server, "errors", name=one)["groups"]] for one in reports},
+            dict.fromkeys(reports, [2, 1]),
+        )
+
+
 def test_a_copy_without_an_environment_is_not_production():
     with Server(env=QUIET) as server:
         event = {"name": "exception", "attributes": exception("0.1", "draft")}

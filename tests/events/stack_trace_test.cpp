@@ -63,6 +63,29 @@ TEST_CASE("stack traces: a Go panic has the frames below the handler that recove
           "panic|runtime error: index out of range [3]|shop/cart.(*Cart).Total|main.main.func");
 }
 
+TEST_CASE("stack traces: a bundle hash can contain a dash") {
+    CHECK(events::normalize_frame({"", "/app/index-Ba-9xY_p.js"}) == "index");
+    CHECK(events::normalize_frame({"", "/app/get-user-ids.js"}) == "get-user-ids");
+    CHECK(events::normalize_frame({"", "/app/order-service-v2.js"}) == "order-service-v2");
+}
+
+TEST_CASE("stack traces: a .NET exception is described by its inner exception") {
+    CHECK(stack_summary("System.Exception: failed\n ---> Npgsql.NpgsqlException (0x80004005): timeout\n"
+                        "   at System.Net.Sockets.Socket.Connect()\n   --- End of inner exception stack trace ---\n"
+                        "   at Shop.Cart.<Total>b__4_0(Int32 id) in /src/Cart.cs:line 4") ==
+          "Npgsql.NpgsqlException|timeout|Shop.Cart.<Total>b___");
+}
+
+TEST_CASE("stack traces: Ruby and Rails") {
+    CHECK(
+        stack_summary("/app/shop.rb:3:in `price': no price (eur) (Shop::Declined)\n"
+                      "\tfrom /bundle/gems/rack-3.0.8/lib/rack.rb:4:in `call'\n\tfrom /app/cart.rb:4:in 'Cart#total'\n"
+                      "/app/table.rb:1:in `fetch': key not found (KeyError)") ==
+        "Shop::Declined|no price (eur)|price (shop)|Cart#total (cart)");
+    CHECK(stack_summary("[7f] Shop::Declined (no price (eur)):\n[7f]\n[7f] app/shop.rb:3:in `price'") ==
+          "Shop::Declined|no price (eur)|price (shop)");
+}
+
 TEST_CASE("stack traces: other multiline text has no frames") {
     for (const char* text : {"", "Error: backup failed\n  at 03:15\n  at line 7 (see above)", "SELECT a\n\tFROM b",
                              "failed\n  at 2027-01-02 08:21:00"})
