@@ -22,6 +22,7 @@ Document to_document(const NotificationMethod& m) {
     json.begin_object().field("type", m.type).field("address", m.address).field("period_s", m.period_s);
     write_pairs(json, "options", m.options);
     if (!m.format.empty()) json.field("format", m.format);
+    if (m.is_restricted) json.field("restricted", true);
     if (!m.former_names.empty()) {
         json.key("former_names").begin_array();
         for (const std::string& name : m.former_names)
@@ -50,6 +51,7 @@ Result<NotificationMethod> read_notification_method(const Document& document) {
                            .created_ms = document.created_ms,
                            .updated_ms = document.updated_ms};
     out.format = json.string_or("format", "");
+    out.is_restricted = json.get("restricted").as_bool().value_or(false);
     const JsonView names = json.get("former_names");
     for (size_t i = 0; i < names.size(); ++i)
         out.former_names.push_back(names.at(i).as_string().value_or(""));

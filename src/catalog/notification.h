@@ -24,6 +24,7 @@ struct NotificationMethod {
     int64_t updated_ms = 0;
     std::string format = {};  // "message" or "monasca"; empty if it was stored without one (notify::uses_message)
     std::vector<std::string> former_names = {};  // routes that use one of them still reach this receiver
+    bool is_restricted = false;                  // last saved by a tenant-bound caller: see http/origin_tenant.h
 };
 
 /// Records the name of `before` if `method`, its next version, has another one.

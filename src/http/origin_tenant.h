@@ -10,7 +10,8 @@ namespace belfry::http {
 /// server's loopback address and reach every tenant.
 inline constexpr std::string_view ORIGIN_TENANT_HEADER = "x-belfry-origin-tenant";
 
-/// For a request that a tenant has configured. Adds the header only if a Belfry server could treat the request as local.
+/// For a monitor or receiver that a tenant-bound caller saved. Adds the header only if a Belfry server could treat the
+/// request as local.
 [[nodiscard]] FetchRequest with_origin_tenant(FetchRequest request, const Url& url, std::string_view tenant);
 
 }  // namespace belfry::http

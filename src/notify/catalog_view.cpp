@@ -17,6 +17,7 @@ RoutingSource routing_source(const catalog::Document& document) {
     out.yaml = json->string_or("yaml", "");
     out.directory = json->string_or("directory", "");
     out.older = json->int_or("names", 1) < OWN_NAMES;
+    out.is_restricted = json->get("restricted").as_bool().value_or(false);
     const JsonView templates = json->get("templates");
     for (size_t i = 0; i < templates.size(); ++i)
         out.templates.push_back({templates.at(i).string_or("name", ""), templates.at(i).string_or("text", "")});
@@ -27,6 +28,7 @@ catalog::Document routing_document(std::string_view tenant, const RoutingSource&
     JsonWriter json;
     json.begin_object().field("yaml", source.yaml);
     if (!source.older) json.field("names", OWN_NAMES);
+    if (source.is_restricted) json.field("restricted", true);
     if (!source.directory.empty()) json.field("directory", source.directory);
     if (!source.templates.empty()) {
         json.key("templates").begin_array();

@@ -117,6 +117,7 @@ Result<Receiver> read_receiver(const YamlNode& node,
             catalog::NotificationMethod method;
             method.id = fmt::format("{}{}:{}", RECEIVER_ID, out.name, out.methods.size());
             method.name = out.name;
+            method.is_restricted = context.is_restricted;
             if (!settings.flag("send_resolved", kind->sends_resolved))
                 method.options.emplace_back("send_resolved", "false");
             kind->read(settings, method);

@@ -25,6 +25,7 @@ struct ReceiverContext {
     /// warning. Empty for the API, which rejects unknown keys and broken templates.
     std::string directory = {};
     std::vector<const YamlNode*>* secret_keys = nullptr;  // if set, collects the keys whose values must not be shown
+    bool is_restricted = false;                           // see RoutingSource
 };
 
 /// An entry of a list like `slack_configs` while it is read. Every question marks its key as known; the first error

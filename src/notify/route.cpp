@@ -147,6 +147,7 @@ class RoutingReader {
         auto library = TRY(read_text_files(source_.templates));
         ReceiverContext context{
             .global = global, .library = std::move(library), .read_file = {}, .directory = source_.directory};
+        context.is_restricted = source_.is_restricted;
         if (!source_.directory.empty())
             context.read_file = [this](const std::string& path) { return read_beside(source_.directory, path); };
         for (const char* key : {"time_intervals", "mute_time_intervals"})

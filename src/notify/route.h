@@ -49,6 +49,7 @@ struct RoutingSource {
     std::vector<TextFile> templates;  // what its `templates` names
     std::string directory;            // of the machine's own file, which may name others; "" when it came from afar
     bool older = false;               // saved by the rules of before: see AlarmNames::match
+    bool is_restricted = false;       // NotificationMethod::is_restricted of its receivers
 };
 
 /// Alertmanager's `route`, `receivers`, `inhibit_rules` and `time_intervals`. Immutable.

@@ -172,7 +172,11 @@ Result<http::FetchResponse> post(const Telling& telling, const Post& what) {
     std::string_view tenant = telling.method.method.tenant;
     if ((tenant.empty() || tenant == model::DEFAULT_TENANT) && !telling.notice.events.empty())
         tenant = telling.notice.events.front()->alarm.tenant;
-    auto answer = telling.line.fetch(what.url, http::with_origin_tenant(request, what.url, tenant));
+    const auto fetch_from = [&](const http::Url& server) {
+        if (!telling.method.method.is_restricted) return telling.line.fetch(server, request);
+        return telling.line.fetch(server, http::with_origin_tenant(request, server, tenant));
+    };
+    auto answer = fetch_from(what.url);
     if (telling.method.option("follow_redirects") != "true") return answer;
     // Other redirects would turn the request into a GET without the notification.
     http::Url url = what.url;
@@ -183,7 +187,7 @@ Result<http::FetchResponse> post(const Telling& telling, const Post& what) {
         if (next.authority() != url.authority()) request.headers.resize(public_headers);
         url = std::move(next);
         request.target = std::move(target);
-        answer = telling.line.fetch(url, http::with_origin_tenant(request, url, tenant));
+        answer = fetch_from(url);
     }
     return answer;
 }

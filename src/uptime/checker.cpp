@@ -45,7 +45,7 @@ Status Checker::check_http(const Monitor& monitor, CheckResult& result) const {
                       .headers = monitor.request.request_headers(),
                       .timeout_ms = monitor.timeout_ms,
                       .follows_redirects = monitor.follow_redirects,
-                      .tenant = monitor.tenant,
+                      .tenant = monitor.is_restricted ? std::optional(monitor.tenant) : std::nullopt,
                       .admit = address_check_of(monitor)};
     request.url = TRY(parse_probe_url(monitor.target));
     if (!monitor.keyword.empty()) request.pattern = TRY(model::Pattern::make(literal_pattern(monitor.keyword)));

@@ -24,7 +24,7 @@ struct HttpProbe {
     std::optional<model::Pattern> pattern;
     int64_t timeout_ms = 0;  // including all redirects
     bool follows_redirects = false;
-    std::optional<std::string> tenant = {};  // of a monitor: see http/origin_tenant.h. Empty on an agent.
+    std::optional<std::string> tenant = {};  // of a restricted monitor: see http/origin_tenant.h. Empty on an agent.
     AddressCheck admit = {};
 };
 

@@ -121,6 +121,7 @@ Status build_receiver(const notify::NotifyConfig& config, resource::Draft& draft
             return make_error(Code::invalid, "address must be a URL such as https://example.org/hook");
         return checked;
     }
+    method.is_restricted = draft.author.tenant_bound;
     draft.document = catalog::to_document(method);
     return {};
 }
@@ -191,6 +192,7 @@ Status build_routing(const notify::NotifyConfig& config, resource::Draft& draft)
     notify::RoutingSource source;
     source.templates = notify::routing_source(draft.document).templates;
     source.yaml = stored.yaml;
+    source.is_restricted = draft.author.tenant_bound;
     if (given != notify::shown_yaml(stored.yaml)) source.yaml = TRY(notify::restore_secrets(given, stored.yaml));
     // The routing's own route does not return uploaded templates, so an edit of its response keeps them.
     if (draft.is_declared || source.yaml == given) stored.templates.clear();

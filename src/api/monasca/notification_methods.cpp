@@ -74,7 +74,7 @@ Result<NotificationMethod> AlarmApi::method_of(const http::Request& request) con
 
 AlarmApi::Answer AlarmApi::save_method(const http::Request& request, NotificationMethod method, int status) const {
     const JsonView spec = resource::with_fields(resource::json_view(catalog::to_document(method).json),
-                                                {{"name", resource::json_string(method.name)}});
+                                                {{"name", resource::json_string(method.name)}, {"restricted", ""}});
     const auto saved =
         resource::save(parts_.changes, receiver_kind(parts_.notify), {request.identity, spec, method.id});
     if (!saved.ok() && saved.error().code == Code::invalid) return bad_body(saved.error());
