@@ -360,11 +360,14 @@ export const journeys = [
     'a locked server shows the login and nothing else',
     { locked: true },
     async (w, m) => {
+      const requested = new Set();
+      w.page.on('request', (r) => r.url().includes('/api/') && requested.add(r.url()));
       await w.page.goto(m.base + '/status');
       await until('the login', () =>
         w.page.getByRole('heading', { name: 'Sign in to Belfry' }).count(),
       );
       await picture(w.page, 'login-dark');
+      assert.deepEqual([...requested], [m.base + '/api/v1/belfry/session']);
       await w.page.getByLabel('Login link or token').fill('wrong');
       await w.page.getByRole('button', { name: 'Use link' }).click();
       await until('refused', async () =>
@@ -383,6 +386,10 @@ export const journeys = [
     { locked: true },
     async (w, m) => {
       const held = [];
+      // Access ends after the session has loaded.
+      const allowReads = async (route) =>
+        route.fulfill({ json: { ...(await (await route.fetch()).json()), anonymous_read: true } });
+      await w.page.route('**/belfry/session', allowReads, { times: 1 });
       await w.page.route('**/belfry/frame', (route) => held.push(route));
       await w.page.goto(m.base + '/status');
       await until('a request without a session', () => held.length);

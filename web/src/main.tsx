@@ -1,7 +1,7 @@
 import { computed } from '@preact/signals';
 import { render } from 'preact';
 import { loadSession, login, providerError, readProviderError, session } from './api/session.ts';
-import { isAbort, messageOf, needLogin, ApiError } from './api/http.ts';
+import { holdRequestsUntil, isAbort, messageOf, needLogin, ApiError } from './api/http.ts';
 import { later } from './parts/later.tsx';
 import { App } from './shell/app.tsx';
 import { floating } from './state/floating.ts';
@@ -45,6 +45,8 @@ async function start(): Promise<void> {
 computed(() => param('tenant')).subscribe(() => {
   if (session.peek()) loadSession().catch(() => undefined);
 });
+const started = start();
+holdRequestsUntil(started);
 startKeyboard();
 render(
   <>
@@ -53,4 +55,4 @@ render(
   </>,
   document.getElementById('app')!,
 );
-void start().finally(startFrame);
+void started.finally(startFrame);

@@ -26,6 +26,18 @@ export const link = signal<Link>('connecting');
 export const needLogin = signal(false);
 export const csrf = signal<string | null>(null);
 
+/** The session allows no reads. Requests then fail locally, because the server would audit each as a denial. */
+export const signedOut = signal(false);
+
+const PUBLIC_PATH = /^\/api\/v1\/belfry\/(session|login|logout|invitations\/(inspect|accept))$/;
+let sessionLoading: Promise<void> | undefined;
+/** Delays the requests that can need a session. Rendering does not wait. */
+export function holdRequestsUntil(loaded: Promise<void>): void {
+  sessionLoading = loaded.finally(() => {
+    sessionLoading = undefined;
+  });
+}
+
 const RETRY_AFTER_MS = 400;
 const TIMEOUT_MS = 120_000; // the server's own query budget ends far below this
 
@@ -84,6 +96,10 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
   const headers: Record<string, string> = { Accept: 'application/json', ...a.headers };
   const tenant = param('tenant');
   if (tenant) headers['X-Scope-OrgID'] = tenant;
+  if (!PUBLIC_PATH.test(path)) {
+    if (sessionLoading) await sessionLoading;
+    if (signedOut.peek()) throw new ApiError(401, 'unauthorized', 'Not signed in.');
+  }
   const method = a.method ?? 'GET';
   if (method !== 'GET' && csrf.value) headers['X-Belfry-Csrf'] = csrf.value;
   let body: BodyInit | undefined;

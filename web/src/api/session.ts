@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { BASE, href, page } from '../state/url.ts';
-import { ask, csrf, get, needLogin } from './http.ts';
+import { ask, csrf, get, needLogin, signedOut } from './http.ts';
 import type { Session } from './types.ts';
 
 export type { Session };
@@ -8,9 +8,10 @@ export type { Session };
 export const session = signal<Session | null>(null);
 
 function take(s: Session): Session {
+  signedOut.value = !s.authenticated && s.auth === 'on' && !s.anonymous_read;
   session.value = s;
   csrf.value = s.csrf;
-  needLogin.value = !s.authenticated && s.auth === 'on' && !s.anonymous_read;
+  needLogin.value = signedOut.peek();
   return s;
 }
 export const loadSession = async (): Promise<Session> =>
