@@ -73,11 +73,6 @@ void Log::note(Entry entry) {
     }
 }
 
-void Log::record(Entry entry) {
-    note(std::move(entry));
-    (void)flush();
-}
-
 void Log::close_window() {
     const std::lock_guard lock(mutex_);
     close_window_locked();

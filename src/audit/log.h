@@ -28,8 +28,6 @@ class Log {
 
     /// Does not block.
     void note(Entry entry);
-    /// Also waits until the entry is durable. If that fails, a later `flush` retries.
-    void record(Entry entry);
     /// Makes the next `flush` include the current minute's counts.
     void close_window();
     [[nodiscard]] bool needs_flush();

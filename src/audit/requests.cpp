@@ -1,6 +1,5 @@
 #include "audit/requests.h"
 
-#include "base/ascii.h"
 #include "base/json.h"
 #include "base/scope_exit.h"
 
@@ -23,27 +22,17 @@ std::string credential_type(const http::Request& request) {
     return identity.user.starts_with("key:") || request.header("x-auth-token").empty() ? "key" : "token";
 }
 
-/// A malformed heartbeat URL matches no route, but still contains its token.
-std::string path_without_token(const std::string& path) {
-    std::string out = path.substr(0, PATH_BYTES_MAX);
-    for (const char* marker : {"/ping", "/api/push"}) {
-        const size_t start = lower(out).find(marker);
-        if (start == std::string::npos) continue;
-        const size_t end = start + std::string_view(marker).size();
-        if (end == out.size()) continue;
-        out.resize(end);
-        out += "/***";
-    }
-    return out;
+std::string audited_path(Category category, const http::Request& request, const http::Action& action) {
+    const bool is_secret = action.auditing == http::Auditing::without_path;
+    // A mistyped heartbeat URL matches no route, but still contains its token.
+    if (request.route == nullptr && (is_secret || category == Category::denial)) return "(unknown route)";
+    return is_secret ? request.route->pattern : request.path.substr(0, PATH_BYTES_MAX);
 }
 
 /// Omits the query string and the body, which can contain secrets.
 Entry request_entry(Category category, const http::Request& request, const http::Action& action) {
     Entry entry{.category = category, .actor = actor_of(request), .action = std::string(action.name)};
-    const bool is_path_secret = action.name == "monitors.ping";
-    const std::string path =
-        category == Category::denial ? path_without_token(request.path) : request.path.substr(0, PATH_BYTES_MAX);
-    if (!is_path_secret) entry.target = request.method + " " + path;
+    entry.target = request.method + " " + audited_path(category, request, action);
     const bool is_unattributed = category == Category::denial && request.identity.user.empty();
     if (request.identity.tenant_bound || (action.scope != http::Scope::installation && !is_unattributed))
         entry.tenants = {request.identity.tenant};
@@ -66,7 +55,7 @@ std::string deleted_range(const http::Request& request) {
 http::Handler audited_handler(const http::Route& route, Log& log) {
     const http::Action& action = route.access.action();
     if (action.access == http::Access::read || action.access == http::Access::ingest) return route.handler;
-    const bool is_recorded = route.is_change() || action.name == "backups.download";
+    const bool is_recorded = route.is_change() || action.auditing == http::Auditing::all_requests;
     return [&log, &action, is_recorded, deletes = !route.options.deletes.empty(),
             inner = route.handler](const http::Request& request) {
         RequestContext context{.actor = actor_of(request)};
@@ -76,29 +65,20 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
         const ScopeExit restore([outer] { request_context = outer; });
         http::Response response = inner(request);
         const bool may_have_effect = response.status < 300 || (deletes && response.status >= 500);
-        const bool is_empty_apply = action.name == "resources.write" && context.changes == 0;
+        const bool is_empty_apply = action.auditing == http::Auditing::catalog_changes && context.changes == 0;
         if (is_recorded && may_have_effect && context.entry_bytes == 0 && !is_empty_apply) {
-            Entry entry = request_entry(Category::change, request, action);
-            if (deletes) entry.detail = fmt::format("status {}: {}", response.status, deleted_range(request));
-            log.record(std::move(entry));
+            const std::string detail =
+                deletes ? fmt::format("status {}: {}", response.status, deleted_range(request)) : "";
+            record_changes(log, request, action, {detail});
         }
         return response;
     };
 }
 
-/// The UI starts loading data before it knows that it must show the login page. A wrong key or token is still a denial.
-bool is_signed_out_browser_read(const http::AccessEvent& event) {
-    if (event.status != 401 || event.action.access != http::Access::read) return false;
-    for (const char* name : {"authorization", "x-api-key", "x-auth-token", "pixie-api-key", "x-direct-vizier-key"})
-        if (!event.request.header(name).empty()) return false;
-    return event.request.header("user-agent").starts_with("Mozilla/");
-}
-
 void note_access(Log& log, const http::AccessEvent& event) {
     const http::Request& request = event.request;
     if (event.kind == http::AccessEvent::Kind::denied) {
-        if (event.action.name == "public" && request.method == "POST") return;  // a login records its own failure
-        if (is_signed_out_browser_read(event)) return;
+        if (request.route != nullptr && request.route->options.audits_own_denials) return;
         Entry entry = request_entry(Category::denial, request, event.action);
         entry.detail = event.status == 401 ? "not authenticated" : "forbidden";
         const std::string_view requested = request.header("x-scope-orgid").substr(0, 64);
@@ -127,6 +107,18 @@ Actor actor_of(const http::Request& request) {
 
 RequestContext* current_request() {
     return request_context;
+}
+
+void record_changes(Log& log,
+                    const http::Request& request,
+                    const http::Action& action,
+                    const std::vector<std::string>& details) {
+    Entry entry = request_entry(Category::change, request, action);
+    for (const std::string& detail : details) {
+        entry.detail = detail;
+        log.note(entry);
+    }
+    (void)log.flush();  // the change has been made; a later flush retries
 }
 
 void audit_handlers(http::Router& router, Log& log) {

@@ -3,6 +3,9 @@
 #include "audit/log.h"
 #include "http/access.h"
 
+#include <string>
+#include <vector>
+
 namespace belfry::audit {
 
 [[nodiscard]] Actor actor_of(const http::Request& request);
@@ -15,6 +18,13 @@ struct RequestContext {
 };
 /// Null outside of a handler that `audit_handlers` has wrapped.
 [[nodiscard]] RequestContext* current_request();
+
+/// Records the changes that an HTTP or Kafka request made outside the catalog, one entry per detail. Waits until they
+/// are durable.
+void record_changes(Log& log,
+                    const http::Request& request,
+                    const http::Action& action,
+                    const std::vector<std::string>& details);
 
 /// Gives handlers a context, and records the changes that get no entry from the catalog, such as deleting logs. Call it
 /// before the routes are forwarded to the leader. `log` outlives the router.

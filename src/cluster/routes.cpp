@@ -61,7 +61,7 @@ http::Response remove_node(const NodeApi& with, const http::Request& request) {
 void add_node_routes(http::Router& router, const NodeApi& api) {
     using http::Access;
     const http::RouteTable<NodeApi> rows = {
-        {"GET", "/api/v1/belfry/nodes", Access::read, list_nodes},
+        {"GET", "/api/v1/belfry/nodes", Access::read, list_nodes, {.allows_stale_credentials = true}},
         {"GET", "/-/writable", Access::open, probe},
         {"POST", "/api/v1/belfry/nodes/:node/lead", "server.manage", move_leadership},
         {"DELETE", "/api/v1/belfry/nodes/:node", "server.manage", remove_node},

@@ -91,12 +91,9 @@ void audit_response(const Request& request, Policy required, const AccessPolicy&
     if (!policy.audit) return;
     const Action& action = required.action();
     const auto report = [&](AccessEvent::Kind kind) { policy.audit({kind, request, action, response.status}); };
-    const bool reads = request.method == "GET" || request.method == "HEAD";
     if (response.status == 401 || response.status == 403)
         report(AccessEvent::Kind::denied);
-    else if (!reads && (action.access == Access::edit || action.access == Access::change))
-        report(AccessEvent::Kind::change);
-    else if (action.returns_captured_values && may(request.identity, "pxl.payloads"))
+    else if (action.auditing == Auditing::captured_values && may(request.identity, "pxl.payloads"))
         report(AccessEvent::Kind::captured_values);
 }
 

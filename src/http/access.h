@@ -8,7 +8,6 @@ namespace belfry::http {
 struct AccessEvent {
     enum class Kind : uint8_t {
         denied,           // 401 or 403
-        change,           // a request for a change has ended, successfully or not
         captured_values,  // a caller with the action pxl.payloads has queried captured data
     };
     Kind kind;
@@ -44,7 +43,7 @@ enum class Verdict { allowed, needs_login, forbidden };
 /// For handlers that show more to some callers. `tenant`: where the action would apply, if not in the request's tenant.
 [[nodiscard]] bool may(const Identity& identity, Policy required, std::string_view tenant = {});
 
-/// Tells the audit hook of a response that is a denial, ends a change or may contain captured values.
+/// Tells the audit hook of a response that is a denial or may contain captured values.
 void audit_response(const Request& request, Policy required, const AccessPolicy& policy, const Response& response);
 
 /// A 401 response.

@@ -189,6 +189,7 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
 
     // an alias of another system's port finds that system's paths first
     RouteMatch& match = route_once(parts_.router, job);
+    request.route = match.route;
     const Policy access = match.route != nullptr ? match.route->access : Policy(Access::read);
     // A heartbeat URL must record a failure even if the shell script has not encoded its message.
     const std::string query = access == Access::open ? escape_stray_percents(job.head.query) : job.head.query;

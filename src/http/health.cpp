@@ -64,7 +64,7 @@ void add_own_metrics_route(Router& router) {
         out.content_type = "text/plain; version=0.0.4; charset=utf-8";
         return out;
     };
-    router.add("GET", "/metrics", "server.read", expose, {.skips_query_queue = true});
+    router.add("GET", "/metrics", "server.read", expose, {.skips_query_queue = true, .allows_stale_credentials = true});
 }
 
 }  // namespace belfry::http

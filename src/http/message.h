@@ -46,6 +46,8 @@ struct Identity {
     bool tenant_bound = false;       // the credential decides the tenant; X-Scope-OrgID may only repeat it
 };
 
+struct Route;
+
 struct Request {
     std::string method;
     std::string path;  // percent-decoded, without query; always starts with '/'
@@ -70,6 +72,7 @@ struct Request {
         std::any* memory = nullptr;  // what the handler keeps for the next block; null when there can be none
     };
     Block block;
+    const Route* route = nullptr;  // null if none matched, or if another node forwarded the request
 
     [[nodiscard]] std::string_view header(std::string_view lower_case_name) const;
     /// Query first, then form: how Prometheus' API reads parameters.

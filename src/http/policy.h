@@ -24,6 +24,15 @@ enum class Credential : uint8_t {
     always,        // even on loopback, and with auth.mode = "off"
 };
 
+/// What the audit log records of an action's requests, besides denials.
+enum class Auditing : uint8_t {
+    changes,          // successful requests for which `Route::is_change` holds
+    catalog_changes,  // of those, only the ones that wrote to the catalog: no dry runs
+    all_requests,     // successful reads too
+    captured_values,  // requests of callers who can see captured values
+    without_path,     // like `changes`, but the path contains a credential, so entries have the route's pattern
+};
+
 /// What a route does. A role is a set of actions. The table is in actions.cpp.
 struct Action {
     std::string_view name;  // "dashboards.write"
@@ -32,7 +41,7 @@ struct Action {
     std::string_view description;
     Scope scope = Scope::tenant;
     Credential credential = Credential::unless_local;
-    bool returns_captured_values = false;
+    Auditing auditing = Auditing::changes;
 };
 
 [[nodiscard]] std::span<const Action> all_actions();

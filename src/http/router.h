@@ -48,6 +48,10 @@ struct RouteOptions {
     std::string_view deletes = {};
     /// The list in api/request_fields.cpp against which its body is checked for unknown fields.
     std::string_view fields = {};
+    /// It serves no telemetry and is needed most without a quorum, so shards.auth_grace does not apply.
+    bool allows_stale_credentials = false;
+    /// The handler writes the audit entry of a failed sign-in, with the user's name.
+    bool audits_own_denials = false;
 };
 
 struct Route {

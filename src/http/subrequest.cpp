@@ -5,17 +5,18 @@
 
 namespace belfry::http {
 
-Response get_as_caller(const Router& router,
-                       const AccessPolicy& policy,
-                       const Request& caller,
-                       std::string path,
-                       Params query,
-                       size_t body_bytes_max,
-                       std::string json_body) {
+Response run_subrequest(const Router& router,
+                        const AccessPolicy& policy,
+                        const Request& caller,
+                        std::string path,
+                        Params query,
+                        size_t body_bytes_max,
+                        std::string json_body) {
     const std::string method = json_body.empty() ? "GET" : "POST";
     RouteMatch match = router.find(method, path);
     if (match.route == nullptr) return error_response(404, "not_found", "unknown path: " + path);
     Request request;
+    request.route = match.route;
     request.method = method;
     request.body = std::move(json_body);
     request.path = std::move(path);

@@ -439,6 +439,10 @@ void answer_delete_records(Service& service, Call& call) {
         out.text(topic).begin_list(partitions.size());
         for (const Deleted& one : partitions) {
             out.i32(one.number).i64(one.begin) << one.fault;
+            // Kafka Streams purges its repartition topics continuously.
+            if (one.fault == Fault::none && !topic.ends_with("-repartition"))
+                call.changes.push_back(
+                    fmt::format("topic {}: partition {} before offset {}", topic, one.number, one.begin));
             out.end_struct();
         }
         out.end_struct();

@@ -409,6 +409,7 @@ void answer_delete_groups(Service& service, Call& call) {
         Fault fault = may_delete(service, call, key);
         if (fault == Fault::none)
             fault = fault_of_deletion(delete_group(service.broker, service.groups, service.transactions, key));
+        if (fault == Fault::none) call.changes.push_back("group " + name);
         out.text(name) << fault;
         out.end_struct();
     }
@@ -442,6 +443,8 @@ void answer_offset_delete(Service& service, Call& call) {
         if (fault == Fault::none && (!service.transactions.drop_offsets(key, is_deleted).ok() ||
                                      !service.broker.save_offsets(key, deleted).ok()))
             fault = Fault::coordinator_not_available;
+        if (fault == Fault::none && !deleted.empty())
+            call.changes.push_back(fmt::format("group {}: partitions={}", key.group, deleted.size()));
     }
     if (fault != Fault::none) topics.clear();
     put_faults((call.out << fault).i32(0), topics, Fault::none);

@@ -34,6 +34,9 @@ struct Rights {
     bool commits = true;  // with `reads`: joins consumer groups and commits offsets
     /// Called with the key of a request whose response has an authorization error. May be null.
     std::function<void(int16_t api_key, const net::Address& peer)> on_denied = nullptr;
+    /// Called with a request's `Call::changes`, before its response is sent. May be null.
+    std::function<void(int16_t api_key, const net::Address& peer, const std::vector<std::string>& changes)> on_changed =
+        nullptr;
 
     [[nodiscard]] bool consumes() const { return reads && commits; }
 };
@@ -105,7 +108,8 @@ struct Call {
     ResponseWriter out;
     int64_t throttle_ms = 0;  // how long the client has to wait, for it has had more than its share
     FetchMemory::Hold records_memory = {};
-    const Channel* channel = nullptr;  // for requests that wait
+    const Channel* channel = nullptr;       // for requests that wait
+    std::vector<std::string> changes = {};  // what an admin request has changed, for the audit log
 
     /// So many bytes of records go this way.
     [[nodiscard]] int64_t throttle(const Service& service, Quotas::Way way, uint64_t bytes);

@@ -130,6 +130,8 @@ bool Session::answer_now(const Api& api, Call& call, int32_t correlation) {
     begin_response(response_, correlation, call.version >= api.flexible_from && api.key != API_VERSIONS);
     api.answer(service_, call);
     if (call.out.has_denial()) report_denial(client_, api.key);
+    if (!call.changes.empty() && client_.rights.on_changed)
+        client_.rights.on_changed(api.key, client_.peer, call.changes);
     if (!call.in.ok()) {
         refused.at({"malformed"}).add();
         return false;

@@ -10,6 +10,13 @@ constexpr int8_t BROKER_RESOURCE = 4;
 
 enum class Operation : int8_t { set, remove, append, subtract };
 
+std::string describe_overrides(const TopicInfo& topic) {
+    std::string out = fmt::format("topic {}:{}", topic.name, topic.settings.empty() ? " default settings" : "");
+    for (const auto& [name, value] : topic.settings)
+        out += fmt::format(" {}={}", name, value);
+    return out;
+}
+
 /// Belfry's configuration under Kafka's names. Some clients read these defaults before they create a topic.
 std::vector<TopicSetting> broker_settings(const KafkaConfig& config) {
     const auto setting = [](std::string name, SettingType type, const auto& value) {
@@ -128,6 +135,7 @@ void alter_configs(Service& service, Call& call, bool one_by_one) {
         if (one.fault == Fault::none && one.done.ok() && !one.exists) one.fault = Fault::unknown_topic_or_partition;
         if (one.fault == Fault::none && one.done.ok() && !only_check) one.done = service.broker.change_topic(one.topic);
         if (one.fault == Fault::none && !one.done.ok()) one.fault = fault_of_change(one.done.error());
+        if (one.fault == Fault::none && !only_check) call.changes.push_back(describe_overrides(one.topic));
         out << one.fault;
         out.text_or_null(one.done.ok() ? std::nullopt : std::optional(message_of(one.done)));
         out.i8(one.type).text(one.name);

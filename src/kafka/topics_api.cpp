@@ -272,6 +272,7 @@ void answer_create_topics(Service& service, Call& call) {
         else
             one.done = made.error();
         if (!one.done.ok()) one.fault = fault_of(one.done.error());
+        if (one.done.ok() && !only_check) call.changes.push_back("topic " + one.info.name);
     }
     ResponseWriter& out = call.out;
     if (call.version >= 2) out.i32(0);
@@ -326,6 +327,7 @@ void answer_delete_topics(Service& service, Call& call) {
                          : make_error(Code::not_found, "topic not found");
             fault = done.ok() ? Fault::none : fault_of_change(done.error());
             if (!topic && !one.uuid.empty()) fault = Fault::unknown_topic_id;
+            if (topic && done.ok()) call.changes.push_back("topic " + topic->info.name);
         }
         const auto name = topic ? std::optional<std::string_view>(topic->info.name) : one.name;
         out.text_or_null(call.version >= 6 ? name : name.value_or(""));
@@ -372,6 +374,7 @@ void answer_create_partitions(Service& service, Call& call) {
             done = only_check ? service.partition_quota.check(topic->info.tenant, total - topic->info.partitions)
                               : service.partition_quota.grow(*topic, total);
             if (!done.ok()) fault = fault_of_change(done.error());
+            if (done.ok() && !only_check) call.changes.push_back(fmt::format("topic {}: {} partitions", name, total));
         }
         out.text(name) << fault;
         out.text_or_null(done.ok() ? std::nullopt : std::optional(message_of(done)));

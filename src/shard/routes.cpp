@@ -67,9 +67,10 @@ Result<http::Response> post_adoption(const ShardRouteParts& parts, const http::R
 }  // namespace
 
 void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock) {
-    http::add_routes<ShardRouteParts>(router, {node, clock},
-                                      {{"GET", std::string(SHARDS_PATH), "server.manage", get_shards},
-                                       {"POST", std::string(SHARDS_PATH) + "/adopt", "server.manage", post_adoption}});
+    http::add_routes<ShardRouteParts>(
+        router, {node, clock},
+        {{"GET", std::string(SHARDS_PATH), "server.manage", get_shards, {.allows_stale_credentials = true}},
+         {"POST", std::string(SHARDS_PATH) + "/adopt", "server.manage", post_adoption}});
 }
 
 void add_shard_status(const ShardNode& node, api::StatusFacts& out) {

@@ -32,8 +32,10 @@ struct AuditRig {
 TEST_CASE("a retried audit write is stored once, and repetitions follow after a minute") {
     AuditRig rig;
     rig.loses_acknowledgment = true;
-    for (int i = 0; i < 4; ++i)
-        rig.log.record({.category = Category::denial});
+    for (int i = 0; i < 4; ++i) {
+        rig.log.note({.category = Category::denial});
+        (void)rig.log.flush();
+    }
     CHECK(rig.log.needs_flush());
     rig.loses_acknowledgment = false;
     REQUIRE(rig.log.flush().ok());
@@ -48,7 +50,8 @@ TEST_CASE("a retried audit write is stored once, and repetitions follow after a 
 
 TEST_CASE("audit denials displace only older denials, and the search reports it") {
     AuditRig rig;
-    rig.log.record({.category = Category::change});
+    rig.log.note({.category = Category::change});
+    (void)rig.log.flush();
     CHECK(rig.all().denials_since_ms == 0);
     for (int i = 0; i < 30; ++i) {
         rig.clock.advance_ms(1);

@@ -121,16 +121,23 @@ def test_the_admin_of_the_default_tenant_cannot_gain_more_rights():
             check(status == 403, f"{resource}: {status} {text}")
 
 
-def test_monitors_and_webhooks_that_call_the_server_stay_in_their_tenant():
+def test_only_monitors_and_webhooks_of_tenant_users_stay_in_their_tenant():
     with Server(env=ENV) as server:
         ann = sign_in(server, "ann", {"shop": ["editor"]})
-        transaction = API + "queue/transactions/hook"
-        webhook = {"name": "hook", "type": "WEBHOOK", "address": f"http://127.0.0.1:{server.port}{transaction}"}
-        result = post(
-            server, f"notification-methods/{post(server, 'notification-methods', webhook, ann)['id']}/test", {}, ann
-        )
-        found = [server.request("GET", transaction, None, who)[0] for who in (ann, server.admin())]
-        check(found == [200, 404], f"the webhook writes to shop and not to default: {found} {result}")
+        admin = {**server.admin(), "X-Scope-OrgID": "shop"}
+        for name, author, path, expected in (
+            ("editor", ann, API, [200, 404]),
+            ("monasca", ann, "/monasca/v2.0/", [200, 404]),
+            ("admin", admin, API, [404, 200]),
+        ):
+            transaction = API + "queue/transactions/" + name
+            webhook = {"name": name, "type": "WEBHOOK", "address": f"http://127.0.0.1:{server.port}{transaction}"}
+            headers = {**author, "Content-Type": "application/json"}
+            status, saved, _ = server.request("POST", path + "notification-methods", json.dumps(webhook), headers)
+            check(status == 201, saved)
+            result = post(server, f"notification-methods/{json.loads(saved)['id']}/test", {}, ann)
+            found = [server.request("GET", transaction, None, who)[0] for who in (ann, server.admin())]
+            check(found == expected, f"the {name} webhook's write in shop and default: {found} {result}")
         url = f"http://127.0.0.1:{server.port}/api/v1/query?query=1"
         for tenant in ("shop", "default"):
             monitor = {
@@ -141,12 +148,13 @@ def test_monitors_and_webhooks_that_call_the_server_stay_in_their_tenant():
                 "headers": {"X-Scope-OrgID": tenant},
             }
             post(server, "monitors", monitor, ann)
+        post(server, "monitors", {**monitor, "name": "admin"}, admin)
 
         def states():
             monitors = json.loads(server.request("GET", API + "monitors", None, ann)[1])["monitors"]
             return {monitor["name"]: monitor["status"]["state"] for monitor in monitors}
 
-        wait("only the own tenant responds", lambda: states() == {"shop": "up", "default": "down"})
+        wait("only the admin's crosses tenants", lambda: states() == {"shop": "up", "default": "down", "admin": "up"})
 
 
 def test_a_viewer_cannot_join_a_kafka_consumer_group_and_the_denial_is_audited():
@@ -162,3 +170,45 @@ def test_a_viewer_cannot_join_a_kafka_consumer_group_and_the_denial_is_audited()
                 group_authorization_failed = struct.pack(">h", 30)
                 check((heartbeat == group_authorization_failed) == (role == "viewer"), f"{role}: {heartbeat}")
         wait("an audit record", lambda: b"Heartbeat" in server.request("GET", API + "audit", None, server.admin())[1])
+
+
+def test_successful_kafka_admin_changes_are_audited():
+    def text(value):
+        return struct.pack(">h", len(value)) + value.encode()
+
+    port = free_port()
+    with Server(env={**ENV, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+        ann = sign_in(server, "ann", {"shop": ["tenant-admin"]})
+        secret = f"\0ann\0{PASSWORD}".encode()
+        one, timeout = struct.pack(">i", 1), struct.pack(">i", 30_000)
+        topic = one + text("orders")
+        with socket.create_connection(("127.0.0.1", port), 30) as kafka:
+            kafka_request(kafka, 17, 1, text("PLAIN"))
+            kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)
+            kafka_request(kafka, 20, 0, one + text("missing") + timeout)
+            kafka_request(kafka, 19, 1, one + text("dry-run") + struct.pack(">ihii", 1, 1, 0, 0) + timeout + b"\1")
+            commit = (8, text("billing") + topic + one + struct.pack(">iq", 0, 0) + text(""))
+            for key, body in (
+                (19, topic + struct.pack(">ihii", 1, 1, 0, 0) + timeout),
+                (37, topic + struct.pack(">ii", 2, -1) + timeout + b"\0"),
+                (33, one + b"\2" + text("orders") + one + text("retention.ms") + text("60000") + b"\0"),
+                (21, topic + one + struct.pack(">iq", 0, -1) + timeout),
+                commit,
+                (47, text("billing") + topic + one + struct.pack(">i", 0)),
+                commit,
+                (42, one + text("billing")),
+                (20, topic + timeout),
+            ):
+                kafka_request(kafka, key, 0, body)
+        entries = json.loads(server.request("GET", API + "audit?category=change&user=ann", None, ann)[1])["entries"]
+        found = [f"{entry['target']} {entry['detail']}" for entry in reversed(entries) if entry["via"] == "kafka"]
+        expected = [
+            "KAFKA CreateTopics topic orders",
+            "KAFKA CreatePartitions topic orders: 2 partitions",
+            "KAFKA AlterConfigs topic orders: retention.ms=60000",
+            "KAFKA DeleteRecords topic orders: partition 0 before offset 0",
+            "KAFKA OffsetDelete group billing: partitions=1",
+            "KAFKA DeleteGroups group billing",
+            "KAFKA DeleteTopics topic orders",
+        ]
+        check(found == expected, found)

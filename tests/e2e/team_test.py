@@ -219,14 +219,14 @@ def test_an_editor_key_applies_resources_only_in_its_tenant():
         check([(one["scope"], one["permissions"]) for one in keys] == [("read", ["editor"])] * 2, keys)
 
 
-def test_reads_of_a_signed_out_browser_are_not_audited():
+def test_denied_reads_are_audited_for_any_user_agent():
     with Server(env=FAST) as server:
         browser = {"User-Agent": "Mozilla/5.0", "X-Forwarded-For": "192.0.2.1"}
         call(server, browser, "GET", "dashboards", expect=401)
         call(server, {**browser, "X-Api-Key": "wrong"}, "GET", "silences", expect=401)
         wait("the wrong key's denial", lambda: "silences" in str(audit(server, category="denial")))
         denials = audit(server, category="denial")
-        check(sum(entry["count"] for entry in denials) == 1, denials)
+        check(sum(entry["count"] for entry in denials) == 2, denials)
 
 
 def test_a_flood_of_denials_is_counted_and_hides_no_user():

@@ -112,11 +112,11 @@ def test_monitors_of_a_tenant_editor_obey_the_network_rules_of_receivers():
 
 def test_a_malformed_heartbeat_url_leaves_no_token_in_the_audit_log():
     with Server() as server:
-        for path in ("/ping/s3cret/0/x", "/Ping/s3cret", "/belfry/ping/s3cret", "/api/push/s3cret/x", "/api/last"):
+        for path in ("/ping/s3cret/0/x", "/Ping/s3cret", "/belfry/ping/s3cret", "/api/push/s3cret/x", API + "keys"):
             check(server.request("POST", path, "", {"Authorization": "Bearer wrong"})[0] == 401, path)
         audit = lambda: str(call(server, "GET", API + "audit?category=denial"))
-        until("the denials", lambda: "/api/last" in audit(), 60)
-        check("s3cret" not in audit() and "/ping/***" in audit(), audit())
+        until("the denials", lambda: API + "keys" in audit(), 60)
+        check("s3cret" not in audit() and "(unknown route)" in audit(), audit())
 
 
 def test_https_and_certificate_monitors_export_the_expiry():

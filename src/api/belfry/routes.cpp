@@ -17,7 +17,11 @@ void add_status_routes(http::Router& router, const BelfryParts& parts) {
     using http::Access;
     const auto resource = std::make_shared<StatusResource>(parts.clock, parts.server, parts.status, parts.history);
     const http::RouteTable<std::shared_ptr<const StatusResource>> rows = {
-        {"GET", "/api/v1/belfry/status", Access::read, &StatusResource::status, {.skips_query_queue = true}},
+        {"GET",
+         "/api/v1/belfry/status",
+         Access::read,
+         &StatusResource::status,
+         {.skips_query_queue = true, .allows_stale_credentials = true}},
         {"GET", "/api/v1/belfry/receivers", Access::read, &StatusResource::receivers},
     };
     http::add_routes(router, resource, rows);

@@ -192,8 +192,8 @@ Result<http::Response> sign_in_account(Authenticator& auth,
 void add_session_routes(http::Router& router, const BelfryParts& parts) {
     using http::Access;
     const http::RouteTable<BelfryParts> rows = {
-        {"GET", "/api/v1/belfry/session", Access::open, session},
-        {"POST", "/api/v1/belfry/login", Access::open, login},
+        {"GET", "/api/v1/belfry/session", Access::open, session, {.allows_stale_credentials = true}},
+        {"POST", "/api/v1/belfry/login", Access::open, login, {.audits_own_denials = true}},
         // not `change`: also a session without any right may be ended; it ends only that of its own cookie
         {"POST", "/api/v1/belfry/logout", Access::open, logout},
         {"POST", "/api/v1/belfry/login_links", "users.manage", make_login_link},

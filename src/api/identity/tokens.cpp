@@ -130,7 +130,7 @@ http::Response catalog_answer(const IdentityParts& parts, const http::Request& r
 void add_token_routes(http::Router& router, const IdentityParts& parts) {
     using http::Access;
     const http::RouteTable<IdentityParts> rows = {
-        {"POST", "/identity/v3/auth/tokens", Access::open, create, {.plain_body = true}},
+        {"POST", "/identity/v3/auth/tokens", Access::open, create, {.plain_body = true, .audits_own_denials = true}},
         {"GET", "/identity/v3/auth/tokens", "identity.use", with_caller(validate)},
         {"DELETE", "/identity/v3/auth/tokens", "identity.use", with_caller(revoke)},
         {"GET", "/identity/v3/auth/catalog", "identity.use", with_caller(catalog_answer)},

@@ -143,8 +143,8 @@ struct ToolCaller {
                 given.add("step", fmt::format("{}s", std::max<int64_t>((range.end - range.start) / DEFAULT_POINTS, 1)));
         }
         http::Response response =
-            http::get_as_caller(router, policy, caller, fmt::format(fmt::runtime(tool.path), segment), std::move(given),
-                                RESULT_BYTES_MAX, body.take());
+            http::run_subrequest(router, policy, caller, fmt::format(fmt::runtime(tool.path), segment),
+                                 std::move(given), RESULT_BYTES_MAX, body.take());
         if (response.status != 200) return make_error(Code::invalid, "HTTP {}: {}", response.status, response.body);
         return std::move(response.body);
     }

@@ -53,7 +53,8 @@ Status KafkaComponent::open() {
         KafkaAuth::Parts{.authenticator = uses_.identity.authenticator(),
                          .accounts = uses_.identity.service(),
                          .policy = audit::with_audit_hook(access_policy(config), *shared_.audit_log),
-                         .proxy_programs = config.auth.proxy_programs});
+                         .proxy_programs = config.auth.proxy_programs,
+                         .audit_log = shared_.audit_log});
     service_.reset(new kafka::Service{*broker_, *groups_, *transactions_,
                                       std::bind_front(&KafkaAuth::sign_in, auth_.get()),
                                       uses_.catalog.catalog().instance_id()});

@@ -1,5 +1,6 @@
 #include "app/components/kafka_auth.h"
 
+#include "audit/requests.h"
 #include "base/base64.h"
 
 namespace belfry::app {
@@ -24,19 +25,41 @@ constexpr KafkaRequestAction KAFKA_REQUEST_ACTIONS[] = {
     {47, "OffsetDelete", "queue.manage"},
 };
 
+http::Route kafka_route(int16_t api_key) {
+    const auto* row = std::ranges::find(KAFKA_REQUEST_ACTIONS, api_key, &KafkaRequestAction::key);
+    if (row == std::end(KAFKA_REQUEST_ACTIONS))
+        return {.method = "KAFKA", .pattern = fmt::format("API key {}", api_key), .access = http::Access::read};
+    return {.method = "KAFKA", .pattern = std::string(row->name), .access = row->action};
+}
+
+/// Valid as long as `route`.
+http::Request audited_request(const http::Route& route, const http::Identity& identity, const net::Address& peer) {
+    http::Request request;
+    request.route = &route;
+    request.method = route.method;
+    request.path = route.pattern;
+    request.remote_address = peer.host;
+    request.identity = identity;
+    return request;
+}
+
 void audit_kafka_denial(const http::AccessPolicy& policy,
                         const http::Identity& identity,
                         int16_t api_key,
                         const net::Address& peer) {
-    const auto* row = std::ranges::find(KAFKA_REQUEST_ACTIONS, api_key, &KafkaRequestAction::key);
-    const bool is_listed = row != std::end(KAFKA_REQUEST_ACTIONS);
-    http::Request request;
-    request.method = "KAFKA";
-    request.path = is_listed ? std::string(row->name) : fmt::format("API key {}", api_key);
-    request.remote_address = peer.host;
-    request.identity = identity;
-    const std::string_view action = is_listed ? row->action : "data.read";
-    http::audit_response(request, action, policy, http::empty_response(identity.user.empty() ? 401 : 403));
+    const http::Route route = kafka_route(api_key);
+    http::audit_response(audited_request(route, identity, peer), route.access, policy,
+                         http::empty_response(identity.user.empty() ? 401 : 403));
+}
+
+void audit_kafka_changes(audit::Log* log,
+                         const http::Identity& identity,
+                         int16_t api_key,
+                         const net::Address& peer,
+                         const std::vector<std::string>& changes) {
+    if (log == nullptr) return;
+    const http::Route route = kafka_route(api_key);
+    audit::record_changes(*log, audited_request(route, identity, peer), route.access.action(), changes);
 }
 
 }  // namespace
@@ -68,7 +91,8 @@ kafka::Rights KafkaAuth::rights_of(const http::Identity& identity) const {
             .writes = may(http::Access::ingest),
             .edits = may("queue.manage"),
             .commits = may("queue.consume"),
-            .on_denied = std::bind_front(audit_kafka_denial, std::cref(parts_.policy), identity)};
+            .on_denied = std::bind_front(audit_kafka_denial, std::cref(parts_.policy), identity),
+            .on_changed = std::bind_front(audit_kafka_changes, parts_.audit_log, identity)};
 }
 
 Result<kafka::Rights> KafkaAuth::grant(Identify identify) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "api/auth/authenticator.h"
+#include "audit/log.h"
 #include "http/access.h"
 #include "http/proxy_watch.h"
 #include "kafka/service.h"
@@ -23,6 +24,7 @@ class KafkaAuth {
         api::IdentityService& accounts;
         http::AccessPolicy policy;
         std::vector<std::string> proxy_programs;
+        audit::Log* audit_log = nullptr;
     };
     explicit KafkaAuth(const Parts& parts) : parts_(parts), proxies_(parts.proxy_programs, parts.accounts.clock()) {}
 

@@ -1,24 +1,16 @@
 #include "cluster/forwarding/fresh_authenticator.h"
 
+#include "http/router.h"
+
 namespace belfry::cluster {
-namespace {
-
-/// These serve no telemetry, and an operator needs them most without a quorum.
-bool is_status_path(std::string_view path) {
-    constexpr std::string_view PREFIX = "/api/v1/belfry/";
-    if (!path.starts_with(PREFIX)) return path == "/metrics";
-    path.remove_prefix(PREFIX.size());
-    return path == "session" || path == "frame" || path == "status" || path == "nodes" || path == "shards";
-}
-
-}  // namespace
 
 Result<http::Identity> FreshAuthenticator::authenticate(const http::Request& request) {
     return confirm(request, inner_.authenticate(request));
 }
 
 Result<http::Identity> FreshAuthenticator::confirm(const http::Request& request, Result<http::Identity> known) {
-    if (is_stale_ && !is_status_path(request.path) && is_stale_(request))
+    const bool allows_stale = request.route != nullptr && request.route->options.allows_stale_credentials;
+    if (is_stale_ && !allows_stale && is_stale_(request))
         return make_error(
             Code::try_again,
             "this node cannot verify credentials until it has caught up with a leader (shards.auth_grace)");
