@@ -147,7 +147,7 @@ void FlagTree::add_resources() {
     apply->add_flag("--prune", line.prune, "Delete the set's resources that the files no longer have");
     apply->add_flag("--force", line.force,
                     "Overwrite edits made outside the files, and take resources from other sets");
-    apply->add_flag("--yes", line.confirmed, "Confirm that --prune may delete a large part of the set");
+    apply->add_flag("--yes", line.confirmed, "Confirm the deletions of --prune, which otherwise lists them and fails");
     for (CLI::App* sub : {get, apply}) {
         sub->add_option("--tenant", line.tenant, "Tenant; default: that of the API key")->type_name("NAME");
         add_client_flags(sub);

@@ -14,8 +14,6 @@ namespace {
 
 constexpr int APPLY_ATTEMPTS_MAX = 5;
 constexpr size_t SOURCE_BYTES_MAX = 1024;  // of a set's name or a file's path
-constexpr size_t UNCONFIRMED_PRUNE_MAX = 10;
-constexpr size_t UNCONFIRMED_PRUNE_PERCENT_MAX = 20;
 
 /// A resource that the request names or prunes.
 struct Target {
@@ -60,6 +58,7 @@ class Planner {
         for (auto kind = kinds_.rbegin(); kind != kinds_.rend() && result_.errors.empty(); ++kind)
             for (Target& target : targets_)
                 if (target.kind == kind->get()) report(target, target.deletes ? remove(target) : check_rename(target));
+        if (result_.errors.empty()) report({}, check_prune_confirmed());
         std::ranges::stable_sort(result_.errors, {}, [](const Problem& one) { return one.index.value_or(SIZE_MAX); });
         if (result_.errors.empty())
             for (Target& target : targets_)
@@ -155,11 +154,9 @@ class Planner {
 
     Status find_pruned() {
         const Lookup lookup = transaction_.lookup();
-        const size_t named = targets_.size();
         std::set<std::string> retained;  // the IDs of this set's records whose resources the request names
         for (const Target& target : targets_)
             if (target.owner && is_own(*target.owner)) retained.insert(OwnerRecord::id_for(*target.before));
-        size_t owned = retained.size();
         for (const auto records = lookup.snapshot.documents(OwnerRecord::KIND); const auto& entry : *records) {
             const catalog::Document& record = *entry.second;
             if (retained.contains(record.id) || !is_own(OwnerRecord::from_document(record))) continue;
@@ -175,19 +172,28 @@ class Planner {
                     continue;
                 }
                 if (caller_.tenant_bound && record.tenant != caller_.tenant) continue;
-                ++owned;
                 target.name = name_of(*kind, *target.before);
                 if (!claimed_.contains(catalog::name_key(kind->name, record.tenant, target.name)) &&
                     authorize(target, record.tenant))
                     targets_.push_back(std::move(target));
             }
         }
-        const size_t pruned = targets_.size() - named;
-        const bool is_large = pruned > UNCONFIRMED_PRUNE_MAX && pruned * 100 > owned * UNCONFIRMED_PRUNE_PERCENT_MAX;
-        if (request_.confirm_prune || request_.dry_run || pruned == 0 || (named > 0 && !is_large)) return {};
+        return {};
+    }
+
+    /// A request cannot show that it has all of a set's files: their paths are relative, so different files can share one.
+    [[nodiscard]] Status check_prune_confirmed() const {
+        if (request_.confirm_prune || request_.dry_run) return {};
+        std::string pruned;
+        for (const Target& target : targets_) {
+            if (target.index || !target.owner || target.outcome.operation == "kept") continue;
+            pruned += fmt::format("{}{} '{}'", pruned.empty() ? "" : ", ", target.kind->name, target.name);
+            if (!target.owner->file.empty()) pruned += fmt::format(" ({})", target.owner->file);
+        }
+        if (pruned.empty()) return {};
         return make_error(Code::conflict,
-                          "pruning would delete {} of the {} resources in set '{}'; confirm with --yes (confirm_prune)",
-                          pruned, owned, request_.set);
+                          "pruning would delete {}; pass all files of set '{}', or confirm with --yes (confirm_prune)",
+                          pruned, request_.set);
     }
 
     void skip(Target& target, std::string_view operation) const {

@@ -25,7 +25,7 @@ struct ApplyRequest {
     bool dry_run = false;
     bool prune = false;          // deletes what the set owns and `resources` lacks
     bool force = false;          // overwrites manual edits, and takes resources from other sets
-    bool confirm_prune = false;  // allows pruning with no resources, or more than 10 and more than 20% of the set
+    bool confirm_prune = false;  // without it, pruning that would delete anything is an error
 };
 
 /// Values are JSON with secrets masked, and empty if absent.

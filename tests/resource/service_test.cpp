@@ -137,7 +137,7 @@ TEST_CASE("a manual edit of an applied resource is kept until it is forced or co
     CHECK(f.apply(OPS_TEAM, {.set = "git", .prune = true}) == "unchanged ops;");
 }
 
-TEST_CASE("pruning stays within a set and a tenant, and a mass deletion needs confirmation") {
+TEST_CASE("pruning stays within a set and a tenant, and every deletion needs confirmation") {
     RegistryFixture f;
     const ApplyRequest prune{.set = "git", .prune = true};
     f.apply(f.both);
@@ -149,10 +149,11 @@ TEST_CASE("pruning stays within a set and a tenant, and a mass deletion needs co
         teams += fmt::format("- {{kind: team, name: t{}}}\n", i);
     CHECK(f.apply(teams, prune).ends_with("created t18;"));
     CHECK(f.apply("[{kind: team, name: x}, {kind: team, name: y}]").find("the limit") != std::string::npos);
-    CHECK(f.apply(OPS_TEAM, prune).starts_with("pruning would delete 19 of the 19"));
+    CHECK(f.apply(OPS_TEAM, prune).starts_with("pruning would delete team 't"));
     f.caller.tenant = "default";
     CHECK(f.apply(RED_PAGER, prune) == "cannot prune team 'ops': 'ops' is still used by pager 'red'\n");
-    CHECK(f.apply("", prune).starts_with("pruning would delete 2 of the 2"));
+    CHECK(f.apply(OPS_TEAM, prune).starts_with("pruning would delete pager 'red' (a.yaml);"));
+    CHECK(f.apply("", prune).starts_with("pruning would delete "));
     CHECK(f.apply("", {.set = "git", .prune = true, .confirm_prune = true}) == "deleted red;deleted ops;");
     CHECK(f.service.list(tests::pager_team_kind(), f.caller).value().size() == 2);
 }

@@ -72,6 +72,7 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     if (!files.errors.empty()) return directory_rejection(directory_, files.errors.front());
 
     resource::ApplyRequest request{.set = std::string(DIRECTORY_SET), .prune = true};
+    request.confirm_prune = !files.resources.empty();  // an empty directory may be a missing mount
     for (const resource::FileResource& one : files.resources)
         request.resources.push_back({resource::json_view(one.json), one.file});
     const resource::ApplyResult result =
