@@ -2,12 +2,14 @@
 
 #include "base/ascii.h"
 #include "base/duration.h"
+#include "base/number.h"
 #include "base/rfc3339.h"
 #include "base/text.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 namespace belfry::resource {
 namespace {
@@ -39,8 +41,9 @@ Result<std::string> checked_choice(const Field& field, const std::string& text) 
 
 Result<int64_t> integer_value(Type type, const JsonView& value) {
     if (const auto number = value.as_int()) return *number;
-    if (type == Type::integer) return Error(Code::invalid, "must be an integer");
     const std::string text = value.as_string().value_or("");
+    if (const auto quoted = parse_int(text)) return *quoted;
+    if (type == Type::integer) return Error(Code::invalid, "must be an integer");
     if (type == Type::duration) {
         if (auto duration_ms = read_duration_ms(text); duration_ms.ok()) return duration_ms;
         return Error(Code::invalid, "must be a number of milliseconds or a duration such as 5m");
@@ -139,10 +142,13 @@ class FieldChecker {
                 TRY(check_range(field, static_cast<double>(number)));
                 return std::to_string(number);
             }
-            case Type::number:
-                if (!given.is_number()) return Error(Code::invalid, "must be a number");
-                TRY(check_range(field, *given.as_double()));
-                return JsonWriter().number(*given.as_double()).take();
+            case Type::number: {
+                const auto number =
+                    given.is_number() ? given.as_double() : parse_double(given.as_string().value_or(""));
+                if (!number || !std::isfinite(*number)) return Error(Code::invalid, "must be a number");
+                TRY(check_range(field, *number));
+                return JsonWriter().number(*number).take();
+            }
             case Type::boolean: {
                 const std::string word = lower(given.as_string().value_or(given.dump()));
                 if (word == "true" || word == "yes" || word == "on") return std::string("true");

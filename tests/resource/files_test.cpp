@@ -63,6 +63,18 @@ void write_random(JsonWriter& json, std::mt19937& random, int depth) {
 
 }  // namespace
 
+TEST_CASE("quoted numbers and booleans are accepted") {
+    const std::vector<resource::Field> fields = {{"a", Type::integer}, {"b", Type::boolean}, {"c", Type::number}};
+    std::vector<resource::FieldError> errors;
+    const auto checked = [&](std::string_view json) {
+        return resource::check_fields(fields, resource::json_view(json), errors).dump();
+    };
+    CHECK(checked(R"({"a":"30","b":"true","c":"1.5"})") == R"({"a":30,"b":true,"c":1.5})");
+    CHECK(errors.empty());
+    (void)checked(R"({"a":"30x","b":"maybe","c":"NaN"})");
+    CHECK(errors.size() == 3);
+}
+
 TEST_CASE("the schema decides what an unquoted value means") {
     for (const std::string text : {"no", "on", "07:30", "1.10", "012", "1e3", "0x10", "2027-01-02"}) {
         CHECK(field_json("text", text) == '"' + text + '"');
