@@ -47,6 +47,30 @@ std::string describe_claim(const Claims& claims, const std::string& name) {
                        name == "email" && !is_email_verified(claims) ? " (not verified)" : "");
 }
 
+/// Replaces the letters from U+00C0 to U+017F with their base letters, and drops combining accents.
+std::string without_diacritics(std::string_view text) {
+    constexpr std::string_view BASE_LETTERS =
+        "AAAAAAACEEEEIIIIDNOOOOO_OUUUUYTsaaaaaaaceeeeiiiidnooooo_ouuuuytyAaAaAaCcCcCcCcDdDdEeEeEeEeEeGgGg"
+        "GgGgHhHhIiIiIiIiIiIiJjKkkLlLlLlLlLlNnNnNnnNnOoOoOoOoRrRrRrSsSsSsSsTtTtTtUuUuUuUuUuUuWwYyYZzZzZzs";
+    std::string out;
+    for (size_t i = 0; i < text.size(); ++i) {
+        const size_t lead = static_cast<unsigned char>(text[i]);
+        if ((lead & 0xE0U) != 0xC0U || i + 1 == text.size()) {
+            out += text[i];
+            continue;
+        }
+        const size_t trail = static_cast<unsigned char>(text[++i]);
+        const size_t code_point = ((lead & 0x1FU) << 6U) | (trail & 0x3FU);
+        if (code_point == 0xDF)
+            out += "ss";
+        else if (code_point >= 0xC0 && code_point < 0xC0 + BASE_LETTERS.size())
+            out += BASE_LETTERS[code_point - 0xC0];
+        else if (code_point < 0x300 || code_point > 0x36F)
+            out += text.substr(i - 1, 2);
+    }
+    return out;
+}
+
 }  // namespace
 
 std::vector<std::string> claim_values(const JsonView& claim) {
@@ -93,12 +117,13 @@ std::string suggested_user_name(const Claims& claims, const OidcConfig& config) 
         const std::vector<std::string> values = claims.values(claim);
         if (values.empty()) continue;
         std::string name;
-        for (const char c : values.front().substr(0, SUGGESTED_NAME_BYTES_MAX)) {
+        for (const char c : without_diacritics(values.front()).substr(0, SUGGESTED_NAME_BYTES_MAX)) {
             if (catalog::is_account_name({&c, 1}))
                 name += c;
             else if (!name.empty() && name.back() != '_')
                 name += '_';
         }
+        if (name.ends_with('_')) name.pop_back();
         if (!name.empty()) return name;
     }
     return "user";

@@ -32,6 +32,8 @@ TEST_CASE("OIDC user names fall back to the next usable claim") {
     CHECK(suggested_user_name(claims_from(R"({"preferred_username":"李","sub":"auth0|12"})"), {}) == "auth0_12");
     CHECK(suggested_user_name(claims_from(R"({"preferred_username":"José García","email":"j@b.c"})"), {}) == "j@b.c");
     CHECK(suggested_user_name(claims_from(R"({"preferred_username":"jose","email":"j@b.c"})"), {}) == "jose");
+    CHECK(suggested_user_name(claims_from(R"({"preferred_username":"Zoë Ü"})"), {}) == "Zoe_U");
+    CHECK(suggested_user_name(claims_from(R"({"preferred_username":"Łu\u0308c Weiß 李"})"), {}) == "Luc_Weiss");
 }
 
 TEST_CASE("OIDC rules cannot name an unknown role, or the server's admin in one tenant") {
