@@ -4,6 +4,8 @@
 #include "base/json.h"
 #include "catalog/account.h"
 #include "catalog/invitation.h"
+#include "catalog/key_permissions.h"
+#include "http/roles.h"
 #include "resource/service.h"
 
 #include <algorithm>
@@ -108,10 +110,14 @@ std::vector<Entry> access_entries(const catalog::Snapshot& snapshot,
     return {entry};
 }
 
-Entry key_entry(const catalog::ApiKey& key, std::string action) {
-    Entry entry{.action = std::move(action),
-                .target = "key " + key.name,
-                .detail = fmt::format("key:{}, scope {}", key.id, to_string(key.scope))};
+Entry key_entry(const catalog::ApiKey& key, std::string action, const catalog::Snapshot& before) {
+    const RequestContext* request = current_request();
+    const bool is_editor = (request != nullptr && request->creates_editor_key) ||
+                           std::ranges::count(catalog::key_permissions(before, key), http::EDITOR_ROLE) > 0;
+    Entry entry{
+        .action = std::move(action),
+        .target = "key " + key.name,
+        .detail = fmt::format("key:{}, scope {}", key.id, is_editor ? http::EDITOR_ROLE : to_string(key.scope))};
     if (key.scope != catalog::Scope::admin) entry.tenants = {key.tenant};
     return entry;
 }
@@ -129,10 +135,10 @@ Entry resource_entry(const resource::Difference& difference) {
 std::vector<Entry> describe_definition(const catalog::Definition& definition,
                                        const catalog::Snapshot& before,
                                        const resource::Service& resources) {
-    if (const auto* key = std::get_if<catalog::ApiKey>(&definition)) return {key_entry(*key, "create")};
+    if (const auto* key = std::get_if<catalog::ApiKey>(&definition)) return {key_entry(*key, "create", before)};
     if (const auto* revoked = std::get_if<catalog::RevokeKey>(&definition)) {
         const auto found = before.keys.find(revoked->id);
-        if (found != before.keys.end()) return {key_entry(found->second, "delete")};
+        if (found != before.keys.end()) return {key_entry(found->second, "delete", before)};
     }
     // An account has more to record than the fields of its kind, such as a new password.
     if (const auto difference = resources.describe(before, definition); difference && difference->kind != "user")

@@ -3,6 +3,8 @@
 #include "base/json.h"
 #include "base/scope_exit.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -52,8 +54,27 @@ std::string deleted_range(const http::Request& request) {
     return out;
 }
 
+http::Handler capture_audited_handler(const http::Route& route, Log& log) {
+    return [&log, &action = route.access.action(), inner = route.handler](const http::Request& request) {
+        RequestContext context{.actor = actor_of(request)};
+        RequestContext* const outer = std::exchange(request_context, &context);
+        const ScopeExit restore([outer] { request_context = outer; });
+        http::Response response = inner(request);
+        // A failed script is recorded too, because it may have exported rows.
+        if (context.captured_sources.empty() || !http::may(request.identity, "pxl.payloads")) return response;
+        Entry entry = request_entry(Category::capture, request, action);
+        entry.detail = fmt::format("read {}", fmt::join(context.captured_sources, ", "));
+        const Result<JsonView> body = JsonView::parse(request.body);
+        const std::string script = body.ok() ? body->string_or("name", "") : "";
+        if (!script.empty()) entry.detail += "; script " + script.substr(0, PATH_BYTES_MAX);
+        log.note(std::move(entry));
+        return response;
+    };
+}
+
 http::Handler audited_handler(const http::Route& route, Log& log) {
     const http::Action& action = route.access.action();
+    if (action.auditing == http::Auditing::captured_values) return capture_audited_handler(route, log);
     if (action.access == http::Access::read || action.access == http::Access::ingest) return route.handler;
     const bool is_recorded = route.is_change() || action.auditing == http::Auditing::all_requests;
     return [&log, &action, is_recorded, deletes = !route.options.deletes.empty(),
@@ -75,23 +96,15 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
     };
 }
 
-void note_access(Log& log, const http::AccessEvent& event) {
+void note_denial(Log& log, const http::AccessEvent& event) {
     const http::Request& request = event.request;
-    if (event.kind == http::AccessEvent::Kind::denied) {
-        if (request.route != nullptr && request.route->options.audits_own_denials) return;
-        Entry entry = request_entry(Category::denial, request, event.action);
-        entry.detail = event.status == 401 ? "not authenticated" : "forbidden";
-        const std::string_view requested = request.header("x-scope-orgid").substr(0, 64);
-        if (!requested.empty() && requested != request.identity.tenant)
-            entry.detail += fmt::format("; requested tenant {}", requested);
-        log.note(std::move(entry));
-    } else if (event.kind == http::AccessEvent::Kind::captured_values && event.status < 400) {
-        Entry entry = request_entry(Category::capture, request, event.action);
-        const Result<JsonView> body = JsonView::parse(request.body);
-        const std::string script = body.ok() ? body->string_or("name", "") : "";
-        if (!script.empty()) entry.detail = "script " + script.substr(0, PATH_BYTES_MAX);
-        log.note(std::move(entry));
-    }
+    if (request.route != nullptr && request.route->options.audits_own_denials) return;
+    Entry entry = request_entry(Category::denial, request, event.action);
+    entry.detail = event.status == 401 ? "not authenticated" : "forbidden";
+    const std::string_view requested = request.header("x-scope-orgid").substr(0, 64);
+    if (!requested.empty() && requested != request.identity.tenant)
+        entry.detail += fmt::format("; requested tenant {}", requested);
+    log.note(std::move(entry));
 }
 
 }  // namespace
@@ -126,7 +139,7 @@ void audit_handlers(http::Router& router, Log& log) {
 }
 
 http::AccessPolicy with_audit_hook(http::AccessPolicy policy, Log& log) {
-    policy.audit = [&log](const http::AccessEvent& event) { note_access(log, event); };
+    policy.audit = [&log](const http::AccessEvent& event) { note_denial(log, event); };
     return policy;
 }
 

@@ -3,6 +3,7 @@
 #include "audit/log.h"
 #include "http/access.h"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,9 @@ struct RequestContext {
     Actor actor;
     size_t changes = 0;      // to the catalog
     size_t entry_bytes = 0;  // of their audit entries
+    // Set by handlers.
+    bool creates_editor_key = false;              // stored as a read key, with its permissions in a later change
+    std::set<std::string> captured_sources = {};  // where a script reads captured values from
 };
 /// Null outside of a handler that `audit_handlers` has wrapped.
 [[nodiscard]] RequestContext* current_request();
@@ -26,11 +30,11 @@ void record_changes(Log& log,
                     const http::Action& action,
                     const std::vector<std::string>& details);
 
-/// Gives handlers a context, and records the changes that get no entry from the catalog, such as deleting logs. Call it
-/// before the routes are forwarded to the leader. `log` outlives the router.
+/// Gives handlers a context, and records access to captured values and the changes that get no entry from the catalog, such
+/// as deleting logs. Call it before the routes are forwarded to the leader. `log` outlives the router.
 void audit_handlers(http::Router& router, Log& log);
 
-/// Adds the hook that records denials and access to captured values.
+/// Adds the hook that records denials.
 [[nodiscard]] http::AccessPolicy with_audit_hook(http::AccessPolicy policy, Log& log);
 
 }  // namespace belfry::audit

@@ -88,13 +88,8 @@ bool may(const Identity& identity, Policy required, std::string_view tenant) {
 }
 
 void audit_response(const Request& request, Policy required, const AccessPolicy& policy, const Response& response) {
-    if (!policy.audit) return;
-    const Action& action = required.action();
-    const auto report = [&](AccessEvent::Kind kind) { policy.audit({kind, request, action, response.status}); };
-    if (response.status == 401 || response.status == 403)
-        report(AccessEvent::Kind::denied);
-    else if (action.auditing == Auditing::captured_values && may(request.identity, "pxl.payloads"))
-        report(AccessEvent::Kind::captured_values);
+    if (policy.audit && (response.status == 401 || response.status == 403))
+        policy.audit({request, required.action(), response.status});
 }
 
 Response unauthenticated_response(std::string_view message) {

@@ -4,13 +4,8 @@
 
 namespace belfry::http {
 
-/// What the audit log is told about a request. Valid during the call.
+/// What the audit log is told about a denied request (401 or 403). Valid during the call.
 struct AccessEvent {
-    enum class Kind : uint8_t {
-        denied,           // 401 or 403
-        captured_values,  // a caller with the action pxl.payloads has queried captured data
-    };
-    Kind kind;
     const Request& request;  // for Kafka, the method is "KAFKA" and the path is the name of the API
     const Action& action;
     int status;
@@ -43,7 +38,7 @@ enum class Verdict { allowed, needs_login, forbidden };
 /// For handlers that show more to some callers. `tenant`: where the action would apply, if not in the request's tenant.
 [[nodiscard]] bool may(const Identity& identity, Policy required, std::string_view tenant = {});
 
-/// Tells the audit hook of a response that is a denial or may contain captured values.
+/// Tells the audit hook of a response that is a denial.
 void audit_response(const Request& request, Policy required, const AccessPolicy& policy, const Response& response);
 
 /// A 401 response.

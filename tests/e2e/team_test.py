@@ -138,7 +138,9 @@ def test_the_audit_log_has_no_secrets_and_survives_log_deletion_a_crash_and_a_re
         call(server, bob, "GET", "audit?token=planted", expect=403)
         call(server, {}, "GET", "audit", expect=401)
         call(server, ann, "GET", "audit?tenant=billing", expect=403)
-        call(server, server.admin(), "POST", "/api/v1/pxl", {"script": "import px\npx.display(px.GetSchemas())"})
+        for table in ("http_events", "process_stats", "spans"):
+            script = f"import px\npx.display(px.DataFrame('{table}'))"
+            call(server, server.admin(), "POST", "/api/v1/pxl", {"script": script})
         key = call(server, ann, "POST", "keys", {"name": "ci", "scope": "read"})["key"]
         receiver = {"name": "chat", "type": "slack", "address": f"http://127.0.0.1:{server.port}/planted"}
         call(server, ann, "POST", "notification-methods", receiver)
@@ -174,7 +176,8 @@ def test_the_audit_log_has_no_secrets_and_survives_log_deletion_a_crash_and_a_re
         for words in ("create chat", "create key ci", "silence", 'telemetry.delete {app=~".+"}', "login bob"):
             check(audit(server, ann, q=words), f"no entry for {words}")
         check(audit(server, category="denial", user="bob")[0]["action"] == "audit.read", "the denial")
-        check(audit(server, category="capture")[0]["user"] == "local", "access to captured values")
+        captures = [(entry["user"], entry["detail"]) for entry in audit(server, category="capture")]
+        check(captures == [("local", "read http_events")], captures)
         check("billing" not in str(audit(server, ann)) and not audit(server, ann, q="billing"), "another tenant")
         everything = audit(server)
         check("planted" not in str(everything) and key not in str(everything), everything)
@@ -217,6 +220,8 @@ def test_an_editor_key_applies_resources_only_in_its_tenant():
         new_key(server, "--scope", "editor", "--tenant", "shop")
         keys = call(server, ann, "GET", "keys")["keys"]
         check([(one["scope"], one["permissions"]) for one in keys] == [("read", ["editor"])] * 2, keys)
+        call(server, ann, "DELETE", "keys/" + keys[0]["id"])
+        check(str(audit(server)).count("scope editor") == 3, audit(server))
 
 
 def test_denied_reads_are_audited_for_any_user_agent():

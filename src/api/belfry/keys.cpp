@@ -1,6 +1,7 @@
 // API keys.
 #include "api/belfry/routes.h"
 #include "api/request_fields.h"
+#include "audit/requests.h"
 #include "base/json.h"
 #include "catalog/key_permissions.h"
 #include "http/access.h"
@@ -91,6 +92,8 @@ http::Response create(const BelfryParts& parts, const http::Request& request) {
         if (auto denied = http::authorize(request, "users.manage")) return *std::move(denied);
     const Result<std::string> tenant = tenant_of_key(body->get("tenant"), request);
     if (!tenant.ok()) return http::error_response(tenant.error());
+    if (audit::RequestContext* audited = audit::current_request())
+        audited->creates_editor_key = std::ranges::count(*permissions, http::EDITOR_ROLE) > 0;
     auto made = catalog::create_key_with(parts.changes,
                                          {.name = body->string_or("name", ""),
                                           .tenant = *tenant,

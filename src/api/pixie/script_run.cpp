@@ -7,6 +7,7 @@
 #include "api/pixie/stream_slot.h"
 #include "api/pixie/visibility.h"
 #include "api/query_context.h"
+#include "audit/requests.h"
 #include "http/live_body.h"
 
 namespace belfry::pixie {
@@ -105,6 +106,8 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
         if (!may_pass(plan.error().code)) error_position = position;
         return std::move(plan).error();
     }
+    if (audit::RequestContext* audited = audit::current_request())
+        audited->captured_sources = captured_sources(parts_, *plan);
     summary_.compilation_ns = parts_.clock.monotonic_ns() - began_ns;
     for (size_t output = 0; output < plan->outputs.size(); ++output) {
         bool& streaming = plan->outputs[output].streaming;

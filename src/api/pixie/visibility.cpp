@@ -4,6 +4,8 @@
 #include "query/pxl/source_wrapper.h"
 #include "table/schemas.h"
 
+#include <algorithm>
+
 namespace belfry::pixie {
 namespace {
 
@@ -106,7 +108,47 @@ Tables empty_captured_tables() {
     return out;
 }
 
+bool has_captured_values(const PxlParts& parts, std::string_view name) {
+    for (const table::Schema& schema : table::schemas())
+        if (schema.name == name) return std::ranges::any_of(schema.relation, &table::Field::payload);
+    return std::ranges::none_of(parts.telemetry_tables, [&](const auto& source) { return source->name() == name; });
+}
+
+bool reads_command_lines(std::vector<pxl::ExpressionPtr> pending) {
+    std::set<pxl::ExpressionPtr> seen;
+    while (!pending.empty()) {
+        const pxl::ExpressionPtr next = std::move(pending.back());
+        pending.pop_back();
+        if (next->function != nullptr && next->function->name == "upid_to_cmdline") return true;
+        if (seen.insert(next).second) pending.insert(pending.end(), next->arguments.begin(), next->arguments.end());
+    }
+    return false;
+}
+
 }  // namespace
+
+std::set<std::string> captured_sources(const PxlParts& parts, const pxl::Plan& plan) {
+    std::set<std::string> out;
+    std::set<pxl::NodePtr> seen;
+    std::vector<pxl::NodePtr> pending;
+    std::vector<pxl::ExpressionPtr> expressions;
+    pending.reserve(plan.outputs.size());
+    for (const pxl::PlanOutput& output : plan.outputs)
+        pending.push_back(output.node);
+    while (!pending.empty()) {
+        const pxl::NodePtr node = std::move(pending.back());
+        pending.pop_back();
+        if (!seen.insert(node).second) continue;
+        pending.insert(pending.end(), node->inputs.begin(), node->inputs.end());
+        if (const auto* filter = std::get_if<pxl::FilterOp>(&node->op)) expressions.push_back(filter->predicate);
+        if (const auto* map = std::get_if<pxl::MapOp>(&node->op))
+            expressions.insert(expressions.end(), map->columns.begin(), map->columns.end());
+        const auto* scan = std::get_if<pxl::ScanOp>(&node->op);
+        if (scan != nullptr && has_captured_values(parts, scan->source->name())) out.emplace(scan->source->name());
+    }
+    if (reads_command_lines(std::move(expressions))) out.emplace("command lines");
+    return out;
+}
 
 pxl::Environment captured_environment(const PxlParts& parts, bool sees_payloads) {
     pxl::Environment out{.tables = parts.captured_tables(),

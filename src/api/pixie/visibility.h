@@ -1,6 +1,10 @@
 #pragma once
 
 #include "api/pixie/pixie_api.h"
+#include "query/pxl/plan.h"
+
+#include <set>
+#include <string>
 
 namespace belfry::pixie {
 
@@ -13,5 +17,8 @@ inline constexpr std::string_view RESTRICTED = "<restricted>";
 
 /// What the scripts of another node see of this one: only its captured tables.
 [[nodiscard]] pxl::Environment captured_environment(const PxlParts& parts, bool sees_payloads);
+
+/// For the audit log: the plan's tracepoint tables and tables with payload columns, and "command lines" if it reads those.
+[[nodiscard]] std::set<std::string> captured_sources(const PxlParts& parts, const pxl::Plan& plan);
 
 }  // namespace belfry::pixie
