@@ -187,7 +187,7 @@ def check_who_reads_secrets(server):
     ):
         user = "a-" + name.replace("+", "-")
         callers.append((name + " token", sign_in(server, user, "default", name.split("+")), exempt))
-        callers.append((name + " session", login(server, user, PASSWORD), exempt - set(RECEIVER_ROUTES)))
+        callers.append((name + " session", login(server, user, PASSWORD), exempt))
     hook = call(server, "GET", API + "resources/receiver/hook")["metadata"]["id"]
     others = ("resources/all", "resources/all?format=yaml", "routing", "scrape-jobs", "status")
     for name, headers, exempt in callers:
@@ -195,6 +195,7 @@ def check_who_reads_secrets(server):
             count = text_of(server, path, headers).count(PLANTED) / (2 if path in heartbeats else 1)  # a doubled value
             check(count == int(path in exempt), f"{name}: {count} secrets in {path}")
         for path in RECEIVER_ROUTES:
+            check(PLANTED not in text_of(server, path + "?mask_secrets=true", headers), f"{name}: {path}")
             shown = text_of(server, f"{path}/{hook}", headers)
             status, saved, _ = server.request("PUT", f"{path}/{hook}", shown, headers)
             check(status in ((200,) if exempt >= editor else (401, 403)), f"{name}: {status} {saved!r}")

@@ -34,10 +34,10 @@ struct ScrapeJobParts;
 /// `creator` replaces the author as `created_by`, which Alertmanager's clients choose themselves.
 [[nodiscard]] resource::Kind silence_kind(const std::optional<std::string>& creator = {});
 
-/// The address as the receivers' own routes return it. For compatibility, the keys and tokens of admins and Monasca users
-/// also get one that is a secret. `is_writer`: the reader may change receivers.
+/// The address as the receivers' own routes return it. For compatibility, admins and Monasca users also get one that is a
+/// secret, unless they ask for `mask_secrets`. `is_writer`: the caller may change receivers.
 [[nodiscard]] std::string visible_address(const catalog::NotificationMethod& method,
-                                          const http::Identity& reader,
+                                          const http::Request& request,
                                           bool is_writer);
 
 }  // namespace belfry::api

@@ -21,12 +21,13 @@ void write_time(JsonWriter& json, std::string_view name, int64_t ms) {
 
 void write_method(JsonWriter& json,
                   const NotificationParts& parts,
-                  const http::Identity& reader,
+                  const http::Request& request,
                   const NotificationMethod& method) {
     const notify::MethodHealth health = parts.engine.health(method.id);
-    const bool is_writer = http::authorise("notifications.write", reader, parts.policy) == http::Verdict::allowed;
+    const bool is_writer =
+        http::authorise("notifications.write", request.identity, parts.policy) == http::Verdict::allowed;
     json.begin_object().field("id", method.id).field("name", method.name).field("type", method.type);
-    json.field("address", visible_address(method, reader, is_writer))
+    json.field("address", visible_address(method, request, is_writer))
         .field("period_s", method.period_s)
         .key("options")
         .begin_object();
@@ -44,7 +45,7 @@ http::Response answer(const NotificationParts& parts,
                       const NotificationMethod& method,
                       int status) {
     JsonWriter json;
-    write_method(json, parts, request.identity, method);
+    write_method(json, parts, request, method);
     http::Response out = http::json_response(json.take());
     out.status = status;
     return out;
@@ -65,7 +66,7 @@ http::Response list(const NotificationParts& parts, const http::Request& request
     for (const auto& [id, document] : *documents) {
         if (document->tenant != request.identity.tenant) continue;
         const auto method = catalog::read_notification_method(*document);
-        if (method.ok()) write_method(json, parts, request.identity, *method);
+        if (method.ok()) write_method(json, parts, request, *method);
     }
     json.end_array().end_object();
     return http::json_response(json.take());

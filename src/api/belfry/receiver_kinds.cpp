@@ -208,11 +208,13 @@ Status build_routing(const notify::NotifyConfig& config, resource::Draft& draft)
 
 }  // namespace
 
-std::string visible_address(const catalog::NotificationMethod& method, const http::Identity& reader, bool is_writer) {
+std::string visible_address(const catalog::NotificationMethod& method, const http::Request& request, bool is_writer) {
+    const http::Identity& reader = request.identity;
+    const std::string mask = lower(request.query.get("mask_secrets").value_or("false"));
     const auto has = [&](std::string_view role) { return std::ranges::count(reader.roles, role) > 0; };
     const bool is_tenant_role = reader.role != http::Role::admin && !has(http::MONASCA_USER_ROLE) &&
                                 (has(http::EDITOR_ROLE) || has(http::TENANT_ADMIN_ROLE));
-    const bool is_hidden = has_secret_address(method.type) && (is_tenant_role || !reader.session_id.empty());
+    const bool is_hidden = has_secret_address(method.type) && (is_tenant_role || (mask != "false" && mask != "0"));
     return is_writer && !is_hidden ? method.address : std::string(resource::SECRET_MASK);
 }
 

@@ -16,7 +16,7 @@ namespace {
 using catalog::NotificationMethod;
 
 NotificationMethod visible_method(NotificationMethod method, const http::Request& request) {
-    method.address = visible_address(method, request.identity, http::may(request.identity, "notifications.write"));
+    method.address = visible_address(method, request, http::may(request.identity, "notifications.write"));
     return method;
 }
 
@@ -80,7 +80,7 @@ AlarmApi::Answer AlarmApi::save_method(const http::Request& request, Notificatio
     if (!saved.ok() && saved.error().code == Code::invalid) return bad_body(saved.error());
     if (!saved.ok()) return saved.error();
     method = TRY(catalog::read_notification_method(*saved));
-    method.address = visible_address(method, request.identity, true);
+    method.address = visible_address(method, request, true);
     JsonWriter json;
     write_method(json, method, status == 201 ? list_address(request) + "/" + method.id : list_address(request));
     http::Response out = http::json_response(json.take());
@@ -142,7 +142,7 @@ AlarmApi::Answer AlarmApi::change_method(const http::Request& request) const {
     if (!body) return bad_body(body.error());
     NotificationMethod method = TRY(method_of(request));
     const NotificationMethod before = method;
-    method.address = visible_address(before, request.identity, true);
+    method.address = visible_address(before, request, true);
     if (Status taken = take_members(*body, method); !taken.ok()) return bad_body(taken.error());
     if (method.address == resource::SECRET_MASK && upper(method.type) == before.type) method.address = before.address;
     // options are those of a type

@@ -32,14 +32,15 @@ export type {
 
 const B = '/api/v1/belfry',
   M = B + '/notification-methods',
+  MASKED = '?mask_secrets=true',
   S = B + '/silences',
   id = (x: string): string => '/' + encodeURIComponent(x);
 export const listMethods = async (s?: AbortSignal): Promise<Method[]> =>
-  (await get<Responses['GET notification-methods']>(M, s)).methods;
+  (await get<Responses['GET notification-methods']>(M + MASKED, s)).methods;
 export const methodTypes = async (s?: AbortSignal): Promise<MethodType[]> =>
   (await get<Responses['GET notification-methods/types']>(M + '/types', s)).types;
 export const saveMethod = async (m: MethodDraft, of?: string): Promise<void> => {
-  await ask(of ? M + id(of) : M, { method: of ? 'PUT' : 'POST', body: m });
+  await ask((of ? M + id(of) : M) + MASKED, { method: of ? 'PUT' : 'POST', body: m });
 };
 export const deleteMethod = async (of: string): Promise<void> => {
   await ask(M + id(of), { method: 'DELETE' });
