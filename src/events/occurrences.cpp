@@ -1,6 +1,7 @@
 #include "events/occurrences.h"
 
 #include "base/hash.h"
+#include "model/span_meaning.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -11,11 +12,11 @@ namespace belfry::events {
 namespace {
 
 constexpr int64_t OCCURRENCE_WINDOW_MS = 300'000;  // the retry period of an OpenTelemetry Collector
-constexpr size_t WINDOW_ENTRIES_MAX = 100'000;     // two for each occurrence; about 20 MB
+constexpr size_t WINDOW_ENTRIES_MAX = 150'000;     // three for each occurrence; about 25 MB
 constexpr size_t REPORTS_KEPT_MAX = 16;
 constexpr size_t CANDIDATES_MAX = 256;
 constexpr size_t SAVED_KEYS_MAX = 2'000;
-constexpr int64_t UNTRACED_DISTANCE_NS = 2'000'000'000;  // log files may have whole seconds, or the time of reading
+constexpr int64_t CHANNEL_DISTANCE_NS = 2'000'000'000;  // log files may have whole seconds, or the time of reading
 constexpr int64_t RETHROW_NS = 100'000'000;
 
 bool is_traced(const Report& report) {
@@ -29,6 +30,19 @@ uint64_t occurrence_key(const Report& report) {
 uint64_t trace_key(const Report& report) {
     return hash64({reinterpret_cast<const char*>(report.trace_id.data()), report.trace_id.size()},
                   occurrence_key(report));
+}
+
+bool has_span_context(const Report& report) {
+    return is_traced(report) && report.span_id != model::SpanId{};
+}
+
+uint64_t report_span_key(const Report& report) {
+    return hash64({reinterpret_cast<const char*>(report.span_id.data()), report.span_id.size()},
+                  hash64(report.origin->service().name, hash64(report.origin->tenant)));
+}
+
+uint64_t report_kind_key(uint64_t key, ReportChannel channel, bool has_trace) {
+    return key + 2 * static_cast<uint64_t>(channel) + (has_trace ? 1U : 0U);
 }
 
 /// The spans between the two may not have recorded the exception, so their times decide.
@@ -55,6 +69,35 @@ bool may_be_one_occurrence(const Report& a, const Report& b) {
     return a.exception->frames != b.exception->frames && std::abs(a.time_ns - b.time_ns) < RETHROW_NS;
 }
 
+bool matches_by_identity(const Report& report, const Occurrence& occurrence) {
+    bool has_identity = false;
+    bool has_conflict = false;
+    for (const Report& other : occurrence.reports) {
+        if (other.identity != report.identity) continue;
+        if (is_retry_of(report, other)) return true;
+        has_identity = true;
+        has_conflict |= !may_be_one_occurrence(report, other);
+    }
+    return has_identity && !has_conflict;
+}
+
+bool mentions_type_of(const Exception& a, const Exception& b) {
+    const std::string_view type = model::unqualified_type(b.type);
+    return a.type.ends_with(type) || a.stacktrace.find(type) != std::string::npos;
+}
+
+/// Pairs the channels of one span, whichever message or exception of a chain the parser chose in each.
+/// The raw text must relate them, because a span may log one exception and fail with another.
+bool matches_by_span(const Report& report, const Occurrence& occurrence) {
+    bool is_related = false;
+    for (const Report& other : occurrence.reports) {
+        if (other.channel == report.channel || !may_be_one_occurrence(report, other)) return false;
+        is_related |= mentions_type_of(*report.exception, *other.exception) ||
+                      mentions_type_of(*other.exception, *report.exception);
+    }
+    return is_related;
+}
+
 }  // namespace
 
 Report Occurrence::merged() const {
@@ -68,7 +111,8 @@ Report Occurrence::merged() const {
 
 std::shared_ptr<Occurrence> OccurrenceWindow::find_nearest(uint64_t key,
                                                            const Report& report,
-                                                           int64_t distance_ns_max) const {
+                                                           int64_t distance_ns_max,
+                                                           Matcher matches) const {
     const auto distance_ns = [&](Index::const_iterator entry) {
         return entry == index_.end() || entry->first.first != key ? INT64_MAX
                                                                   : std::abs(entry->first.second - report.time_ns);
@@ -82,47 +126,75 @@ std::shared_ptr<Occurrence> OccurrenceWindow::find_nearest(uint64_t key,
          ++i) {
         const auto entry =
             distance_ns(earlier) < distance_ns(later) ? std::exchange(earlier, before(earlier)) : later++;
-        const std::vector<Report>& known = entry->second->reports;
-        if (std::all_of(known.begin(), known.end(),
-                        [&](const Report& other) { return may_be_one_occurrence(report, other); }) ||
-            std::any_of(known.begin(), known.end(), [&](const Report& other) { return is_retry_of(report, other); }))
-            return entry->second;
+        if (matches(report, *entry->second)) return entry->second;
     }
     return nullptr;
 }
 
-// An occurrence is indexed by its trace, and by the kind of its first report. Without a trace on both sides, only
-// reports of different channels can match, so a flood on one channel searches nothing.
-std::pair<std::shared_ptr<Occurrence>, bool> OccurrenceWindow::add(const Report& report, int64_t now_ms) {
-    const auto kind_key = [key = occurrence_key(report)](ReportChannel channel, bool has_trace) {
-        return key + 2 * static_cast<uint64_t>(channel) + (has_trace ? 1U : 0U);
-    };
+// An occurrence is indexed by its trace, its spans, and the kind of its first report. Without a trace on both sides,
+// only reports of different channels can match, so a flood on one channel searches nothing.
+std::shared_ptr<Occurrence> OccurrenceWindow::find(const Report& report) const {
     const bool traced = is_traced(report);
-    std::shared_ptr<Occurrence> found = traced ? find_nearest(trace_key(report), report, INT64_MAX) : nullptr;
-    const bool needs_trace_entry = traced && !found;
+    std::shared_ptr<Occurrence> found =
+        traced ? find_nearest(trace_key(report), report, INT64_MAX, matches_by_identity) : nullptr;
+    if (!found && has_span_context(report))
+        found = find_nearest(report_span_key(report), report, CHANNEL_DISTANCE_NS, matches_by_span);
+    const uint64_t key = occurrence_key(report);
     for (const ReportChannel other : {ReportChannel::span, ReportChannel::log_attributes, ReportChannel::log_text})
-        for (const bool has_trace : {true, false})
-            if (!found && other != report.channel && kinds_[kind_key(other, has_trace) % kinds_.size()] &&
-                !(traced && has_trace))
-                found = find_nearest(kind_key(other, has_trace), report, UNTRACED_DISTANCE_NS);
+        for (const bool has_trace : {true, false}) {
+            const uint64_t kind = report_kind_key(key, other, has_trace);
+            if (!found && other != report.channel && kinds_[kind % kinds_.size()] && !(traced && has_trace))
+                found = find_nearest(kind, report, CHANNEL_DISTANCE_NS, matches_by_identity);
+        }
+    return found;
+}
 
+void OccurrenceWindow::insert(const Report& report, const std::shared_ptr<Occurrence>& occurrence, int64_t now_ms) {
     const auto index = [&](uint64_t key) {
-        by_arrival_.emplace_back(now_ms, index_.emplace(std::pair(key, report.time_ns), found));
+        by_arrival_.emplace_back(now_ms, index_.emplace(std::pair(key, report.time_ns), occurrence));
     };
-    const bool is_new = !found;
-    if (is_new) {
-        found = std::make_shared<Occurrence>();
-        index(kind_key(report.channel, traced));
-        kinds_.set(kind_key(report.channel, traced) % kinds_.size());
+    bool needs_kind = true;
+    bool needs_trace = is_traced(report);
+    bool needs_span = has_span_context(report);
+    for (const Report& other : occurrence->reports) {
+        needs_kind &= other.identity != report.identity;
+        needs_trace &= other.identity != report.identity || !is_traced(other);
+        needs_span &= other.span_id != report.span_id;
     }
-    if (needs_trace_entry) {
+    if (needs_kind) {
+        const uint64_t kind = report_kind_key(occurrence_key(report), report.channel, is_traced(report));
+        index(kind);
+        kinds_.set(kind % kinds_.size());
+    }
+    if (needs_trace) {
         index(trace_key(report));
-        found->is_counted |= restored_.erase(trace_key(report)) > 0;
+        occurrence->is_counted |= restored_.erase(trace_key(report)) > 0;
     }
-    if (found->reports.size() == REPORTS_KEPT_MAX) found->reports.pop_back();
-    found->reports.push_back(report);
+    if (needs_span) index(report_span_key(report));
+    if (occurrence->reports.size() == REPORTS_KEPT_MAX) occurrence->reports.pop_back();
+    occurrence->reports.push_back(report);
     expire(now_ms);
-    return {found, is_new};
+}
+
+std::pair<std::shared_ptr<Occurrence>, bool> OccurrenceWindow::add(const Report& report, int64_t now_ms) {
+    std::shared_ptr<Occurrence> found = find(report);
+    const bool is_new = !found;
+    if (is_new) found = std::make_shared<Occurrence>();
+    insert(report, found, now_ms);
+    const auto conflicts = [&](const Report& other) {
+        return other.channel == report.channel && other.identity != report.identity;
+    };
+    if (std::none_of(found->reports.begin(), found->reports.end(), conflicts)) return {found, is_new};
+
+    // One channel has reported both identities, so the span paired two different exceptions.
+    const auto separated = std::make_shared<Occurrence>();
+    const auto is_separate = [kept = found->reports.front().identity](const Report& other) {
+        return other.identity != kept;
+    };
+    for (const Report& other : found->reports)
+        if (is_separate(other)) insert(other, separated, now_ms);
+    std::erase_if(found->reports, is_separate);
+    return {separated, true};
 }
 
 void OccurrenceWindow::expire(int64_t now_ms) {

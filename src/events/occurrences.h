@@ -26,7 +26,7 @@ struct Occurrence {
 /// They may arrive in any order. One thread.
 class OccurrenceWindow {
   public:
-    /// Returns the report's occurrence, and whether that is new. `now_ms` is monotonic.
+    /// Returns the report's occurrence, or one that it splits off, and whether that is new. `now_ms` is monotonic.
     [[nodiscard]] std::pair<std::shared_ptr<Occurrence>, bool> add(const Report& report, int64_t now_ms);
     void expire(int64_t now_ms);
 
@@ -36,12 +36,16 @@ class OccurrenceWindow {
 
   private:
     using Index = std::multimap<std::pair<uint64_t, int64_t>, std::shared_ptr<Occurrence>>;  // by key and time
+    using Matcher = bool (*)(const Report&, const Occurrence&);
     [[nodiscard]] std::shared_ptr<Occurrence> find_nearest(uint64_t key,
                                                            const Report& report,
-                                                           int64_t distance_ns_max) const;
+                                                           int64_t distance_ns_max,
+                                                           Matcher matches) const;
+    [[nodiscard]] std::shared_ptr<Occurrence> find(const Report& report) const;
+    void insert(const Report& report, const std::shared_ptr<Occurrence>& occurrence, int64_t now_ms);
 
     Index index_;
-    std::bitset<65'536> kinds_;  // a Bloom filter of its keys, except those of traces
+    std::bitset<65'536> kinds_;  // a Bloom filter of its keys, except those of traces and spans
     std::deque<std::pair<int64_t, Index::iterator>> by_arrival_;
     std::set<uint64_t> restored_;
 };

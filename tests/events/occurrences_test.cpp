@@ -22,13 +22,17 @@ struct ReportShape {
     int64_t end_ms = 0;
     uint64_t frames = 1;
     const char* service = "shop";
+    uint64_t identity = 0;
+    const char* type = "KeyError";
+    const char* stack = "";
 };
 
 events::Report report_of_shape(const ReportShape& shape) {
     return {.origin = std::make_shared<const events::Origin>(events::Origin{"default", {{.name = shape.service}}}),
             .exception = std::make_shared<const events::Exception>(
-                events::Exception{.type = "KeyError", .frames = shape.frames}),
+                events::Exception{.type = shape.type, .stacktrace = shape.stack, .frames = shape.frames}),
             .channel = shape.channel,
+            .identity = shape.identity,
             .time_ns = shape.end_ms * 1'000'000,
             .trace_id = {shape.trace},
             .span_id = {shape.span},
@@ -75,6 +79,18 @@ TEST_CASE("occurrences: siblings, loops, other traces and other services count s
     CHECK(count_occurrences({SERVER_REPORT, {.trace = 2, .span = 1, .end_ms = 90}, FILE_REPORT, FILE_REPORT}) == 2);
     CHECK(count_occurrences({SERVER_REPORT, {.span = 2, .parent = 1, .end_ms = 50, .service = "stock"}}) == 2);
     CHECK(count_occurrences({FILE_REPORT, FILE_REPORT, FILE_REPORT}) == 3);
+}
+
+TEST_CASE("occurrences: the channels of one span count once although they are parsed differently") {
+    ReportShape logged = RECORD_REPORT;
+    logged.identity = 1;
+    CHECK(count_occurrences({SERVER_REPORT, logged, logged}) == 1);
+    CHECK(count_occurrences({SERVER_REPORT, RECORD_REPORT, logged}) == 2);
+    logged.type = "OrderException";
+    CHECK(count_occurrences({SERVER_REPORT, logged}) == 2);
+    logged.stack = "OrderException: failed ---> KeyError: sku";
+    CHECK(count_occurrences({SERVER_REPORT, logged}) == 1);
+    CHECK(count_occurrences({CLIENT_REPORT, logged}) == 2);
 }
 
 TEST_CASE("occurrences: a reader learns how many reports expired unread") {
