@@ -53,6 +53,8 @@ std::optional<Reading> reading_of(const model::Alarm& alarm) {
     if (unit.empty()) unit = evaluation->unit;
     Reading out;
     if (!alarm.value || std::isnan(*alarm.value) || unit == "none") return out;
+    // A burn-rate alarm's thresholds are inside its query, and its summary states the value.
+    if (value_of(alarm.annotations, "unit") == "ratio" && !value_of(alarm.labels, "slo").empty()) return out;
     out.value = format_in_unit(*alarm.value, unit);
     for (const auto& [symbol, words] : COMPARISON_WORDS) {
         const std::string_view rest = text_after(evaluation->comparison, symbol);

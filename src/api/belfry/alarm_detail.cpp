@@ -159,6 +159,8 @@ Result<http::Response> history(const AlarmApiParts& parts, const http::Request& 
         else
             json.null();
         json.field("reason", transition || !e.alarm.acknowledged ? e.alarm.reason : e.alarm.acknowledged->reason);
+        if (const std::string_view summary = firing_summary(e.alarm); transition && !summary.empty())
+            json.field("summary", summary);
         json.field("by", e.by).key("value");
         if (transition && e.alarm.value)
             json.number(*e.alarm.value);

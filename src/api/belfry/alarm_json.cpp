@@ -112,6 +112,15 @@ std::vector<std::string> SilencesNow::silenced_by(const Alarm& alarm) const {
     return out;
 }
 
+std::string_view firing_summary(const Alarm& alarm) {
+    if (alarm.state != model::AlarmState::alarm) return "";
+    const std::string_view summary = notify::value_of(alarm.annotations, "summary");
+    // The threshold engine does not expand templates.
+    const bool is_template =
+        alarm.source == model::AlarmSource::threshold && summary.find("{{") != std::string_view::npos;
+    return is_template ? "" : summary;
+}
+
 void write_alarm_view(JsonWriter& json, const AlarmView& view) {
     Alarm a = view.alarm;
     const bool is_firing = a.state == model::AlarmState::alarm;
@@ -130,10 +139,7 @@ void write_alarm_view(JsonWriter& json, const AlarmView& view) {
         json.null();
     json.field("since_ms", a.state_updated_ms).field("created_ms", a.created_ms).field("updated_ms", a.updated_ms);
     json.field("actions_enabled", a.actions_enabled).field("lifecycle_state", a.lifecycle_state).field("link", a.link);
-    // A summary describes the failure. The threshold engine does not expand templates.
-    const std::string_view summary = is_firing ? notify::value_of(a.annotations, "summary") : "";
-    const bool is_template = a.source == model::AlarmSource::threshold && summary.find("{{") != std::string_view::npos;
-    json.field("summary", is_template ? "" : summary);
+    json.field("summary", firing_summary(a));
     if (view.parts != nullptr) {
         write_alarm_entity(json, *view.parts, a);
         write_alarm_cause(json, view);

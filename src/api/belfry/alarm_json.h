@@ -36,6 +36,8 @@ struct AlarmView {
     const AlarmApiParts* parts = nullptr;  // for its entity, its cause and its current texts
 };
 void write_alarm_view(JsonWriter& json, const AlarmView& view);
+/// Describes the failure. Empty unless the alarm fires.
+[[nodiscard]] std::string_view firing_summary(const model::Alarm& alarm);
 
 /// How many alarms are in each state.
 using StateCounts = std::array<uint64_t, 3>;

@@ -201,6 +201,8 @@ export type AlarmHistoryEntry = {
   old: AlarmState | null;
   new: AlarmState | null;
   reason: string;
+  /** Of a transition to ALARM. */
+  summary?: string;
   by: string;
   value: number | null;
   notified: AlarmNotification[];

@@ -91,7 +91,7 @@ std::array<catalog::AlarmDefinition, 2> burn_rate_alarms(const Slo& slo, const c
     catalog::AlarmDefinition fast = burn_alarm(slo, document, "fast", is_fast, HOUR_BURN.short_ms);
     fast.severity = model::Severity::critical;
     fast.annotations = {{"summary", burn_summary(slo, "fast")},
-                        {"unit", "none"},
+                        {"unit", "ratio"},
                         {"what_to_do", "Act now: check recent changes, and roll back if one is the cause."}};
 
     // One outage sends one message, although it stays in both windows of the slow burn for six hours.
@@ -103,7 +103,7 @@ std::array<catalog::AlarmDefinition, 2> burn_rate_alarms(const Slo& slo, const c
     slow.for_ms = 900'000;
     slow.annotations = {
         {"summary", burn_summary(slo, "steadily")},
-        {"unit", "none"},
+        {"unit", "ratio"},
         {"what_to_do", "Investigate by the next working day. At this rate, the objective will be missed."}};
     return {fast, slow};
 }

@@ -113,10 +113,8 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         </section>
       </aside>
     );
-  const firedMs =
-      a.state === 'ALARM'
-        ? a.since_ms
-        : (history.data?.entries.find((e) => e.new === 'ALARM')?.at_ms ?? null),
+  const lastFiring = history.data?.entries.find((e) => e.new === 'ALARM'),
+    firedMs = a.state === 'ALARM' ? a.since_ms : (lastFiring?.at_ms ?? null),
     // The alarm of a rule file is stored only once it has fired.
     editable = can('alarms.write') && !(a.source === 'rule' && a.pending && firedMs === null),
     // Such a definition covers every service, so its backtest says nothing about this one.
@@ -253,7 +251,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           {!narrow.value && back}
         </span>
       </div>
-      <Lead d={d} firedMs={firedMs} />
+      <Lead d={d} lastSummary={lastFiring?.summary} firedMs={firedMs} />
       <Sentence d={d} a={a} stale={l.error} />
       <ValueChart firedMs={firedMs} d={d} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}

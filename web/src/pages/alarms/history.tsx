@@ -96,7 +96,7 @@ export const History = ({
                       {e.by && <span class="faint"> by {e.by}</span>}
                     </span>
                     <span class={failed ? 'c-warn' : 'faint'}>
-                      {[told(e.notified), e.reason].filter(Boolean).join(' · ')}
+                      {[told(e.notified), e.summary ?? e.reason].filter(Boolean).join(' · ')}
                     </span>
                   </span>
                   <span class="when">{clock(e.at_ms, now.value, true)}</span>

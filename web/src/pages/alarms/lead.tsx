@@ -13,13 +13,26 @@ const BEFORE_MS = 1_800_000,
 export const incidentRange = (d: AlarmDetail, firedMs: number): string =>
   `${Math.round(firedMs - (d.definition?.for_ms ?? 0) - BEFORE_MS)}..${Math.round(firedMs + AFTER_MS)}`;
 
-export function Lead({ d, firedMs }: { d: AlarmDetail; firedMs: number | null }) {
+export function Lead({
+  d,
+  lastSummary,
+  firedMs,
+}: {
+  d: AlarmDetail;
+  lastSummary: string | undefined;
+  firedMs: number | null;
+}) {
   const a = d.alarm,
     e = a.entity,
     t = firedMs == null ? undefined : incidentRange(d, firedMs);
   return (
     <>
       {a.summary && <p class="alarm-lead">{a.summary}</p>}
+      {a.state !== 'ALARM' && lastSummary && (
+        <p class="alarm-lead">
+          <span class="faint">When it last fired:</span> {lastSummary}
+        </p>
+      )}
       {a.covered_by && (
         <p class="dnote">
           <span>
