@@ -1,6 +1,8 @@
 #include "events/error_groups.h"
 
 #include "base/ascii.h"
+#include "base/utf8.h"
+#include "events/stack_trace.h"
 #include "model/span_meaning.h"
 
 #include <algorithm>
@@ -49,13 +51,27 @@ Event group_event(const ErrorGroup& group, EventKind kind, const Report& occurre
             .kind = kind,
             .entities = {group.service},
             .title = fmt::format("{} exception: {}", kind == EventKind::exception ? "New" : "Returning",
-                                 model::unqualified_type(group.example.type)),
+                                 exception_title(group.example)),
             .description = group.example.location,
             .version = occurrence.origin->version,
             .group = group.id};
 }
 
 }  // namespace
+
+std::string exception_title(const Exception& exception) {
+    constexpr std::string_view GENERIC_TYPES[] = {"Error",       "Exception", "errorString", "fundamental", "joinError",
+                                                  "withMessage", "withStack", "wrapError",   "wrapErrors"};
+    constexpr size_t TITLE_BYTES_MAX = 100;
+    const std::string_view type = model::unqualified_type(exception.type);
+    if (std::ranges::count(GENERIC_TYPES, type) == 0) return std::string(type);
+    // The title is also an alarm's label, so it must not vary with the IDs in the example.
+    std::string out = normalize_message(exception.message);
+    if (out.size() > TITLE_BYTES_MAX)
+        out = out.substr(0, utf8_prefix(std::string_view(out).substr(0, TITLE_BYTES_MAX))) + "…";
+    out.resize(out.find_last_not_of('.') + 1);
+    return out.empty() ? std::string(type) : out;
+}
 
 std::string_view to_string(ErrorStatus status) {
     return ERROR_STATUS_NAMES[static_cast<size_t>(status)];
@@ -228,7 +244,7 @@ std::vector<ErrorGroup> ErrorGroups::alerting() const {
             out.push_back({.id = id,
                            .tenant = group.tenant,
                            .service = group.service,
-                           .example = {group.example.type},
+                           .example = {group.example.type, group.example.message},
                            .returned_ms = group.returned_ms});
     return out;
 }

@@ -85,4 +85,7 @@ class ErrorGroups {
     std::set<std::string> unsaved_;
 };
 
+/// The unqualified type, or the message if the type is generic, such as Go's wrapError.
+[[nodiscard]] std::string exception_title(const Exception& exception);
+
 }  // namespace belfry::events

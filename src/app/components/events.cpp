@@ -10,7 +10,6 @@
 #include "events/routes.h"
 #include "events/stats.h"
 #include "model/internal_tenant.h"
-#include "model/span_meaning.h"
 
 #include <algorithm>
 #include <chrono>
@@ -215,7 +214,7 @@ Status EventComponent::write_gauges() {
                     {{model::ENTITY_SERVICE_LABEL, group.service.name},
                      {model::ENTITY_NAMESPACE_LABEL, group.service.name_space},
                      {model::ENTITY_ENVIRONMENT_LABEL, group.service.environment},
-                     {"type", model::unqualified_type(group.example.type)},
+                     {"type", events::exception_title(group.example)},
                      {"group", group.id}},
                     group.returned_ms == 0 ? 1 : 2);
     }
