@@ -32,14 +32,8 @@ std::string RecentChanges::describe(std::string_view tenant,
                                     int64_t from_ms,
                                     int64_t to_ms) const {
     std::string out;
-    for (const Event& event : main_changes(find(tenant, filter, from_ms, to_ms))) {
+    for (const Event& event : main_changes(find(tenant, filter, from_ms, to_ms)))
         out.append(out.empty() ? "" : " ").append(event.sentence());
-        if (event.entities.empty()) continue;
-        const model::EntityRef& subject = event.entities.front();
-        if ((!filter.environment && !subject.environment.empty()) ||
-            (!filter.name_space && !subject.name_space.empty()))
-            out.insert(out.size() - 1, " in " + subject.display_name());
-    }
     return out;
 }
 

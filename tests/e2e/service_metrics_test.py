@@ -127,8 +127,12 @@ def test_error_budgets_cover_30_days_beyond_the_sample_limit():
                 budget("shop/availability", service="shop", environment="production", objective=99.9),
                 (2_160_000, 1080, 0.5),
             ),
-            (budget("latency", service=service, latency_ms="500ms", objective=99), (600, 3, 0.5)),
+            (
+                budget("latency", service=service, environment="production", latency_ms="500ms", objective=99),
+                (600, 3, 0.5),
+            ),
             (budget("uptime", monitor="backup", objective=99.5), (250, 54, 0.75)),
+            (budget("no environment", service="shop", objective=99), (0, 0, None)),
             (budget("idle", service="idle", objective=99, alarms=False), (0, 0, None)),
         ):
             check(found == wanted, f"{found}, not {wanted}")

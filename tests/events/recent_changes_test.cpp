@@ -1,5 +1,7 @@
 #include "events/recent_changes.h"
 
+#include "events/error_groups.h"
+
 #include <doctest/doctest.h>
 
 using namespace belfry;
@@ -11,10 +13,16 @@ TEST_CASE("recent changes: a rollback does not hide the deployment that it rever
     CHECK(events::main_changes({deployment, rollback}).size() == 1);
 }
 
-TEST_CASE("recent changes: a description of all environments names the one that changed") {
+TEST_CASE("recent changes: a description covers one environment") {
     const model::EntityRef staging{.name = "pay", .environment = "staging"};
     events::RecentChanges recent;
     recent.add({.tenant = "default", .entities = {staging}, .title = "New exception: KeyError", .group = "1"});
-    CHECK(recent.describe("default", {.name = "pay"}, 0, 1) == "New exception: KeyError in pay (staging).");
+    CHECK(recent.describe("default", events::EntityFilter::of({.name = "pay"}), 0, 1).empty());
     CHECK(recent.describe("default", events::EntityFilter::of(staging), 0, 1) == "New exception: KeyError.");
+}
+
+TEST_CASE("recent changes: the message replaces a generic exception type") {
+    CHECK(events::exception_title({"*fmt.wrapError", "order 17 not found"}) == "order # not found");
+    CHECK(events::exception_title({"*fmt.wrapError", ""}) == "wrapError");
+    CHECK(events::exception_title({"java.io.IOException", "closed"}) == "IOException");
 }

@@ -233,7 +233,7 @@ class Causes::Index {
     [[nodiscard]] bool is_covered_by_burn(const ReviewedAlarm& effect, std::string_view key) const {
         for (const auto& [counterpart, burn] : fast_burns_) {
             if (counterpart != key || dimension(burn->labels, "service") != effect.labels.get("service")) continue;
-            const model::Alarm* own = only_alarm_within(*burn, key);
+            const model::Alarm* own = service_alarm_of(*burn, key);
             if (own != nullptr && dimension(own->labels, "environment") == effect.labels.get("environment") &&
                 dimension(own->labels, "service_namespace") == effect.labels.get("service_namespace") &&
                 evidence_.notifies_receivers_of(*burn, *own) && explains(*burn, effect, COINCIDENCE_MS))
@@ -246,7 +246,7 @@ class Causes::Index {
     [[nodiscard]] bool is_burn_covered(const ReviewedAlarm& effect) const {
         for (const auto& [key, burn] : fast_burns_) {
             const model::Alarm* cause =
-                burn->definition_id == effect.definition.id ? only_alarm_within(*burn, key) : nullptr;
+                burn->definition_id == effect.definition.id ? service_alarm_of(*burn, key) : nullptr;
             if (cause == nullptr || cause->started_ms == 0) continue;
             const bool is_same_failure = model::rings(*cause) || (effect.since_ms <= cause->state_updated_ms &&
                                                                   now_ms_ - cause->state_updated_ms < BURN_RECOVERY_MS);
@@ -267,19 +267,15 @@ class Causes::Index {
         std::multimap<std::string, const model::Alarm*> alarms;  // by host
     };
 
-    /// The built-in alarm of the SLO's service. Null if the SLO spans several, because any of them may burn the budget.
-    [[nodiscard]] const model::Alarm* only_alarm_within(const model::Alarm& burn, std::string_view key) const {
-        const model::Alarm* out = nullptr;
+    /// The built-in alarm of the SLO's service.
+    [[nodiscard]] const model::Alarm* service_alarm_of(const model::Alarm& burn, std::string_view key) const {
         for (const auto& entry : built_in_.at(key).alarms) {
             const auto matches = [&](std::string_view name) {
-                const std::string_view wanted = dimension(burn.labels, name);
-                return wanted.empty() || wanted == dimension(entry.second->labels, name);
+                return dimension(burn.labels, name) == dimension(entry.second->labels, name);
             };
-            if (!std::ranges::all_of(SERVICE_IDENTITY, matches)) continue;
-            if (out != nullptr) return nullptr;
-            out = entry.second;
+            if (std::ranges::all_of(SERVICE_IDENTITY, matches)) return entry.second;
         }
-        return out;
+        return nullptr;
     }
 
     [[nodiscard]] bool has_alarm(std::string_view key, const std::string& host) const {

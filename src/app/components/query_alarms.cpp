@@ -15,12 +15,7 @@ Status QueryAlarmComponent::open() {
     const auto changes = [this](const std::string& tenant, model::LabelsView labels, int64_t from_ms, int64_t to_ms) {
         const auto entity = model::identify(labels).subject();
         if (!entity) return std::string();
-        events::EntityFilter filter = events::EntityFilter::of(*entity);
-        if (!labels.get("slo").empty()) {  // an SLO without a namespace or environment covers all of them
-            if (entity->name_space.empty()) filter.name_space.reset();
-            if (entity->environment.empty()) filter.environment.reset();
-        }
-        return shared_.recent_changes->describe(tenant, filter, from_ms, to_ms);
+        return shared_.recent_changes->describe(tenant, events::EntityFilter::of(*entity), from_ms, to_ms);
     };
     book_ = std::make_unique<alarm::QueryBook>(
         alarm::QueryParts{.engine = queries_.engine(),

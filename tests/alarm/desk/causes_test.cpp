@@ -234,7 +234,7 @@ TEST_CASE("a fast burn and its service's error alarm cover each other") {
     definition->id = "burn";
     definition->name = "SLO orders: fast burn";
     definition->expression = R"(requests{outcome="error"} > 0)";
-    definition->labels = {{"service", "cart"}, {"slo", "orders"}};
+    definition->labels = {{"environment", "production"}, {"service", "cart"}, {"slo", "orders"}};
     fleet.definitions["burn"] = definition;
     fleet.evidence.definitions.push_back(definition);
     bool has_same_receivers = true;
@@ -249,12 +249,10 @@ TEST_CASE("a fast burn and its service's error alarm cover each other") {
         fleet.set(*burn, model::AlarmState::alarm);
         CHECK(fleet.review("service_latency", cart, since_ms) == Review::proceed);
         CHECK(fleet.review("service_errors", cart, since_ms) == Review::hold);
-        SUBCASE("another receiver") {
-            has_same_receivers = false;
-        }
-        SUBCASE("another environment") {
-            fleet.add("service_errors", {{"environment", "staging"}, {"service", "cart"}});
-        }
+        fleet.add("service_errors", {{"environment", "staging"}, {"service", "cart"}});
+        const model::Labels staging{{"environment", "staging"}, {"service", "cart"}};
+        CHECK(fleet.review("service_errors", staging, since_ms) == Review::proceed);
+        has_same_receivers = false;
         CHECK(fleet.review("service_errors", cart, since_ms) == Review::proceed);
     }
     SUBCASE("the error alarm is first") {

@@ -1,7 +1,9 @@
 // SLOs with their remaining error budgets: those of a service or an uptime monitor, or all of them.
 import { useState } from 'preact/hooks';
+import { listEntities } from '../api/entities.ts';
 import { can } from '../api/session.ts';
 import { deleteSlo, getSloBudget, listSlos, type Slo, type SloBudget } from '../api/slos.ts';
+import { displayName } from '../lib/entity.ts';
 import { inert } from '../lib/logs/line.ts';
 import { fmt, plural } from '../lib/units.ts';
 import { entityHref } from '../state/entity_links.ts';
@@ -18,7 +20,7 @@ const BUDGET_REFRESH_MS = 60_000,
 function covers(s: SloTarget, target: SloTarget | undefined): boolean {
   if (!target) return !environment.value || !s.environment || s.environment === environment.value;
   return (['monitor', 'service', 'namespace', 'environment'] as const).every(
-    (key) => !s[key] || s[key] === target[key],
+    (key) => (s[key] ?? '') === (target[key] ?? ''),
   );
 }
 
@@ -32,8 +34,30 @@ const subjectHref = (s: SloTarget): string =>
       })
     : href('/uptime', { q: s.monitor });
 
+/** Names the candidates if the SLO's namespace or environment matches no service. */
+function NoData({ target }: { target: SloTarget }) {
+  const l = useAsk(
+      target.service ? (s) => listEntities({ type: 'service', search: target.service }, s) : null,
+      [target.service],
+    ).value,
+    named = l.data?.entities.filter((e) => e.name === target.service) ?? [];
+  if (
+    !named.length ||
+    named.some((e) =>
+      covers(target, { service: e.name, namespace: e.namespace, environment: e.environment }),
+    )
+  )
+    return <span class="faint">No data in this period</span>;
+  return (
+    <span class="c-warn break">
+      No data: no service has this SLO's namespace and environment. Found:{' '}
+      {inert(named.map((e) => displayName(e)).join(', '))}.
+    </span>
+  );
+}
+
 function Budget({ slo: { settings }, budget: b }: { slo: Slo; budget: SloBudget }) {
-  if (b.remaining_ratio === null) return <span class="faint">No data in this period</span>;
+  if (b.remaining_ratio === null) return <NoData target={settings} />;
   const left = Math.max(0, b.remaining_ratio),
     facts = [
       `${Number(((b.good_ratio ?? 0) * 100).toFixed(3))} % achieved`,

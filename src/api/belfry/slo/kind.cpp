@@ -32,6 +32,8 @@ Status build_slo(resource::Draft& draft) {
     TRY(check_slo(slo));
     if (!slo.monitor.empty() && slo.objective > 99.95)
         draft.warnings.emplace_back("one check per minute cannot measure an objective above 99.95 %");
+    if (slo.monitor.empty() && slo.environment.empty())
+        draft.warnings.emplace_back("environment is not set, so only requests without an environment are measured");
     if (!slo.has_alarms) return remove_slo_alarms(draft);
     for (const catalog::AlarmDefinition& definition : burn_rate_alarms(slo, draft.document)) {
         TRY(alarm::check_query_definition(definition));
@@ -53,8 +55,8 @@ resource::Kind slo_kind() {
         .fields =
             {
                 {.name = "service", .help = "The service whose requests are measured.", .max = 1'024},
-                {.name = "namespace", .help = "The service's namespace. Default: all.", .max = 1'024},
-                {.name = "environment", .help = "The service's environment. Default: all.", .max = 1'024},
+                {.name = "namespace", .help = "The service's namespace. Required if it has one.", .max = 1'024},
+                {.name = "environment", .help = "The service's environment. Required if it has one.", .max = 1'024},
                 {.name = "monitor", .help = "The uptime monitor, instead of a service.", .reference = "uptime_monitor"},
                 {.name = "objective",
                  .type = Type::number,

@@ -13,10 +13,9 @@ namespace {
 constexpr int MONITOR_SAMPLES_PER_MINUTE = 4;
 
 std::string slo_matchers(const Slo& slo) {
-    std::string out = matcher_for(model::ENTITY_SERVICE_LABEL, slo.service);
-    if (!slo.name_space.empty()) out += "," + matcher_for(model::ENTITY_NAMESPACE_LABEL, slo.name_space);
-    if (!slo.environment.empty()) out += "," + matcher_for(model::ENTITY_ENVIRONMENT_LABEL, slo.environment);
-    return out;
+    return fmt::format("{},{},{}", matcher_for(model::ENTITY_SERVICE_LABEL, slo.service),
+                       matcher_for(model::ENTITY_NAMESPACE_LABEL, slo.name_space),
+                       matcher_for(model::ENTITY_ENVIRONMENT_LABEL, slo.environment));
 }
 
 SloEvents slow_requests(const Slo& slo, const std::string& histograms) {

@@ -22,7 +22,7 @@ struct SloEvents {
 struct Slo {
     std::string name;
     std::string service;
-    std::string name_space;   // empty: any
+    std::string name_space;   // empty: the service has none
     std::string environment;  // likewise
     std::string monitor;
     int64_t latency_ms = 0;  // slower requests are bad; 0: failed requests are
