@@ -106,8 +106,12 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
         if (!may_pass(plan.error().code)) error_position = position;
         return std::move(plan).error();
     }
-    if (audit::RequestContext* audited = audit::current_request())
+    if (audit::RequestContext* audited = audit::current_request()) {
         audited->captured_sources = captured_sources(parts_, *plan);
+        // Constant folding removes a call with a literal UPID from the plan.
+        if (run.script.text.find("upid_to_cmdline") != std::string::npos)
+            audited->captured_sources.emplace("command lines");
+    }
     summary_.compilation_ns = parts_.clock.monotonic_ns() - began_ns;
     for (size_t output = 0; output < plan->outputs.size(); ++output) {
         bool& streaming = plan->outputs[output].streaming;
