@@ -204,7 +204,9 @@ def check_release(server, fixture, name):
 
 
 def released_directories():
-    for data in sorted(glob.glob(os.path.join(releases_test.RELEASES, "**", "data"), recursive=True)):
+    """Those of unsharded servers. Captured tables stay on their node, so their fixture has nothing to adopt."""
+    patterns = (os.path.join(releases_test.RELEASES, "*", case, "data") for case in ("", "killed", "stopped"))
+    for data in sorted(path for pattern in patterns for path in glob.glob(pattern)):
         with open(os.path.join(os.path.dirname(data), "answers.json")) as f:
             yield data, json.load(f)
 
