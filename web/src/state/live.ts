@@ -3,7 +3,7 @@ import { signal, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { getFrame, type Frame } from '../api/frame.ts';
 import { ApiError, get, isAbort, link, messageOf, needLogin } from '../api/http.ts';
-import { hidden, paused, skewMs } from './time.ts';
+import { hidden, isRefresh, paused, skewMs } from './time.ts';
 
 export interface Loaded<T> {
   /** The newest answer; stays while the next one is asked for. */
@@ -100,7 +100,7 @@ export function poll<T>(
 
 /**
  * Asks whenever `deps` change, cancels the question before. The answer before stays when the next question fails, unless
- * it was `about` something else.
+ * it was `about` something else. A refresh waits for the running request instead, or a slow one would never finish.
  */
 export function useAsk<T>(
   load: ((signal: AbortSignal) => Promise<T>) | null,
@@ -108,29 +108,39 @@ export function useAsk<T>(
   about = '',
 ): Signal<Loaded<T>> {
   const state = useRef<Signal<Loaded<T>>>(undefined as never),
-    answered = useRef(about);
+    answered = useRef(about),
+    running = useRef<{ stop: AbortController; next?: () => void } | null>(null),
+    refreshing = isRefresh();
   state.current ??= signal(nothing<T>());
   useEffect(() => {
     const s = state.current;
-    if (!load) {
-      s.value = nothing<T>();
-      return;
-    }
-    const stop = new AbortController();
-    s.value = { ...s.value, loading: true, sinceMs: Date.now() };
-    load(stop.signal).then(
-      (data) => {
+    const start = async (): Promise<void> => {
+      running.current?.stop.abort();
+      running.current = null;
+      if (!load) {
+        s.value = nothing<T>();
+        return;
+      }
+      const stop = new AbortController();
+      running.current = { stop };
+      s.value = { ...s.value, loading: true, sinceMs: Date.now() };
+      try {
+        const data = await load(stop.signal);
         if (stop.signal.aborted) return;
         answered.current = about;
         s.value = { ...nothing<T>(), data };
-      },
-      (e: unknown) => {
-        if (!stop.signal.aborted && !isAbort(e))
-          s.value = failed(answered.current === about ? s.value : nothing<T>(), e);
-      },
-    );
-    return () => stop.abort();
+      } catch (e) {
+        if (stop.signal.aborted) return;
+        if (!isAbort(e)) s.value = failed(answered.current === about ? s.value : nothing<T>(), e);
+      }
+      const { next } = running.current;
+      running.current = null;
+      next?.();
+    };
+    if (refreshing && load && running.current) running.current.next = start;
+    else void start();
   }, deps);
+  useEffect(() => () => running.current?.stop.abort(), []);
   return state.current;
 }
 

@@ -79,6 +79,10 @@ export const range = computed<Range>(() =>
 /** The difference is measured each second; only a clock that is wrong by much moves the panels. */
 const wrongBy10s = computed(() => Math.round(skewMs.value / 10_000));
 
+let ticking = false;
+/** Whether the refresh timer caused the current render. Renders are microtasks, so they run before the next timer. */
+export const isRefresh = (): boolean => ticking;
+
 let timer: ReturnType<typeof setInterval> | undefined;
 effect(() => {
   clearInterval(timer);
@@ -88,7 +92,11 @@ effect(() => {
   now.value = untracked(serverNow);
   if (!every) return;
   timer = setInterval(() => {
+    ticking = true;
     now.value = serverNow();
+    setTimeout(() => {
+      ticking = false;
+    });
   }, every);
 });
 

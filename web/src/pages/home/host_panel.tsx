@@ -1,4 +1,3 @@
-import { useRef } from 'preact/hooks';
 import type { HostLive } from '../../api/host.ts';
 import { Mini } from '../../draw/mini.tsx';
 import { hostOf } from '../../lib/hosts.ts';
@@ -27,16 +26,12 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
     have = newest - (host?.times_ms[0] ?? newest),
     shown = Math.min(span, Math.max(LEAST_MS, have));
   // Stored values change every 10 s; asking each second would only repeat them.
-  // A refresh waits for the running queries. If it cancelled them, slow ones would never finish.
-  const refresh = useRef({ due: 0, loading: false }).current;
-  if (!live.value || !refresh.loading)
-    refresh.due = fromMemory ? 0 : Math.floor(r.toMs / Math.max(STORED_MS, refreshMs.value));
+  const due = fromMemory ? 0 : Math.floor(r.toMs / Math.max(STORED_MS, refreshMs.value));
   const ids = host?.series.map((s) => ({ id: s.id, title: s.title, unit: s.unit })) ?? [];
   const stored = useAsk(
     fromMemory || !host ? null : (s) => storedHost(ids, r.fromMs, r.toMs, 220, s),
-    [fromMemory, refresh.due, span, ids.map((i) => i.id).join()],
+    [fromMemory, due, span, ids.map((i) => i.id).join()],
   ).value;
-  refresh.loading = stored.loading;
   return (
     <section class="panel" aria-labelledby="h">
       <header>
