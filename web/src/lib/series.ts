@@ -1,4 +1,6 @@
 // Series in the browser: names, summaries, stacking. Pure.
+import { aliasesOf } from './entity.ts';
+
 export type Labels = Readonly<Record<string, string>>;
 /** The value of a label, '' when it has none. Labels may be called `__proto__` or `toString`: only own names count. */
 export const label = (l: Labels, name: string): string => (Object.hasOwn(l, name) ? l[name]! : '');
@@ -55,11 +57,12 @@ export function fullName(l: Labels): string {
 }
 
 // What people call things by, where several labels would do.
-const FAMILIAR =
-    'instance host hostname node pod container service name mountpoint device interface job mode state route path'.split(
-      ' ',
-    ),
-  ALONE_MOST = 3;
+const familiarLabels = (): string[] => [
+  'instance',
+  ...(['host', 'pod', 'container', 'service'] as const).flatMap(aliasesOf),
+  ...'name mountpoint device interface job mode state route path'.split(' '),
+];
+const ALONE_MOST = 3;
 /**
  * The fewest labels that tell the series apart, the metric's name first and then the label with the most values; and what all
  * of them share, which is said once in the title.
@@ -72,8 +75,9 @@ export function tellingLabels(all: readonly Labels[]): { differ: string[]; same:
     if (all.length > 1 && all.every((l) => label(l, n) === label(all[0]!, n)))
       same[n] = label(all[0]!, n);
     else left.push(n);
+  const ranked = familiarLabels();
   const familiar = (n: string): number =>
-    n === '__name__' ? -1 : FAMILIAR.includes(n) ? FAMILIAR.indexOf(n) : FAMILIAR.length;
+    n === '__name__' ? -1 : ranked.includes(n) ? ranked.indexOf(n) : ranked.length;
   if (all.length < 2) {
     // Alone there is nothing to tell apart: the best known of its labels.
     left.sort((a, b) => familiar(a) - familiar(b));
@@ -93,7 +97,7 @@ export function tellingLabels(all: readonly Labels[]): { differ: string[]; same:
           if (!ids.has(k)) ids.set(k, ids.size);
           return ids.get(k)!;
         }),
-        rank = familiar(n) + (all.some((l) => !label(l, n)) ? 2 * FAMILIAR.length : 0);
+        rank = familiar(n) + (all.some((l) => !label(l, n)) ? 2 * ranked.length : 0);
       if (!best || ids.size > best.parts || (ids.size === best.parts && rank < best.rank))
         best = { n, groups: next, parts: ids.size, rank };
     }

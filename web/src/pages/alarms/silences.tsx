@@ -11,6 +11,7 @@ import {
   type SilenceMatch,
 } from '../../api/notify.ts';
 import { can } from '../../api/session.ts';
+import { aliasesOf } from '../../lib/entity.ts';
 import { clock, fullTime, lasted, resolveTime } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Fld } from '../../parts/ask.tsx';
@@ -346,10 +347,7 @@ function SilenceForm({ like, onDone }: { like: Silence | null; onDone: (saved: b
             'severity',
             'state',
             'alarm_id',
-            'hostname',
-            'service',
-            'instance',
-            'job',
+            ...(['service', 'environment', 'host', 'instance', 'job'] as const).flatMap(aliasesOf),
           ].map((n) => (
             <option key={n} value={n} />
           ))}
