@@ -1,6 +1,7 @@
 // Services as their spans tell of them: what each was asked, and who calls whom, in any range of time.
 import type { Range } from '../lib/timespec.ts';
 import type { Labels } from '../lib/series.ts';
+import { resolveEntities } from './entities.ts';
 import { get, qs } from './http.ts';
 import type {
   Responses,
@@ -41,8 +42,26 @@ export const listServices = async (
   scope: ScopeFilter = {},
 ): Promise<Service[]> =>
   (await get<Responses['GET services']>(B + within(r) + scoped(scope), s)).services;
-export const getGraph = (r: Range, s?: AbortSignal, scope: ScopeFilter = {}): Promise<Graph> =>
-  get<Graph>(`${B}/graph${within(r)}${scoped(scope)}`, s);
+/** Capture stores a database as a service with the name of its program. Such a node gets the name of its entity. */
+export async function getGraph(r: Range, s?: AbortSignal, scope: ScopeFilter = {}): Promise<Graph> {
+  const g = await get<Graph>(`${B}/graph${within(r)}${scoped(scope)}`, s),
+    services = g.nodes.filter((n) => n.kind === 'service'),
+    // The map is still useful with the stored names.
+    entities = await resolveEntities(
+      services.map((n) => ({ labels: { service: n.name, environment: n.environment } })),
+      s,
+    ).catch(() => []);
+  services.forEach((node, i) => {
+    const entity = entities[i]?.[0];
+    if (entity?.type !== 'dependency') return;
+    const inbound = g.edges.filter((e) => e.server_id === node.id);
+    node.name = entity.name;
+    node.kind = inbound.some((e) => e.type === 'message') ? 'queue' : 'database';
+    for (const e of inbound) e.server = entity.name;
+    for (const e of g.edges) if (e.client_id === node.id) e.client = entity.name;
+  });
+  return g;
+}
 export const listOperations = async (
   service: string,
   r: Range,
