@@ -1,5 +1,6 @@
 // Entity pages and the environment selector, on a server of their own.
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FAILING_ORDER, sendShop } from './entity_data.mjs';
 import { guidePicture } from './guide.mjs';
 import { startServer } from './server.mjs';
@@ -70,6 +71,37 @@ async function environments(page, base) {
   }
   await follow(page, 'Main', 'Logs');
   await shows(page, /^(?![^]*production)[^]*shared disk mounted/);
+
+  await follow(page, 'Main', 'Services');
+  await follow(page, 'Services pages', 'Uptime');
+  await shows(page, /Uptime/, 'h1');
+  assert.equal(await page.locator('.env-picker').count(), 0);
+  const script = page.waitForRequest('**/api/v1/pxl');
+  await follow(page, 'Services pages', 'Live');
+  assert.equal((await script).postDataJSON().environment, 'staging');
+}
+
+async function capturedDatabase(page, base) {
+  const { csrf } = await (await page.request.get(`${base}/api/v1/belfry/session`)).json(),
+    series =
+      'traces_spanmetrics_calls_total{span_kind="SPAN_KIND_SERVER",span_name="GET",service="redis-server",capture_node="node-1"}';
+  await page.request.post(`${base}/api/v1/import/prometheus`, {
+    headers: { 'X-Belfry-Csrf': csrf },
+    data: `${series} 0 ${Date.now() - 20_000}\n${series} 3 ${Date.now() - 10_000}\n`,
+  });
+  await page.goto(`${base}/services`);
+  await shows(page, /\bredis\b(?!-)/);
+  await picture(page, 'map-captured-database');
+}
+
+async function slowPanel(page, base) {
+  await page.route('**/api/v1/query_range*', async (route) => {
+    await sleep(3000);
+    await route.continue();
+  });
+  await page.goto(`${base}/metrics?q=vector(42)&t=now-1m..now&refresh=1s`);
+  await page.locator('main .uplot canvas').first().waitFor();
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
 }
 
 async function infrastructure(page) {
@@ -111,7 +143,15 @@ async function run({ browser }) {
     const { page, done } = await watched(browser, server.base);
     await signIn(page, server);
     await sendShop(page, server.base);
-    for (const steps of [exactIntegers, incident, infrastructure, environments, history])
+    for (const steps of [
+      exactIntegers,
+      incident,
+      infrastructure,
+      environments,
+      history,
+      capturedDatabase,
+      slowPanel,
+    ])
       await steps(page, server.base);
     await done();
   } finally {

@@ -11,6 +11,8 @@ export interface Page {
   help: string;
   /** How it follows the environment selector, if it does. A page with forms updates, because remounting discards input. */
   environment?: 'remounts' | 'updates';
+  /** The paths of such a page that are the same in every environment. */
+  withoutEnvironment?: RegExp;
   keys?: string;
   /** Default query parameters of links to the page. */
   linkParams?: Record<string, string>;
@@ -224,6 +226,7 @@ const TABLE = [
   {
     id: 'alarms',
     environment: 'updates',
+    withoutEnvironment: /^\/alarms\/(definitions|notifications|new)/,
     help: 'guide/notifications',
     filters: /^\/alarms(\/(?!definitions|notifications|new)[^/]*)?$/,
     title: 'Alarms',
@@ -238,6 +241,7 @@ const TABLE = [
   {
     id: 'dash',
     environment: 'updates',
+    withoutEnvironment: /^\/dash\/?$/,
     help: 'guide/investigate#build-a-dashboard',
     filters: /^\/dash\/./,
     title: 'Dashboards',
@@ -250,6 +254,7 @@ const TABLE = [
   },
   {
     id: 'live',
+    environment: 'updates',
     help: 'guide/instrument#capture-traffic-with-ebpf',
     title: 'Live',
     icon: 'live',

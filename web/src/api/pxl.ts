@@ -27,8 +27,15 @@ export async function runScript(
   args: Arguments,
   mayExport: boolean,
   signal?: AbortSignal,
+  environment = '',
 ): Promise<ScriptResult> {
-  const body = { script, vis: vis ?? undefined, args, export: mayExport };
+  const body = {
+    script,
+    vis: vis ?? undefined,
+    args,
+    export: mayExport,
+    environment: environment || undefined,
+  };
   return (
     await ask<ScriptResult>(PXL, { method: 'POST', body, signal, prepare: quoteLargeIntegers })
   ).body;

@@ -1,26 +1,28 @@
-// The environment selector of the top bar. It appears once telemetry names an environment.
+// The environment selector of the top bar. It appears once telemetry names an environment, on the pages that it filters.
 import { Ico } from '../parts/icon.tsx';
 import { Pop } from '../parts/pop.tsx';
 import { environments, refreshEnvironments } from '../state/environments.ts';
 import { floating } from '../state/floating.ts';
-import { environment, page, setParams } from '../state/url.ts';
+import { environment, page, place, setParams } from '../state/url.ts';
 
 const ALL = 'All environments';
+
+const followsEnvironment = (): boolean =>
+  !!page.value?.environment && !page.value.withoutEnvironment?.test(place.value.path);
 
 export function EnvironmentPicker() {
   const selected = environment.value,
     names = [...new Set(['', ...environments.value, selected])],
-    applies = !!page.value?.environment,
     open = floating.value === 'environment',
     close = (): void => {
       floating.value = null;
     };
-  if (names.length < 2) return null;
+  if (names.length < 2 || !followsEnvironment()) return null;
   return (
     <span class="anchor env-picker">
       <button
         type="button"
-        class={'ctl' + (selected && applies ? ' on' : '')}
+        class={'ctl' + (selected ? ' on' : '')}
         aria-label={`Environment: ${selected || ALL}`}
         aria-haspopup="dialog"
         aria-expanded={open}
@@ -50,11 +52,7 @@ export function EnvironmentPicker() {
               {name === selected && <Ico n="check" s />}
             </button>
           ))}
-          <p class="pop-p">
-            {applies
-              ? 'Hosts, metrics and logs without an environment are always shown.'
-              : 'This page is the same in every environment. The selection is kept for other pages.'}
-          </p>
+          <p class="pop-p">Hosts, metrics and logs without an environment are always shown.</p>
         </Pop>
       )}
     </span>

@@ -8,7 +8,7 @@ import { timeArguments, type Arguments, type Source } from '../lib/pxl/vis.ts';
 import { rangeText } from '../lib/timespec.ts';
 import { useAsk, type Loaded } from '../state/live.ts';
 import { live, now, range, serverNow, spec } from '../state/time.ts';
-import { param } from '../state/url.ts';
+import { environment, param } from '../state/url.ts';
 
 export interface Run extends ScriptResult {
   source: Source;
@@ -35,11 +35,25 @@ async function run(
   source: Source,
   args: Arguments,
   mayExport: boolean,
+  environmentName: string,
   signal: AbortSignal,
 ): Promise<Run> {
   const time = timeArguments(source.vis, range.peek(), live.peek(), serverNow()),
     began = performance.now(),
-    result = await runScript(source, { ...args, ...time.args }, mayExport, signal);
+    runIn = (name: string) => runScript(source, { ...args, ...time.args }, mayExport, signal, name);
+  let result = await runIn(environmentName);
+  // An older agent rejects the filter, so all of its rows would be missing.
+  if (
+    environmentName &&
+    !mayExport &&
+    result.warnings?.some((w) => w.includes("_to_environment'"))
+  ) {
+    result = await runIn('');
+    result.warnings = [
+      'Showing all environments: upgrade your agents to filter by environment',
+      ...(result.warnings ?? []),
+    ];
+  }
   return {
     ...result,
     source,
@@ -52,14 +66,15 @@ async function run(
 export function useRun(source: Source | null, args: Arguments, refreshes = true): RunState {
   const [turn, setTurn] = useState(0),
     [scriptError, setScriptError] = useState<ScriptError | null>(null),
-    key = JSON.stringify([source, args, rangeText(spec.value), param('tenant')]),
+    environmentName = environment.value,
+    key = JSON.stringify([source, args, rangeText(spec.value), param('tenant'), environmentName]),
     again = (): void => setTurn((n) => n + 1);
   const state = useAsk(
     source &&
       (async (signal) => {
         setScriptError(null);
         try {
-          return await run(source, args, !refreshes, signal);
+          return await run(source, args, !refreshes, environmentName, signal);
         } catch (e) {
           if (e instanceof ApiError && e.position)
             setScriptError({ message: e.message, ...e.position });

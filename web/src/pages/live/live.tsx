@@ -21,7 +21,7 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { useAsk, usePoll, type Loaded } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
-import { BASE, go, href, param, place, setParams } from '../../state/url.ts';
+import { BASE, environment, go, href, param, place, setParams } from '../../state/url.ts';
 import { ArgumentForm } from '../../widgets/arguments.tsx';
 import { ARGUMENT, argumentParams, argumentsInUrl, scriptPath } from '../../widgets/links.tsx';
 import { RowDetails } from '../../widgets/row_details.tsx';
@@ -67,7 +67,7 @@ export default function LivePage() {
 function useConfirmedRun(source: Source | null, args: Arguments) {
   const [confirmed, setConfirmed] = useState(''),
     keyOf = (s: Source | null): string =>
-      JSON.stringify([s?.script, args, param('t'), param('tenant')]),
+      JSON.stringify([s?.script, args, param('t'), param('tenant'), environment.value]),
     manual = !!source && hasSideEffects(source.script),
     held = manual && confirmed !== keyOf(source),
     missing = missingVariables(source?.vis ?? null, args).map((v) => v.name),
@@ -235,7 +235,7 @@ function ProfileDownload({ filter, range }: { filter: Arguments | null; range: R
   const path = profilePath(
     new Date(range.fromMs).toISOString(),
     new Date(range.toMs).toISOString(),
-    filter ?? {},
+    { ...filter, environment: environment.value },
   );
   return (
     <a
