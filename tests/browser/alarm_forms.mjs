@@ -134,10 +134,63 @@ time_intervals:
   await noSideways(p, 'the routing form');
 }
 
+async function sourceForms(p, base, call) {
+  const open = async (kind) => {
+    await p.goto(`${base}/alarms/new`);
+    await p.getByRole('radio', { name: kind }).click();
+  };
+  const create = async (kind, address) => {
+    assert.deepEqual(await unspoken(p), []);
+    await picture(p, `alarm-${kind}`);
+    await p.setViewportSize({ width: 390, height: 844 });
+    await until('no sideways scrolling', () => noSideways(p, kind).then(() => true));
+    await picture(p, `alarm-${kind}-phone`);
+    await p.setViewportSize({ width: 1440, height: 900 });
+    await press(p, 'Create alarm');
+    await p.waitForURL(address);
+  };
+  await open('PxL');
+  await p.getByLabel('Preset').selectOption('http_error_alarm');
+  await p.getByRole('textbox', { name: 'Interval' }).fill('1s');
+  await create('script', /\/schedules\?sel=/);
+
+  await open('Uptime');
+  await p.getByLabel('URL').fill(`${base}/-/ready`);
+  await field(p, 'Name').fill('website');
+  await create('uptime', /\/uptime\?sel=/);
+
+  await call('POST', 'alarm-definitions', {
+    name: 'taken',
+    language: 'promql',
+    expression: 'up < 1',
+  });
+  await open('Anomaly');
+  await p.locator('.ed-stack textarea').fill('vector(1)');
+  await p.getByRole('textbox', { name: 'Evaluation interval' }).fill('15s');
+  await field(p, 'Name').fill('taken');
+  await press(p, 'Create alarm');
+  await p.locator('main [role=alert]', { hasText: 'taken' }).waitFor();
+  assert.deepEqual((await call('GET', 'anomaly-monitors')).monitors, []);
+  await field(p, 'Name').fill('Odd "orders"');
+  await create('anomaly', /\/alarms\?/);
+
+  for (const q of ['orders', 'website', 'found rows']) {
+    await p.goto(`${base}/alarms?${new URLSearchParams({ q })}`);
+    await p
+      .locator('.alist a[href^="/alarms/"]', { hasText: q })
+      .first()
+      .waitFor({ timeout: 150_000 });
+  }
+}
+
 export const journeys =
   process.env.BELFRY && !process.env.BASE_URL
     ? [
         onNewServer('Alarm forms: from an indicator or a query', alarmForm),
+        onNewServer(
+          'Alarm forms: anomaly, uptime and PxL alarms reach the alarm list',
+          sourceForms,
+        ),
         onNewServer('Alarm forms: routing preserves what it does not show', routingForm),
       ]
     : [];

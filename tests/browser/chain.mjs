@@ -167,16 +167,16 @@ export const journeys = [
       const alarms = (
         await (await p.request.get(server.base + '/api/v1/belfry/alarms?q=Chain+rattles')).json()
       ).alarms;
-      const rangMs = alarms[0].since_ms;
+      const firedMs = alarms[0].since_ms;
 
       // And back.
       await p.getByRole('link', { name: /^Logs for chain/ }).click();
       await until('the lines of the service', () => /^\/services\/chain.*tab=logs/.test(path(p)));
-      shows(p, rangMs);
+      shows(p, firedMs);
       await p.goBack();
       await p.getByRole('link', { name: /^link-1/ }).click();
       await until('the host', () => path(p).startsWith('/hosts/link-1'));
-      shows(p, rangMs);
+      shows(p, firedMs);
       await w.done();
     },
   },

@@ -146,16 +146,17 @@ async function installAgent(page, base) {
 async function monitorFromAgent(page, base, target) {
   await page.goto(base + '/uptime?t=now-15m..now');
   await button(page, 'New monitor').click();
-  await dialog(page).getByLabel('URL').fill('not a URL');
-  await dialog(page).getByLabel('Name').fill(HOSTILE);
-  await dialog(page).getByLabel('Interval').fill('1s');
-  await dialog(page).getByLabel('edge-1').check();
-  await button(page, 'Create').click();
-  await shows(page, 'dialog [role=alert]', /must be a URL/);
-  await dialog(page)
+  await page.getByLabel('URL').fill('not a URL');
+  await page.getByLabel('Name').fill(HOSTILE);
+  await page.getByRole('textbox', { name: 'Interval' }).fill('1s');
+  await page.getByLabel('edge-1').check();
+  await button(page, 'Create alarm').click();
+  await shows(page, 'main [role=alert]', /must be a URL/);
+  await page
+    .locator('main')
     .getByLabel('URL')
     .fill(target.url + '/health');
-  await button(page, 'Create').click();
+  await button(page, 'Create alarm').click();
   await shows(page, '.drawer .results', /server[^]*\bUp\b[^]*edge-1[^]*\bUp\b/);
   await shows(page, '.drawer', /Availability\s+100/, HISTORY_WAIT_MS);
   await until('the response times', () => drawer(page).locator('canvas').count(), HISTORY_WAIT_MS);
@@ -210,8 +211,8 @@ export const journeys = [
       await page.goto(base + '/uptime');
       await button(page, 'New monitor').click();
       await page.getByRole('radio', { name: 'Heartbeat' }).click();
-      await dialog(page).getByLabel('Name').fill('backup');
-      await button(page, 'Create').click();
+      await page.getByLabel('Name').fill('backup');
+      await button(page, 'Create alarm').click();
       await shows(page, '.drawer', /waiting for the first ping[^]*0 3 \* \* \* .*curl/);
       const url = await text(page, '.drawer pre');
       assert.equal((await fetch(url + '/0')).status, 200);
@@ -239,18 +240,18 @@ export const journeys = [
       target.status = 404;
       await page.goto(base + '/uptime?t=now-15m..now');
       await button(page, 'New monitor').click();
-      await dialog(page).getByLabel('URL').fill(target.url);
-      await dialog(page).getByLabel('Interval').fill('1s');
-      await dialog(page).getByLabel('Retries').fill('100');
-      await dialog(page).locator('summary').click();
-      await dialog(page).getByLabel('Accepted statuses').fill('2xx, 401');
+      await page.getByLabel('URL').fill(target.url);
+      await page.getByRole('textbox', { name: 'Interval' }).fill('1s');
+      await page.getByLabel('Retries').fill('100');
+      await page.locator('main').locator('summary').click();
+      await page.getByLabel('Accepted statuses').fill('2xx, 401');
       await page.getByRole('radio', { name: 'Basic' }).click();
-      await dialog(page).getByLabel('Username').fill('ann');
-      await dialog(page).getByLabel('Password').fill('s3cret');
+      await page.getByLabel('Username').fill('ann');
+      await page.getByLabel('Password').fill('s3cret');
       await button(page, 'Add header').click();
       await page.getByLabel('Header 1 name').fill('X-Token');
       await page.getByLabel('Header 1 value').fill('t0ken');
-      await button(page, 'Create').click();
+      await button(page, 'Create alarm').click();
       await shows(
         page,
         RESULTS,
@@ -284,15 +285,15 @@ export const journeys = [
     await page.goto(base + '/uptime');
     await button(page, 'New monitor').click();
     await page.getByRole('radio', { name: 'Heartbeat' }).click();
-    await dialog(page).getByLabel('Name').fill('report');
+    await page.getByLabel('Name').fill('report');
     await page.getByRole('radio', { name: 'Cron schedule' }).click();
-    await dialog(page).getByLabel('Cron expression').fill('30 25 * * mon-fri');
-    await dialog(page).getByLabel('Time zone').fill('Europe/Berlin');
-    await button(page, 'Create').click();
-    await shows(page, 'dialog [role=alert]', /hour must be from 0 to 23/);
+    await page.getByLabel('Cron expression').fill('30 25 * * mon-fri');
+    await page.getByLabel('Time zone').fill('Europe/Berlin');
+    await button(page, 'Create alarm').click();
+    await shows(page, 'main [role=alert]', /hour must be from 0 to 23/);
     await picture(page, 'uptime-cron');
-    await dialog(page).getByLabel('Cron expression').fill('30 2 * * mon-fri');
-    await button(page, 'Create').click();
+    await page.getByLabel('Cron expression').fill('30 2 * * mon-fri');
+    await button(page, 'Create alarm').click();
     await shows(page, '.drawer', /Europe\/Berlin[^]*Expected run[^]*30 2 \* \* mon-fri \/path/);
     await fetch((await text(page, '.drawer pre')) + '/3');
     await shows(page, RESULTS, /exit status 3/, HISTORY_WAIT_MS);
@@ -320,9 +321,7 @@ export const journeys = [
       await button(page, 'Save').click();
 
       await link(page, 'New schedule').click();
-      await page.getByLabel('Preset').selectOption('http_error_alarm');
-      assert.ok(await page.getByLabel('Raise an alarm').isChecked());
-      await page.getByLabel('Raise an alarm').uncheck();
+      await page.getByLabel('Preset').selectOption({ index: 1 });
       await replaceScript(page, "import px\n\npx.display(px.DataFrame('nothing'))");
       await button(page, 'Create').click();
       await shows(page, 'form [role=alert]', /Line 3, column \d+: .*nothing/);
@@ -383,7 +382,7 @@ export const journeys = [
       }
       await page.goto(mock.base + '/uptime');
       await button(page, 'New monitor').click();
-      await dialog(page).getByLabel('edge-2').waitFor();
+      await page.getByLabel('edge-2').waitFor();
       await check('monitor-form');
       await done();
     }
@@ -425,7 +424,7 @@ export const journeys = [
       await page.goto(mock.base + '/uptime');
       await button(page, 'New monitor').click();
       await page.getByLabel('Find a location').fill('edge-997');
-      await dialog(page).getByLabel('edge-997').check();
+      await page.getByLabel('edge-997').check();
 
       await page.goto(mock.base + '/live/service');
       await shows(page, '.px-partial', /Incomplete result: missing rows from edge-5/);

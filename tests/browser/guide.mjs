@@ -68,12 +68,12 @@ async function setUp(page, server) {
 
   await click(page, 'Services', 'Uptime', 'New monitor');
   await fill(page, { Name: 'website', URL: server.base + '/docs', Keyword: 'Belfry guide' });
-  await click(page, 'Create');
+  await click(page, 'Create alarm');
   await shows(page, /\bUp\b/, '.drawer');
 
   await click(page, 'New monitor', 'Heartbeat');
   await fill(page, { Name: 'backup', Period: '1d', 'Grace period': '1h' });
-  await click(page, 'Create');
+  await click(page, 'Create alarm');
   await shows(page, /Heartbeat URL/, '.drawer');
   await fetch(/http\S+\/ping\/[\w-]+/.exec(await text(page, '.drawer'))[0] + '/1');
   await shows(page, /\bDown\b/, '.drawer');

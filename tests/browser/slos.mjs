@@ -35,11 +35,8 @@ async function createForService(page, base) {
 async function createForMonitor(page, base) {
   await page.goto(base + '/uptime');
   await button(page, 'New monitor').first().click();
-  await page
-    .locator('dialog[open]')
-    .getByLabel('URL')
-    .fill(base + '/-/ready');
-  await button(page, 'Create').click();
+  await page.getByLabel('URL').fill(base + '/-/ready');
+  await button(page, 'Create alarm').click();
   await button(page, 'New SLO').click();
   await button(page, 'Create').click();
   await shows(page, /99\.5 % uptime over 30 days[^]*(No data|budget left)/);

@@ -300,7 +300,7 @@ export const journeys = [
         await p.goto(
           `${m.base}/traces?${new URLSearchParams({ q: '{ resource.service.name = "payment" }', t })}`,
         );
-        await until('the alarm that rang then', () => p.locator('.chip.ring').count());
+        await until('the alarm that fired then', () => p.locator('.chip.ring').count());
         await p.locator('.chip.ring').first().click();
         await until('an alarm', () => /^\/alarms\/./.test(path(p)));
         await w.done();

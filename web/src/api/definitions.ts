@@ -86,9 +86,8 @@ export const backtest = async (
 const M = '/api/v1/belfry/anomaly-monitors';
 export const listMonitors = async (s?: AbortSignal): Promise<Monitor[]> =>
   (await get<Responses['GET anomaly-monitors']>(M, s)).monitors;
-export const saveMonitor = async (m: Monitor): Promise<void> => {
-  await ask(M, { method: 'POST', body: m });
-};
+export const saveMonitor = async (m: Monitor): Promise<Monitor> =>
+  (await ask<Monitor>(M, { method: 'POST', body: m })).body;
 export const previewMonitor = async (m: Monitor, s?: AbortSignal): Promise<BandPreview> =>
   (await ask<BandPreview>(`${M}/preview`, { method: 'POST', body: { monitor: m }, signal: s }))
     .body;

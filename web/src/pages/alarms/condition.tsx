@@ -16,6 +16,7 @@ import { Glyph } from '../../parts/state.tsx';
 import { Names } from './names.tsx';
 import { PartRow } from './part_row.tsx';
 import { MonascaText, NO_DATA } from './rings_when.tsx';
+import { SOURCES, type SourceKind } from './sources.tsx';
 import { chartUnit } from './value_chart.tsx';
 
 export type Mode = 'indicator' | 'promql' | 'logql' | 'traceql' | 'words' | 'text';
@@ -28,6 +29,49 @@ const MODES = [
 ] as const;
 
 export function ConditionPanel({
+  mode,
+  onMode,
+  savedLanguage,
+  words,
+  children,
+}: {
+  mode: Mode | SourceKind;
+  onMode: (m: Mode | SourceKind) => void;
+  /** The language of a saved definition cannot change. */
+  savedLanguage: Draft['language'] | undefined;
+  words: ComponentChildren;
+  children: ComponentChildren;
+}) {
+  const modes = savedLanguage
+    ? MODES.filter((m) => m[2] === savedLanguage)
+    : [...MODES, ...SOURCES];
+  return (
+    <section class="panel alarm-condition" aria-labelledby="cd">
+      <header class="wrap-h">
+        <h2 id="cd">Condition</h2>
+        <span class="r">
+          <Seg
+            label="Editor mode"
+            value={mode === 'text' ? 'words' : mode}
+            options={modes.map(([m, word]) => [m, word] as const)}
+            onPick={onMode}
+          />
+        </span>
+      </header>
+      <div class="pbox">
+        {children}
+        {words && (
+          <div class="in-words" role="status">
+            <span class="label">Fires when</span>
+            {words}
+          </div>
+        )}
+      </div>
+    </section>
+  );
+}
+
+export function ConditionFields({
   d,
   set,
   mode,
@@ -36,9 +80,7 @@ export function ConditionPanel({
   onParts,
   refused,
   at,
-  isSaved,
   indicator,
-  words,
   hasNoDataPolicy,
 }: {
   d: Draft;
@@ -49,161 +91,137 @@ export function ConditionPanel({
   onParts: (p: Part[]) => void;
   refused: string;
   at: number | null;
-  /** The language of a saved definition cannot change. */
-  isSaved: boolean;
   indicator: ComponentChildren;
-  words: ComponentChildren;
   hasNoDataPolicy: boolean;
 }) {
   const isQuery = d.language !== 'monasca',
     change = (i: number, p: Partial<Part>): void =>
       onParts(parts.map((x, j) => (j === i ? { ...x, ...p } : x)));
   return (
-    <section class="panel" aria-labelledby="cd">
-      <header class="wrap-h">
-        <h2 id="cd">Condition</h2>
-        <span class="r">
-          <Seg
-            label="Editor mode"
-            value={mode === 'text' ? 'words' : mode}
-            options={MODES.flatMap(([m, word, language]) =>
-              isSaved && language !== d.language ? [] : [[m, word] as const],
-            )}
+    <>
+      {!isQuery && (
+        <div>
+          <Seg<Mode>
+            label="Monasca editor"
+            value={mode}
+            options={[
+              ['words', 'Builder'],
+              ['text', 'Expression'],
+            ]}
             onPick={onMode}
           />
-        </span>
-      </header>
-      <div class="pbox">
-        {!isQuery && (
-          <div>
-            <Seg<Mode>
-              label="Monasca editor"
-              value={mode}
-              options={[
-                ['words', 'Builder'],
-                ['text', 'Expression'],
-              ]}
-              onPick={onMode}
+        </div>
+      )}
+      {mode === 'words' && (
+        <>
+          {parts.map((p, i) => (
+            <PartRow
+              key={i}
+              p={p}
+              first={i === 0}
+              onChange={(c) => change(i, c)}
+              onRemove={
+                parts.length > 1
+                  ? () =>
+                      onParts(
+                        parts
+                          .filter((_, j) => j !== i)
+                          .map((x, j) => (j ? x : { ...x, join: null })),
+                      )
+                  : undefined
+              }
             />
+          ))}
+          <div class="prow">
+            <button
+              type="button"
+              class="ctl sm ghost"
+              onClick={() => onParts([...parts, { ...newPart(), join: 'and' }])}
+            >
+              <Ico n="add" s />
+              and / or
+            </button>
           </div>
-        )}
-        {mode === 'words' && (
-          <>
-            {parts.map((p, i) => (
-              <PartRow
-                key={i}
-                p={p}
-                first={i === 0}
-                onChange={(c) => change(i, c)}
-                onRemove={
-                  parts.length > 1
-                    ? () =>
-                        onParts(
-                          parts
-                            .filter((_, j) => j !== i)
-                            .map((x, j) => (j ? x : { ...x, join: null })),
-                        )
-                    : undefined
-                }
-              />
-            ))}
-            <div class="prow">
-              <button
-                type="button"
-                class="ctl sm ghost"
-                onClick={() => onParts([...parts, { ...newPart(), join: 'and' }])}
-              >
-                <Ico n="add" s />
-                and / or
-              </button>
-            </div>
-            {parts.some((p) => p.metric) && (
-              <pre class="expr-p">
-                <MonascaText text={partsText(parts)} />
-              </pre>
+          {parts.some((p) => p.metric) && (
+            <pre class="expr-p">
+              <MonascaText text={partsText(parts)} />
+            </pre>
+          )}
+        </>
+      )}
+      {mode === 'text' && (
+        <textarea
+          class="inp area mono"
+          rows={3}
+          aria-label="Alarm expression"
+          aria-invalid={!!refused}
+          placeholder="max(cpu.idle_perc{hostname=tower-1}, 60) < 10 times 3"
+          spellcheck={false}
+          value={d.expression}
+          onInput={(e) => set({ expression: e.currentTarget.value })}
+        />
+      )}
+      {indicator ||
+        (isQuery && <QueryCondition key={mode} d={d} set={set} traces={mode === 'traceql'} />)}
+      {refused && (
+        <p class="stale-note bad" role="alert">
+          <Glyph s="alarm" />
+          <span class="break">
+            {refused}
+            {at != null && mode === 'text' && (
+              <span class="mono">
+                {' '}
+                {d.expression.slice(Math.max(0, at - 12), at)}
+                <mark>{d.expression.slice(at, at + 12) || ' '}</mark>
+              </span>
             )}
-          </>
-        )}
-        {mode === 'text' && (
-          <textarea
-            class="inp area mono"
-            rows={3}
-            aria-label="Alarm expression"
-            aria-invalid={!!refused}
-            placeholder="max(cpu.idle_perc{hostname=tower-1}, 60) < 10 times 3"
-            spellcheck={false}
-            value={d.expression}
-            onInput={(e) => set({ expression: e.currentTarget.value })}
+          </span>
+        </p>
+      )}
+      {!isQuery ? (
+        <Names
+          label="One alarm per"
+          value={d.match_by}
+          metrics={parts.map((p) => p.metric).filter(Boolean)}
+          onChange={(match_by) => set({ match_by })}
+        />
+      ) : (
+        <div class="fld-3">
+          <Duration
+            label="For"
+            ms={d.for_ms}
+            none="immediately"
+            hint="pending period"
+            onChange={(for_ms) => set({ for_ms })}
           />
-        )}
-        {indicator ||
-          (isQuery && <QueryCondition key={mode} d={d} set={set} traces={mode === 'traceql'} />)}
-        {refused && (
-          <p class="stale-note bad" role="alert">
-            <Glyph s="alarm" />
-            <span class="break">
-              {refused}
-              {at != null && mode === 'text' && (
-                <span class="mono">
-                  {' '}
-                  {d.expression.slice(Math.max(0, at - 12), at)}
-                  <mark>{d.expression.slice(at, at + 12) || ' '}</mark>
-                </span>
-              )}
-            </span>
-          </p>
-        )}
-        {!isQuery ? (
-          <Names
-            label="One alarm per"
-            value={d.match_by}
-            metrics={parts.map((p) => p.metric).filter(Boolean)}
-            onChange={(match_by) => set({ match_by })}
+          <Duration
+            label="Keep firing for"
+            ms={d.keep_firing_for_ms}
+            none="0s"
+            hint="after the condition clears"
+            onChange={(keep_firing_for_ms) => set({ keep_firing_for_ms })}
           />
-        ) : (
-          <div class="fld-3">
-            <Duration
-              label="For"
-              ms={d.for_ms}
-              none="immediately"
-              hint="pending period"
-              onChange={(for_ms) => set({ for_ms })}
-            />
-            <Duration
-              label="Keep firing for"
-              ms={d.keep_firing_for_ms}
-              none="0s"
-              hint="after the condition clears"
-              onChange={(keep_firing_for_ms) => set({ keep_firing_for_ms })}
-            />
-            <Duration
-              label="Evaluation interval"
-              ms={d.interval_ms}
-              none=""
-              onChange={(interval_ms) => set({ interval_ms })}
-            />
-          </div>
-        )}
-        {isQuery && hasNoDataPolicy && (
-          <div class="prow small">
-            <span class="dim">State on no data</span>
-            <Choose
-              label="State on no data"
-              value={d.no_data}
-              options={NO_DATA}
-              onPick={(v) => set({ no_data: v as Draft['no_data'] })}
-            />
-            <span class="faint">one alarm per series</span>
-          </div>
-        )}
-        {isQuery && words && (
-          <div class="in-words" role="status">
-            <span class="label">Fires when</span>
-            {words}
-          </div>
-        )}
-      </div>
-    </section>
+          <Duration
+            label="Evaluation interval"
+            ms={d.interval_ms}
+            none=""
+            onChange={(interval_ms) => set({ interval_ms })}
+          />
+        </div>
+      )}
+      {isQuery && hasNoDataPolicy && (
+        <div class="prow small">
+          <span class="dim">State on no data</span>
+          <Choose
+            label="State on no data"
+            value={d.no_data}
+            options={NO_DATA}
+            onPick={(v) => set({ no_data: v as Draft['no_data'] })}
+          />
+          <span class="faint">one alarm per series</span>
+        </div>
+      )}
+    </>
   );
 }
 

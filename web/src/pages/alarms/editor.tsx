@@ -33,7 +33,7 @@ import { lasted } from '../../lib/timespec.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
-import { ConditionPanel, type Mode } from './condition.tsx';
+import { ConditionFields, ConditionPanel, type Mode } from './condition.tsx';
 import {
   ANY_ENTITY,
   draftOf,
@@ -49,6 +49,7 @@ import { IndicatorCondition } from './indicator_condition.tsx';
 import { useLate } from './late.ts';
 import { Matches } from './matches.tsx';
 import { Words } from './rings_when.tsx';
+import { sourceKind, SourcePanels, useSource, type Source } from './sources.tsx';
 import { Templates } from './templates.tsx';
 import { TriedPanel } from './tried.tsx';
 import { chartUnit, QueryChart } from './value_chart.tsx';
@@ -146,16 +147,16 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
     [told, setTold] = useState(true),
     begun = useRef(JSON.stringify(first.draft)),
     form = useForm();
-  const may = can('alarms.write'),
+  const [kind, setKind] = useState(before ? undefined : sourceKind(param('source'))),
+    source = useSource(kind, d, () => save()),
+    isEdited = !!source?.isEdited || JSON.stringify(d) !== begun.current;
+  const may = can(source?.action ?? 'alarms.write'),
     set = (c: Partial<Draft>): void => setD((x) => (before ? { ...x, ...c } : edited(x, c)));
   const words = (p: Part[]): void => {
     setParts(p);
     set({ expression: p.some((x) => x.metric.trim()) ? partsText(p) : '' });
   };
-  const leave = useLeaveGuard(
-    may && JSON.stringify(d) !== begun.current,
-    before ? `“${before.name}”` : 'the new alarm',
-  );
+  const leave = useLeaveGuard(may && isEdited, before ? `“${before.name}”` : 'the new alarm');
 
   // A chart has no threshold, so the suggestion is refined with the values of the last day.
   useEffect(() => {
@@ -200,10 +201,10 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
       ]),
     late = useLate(d, conditionKey(d) + d.keep_firing_for_ms + d.no_data),
     check = useAsk(
-      late.indicator || late.expression.trim()
+      !source && (late.indicator || late.expression.trim())
         ? async (s) => ({ ...(await checkDefinition(late, s)), of: conditionKey(late) })
         : null,
-      [conditionKey(late)],
+      [conditionKey(late), !source],
     ).value,
     c = check.data,
     fresh = conditionKey(late) === conditionKey(d),
@@ -211,7 +212,7 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
     suggestedName = indicator
       ? `${indicator.title} of ${scopeName(indicator.entity_type, d.entity ?? ANY_ENTITY)}`
       : '',
-    name = d.name.trim() || suggestedName;
+    name = source?.name ?? (d.name.trim() || suggestedName);
   const split = d.language !== 'monasca' && !indicator ? splitCondition(d.expression) : null,
     lone =
       mode === 'words'
@@ -240,28 +241,34 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
       }
     };
 
-  const why = missing({ ...d, name }) || form.wrong,
+  const why = (source?.missing ?? missing({ ...d, name })) || form.wrong,
     refused = fresh && c && !c.valid ? (c.error?.message ?? 'The expression is invalid.') : '';
+  const saveQuery: Source['save'] = async () => {
+    const saved = await saveDefinition({ ...d, name }, before?.id);
+    return before
+      ? ['/alarms/definitions']
+      : ['/alarms', { q: saved?.name ?? name, made: String(d.interval_ms) }];
+  };
   const save = (): void => {
     if (busy || why || !may) return;
     setBusy(true);
     setError('');
-    saveDefinition({ ...d, name }, before?.id).then(
-      (saved) => {
+    (source?.save ?? saveQuery)().then(
+      (next) => {
         leave.free();
         toast({
           kind: 'ok',
           text: before ? `Definition “${name}” saved` : `Alarm “${name}” created`,
-          detail: before
-            ? ''
-            : told
-              ? `The first evaluation runs within ${lasted(d.interval_ms)}.`
-              : 'No receiver is selected, so it sends no notifications.',
+          detail:
+            before || source?.builtIn
+              ? ''
+              : !told
+                ? 'No receiver is selected, so it sends no notifications.'
+                : source
+                  ? ''
+                  : `The first evaluation runs within ${lasted(d.interval_ms)}.`,
         });
-        go(
-          before ? '/alarms/definitions' : '/alarms',
-          before ? {} : { q: saved?.name ?? name, made: String(d.interval_ms) },
-        );
+        go(...next);
       },
       (e: unknown) => {
         setError(messageOf(e));
@@ -272,7 +279,7 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
   useKeys({
     save,
     close: () => {
-      if (JSON.stringify(d) !== begun.current) return false;
+      if (isEdited) return false;
       go('/alarms/definitions');
     },
   });
@@ -355,111 +362,114 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
         <div class="edit-cols">
           <div class="stack">
             <ConditionPanel
-              d={d}
-              set={set}
-              mode={mode}
-              onMode={switchMode}
-              parts={parts}
-              onParts={words}
-              refused={refused}
-              at={fresh ? (c?.error?.at ?? null) : null}
-              isSaved={!!before}
-              hasNoDataPolicy={!indicator?.built_in}
-              indicator={
-                indicator && (
-                  <IndicatorCondition d={d} set={set} indicator={indicator} all={indicators} />
-                )
-              }
+              mode={kind ?? mode}
+              onMode={(m) => {
+                setError('');
+                setKind(sourceKind(m));
+                if (!sourceKind(m)) switchMode(m as Mode);
+              }}
+              savedLanguage={before?.language}
               words={
-                c?.valid &&
-                !check.error &&
-                (indicator ? c.condition : d.expression) && (
-                  <Words d={{ ...late, parts: null, condition: c.condition }} />
+                source ? (
+                  <p class="break">{source.words}</p>
+                ) : (
+                  d.language !== 'monasca' &&
+                  c?.valid &&
+                  !check.error &&
+                  (indicator ? c.condition : d.expression) && (
+                    <Words d={{ ...late, parts: null, condition: c.condition }} />
+                  )
                 )
               }
-            />
-            {!before && mode === 'promql' && !d.expression && <Templates onPick={set} />}
-            <AboutPanel d={d} set={set} suggested={suggestedName} />
-            <TellPanel
-              d={d}
-              set={set}
-              fresh={!before}
-              onTold={setTold}
-              onBegin={(c) =>
-                setD((x) => {
-                  // chosen by the page, so leaving loses nothing
-                  const next = { ...x, ...c };
-                  if (JSON.stringify(x) === begun.current) begun.current = JSON.stringify(next);
-                  return next;
-                })
-              }
-            />
-            <TextsPanel d={d} set={set} />
-            {!before && (
-              <p class="small dim">
-                The alarm list also shows the alarms of{' '}
-                <a class="link" href={href('/uptime')}>
-                  uptime monitors
-                </a>
-                ,{' '}
-                <a class="link" href={href('/alarms/definitions', { tab: 'anomalies' })}>
-                  anomaly monitors
-                </a>
-                ,{' '}
-                <a class="link" href={href('/schedules')}>
-                  PxL schedules
-                </a>{' '}
-                and{' '}
-                <a class="link" href={href('/rules')}>
-                  rule files
-                </a>
-                .
-              </p>
-            )}
-          </div>
-          <div class="stack">
-            {chartQ && (
-              <section class="panel" aria-labelledby="vc">
-                <header>
-                  <h2 id="vc">Value and threshold</h2>
-                  <span class="sub mono cut">{metric}</span>
-                </header>
-                <QueryChart
-                  query={chartQ}
-                  language={
-                    d.language === 'logql' ? 'logql' : asksNumbers(chartQ) ? 'traceql' : 'promql'
+            >
+              {source?.fields ?? (
+                <ConditionFields
+                  d={d}
+                  set={set}
+                  mode={mode}
+                  onMode={switchMode}
+                  parts={parts}
+                  onParts={words}
+                  refused={refused}
+                  at={fresh ? (c?.error?.at ?? null) : null}
+                  hasNoDataPolicy={!indicator?.built_in}
+                  indicator={
+                    indicator && (
+                      <IndicatorCondition d={d} set={set} indicator={indicator} all={indicators} />
+                    )
                   }
-                  limit={threshold}
-                  unit={unit}
-                  segs={[]}
-                  title="Value"
-                  height={190}
                 />
-              </section>
+              )}
+            </ConditionPanel>
+            {!before && !source && mode === 'promql' && !d.expression && <Templates onPick={set} />}
+            {!source?.builtIn && (
+              <>
+                <AboutPanel d={d} set={set} suggested={source ? '' : suggestedName} />
+                <TellPanel
+                  d={d}
+                  set={set}
+                  fresh={!before}
+                  onTold={setTold}
+                  onBegin={(c) =>
+                    setD((x) => {
+                      // chosen by the page, so leaving loses nothing
+                      const next = { ...x, ...c };
+                      if (JSON.stringify(x) === begun.current) begun.current = JSON.stringify(next);
+                      return next;
+                    })
+                  }
+                />
+                <TextsPanel d={d} set={set} />
+              </>
             )}
-            <Matches
-              l={check}
-              empty={!indicator && !d.expression.trim()}
-              match={d.match_by}
-              unit={unit}
-            />
-            <TriedPanel
-              d={
-                late.indicator
-                  ? {
-                      ...late,
-                      expression: c?.expression ?? '',
-                      interval_ms: Math.max(60_000, late.interval_ms),
-                    }
-                  : late
-              }
-              unit={unit}
-              threshold={threshold}
-              metric={metric}
-              onPick={keepLimit}
-              ready={!!c?.valid && c.of === conditionKey(late)}
-            />
           </div>
+          {source ? (
+            <SourcePanels source={source} />
+          ) : (
+            <div class="stack">
+              {chartQ && (
+                <section class="panel" aria-labelledby="vc">
+                  <header>
+                    <h2 id="vc">Value and threshold</h2>
+                    <span class="sub mono cut">{metric}</span>
+                  </header>
+                  <QueryChart
+                    query={chartQ}
+                    language={
+                      d.language === 'logql' ? 'logql' : asksNumbers(chartQ) ? 'traceql' : 'promql'
+                    }
+                    limit={threshold}
+                    unit={unit}
+                    segs={[]}
+                    title="Value"
+                    height={190}
+                  />
+                </section>
+              )}
+              <Matches
+                l={check}
+                empty={!indicator && !d.expression.trim()}
+                match={d.match_by}
+                unit={unit}
+              />
+              <TriedPanel
+                d={
+                  late.indicator
+                    ? {
+                        ...late,
+                        expression: c?.expression ?? '',
+                        interval_ms: Math.max(60_000, late.interval_ms),
+                      }
+                    : late
+                }
+                unit={unit}
+                threshold={threshold}
+                metric={metric}
+                onPick={keepLimit}
+                ready={!!c?.valid && c.of === conditionKey(late)}
+              />
+            </div>
+          )}
         </div>
       </div>
     </FormFields>

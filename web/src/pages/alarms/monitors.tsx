@@ -3,11 +3,10 @@ import { useState } from 'preact/hooks';
 import { deleteMonitor, listMonitors, saveMonitor, type Monitor } from '../../api/definitions.ts';
 import { can } from '../../api/session.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
-import { Choose } from '../../parts/choose.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
-import { Duration, FormFields, NumberInput, useForm } from '../../parts/field.tsx';
+import { FormFields, useForm } from '../../parts/field.tsx';
 import { Ico } from '../../parts/icon.tsx';
-import { Painted, PromqlField } from '../../parts/promql_field.tsx';
+import { Painted } from '../../parts/promql_field.tsx';
 import { lasted } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
 import { Chip, Glyph } from '../../parts/state.tsx';
@@ -16,29 +15,10 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
-import { Bands } from './bands.tsx';
-import { useLate } from './late.ts';
+import { anomalyDraft, AnomalyFields, AnomalyPreview, monitorOf } from './anomaly_fields.tsx';
 import { quote } from '../../lib/parse/promql.ts';
 import { chartUnit, QueryChart } from './value_chart.tsx';
 
-const DETECTORS: readonly (readonly [string, string])[] = [
-  ['auto', 'automatic: best fit for the stored data'],
-  ['constant', 'constant thresholds'],
-  ['ewma', 'EWMA: slow drift'],
-  ['pewma', 'PEWMA: drift that ignores spikes'],
-  ['holt_winters', 'Holt-Winters: trend and season'],
-  ['seasonal_naive', 'seasonal naive: the value one season ago'],
-  ['sma', 'simple moving average'],
-  ['naive', 'naive: the last value'],
-  ['cusum', 'CUSUM: small sustained shifts'],
-  ['individuals', 'individuals control chart'],
-  ['breakout', 'breakout: level shift'],
-];
-const TAILS = [
-  ['two', 'above or below'],
-  ['right', 'above'],
-  ['left', 'below'],
-] as const;
 /** The query with what was expected of it: bands are stored as metrics like any other. */
 const withBands = (m: Monitor): string =>
   `(${m.query}) or {__name__=~"belfry_anomaly_(expected|lower|upper)", monitor=${quote(m.name)}}`;
@@ -245,39 +225,16 @@ function StatusOf({ m }: { m: Monitor }) {
 
 function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
   const [name, setName] = useState(param('name')),
-    [q, setQ] = useState(param('q')),
-    [detector, setDetector] = useState('auto'),
-    [tail, setTail] = useState('two'),
-    [step, setStep] = useState(60_000),
-    [training, setTraining] = useState(7 * 86_400_000),
-    [reach, setReach] = useState<number | null>(null),
+    [d, setDraft] = useState(anomalyDraft(param('q'))),
     form = useForm(),
-    [rising, setRising] = useState('up'),
     [busy, setBusy] = useState(false),
-    [error, setError] = useState(''),
-    draft: Monitor = {
-      name: name.trim() || 'preview',
-      query: q.trim(),
-      detector,
-      tail,
-      step_ms: step,
-      training_ms: training,
-    },
-    late = useLate(draft, JSON.stringify({ ...draft, name: '' }));
+    [error, setError] = useState('');
   const save = (e: Event): void => {
     e.preventDefault();
     if (form.wrong) return;
     setBusy(true);
     setError('');
-    saveMonitor({
-      name: name.trim(),
-      query: q.trim(),
-      detector,
-      tail,
-      step_ms: step,
-      training_ms: training,
-      ...(reach === null ? {} : { forecast: { limit: reach, rising: rising === 'up' } }),
-    }).then(
+    saveMonitor(monitorOf(name, d)).then(
       () => {
         toast({ kind: 'ok', text: `Monitor “${name.trim()}” created` });
         onDone(true);
@@ -299,44 +256,8 @@ function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
             onInput={(e) => setName(e.currentTarget.value)}
           />
         </Fld>
-        <div class="fld">
-          <span class="label">Query</span>
-          <div class="qb-in">
-            <PromqlField text={q} label="Query" onInput={setQ} onRun={() => undefined} />
-          </div>
-        </div>
-        <div class="prow small">
-          <span class="dim">Detector</span>
-          <Choose label="Detector" value={detector} options={DETECTORS} onPick={setDetector} />
-          <span class="dim">flag values</span>
-          <Choose label="Anomaly direction" value={tail} options={TAILS} onPick={setTail} />
-          <span class="dim">the expected range</span>
-        </div>
-        <div class="fld-3">
-          <Duration label="Evaluation interval" ms={step} none="" onChange={setStep} />
-          <Duration label="Training window" ms={training} none="" onChange={setTraining} />
-          <div class="fld">
-            <span class="label">Forecast time to threshold</span>
-            <span class="join">
-              <NumberInput
-                label="Forecast threshold"
-                placeholder="none"
-                value={reach}
-                onChange={setReach}
-              />
-              <Choose
-                label="Direction"
-                value={rising}
-                options={[
-                  ['up', 'rising'],
-                  ['down', 'falling'],
-                ]}
-                onPick={setRising}
-              />
-            </span>
-          </div>
-        </div>
-        {late.query.trim() && <Bands monitor={late} />}
+        <AnomalyFields d={d} onChange={setDraft} />
+        <AnomalyPreview d={d} />
         {error && (
           <p class="stale-note bad" role="alert">
             {error}
@@ -346,7 +267,7 @@ function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
           <button
             type="submit"
             class="ctl sm primary"
-            disabled={busy || !name.trim() || !q.trim() || !!form.wrong}
+            disabled={busy || !name.trim() || !d.query.trim() || !!form.wrong}
             title={form.wrong || undefined}
           >
             Create monitor

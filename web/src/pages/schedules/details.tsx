@@ -17,9 +17,14 @@ import { ResourceSource } from '../../parts/resource_source.tsx';
 import { refreshMs, serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { href, setParams } from '../../state/url.ts';
-import { dueMs, isRestricted, lagMs, OUTCOMES, stateOf } from './windows.ts';
-
-const ALARM = 'Scheduled script found rows';
+import {
+  dueMs,
+  isRestricted,
+  lagMs,
+  OUTCOMES,
+  ROWS_ALARM,
+  stateOf,
+} from '../../lib/pxl/schedule.ts';
 
 /** A lag within the age of the list is not a lag of the schedule. */
 export function lagText(s: Schedule): string {
@@ -82,8 +87,8 @@ export function ScheduleDetails({
       {s.alarm && (
         <p class="small dim">
           The built-in alarm{' '}
-          <a class="link" href={href('/alarms', { q: ALARM })}>
-            {ALARM}
+          <a class="link" href={href('/alarms', { q: ROWS_ALARM })}>
+            {ROWS_ALARM}
           </a>{' '}
           fires when the script displays rows.
         </p>

@@ -18,7 +18,15 @@ import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { BASE, href, setParams } from '../../state/url.ts';
 import { Results } from './results.tsx';
-import { AUTH_NAMES, cronExample, draftOf, settingsOf, STATES, TYPE_NAMES } from './settings.ts';
+import {
+  AUTH_NAMES,
+  cronExample,
+  draftOf,
+  DOWN_ALARM,
+  settingsOf,
+  STATES,
+  TYPE_NAMES,
+} from '../../lib/uptime_settings.ts';
 
 export interface History {
   /** Empty without samples. */
@@ -26,7 +34,6 @@ export interface History {
   strip: ComponentProps<typeof Strip>;
 }
 
-const ALARM = 'Uptime monitor is down';
 const ResponseTimes = later(() => import('./response_times.tsx'));
 
 export function MonitorDetails({
@@ -97,8 +104,8 @@ export function MonitorDetails({
       />
       <p class="small dim">
         The built-in alarm{' '}
-        <a class="link" href={href('/alarms', { q: ALARM })}>
-          {ALARM}
+        <a class="link" href={href('/alarms', { q: DOWN_ALARM })}>
+          {DOWN_ALARM}
         </a>{' '}
         covers this monitor. It is sent according to your{' '}
         <a class="link" href={href('/alarms/notifications')}>

@@ -13,7 +13,7 @@ import { Glyph } from '../../parts/state.tsx';
 import { MiniStrip } from '../../parts/strip.tsx';
 import { useAsk, usePoll } from '../../state/live.ts';
 import { range, refreshMs } from '../../state/time.ts';
-import { param, setParams } from '../../state/url.ts';
+import { go, param } from '../../state/url.ts';
 import { MonitorDetails, type History } from './details.tsx';
 import { MonitorForm } from './form.tsx';
 import {
@@ -23,7 +23,7 @@ import {
   SAMPLE_MS,
   stretchesOf,
 } from './history.ts';
-import { byState, STATES, TYPE_NAMES } from './settings.ts';
+import { byState, STATES, TYPE_NAMES } from '../../lib/uptime_settings.ts';
 
 /** A long range is reloaded less often: once per this fraction of its length. */
 const RELOADS_PER_RANGE = 5760;
@@ -72,9 +72,7 @@ function summary(monitors: readonly Monitor[]): string {
 
 export default function UptimePage() {
   const [turn, setTurn] = useState(0),
-    [form, setForm] = useState<{ before: Monitor | null } | null>(null),
-    // Hides "not found" until the list contains a monitor that was just created.
-    [created, setCreated] = useState(''),
+    [editing, setEditing] = useState<Monitor | null>(null),
     tenant = param('tenant'),
     l = usePoll(listMonitors, Math.max(2000, refreshMs.value), false, [turn, tenant]).value,
     monitors = byState(l.data ?? []),
@@ -111,7 +109,7 @@ export default function UptimePage() {
       class="ctl sm primary"
       disabled={!may}
       title={may ? undefined : deniedHint('create monitors')}
-      onClick={() => setForm({ before: null })}
+      onClick={() => go('/alarms/new', { source: 'uptime' })}
     >
       <Ico n="add" s />
       New monitor
@@ -163,22 +161,14 @@ export default function UptimePage() {
           key={selected.id}
           monitor={selected}
           history={history.data?.(selected.name)}
-          onEdit={() => setForm({ before: selected })}
+          onEdit={() => setEditing(selected)}
           onChanged={reload}
         />
       ) : (
-        l.data && param('sel') && param('sel') !== created && <Missing noun="monitor" />
+        l.data && param('sel') && <Missing noun="monitor" />
       )}
-      {form && (
-        <MonitorForm
-          before={form.before}
-          onClose={() => setForm(null)}
-          onSaved={(id) => {
-            setCreated(id);
-            setParams({ sel: id });
-            reload();
-          }}
-        />
+      {editing && (
+        <MonitorForm before={editing} onClose={() => setEditing(null)} onSaved={reload} />
       )}
     </div>
   );

@@ -1,10 +1,10 @@
 // The parts of the monitor form for HTTP requests and for the schedule of a job.
 import { useState } from 'preact/hooks';
-import { Fld } from '../../parts/ask.tsx';
-import { Duration } from '../../parts/field.tsx';
-import { SecretHeaders, SecretInput } from '../../parts/secrets.tsx';
-import { Seg } from '../../parts/seg.tsx';
-import { AUTH_NAMES, type Draft } from './settings.ts';
+import { Fld } from '../parts/ask.tsx';
+import { Duration } from '../parts/field.tsx';
+import { SecretHeaders, SecretInput } from '../parts/secrets.tsx';
+import { Seg } from '../parts/seg.tsx';
+import { AUTH_NAMES, type Draft } from '../lib/uptime_settings.ts';
 
 interface Props {
   draft: Draft;

@@ -1,6 +1,8 @@
 // Monitor types, and the conversion between the form and the API. Pure.
-import type { Monitor, MonitorSettings, MonitorType } from '../../api/uptime.ts';
+import type { Monitor, MonitorSettings, MonitorType } from '../api/uptime.ts';
 
+/** The name of the built-in alarm. */
+export const DOWN_ALARM = 'Uptime monitor is down';
 export const SERVER_LOCATION = 'server',
   LOCATIONS_MAX = 20;
 const MINUTE_MS = 60_000,
@@ -110,6 +112,22 @@ export function settingsOf(d: Draft): MonitorSettings {
       ? { certificate_days: d.certificate_days, verify_tls: d.verify_tls }
       : {}),
   };
+}
+
+/** Why it cannot be saved yet; '' when it can. */
+export function missingSetting(d: Draft): string {
+  const { name, target, locations, schedule } = settingsOf(d);
+  if (target === '') return 'A target is required.';
+  if (locations?.length === 0) return 'A location is required.';
+  if (schedule === '') return 'A cron expression is required.';
+  return name ? '' : 'A name is required.';
+}
+
+export function downCondition(d: Draft): string {
+  if (d.type === 'heartbeat') return 'The job reports a failure, or its heartbeat is late.';
+  const times = d.retries ? ` ${d.retries + 1} times in a row` : '',
+    where = d.locations.length > 1 ? ' at more than half of its locations' : '';
+  return `The ${TYPE_NAMES[d.type]} check of ${defaultName(d) || 'the target'} fails${times}${where}.`;
 }
 
 /** Down first. The server sorts by name. */
