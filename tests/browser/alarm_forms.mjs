@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { startServer } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
-const onNewServer = (name, steps) => ({
+const onNewServer = (name, steps, expect = []) => ({
   name,
   async run({ browser }) {
     const server = await startServer();
     try {
-      const { page, done } = await watched(browser, server.base);
+      const { page, done } = await watched(browser, server.base, { expect });
       await signIn(page, server);
       const api = `${server.base}/api/v1/belfry/`,
         { csrf } = await (await page.request.get(`${api}session`)).json();
@@ -174,7 +174,7 @@ async function sourceForms(p, base, call) {
   await field(p, 'Name').fill('Odd "orders"');
   await create('anomaly', /\/alarms\?/);
 
-  for (const q of ['orders', 'website', 'found rows']) {
+  for (const q of ['orders', 'monitor is down', 'found rows']) {
     await p.goto(`${base}/alarms?${new URLSearchParams({ q })}`);
     await p
       .locator('.alist a[href^="/alarms/"]', { hasText: q })

@@ -99,6 +99,10 @@ function useAnomalySource(definition: Draft): Source {
           name,
           language: 'promql',
           expression: `belfry_anomaly_level{monitor=${quote(name)}} >= ${level}`,
+          annotations: {
+            summary: `The value is ${side} its expected range`,
+            ...definition.annotations,
+          },
           match_by: [],
           interval_ms: d.step_ms,
           for_ms: forMs,
