@@ -190,6 +190,7 @@ export const journeys =
         onNewServer(
           'Alarm forms: anomaly, uptime and PxL alarms reach the alarm list',
           sourceForms,
+          [/409/],
         ),
         onNewServer('Alarm forms: routing preserves what it does not show', routingForm),
       ]

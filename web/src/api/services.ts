@@ -36,30 +36,39 @@ const scoped = (scope: ScopeFilter): string =>
     })
     .join('');
 
-export const listServices = async (
+/** Capture stores a database as a service with the name of its program. Gives each the name of its entity, and returns them. */
+async function renameDependencies<T extends Service | Node>(
+  services: T[],
+  s?: AbortSignal,
+): Promise<T[]> {
+  if (!services.length) return [];
+  const items = services.map((n) => ({ labels: { service: n.name, environment: n.environment } })),
+    // The page is still useful with the stored names.
+    entities = await resolveEntities(items, s).catch(() => []);
+  return services.flatMap((service, i) => {
+    const entity = entities[i]?.[0];
+    return entity?.type === 'dependency' ? [Object.assign(service, { name: entity.name })] : [];
+  });
+}
+
+export async function listServices(
   r: Range,
   s?: AbortSignal,
   scope: ScopeFilter = {},
-): Promise<Service[]> =>
-  (await get<Responses['GET services']>(B + within(r) + scoped(scope), s)).services;
-/** Capture stores a database as a service with the name of its program. Such a node gets the name of its entity. */
+): Promise<Service[]> {
+  const { services } = await get<Responses['GET services']>(B + within(r) + scoped(scope), s);
+  await renameDependencies(services, s);
+  return services;
+}
 export async function getGraph(r: Range, s?: AbortSignal, scope: ScopeFilter = {}): Promise<Graph> {
   const g = await get<Graph>(`${B}/graph${within(r)}${scoped(scope)}`, s),
-    services = g.nodes.filter((n) => n.kind === 'service'),
-    // The map is still useful with the stored names.
-    entities = await resolveEntities(
-      services.map((n) => ({ labels: { service: n.name, environment: n.environment } })),
-      s,
-    ).catch(() => []);
-  services.forEach((node, i) => {
-    const entity = entities[i]?.[0];
-    if (entity?.type !== 'dependency') return;
+    services = g.nodes.filter((n) => n.kind === 'service');
+  for (const node of await renameDependencies(services, s)) {
     const inbound = g.edges.filter((e) => e.server_id === node.id);
-    node.name = entity.name;
     node.kind = inbound.some((e) => e.type === 'message') ? 'queue' : 'database';
-    for (const e of inbound) e.server = entity.name;
-    for (const e of g.edges) if (e.client_id === node.id) e.client = entity.name;
-  });
+    for (const e of inbound) e.server = node.name;
+    for (const e of g.edges) if (e.client_id === node.id) e.client = node.name;
+  }
   return g;
 }
 export const listOperations = async (

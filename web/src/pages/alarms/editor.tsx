@@ -422,6 +422,19 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
                 <TextsPanel d={d} set={set} />
               </>
             )}
+            {!before && !source && (
+              <p class="small dim">
+                For burn-rate alarms, create an{' '}
+                <a class="link" href={href('/slos')}>
+                  SLO
+                </a>
+                . The alarm list also shows the alerts of{' '}
+                <a class="link" href={href('/rules')}>
+                  rule files
+                </a>
+                .
+              </p>
+            )}
           </div>
           {source ? (
             <SourcePanels source={source} />
