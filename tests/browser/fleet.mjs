@@ -425,6 +425,9 @@ export const journeys = [
       await button(page, 'New monitor').click();
       await page.getByLabel('Find a location').fill('edge-997');
       await page.getByLabel('edge-997').check();
+      await link(page, 'Cancel').click();
+      await button(page, 'Leave').click();
+      await shows(page, 'main', /Anomaly monitors/);
 
       await page.goto(mock.base + '/live/service');
       await shows(page, '.px-partial', /Incomplete result: missing rows from edge-5/);
