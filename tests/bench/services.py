@@ -29,6 +29,15 @@ def requests(operations, now_s):
     ]
 
 
+def wait_for_compaction(server):
+    """The accelerated clock leaves a backlog of compaction, which occupies a core."""
+    for _ in range(60):
+        cpu_s = server.cpu_s()
+        time.sleep(3)
+        if server.cpu_s() - cpu_s < 1:
+            return
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--services", type=int, default=1000)
@@ -45,6 +54,7 @@ def main():
                 )
                 call(server, "POST", "/v1/traces", {"resourceSpans": [one["resourceSpans"][0] for one in batches]})
                 clock.step([server.process.pid])
+            wait_for_compaction(server)
             for path, minutes in ("services", 60), ("services", 15), ("services", 5), ("services/graph", 60):
                 times = []
                 for _ in range(5):
