@@ -137,6 +137,27 @@ async function exactIntegers(page, base) {
   await page.waitForURL(/\/traces\/[\da-f]{32}/);
 }
 
+async function manyServices(page, base) {
+  const streams = Array.from({ length: 100 }, (_, n) => ({
+    stream: { service_name: `worker-${n}` },
+    values: [[`${Date.now()}000000`, 'started']],
+  }));
+  assert.ok((await page.request.post(`${base}/loki/api/v1/push`, { data: { streams } })).ok());
+  await until('the index has them', async () =>
+    (await (await page.request.get(`${base}/api/v1/belfry/entities?type=service`)).text()).includes(
+      'worker-99',
+    ),
+  );
+  let release;
+  const listed = new Promise((resolve) => (release = resolve));
+  await page.route(/\/services\/graph/, (route) => listed.then(() => route.continue()));
+  await page.goto(`${base}/services?view=table`);
+  await shows(page, /All services[^]*worker-99/);
+  await picture(page, 'services-loading');
+  release();
+  await shows(page, /Error rate[^]*checkout[^]*Other services[^]*worker-99/);
+}
+
 async function run({ browser }) {
   const server = await startServer();
   try {
@@ -151,6 +172,7 @@ async function run({ browser }) {
       history,
       capturedDatabase,
       slowPanel,
+      manyServices,
     ])
       await steps(page, server.base);
     await done();

@@ -19,6 +19,8 @@ import { entityOf, GraphView } from './graph.tsx';
 import { Failed, lasting, rate } from '../../widgets/request_figures.tsx';
 
 const DUE_MS = 10_000;
+/** The statistics of this many services take a noticeable time, so their names are listed first. */
+const MANY_SERVICES = 100;
 type Column = { id: string; title: string; of: (c: Calls) => number | null };
 const COLUMNS: readonly Column[] = [
   { id: 'rate', title: 'Requests', of: (c) => c.per_s },
@@ -72,8 +74,11 @@ export default function ServiceList() {
       l.data?.nodes.find((n) => n.name === param('sel')),
     mapped = new Set(l.data?.nodes.map((n) => entityKey(entityOf(n)))),
     unmapped = (useEntities('service', param('q')).data?.entities ?? []).filter(
-      (e) => l.data && !mapped.has(entityKey(e)) && keepsHere({ service: e.name }),
+      (e) => !mapped.has(entityKey(e)) && keepsHere({ service: e.name }),
     ),
+    showsUnmapped = l.data
+      ? unmapped.length > 0 && (view === 'table' || !shown?.nodes.length)
+      : unmapped.length >= MANY_SERVICES,
     q = param('q').toLowerCase();
   return (
     <div class="page split services">
@@ -114,7 +119,7 @@ export default function ServiceList() {
             </label>
           </div>
         </div>
-        <Panel l={l} what="the services" rows={8}>
+        <Panel l={l} what="the services" rows={showsUnmapped ? 1 : 8}>
           {(all) => {
             const g = kept(all);
             return !all.nodes.length ? (
@@ -150,11 +155,11 @@ export default function ServiceList() {
             );
           }}
         </Panel>
-        {unmapped.length > 0 && (view === 'table' || !shown?.nodes.length) && (
+        {showsUnmapped && (
           <section class="panel oh" aria-labelledby="unmapped">
             <header>
-              <h2 id="unmapped">Other services</h2>
-              <span class="sub">no requests in this time range</span>
+              <h2 id="unmapped">{l.data ? 'Other services' : 'All services'}</h2>
+              {l.data && <span class="sub">no requests in this time range</span>}
             </header>
             <EntityTable entities={unmapped} />
           </section>
