@@ -1,5 +1,7 @@
 #include "catalog/changes.h"
 
+#include <algorithm>
+
 namespace belfry::catalog {
 namespace {
 
@@ -228,7 +230,9 @@ Status Changes::check_room(const Snapshot& before, const Document& document) con
                           of_kind->size(), document.kind);
     const Document* const other = before.document_named(document.kind, document.name, document.tenant);
     if (other == nullptr || other->id == document.id) return {};
-    return make_error(Code::conflict, "there is already a {} with the name {}", document.kind, document.name);
+    std::string kind = document.kind;
+    std::ranges::replace(kind, '_', ' ');
+    return make_error(Code::conflict, "{} '{}' already exists", kind, document.name);
 }
 
 Result<Document> Changes::save_document(Document document,
