@@ -172,6 +172,16 @@ def test_a_viewer_cannot_join_a_kafka_consumer_group_and_the_denial_is_audited()
         wait("an audit record", lambda: b"Heartbeat" in server.request("GET", API + "audit", None, server.admin())[1])
 
 
+def test_a_kafka_sign_in_with_a_wrong_key_is_audited():
+    port = free_port()
+    with Server(env={**ENV, "BELFRY_KAFKA__LISTEN": f"127.0.0.1:{port}"}) as server:
+        secret = b"\0key\0wrong"
+        with socket.create_connection(("127.0.0.1", port), 30) as kafka:
+            kafka_request(kafka, 17, 1, b"\0\5PLAIN")
+            check(kafka_request(kafka, 36, 0, struct.pack(">i", len(secret)) + secret)[:2] != b"\0\0", "signed in")
+        wait("a denial", lambda: b"SaslAuthenticate" in server.request("GET", API + "audit", None, server.admin())[1])
+
+
 def test_successful_kafka_admin_changes_are_audited():
     def text(value):
         return struct.pack(">h", len(value)) + value.encode()

@@ -6,7 +6,9 @@
 namespace belfry::app {
 namespace {
 
-/// The requests that need more than data.read, by their key in the Kafka protocol.
+constexpr int16_t KAFKA_SIGN_IN_KEY = 36;
+
+/// Sign-in and the requests that need more than data.read, by their key in the Kafka protocol.
 struct KafkaRequestAction {
     int16_t key;
     std::string_view name;
@@ -22,7 +24,7 @@ constexpr KafkaRequestAction KAFKA_REQUEST_ACTIONS[] = {
     {14, "SyncGroup", "queue.consume"},         {20, "DeleteTopics", "queue.manage"},
     {21, "DeleteRecords", "queue.manage"},      {33, "AlterConfigs", "queue.manage"},
     {42, "DeleteGroups", "queue.manage"},       {44, "IncrementalAlterConfigs", "queue.manage"},
-    {47, "OffsetDelete", "queue.manage"},
+    {47, "OffsetDelete", "queue.manage"},       {KAFKA_SIGN_IN_KEY, "SaslAuthenticate", "data.read"},
 };
 
 http::Route kafka_route(int16_t api_key) {
@@ -132,7 +134,11 @@ Result<kafka::Rights> KafkaAuth::sign_in(std::string_view user,
         if (!authorization.empty()) request.headers["authorization"] = authorization;
         return parts_.authenticator.authenticate(request);
     });
-    if (by_key.ok() || user.empty() || !parts_.accounts.accounts().index()->find("", user)) return by_key;
+    if (by_key.ok() || user.empty()) return by_key;
+    if (!parts_.accounts.accounts().index()->find("", user)) {
+        audit_kafka_denial(parts_.policy, http::Identity(), KAFKA_SIGN_IN_KEY, client.peer);
+        return by_key;
+    }
     const auto account = TRY(parts_.accounts.log_in({.name = std::string(user)}, password, client.peer.host));
     return grant_account(*account, client.local_peer);
 }
