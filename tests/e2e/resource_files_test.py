@@ -126,3 +126,27 @@ def test_the_server_follows_its_directory():
             path.unlink()
             check(server.request("POST", "/-/reload", headers=server.admin())[0] == 400, "an empty directory")
             check("équipe" in belfry(server, "get", "all"), "an empty directory deleted everything")
+
+
+def test_a_truncated_or_briefly_missing_file_keeps_its_resources():
+    alarm = "{kind: alarm, name: %s, language: promql, expression: x > 1}"
+    with tempfile.TemporaryDirectory() as directory:
+        first, second, moved = (pathlib.Path(directory, name + ".yaml") for name in "abc")
+        first.write_text(alarm % "first")
+        second.write_text(alarm % "second")
+        with Server("--set", f"server.resources_dir={directory}", env=QUIET) as server:
+
+            def expect(status, names):
+                response = server.request("POST", "/-/reload", headers=server.admin())
+                found = {one["name"] for one in json.loads(belfry(server, "get", "alarms", "--json"))}
+                check((response[0], found) == (status, names), (response, found))
+
+            expect(200, {"first", "second"})
+            second.write_text("")
+            expect(400, {"first", "second"})
+            second.unlink()
+            expect(200, {"first", "second"})
+            wait("the delay is reported", lambda: "pruning waits" in status_of(server)[1])
+            moved.write_text(alarm % "second")
+            expect(200, {"first", "second"})
+            wait("a moved file is not reported", lambda: "pruning waits" not in status_of(server)[1])

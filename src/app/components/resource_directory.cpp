@@ -2,18 +2,23 @@
 
 #include "base/file_signature.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "resource/files.h"
+#include "resource/ownership.h"
 #include "resource/references.h"
 #include "resource/schema.h"
 #include "resource/service.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace belfry::app {
 namespace {
 
 constexpr int64_t DIRECTORY_WATCH_MS = 2'000;
 constexpr int64_t DIRECTORY_RETRY_MS = 30'000;  // the cause may be outside the files, such as a missing receiver
+constexpr int64_t PRUNE_GRACE_MINUTES = 10;
 constexpr std::string_view DIRECTORY_SET = "directory";
 
 std::vector<FileFinding> directory_rejection(const std::string& directory, const std::string& error) {
@@ -22,6 +27,34 @@ std::vector<FileFinding> directory_rejection(const std::string& directory, const
          fmt::format("The resources applied earlier stay in effect. For details, run `belfry apply --set {} --prune "
                      "--dry-run {}`.",
                      DIRECTORY_SET, directory)}};
+}
+
+/// The files that own resources but no longer define any. None if the request deletes nothing, as after moving a file.
+std::set<std::string> files_to_prune(const resource::Service& service,
+                                     const catalog::Snapshot& snapshot,
+                                     resource::ApplyRequest request,
+                                     const http::Identity& author) {
+    std::set<std::string> out;
+    const auto records = snapshot.documents(resource::OwnerRecord::KIND);
+    for (const auto& entry : *records) {
+        const resource::OwnerRecord owner = resource::OwnerRecord::from_document(*entry.second);
+        if (owner.set == request.set && owner.set_tenant == author.tenant) out.insert(owner.file);
+    }
+    for (const resource::Input& input : request.resources)
+        out.erase(input.file);
+    if (out.empty()) return out;
+    request.dry_run = true;
+    const resource::ApplyResult plan = service.apply(request, author);
+    if (std::ranges::none_of(plan.changes, [](const resource::Difference& one) { return one.operation == "deleted"; }))
+        out.clear();
+    return out;
+}
+
+FileFinding delayed_prune_warning(const std::string& path) {
+    return {FileFinding::Kind::ignored, path,
+            fmt::format("the file is missing or defines no resources; pruning waits until the directory is unchanged "
+                        "for {} minutes",
+                        PRUNE_GRACE_MINUTES)};
 }
 
 }  // namespace
@@ -64,7 +97,8 @@ void ResourceDirectoryComponent::watch() {
 std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     const resource::Service& service = catalog_.resources();
     resource::ResourceFiles files{.schema = resource::json_view(resource::json_schema(service.kinds()))};
-    applied_signature_ = signature();
+    const std::string earlier_signature = std::exchange(applied_signature_, signature());
+    const int64_t due_ms = std::exchange(retry_at_ms_, INT64_MAX);
     applied_.clear();
     files.read_path(directory_);
     applied_signature_ += files.referenced_signature;
@@ -75,8 +109,25 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     request.confirm_prune = !files.resources.empty();  // an empty directory may be a missing mount
     for (const resource::FileResource& one : files.resources)
         request.resources.push_back({resource::json_view(one.json), one.file});
-    const resource::ApplyResult result =
-        service.apply(request, {.role = http::Role::admin, .user = "server.resources_dir"});
+    const http::Identity author{.role = http::Role::admin, .user = "server.resources_dir"};
+
+    // A file may be missing only during a checkout, and recreating its resources would change IDs and heartbeat URLs.
+    const int64_t now_ms = shared_.clock.monotonic_ms();
+    const bool is_waiting = earlier_signature == applied_signature_ && due_ms != INT64_MAX;
+    const int64_t prune_at_ms = is_waiting ? due_ms : now_ms + PRUNE_GRACE_MINUTES * 60'000;
+    const auto snapshot = catalog_.catalog().snapshot();
+    std::vector<FileFinding> out;
+    for (const std::string& file : files_to_prune(service, *snapshot, request, author)) {
+        const std::string path = fmt::format("{}/{}", directory_, file);
+        if (const Result<std::string> text = read_text(path, resource::FILE_BYTES_MAX); text.ok() && text->empty())
+            return directory_rejection(directory_,
+                                       path + ": the file is empty; restore it, or remove it to delete its resources");
+        if (request.confirm_prune && now_ms < prune_at_ms) out.push_back(delayed_prune_warning(path));
+    }
+    request.prune = out.empty();
+    if (!request.prune) retry_at_ms_ = prune_at_ms;
+
+    const resource::ApplyResult result = service.apply(request, author);
     const auto describe = [&](const resource::Problem& problem) {
         return files.describe(problem.index.value_or(SIZE_MAX), problem.field, problem.message);
     };
@@ -85,7 +136,6 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     for (const resource::Difference& change : result.changes)
         if (change.operation != "deleted") applied_.push_back({change.kind, change.tenant, change.name});
 
-    std::vector<FileFinding> out;
     for (const resource::Problem& warning : result.warnings)
         if (warning.index)
             out.push_back({FileFinding::Kind::ignored, files.resources[*warning.index].path, describe(warning)});
@@ -97,7 +147,7 @@ Status ResourceDirectoryComponent::reload() {
     const std::lock_guard applying(apply_mutex_);
     const std::vector<FileFinding> findings = apply();
     const bool is_rejected = !findings.empty() && findings[0].is_error();
-    retry_at_ms_ = is_rejected ? shared_.clock.monotonic_ms() + DIRECTORY_RETRY_MS : INT64_MAX;
+    if (is_rejected) retry_at_ms_ = shared_.clock.monotonic_ms() + DIRECTORY_RETRY_MS;
     const std::lock_guard lock(mutex_);
     const std::vector<FileFinding> earlier = std::exchange(findings_, findings);
     if (!is_rejected) return {};
