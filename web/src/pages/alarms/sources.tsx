@@ -100,7 +100,8 @@ function useAnomalySource(definition: Draft): Source {
           language: 'promql',
           expression: `belfry_anomaly_level{monitor=${quote(name)}} >= ${level}`,
           annotations: {
-            summary: `The value is ${side} its expected range`,
+            summary: `{{ $labels.monitor }} is ${side} its expected range`,
+            unit: 'none', // omits the anomaly level from notifications
             ...definition.annotations,
           },
           match_by: [],
