@@ -40,7 +40,17 @@ function NoData({ target }: { target: SloTarget }) {
       target.service ? (s) => listEntities({ type: 'service', search: target.service }, s) : null,
       [target.service],
     ).value,
-    named = l.data?.entities.filter((e) => e.name === target.service) ?? [];
+    // Logs without an environment can form an entity of their own, which has no requests.
+    named =
+      l.data?.entities.filter(
+        (e) => e.name === target.service && e.signals.some((s) => s !== 'logs'),
+      ) ?? [];
+  if (l.data && !named.length)
+    return (
+      <span class="c-warn break">
+        No data: no service with requests is named “{inert(target.service ?? '')}”.
+      </span>
+    );
   if (
     !named.length ||
     named.some((e) =>
