@@ -3,6 +3,7 @@ import itertools
 import time
 
 from drill_rig import drill
+from harness import check
 from service_metrics_test import backdated, spans_of
 from trends_test import span
 
@@ -20,6 +21,8 @@ def test_burning_an_error_budget_sends_one_message_and_single_failures_none(site
     site.call("PUT", "resources/slo/availability", checkout)
     site.call("PUT", "resources/slo/latency", {**checkout, "latency_ms": 500})
     site.call("PUT", "resources/slo/uptime", {"monitor": "backup", "objective": 99.5})
+    fast = next(one for one in site.call("GET", "alarm-definitions")["definitions"] if one["name"] == AVAILABILITY)
+    check("1.44 % over both 1h and 5m, or 0.6 % over both 6h and 30m" in fast["description"], fast["description"])
     traces = itertools.count(1)
 
     def send(count, environment="production", **outcome):
@@ -37,8 +40,7 @@ def test_burning_an_error_budget_sends_one_message_and_single_failures_none(site
     burning = r"checkout \(production\) is burning its error budget fast: [\d.]+ ?% of recent requests "
     site.expect(
         {
-            AVAILABILITY: burning
-            + r"failed\. Objective: 99\.9 % of requests succeed over 30 days\. Version 1\.5\.0 was",
+            AVAILABILITY: burning + r"failed\. Version 1\.5\.0 was",
             LATENCY: burning + "took over 500ms",
             UPTIME: "backup is burning its error budget fast: it was recently down",
         },

@@ -365,6 +365,7 @@ std::string QueryRun::reason_of(const Entry& entry) const {
     if (!entry.value) return fmt::format("No data for {}", what);
     const double threshold = threshold_of(entry);
     const bool bad = condition.breaches(*entry.value, threshold);
+    if (is_burn_rate_alarm(*definition_)) return fmt::format("The burn-rate condition is {}", bad ? "met" : "not met");
     const std::string comparison = fmt::format("{} {:.10g}", promql::to_string(condition.op), threshold);
     if (state == AlarmState::alarm) return fmt::format("{} is {:.10g}, {}{}", what, *entry.value, comparison, waited);
     if (!bad) return fmt::format("{} is {:.10g}, not {}", what, *entry.value, comparison);

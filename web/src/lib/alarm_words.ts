@@ -254,3 +254,7 @@ export const timesText = (p: Part): string =>
 /** How often a state timeline was in ALARM, for its label. */
 export const timesInAlarm = (segs: readonly Stretch[]): string =>
   `fired ${plural(segs.filter((s) => s.state === 'alarm').length, 'time')}`;
+
+/** An SLO generated the definition. Its thresholds are inside its query, and its description states them. */
+export const isBurnRate = (d: { name: string; labels: Record<string, string> } | null): boolean =>
+  !!d?.labels['slo'] && d.name.startsWith('SLO ');

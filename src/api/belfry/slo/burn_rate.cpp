@@ -35,10 +35,27 @@ std::string long_burn_condition(const Slo& slo, const BurnWindow& window) {
 }
 
 /// The share of bad events in the short window, while both windows exceed the threshold.
+/// A 30-minute average understates a new failure, so a higher share in the last five minutes replaces it.
 std::string burn_condition(const Slo& slo, const BurnWindow& window) {
     const SloEvents recent = slo.recent_events(window.short_ms);
-    return fmt::format("({} / {} > {:.6g} and {})", recent.bad, recent.total, burn_threshold(slo, window),
-                       long_burn_condition(slo, window));
+    std::string share = fmt::format("{} / {} > {:.6g}", recent.bad, recent.total, burn_threshold(slo, window));
+    if (window.short_ms == SIX_HOUR_BURN.short_ms) {
+        const SloEvents latest = slo.recent_events(HOUR_BURN.short_ms);
+        share = fmt::format("({0} / {1} > ({2}) or {2})", latest.bad, latest.total, share);
+    }
+    return fmt::format("({} and {})", share, long_burn_condition(slo, window));
+}
+
+std::string burn_threshold_in_words(const Slo& slo, const BurnWindow& window) {
+    return fmt::format("{:.4g} % over both {} and {}", 100 * burn_threshold(slo, window),
+                       promql::print_duration_ms(window.long_ms), promql::print_duration_ms(window.short_ms));
+}
+
+std::string burn_description(const Slo& slo, const std::string& thresholds) {
+    std::string_view measure = "the error rate";
+    if (slo.latency_ms > 0) measure = "the share of slow requests";
+    if (!slo.monitor.empty()) measure = "downtime";
+    return fmt::format("Objective: {}. Fires when {} exceeds {}.", slo.objective_in_words(), measure, thresholds);
 }
 
 /// Labels and annotations are templates.
@@ -56,8 +73,7 @@ std::string burn_summary(const Slo& slo, std::string_view pace) {
         symptom = share + " of recent requests took over " + promql::print_duration_ms(slo.latency_ms);
     if (!slo.monitor.empty()) symptom = "it was recently down " + share + " of the time";
     return template_literal(slo.subject()) + "{{ if gt $value 0.0 }} is burning its error budget " + std::string(pace) +
-           ": " + symptom + "{{ else }} is not burning its error budget " + std::string(pace) +
-           "{{ end }}. Objective: " + slo.objective_in_words() + ".";
+           ": " + symptom + "{{ else }} is not burning its error budget " + std::string(pace) + "{{ end }}.";
 }
 
 /// Its value is 0 while `condition` is empty. Without events in `quiet_ms`, it has no value and keeps its state.
@@ -89,6 +105,8 @@ std::array<catalog::AlarmDefinition, 2> burn_rate_alarms(const Slo& slo, const c
     const std::string is_fast =
         fmt::format("({} or {})", burn_condition(slo, HOUR_BURN), burn_condition(slo, SIX_HOUR_BURN));
     catalog::AlarmDefinition fast = burn_alarm(slo, document, "fast", is_fast, HOUR_BURN.short_ms);
+    fast.description = burn_description(
+        slo, burn_threshold_in_words(slo, HOUR_BURN) + ", or " + burn_threshold_in_words(slo, SIX_HOUR_BURN));
     fast.severity = model::Severity::critical;
     fast.annotations = {{"summary", burn_summary(slo, "fast")},
                         {"unit", "ratio"},
@@ -98,6 +116,7 @@ std::array<catalog::AlarmDefinition, 2> burn_rate_alarms(const Slo& slo, const c
     const std::string is_slow = fmt::format("({} unless ({} or {}))", burn_condition(slo, THREE_DAY_BURN),
                                             burn_condition(slo, HOUR_BURN), long_burn_condition(slo, SIX_HOUR_BURN));
     catalog::AlarmDefinition slow = burn_alarm(slo, document, "slow", is_slow, SIX_HOUR_BURN.short_ms);
+    slow.description = burn_description(slo, burn_threshold_in_words(slo, THREE_DAY_BURN) + ", without a fast burn");
     slow.severity = model::Severity::low;
     slow.interval_ms = 300'000;
     slow.for_ms = 900'000;

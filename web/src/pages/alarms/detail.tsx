@@ -14,6 +14,7 @@ import { messageOf } from '../../api/http.ts';
 import { can } from '../../api/session.ts';
 import {
   forText,
+  isBurnRate,
   lookOf,
   segsOf,
   stateWord,
@@ -326,7 +327,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         {a.pending &&
           !a.covered_by &&
           `Fires ${leftMs >= 1000 ? `in ${lasted(leftMs)}` : 'at the next evaluation'} if the condition still holds. `}
-        {value && (
+        {value && !isBurnRate(d.definition) && (
           <>
             {(!d.definition?.indicator && nameOfValue(d.chart)) || 'The value'} is <b>{value}</b>
             {d.chart?.threshold != null ? `, the threshold is ${fmt(d.chart.threshold, unit)}` : ''}

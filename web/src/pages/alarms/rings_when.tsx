@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import type { Definition, NoData, Part } from '../../api/definitions.ts';
-import { functionWord, opWord, partsText, plainNumber } from '../../lib/alarm_words.ts';
+import { functionWord, isBurnRate, opWord, partsText, plainNumber } from '../../lib/alarm_words.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { tokenizeMonasca } from '../../lib/parse/monasca.ts';
 import { lasted } from '../../lib/timespec.ts';
@@ -168,7 +168,9 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
         </span>
       </header>
       <div class="pbox rw">
-        {as === 'words' && <Words d={def} />}
+        {as === 'words' && (
+          <Words d={isBurnRate(def) ? { ...def, condition: def.description } : def} />
+        )}
         {(as === 'text' || def.language === 'monasca') && (
           <pre class="expr-p">
             {def.language === 'monasca' ? (

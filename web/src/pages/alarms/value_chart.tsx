@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import { Chart } from '../../draw/chart.tsx';
-import { timesInAlarm, unitWord } from '../../lib/alarm_words.ts';
+import { isBurnRate, timesInAlarm, unitWord } from '../../lib/alarm_words.ts';
 import { Colours } from '../../lib/color.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
@@ -68,6 +68,7 @@ export function ValueChart({
   segs: readonly Stretch[];
 }) {
   const q = d.chart?.query ?? '',
+    isBurn = isBurnRate(d.definition),
     lastMs = recentMs(d.alarm, firedMs),
     r = lastMs ? { fromMs: range.value.toMs - lastMs, toMs: range.value.toMs } : range.value,
     shown = segs.flatMap((s) =>
@@ -76,9 +77,11 @@ export function ValueChart({
   return (
     <section class="panel" aria-labelledby="vl">
       <header>
-        <h2 id="vl">Value and threshold</h2>
+        <h2 id="vl">{isBurn ? 'Error ratio while the condition is met' : 'Value and threshold'}</h2>
         <span class="sub mono">
-          {d.definition?.indicator ? '' : (nameOfValue(d.chart) ?? d.metrics[0]?.name ?? '')}
+          {isBurn || d.definition?.indicator
+            ? ''
+            : (nameOfValue(d.chart) ?? d.metrics[0]?.name ?? '')}
         </span>
         <span class="r">
           {lastMs > 0 && (
@@ -101,7 +104,7 @@ export function ValueChart({
           <QueryChart
             query={q}
             language={d.chart!.language}
-            limit={d.chart!.threshold}
+            limit={isBurn ? null : d.chart!.threshold}
             unit={chartUnit(q, unitWord(d.alarm))}
             segs={segs}
             title={`Value of ${d.alarm.name}`}
