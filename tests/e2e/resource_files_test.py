@@ -7,6 +7,7 @@ import tempfile
 import urllib.parse
 
 from cluster_test import QUIET, status_of, wait
+from drill_clock import DrillClock
 from harness import BINARY, Server, check
 
 FILE = """kind: alarm
@@ -134,7 +135,10 @@ def test_a_truncated_or_briefly_missing_file_keeps_its_resources():
         first, second, moved = (pathlib.Path(directory, name + ".yaml") for name in "abc")
         first.write_text(alarm % "first")
         second.write_text(alarm % "second")
-        with Server("--set", f"server.resources_dir={directory}", env=QUIET) as server:
+        clock = DrillClock(directory, 1)
+        with Server(
+            "--set", f"server.resources_dir={directory}", env={**QUIET, **clock.environment("server")}
+        ) as server:
 
             def expect(status, names):
                 response = server.request("POST", "/-/reload", headers=server.admin())
@@ -150,3 +154,7 @@ def test_a_truncated_or_briefly_missing_file_keeps_its_resources():
             moved.write_text(alarm % "second")
             expect(200, {"first", "second"})
             wait("a moved file is not reported", lambda: "pruning waits" not in status_of(server)[1])
+            moved.unlink()
+            expect(200, {"first", "second"})
+            clock.skip(601)
+            wait("a removed file is pruned", lambda: "second" not in belfry(server, "get", "alarms"))
