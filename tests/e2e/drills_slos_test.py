@@ -4,6 +4,7 @@ import time
 
 from drill_rig import drill
 from harness import check
+from registry_test import apply
 from service_metrics_test import backdated, spans_of
 from trends_test import span
 
@@ -34,6 +35,14 @@ def test_burning_an_error_budget_sends_one_message_and_single_failures_none(site
     send(2, error=True, ms=900)
     send(8, "staging", error=True, ms=900)
     site.stay_silent(200)
+
+    def warnings(**fields):
+        resources = [{"kind": "slo", "name": "typo", **checkout, **fields}]
+        return [one["message"] for one in apply(site.server, resources, dry_run=True)["warnings"]]
+
+    check(not warnings(), warnings())
+    check("no requests matched service chekout" in warnings(service="chekout")[0], "a misspelled service")
+    check("environment 'production'" in warnings(environment="prod")[0], "a misspelled environment")
     site.call("POST", "events", {"service": "checkout", "environment": "production", "version": "1.5.0"})
     send(8, error=True, ms=900)
     site.call("POST", ping + "/fail")

@@ -16,7 +16,7 @@ class SloComponent final : public Component {
         : shared_(shared), queries_(queries), catalog_(catalog) {}
 
     [[nodiscard]] Status open() override {
-        catalog_.resources().add(api::slo_kind());
+        catalog_.resources().add(api::slo_kind({queries_.engine(), shared_.clock, shared_.config.query}));
         return {};
     }
     void add_routes(http::Router& router) override {

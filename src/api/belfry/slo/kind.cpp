@@ -1,8 +1,14 @@
 #include "api/belfry/slo/kind.h"
 
 #include "alarm/rules/query_run.h"
+#include "api/belfry/service_calls.h"
 #include "api/belfry/slo/burn_rate.h"
+#include "model/entity.h"
 
+#include <fmt/format.h>
+
+#include <set>
+#include <string>
 #include <utility>
 
 namespace belfry::api {
@@ -27,13 +33,30 @@ Status remove_slo_alarms(resource::Draft& draft) {
     return {};
 }
 
-Status build_slo(resource::Draft& draft) {
+/// Only a warning, because an SLO may precede its service. A tenant without any service gets none.
+Status warn_of_unknown_service(const ServiceApi& services, const Slo& slo, resource::Draft& draft) {
+    query::Context context(draft.document.tenant, services.limits, services.clock);
+    const TrendReader trends(services.engine, {draft.now_ms - SLO_DAY_MS, draft.now_ms}, context, context);
+    std::set<std::string> candidates;
+    for (const model::Labels& labels : TRY(trends.request_series({slo.service}))) {
+        const std::string_view name_space = labels.get(model::ENTITY_NAMESPACE_LABEL);
+        const std::string_view environment = labels.get(model::ENTITY_ENVIRONMENT_LABEL);
+        if (name_space == slo.name_space && environment == slo.environment) return {};
+        candidates.insert(
+            fmt::format("; it had requests with namespace '{}' and environment '{}'", name_space, environment));
+    }
+    if (candidates.empty() && TRY(trends.services_with_spans()).empty()) return {};
+    draft.warnings.push_back(fmt::format("no requests matched service {} in the day before this was applied{}",
+                                         slo.subject(), fmt::join(candidates, "")));
+    return {};
+}
+
+Status build_slo(const ServiceApi& services, resource::Draft& draft) {
     const Slo slo = Slo::read(draft.document.name, draft.spec);
     TRY(check_slo(slo));
     if (!slo.monitor.empty() && slo.objective > 99.95)
         draft.warnings.emplace_back("one check per minute cannot measure an objective above 99.95 %");
-    if (slo.monitor.empty() && slo.environment.empty())
-        draft.warnings.emplace_back("environment is not set, so only requests without an environment are measured");
+    if (slo.monitor.empty()) (void)warn_of_unknown_service(services, slo, draft);  // saving must not depend on a query
     if (!slo.has_alarms) return remove_slo_alarms(draft);
     for (const catalog::AlarmDefinition& definition : burn_rate_alarms(slo, draft.document)) {
         TRY(alarm::check_query_definition(definition));
@@ -46,7 +69,7 @@ Status build_slo(resource::Draft& draft) {
 
 }  // namespace
 
-resource::Kind slo_kind() {
+resource::Kind slo_kind(const ServiceApi& services) {
     using resource::Type;
     return {
         .name = SLO_KIND,
@@ -77,7 +100,7 @@ resource::Kind slo_kind() {
                  .help = "Generates the burn-rate alarms.",
                  .fallback = "true"},
             },
-        .build = build_slo,
+        .build = [services](resource::Draft& draft) { return build_slo(services, draft); },
         .remove = remove_slo_alarms,
     };
 }
