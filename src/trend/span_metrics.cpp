@@ -7,10 +7,39 @@
 #include "trend/opt_out.h"
 #include "trend/stats.h"
 
+#include <array>
+
 namespace belfry::trend {
 namespace {
 
 constexpr std::string_view STATUSES[] = {"STATUS_CODE_UNSET", "STATUS_CODE_OK", "STATUS_CODE_ERROR"};
+
+std::array<std::string_view, 7> span_row_labels(const Sender& sender, const model::Span& span) {
+    return {sender.service,
+            span.name,
+            kind_label(span.kind),
+            STATUSES[static_cast<size_t>(span.status)],
+            "",
+            sender.scope.name_space,
+            sender.scope.environment};
+}
+
+/// `RowTable::find_known` for one batch. Spans of one scope share their sender, so only their own labels are compared.
+class BatchRowCache {
+  public:
+    Row* find(RowTable& table, const Sender& sender, const model::Span& span) {
+        auto& [seen, row] = slots_[sampled_hash(span.name, static_cast<uint64_t>(span.kind)) % slots_.size()];
+        if (row == nullptr || seen->scope != span.scope || seen->kind != span.kind || seen->status != span.status ||
+            seen->name != span.name) {
+            seen = &span;
+            row = table.find_known(span_row_labels(sender, span));
+        }
+        return row;
+    }
+
+  private:
+    std::array<std::pair<const model::Span*, Row*>, 64> slots_{};
+};
 
 }  // namespace
 
@@ -29,15 +58,10 @@ const std::string& SpanMetrics::make_key(const Sender& sender, const model::Span
 /// Past the limit a service's new names count together, and then all new services do. These rows are few: one for each
 /// kind and status, and the services have a tenth of the limit for theirs.
 Row& SpanMetrics::row_of(const Sender& sender, const model::Span& span) {
-    const std::string_view kind = kind_label(span.kind);
-    const std::string_view status = STATUSES[static_cast<size_t>(span.status)];
-    const std::string_view labels[] = {sender.service,          span.name, kind, status, "", sender.scope.name_space,
-                                       sender.scope.environment};
-    if (Row* row = table_.find_known(labels)) return *row;
     make_key(sender, span, false);
     if (table_.find(key_) != nullptr || table_.has_room(key_)) {
         Row& row = table_.at(key_);
-        table_.keep_known(labels, key_);
+        table_.keep_known(span_row_labels(sender, span), key_);
         return row;
     }
     trend_overflow_spans.add();
@@ -70,6 +94,7 @@ ResolvedSpans SpanMetrics::count(const model::SpanBatch& batch,
     uint32_t scope = UINT32_MAX;
     ResolvedSpans out{senders_of(batch), std::vector<uint64_t>(batch.spans.size())};
     bool is_excluded = false;
+    BatchRowCache cache;
     for (size_t i = 0; i < batch.spans.size(); ++i) {
         if (skipped[i] != 0) continue;
         const model::Span& span = batch.spans[i];
@@ -80,7 +105,8 @@ ResolvedSpans SpanMetrics::count(const model::SpanBatch& batch,
         if (is_excluded) continue;
         const int64_t duration_ns = model::duration_ns_of(span);
         Sender& sender = out.senders[batch.scopes[scope].resource];
-        Row& row = row_of(sender, span);
+        Row* const known = cache.find(table_, sender, span);
+        Row& row = known != nullptr ? *known : row_of(sender, span);
         out.row_ids[i] = row.id;
         const uint32_t late_slot = late_slot_of(span, time_ms);
         Counts& counts = table_.counts_of(row, late_slot);
