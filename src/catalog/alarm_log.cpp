@@ -1,13 +1,19 @@
 #include "catalog/alarm_log.h"
 
+#include "base/hex.h"
 #include "catalog/secret.h"
+
+#include <unistd.h>
+
+#include <array>
 
 namespace belfry::catalog {
 
 std::string random_uuid() {
-    // 26 letters carry 130 bits: their digest has as many, and a UUID shows 122 of them
-    const Digest random = digest(random_text(26));
-    std::string out = to_hex(random).substr(0, 32);
+    std::array<uint8_t, 16> random{};
+    if (getentropy(random.data(), random.size()) != 0)
+        fatal(make_error(Code::internal, "cannot get random numbers from the operating system"));
+    std::string out = hex_encode(random);
     out[12] = '4';
     out[16] = "89ab"[random[8] & 3];
     for (const size_t at : {8U, 13U, 18U, 23U})
