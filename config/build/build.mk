@@ -20,7 +20,7 @@ export CCACHE_PCH_EXTSUM := 1
 
 COLD_SOURCES := $(addprefix src/,$(shell grep '^[a-z%]' config/build/cold_sources.txt))
 # The innermost loops. In a large unit, g++ reaches its inlining limit first, which slows them by up to a quarter.
-INNER_SOURCES_release_gcc := $(addprefix src/,codec/chunk.cpp codec/%_column.cpp codec/exposition.cpp ingest/exposition/% \
+INNER_SOURCES_release_gcc := $(addprefix src/,base/json.cpp codec/chunk.cpp codec/%_column.cpp codec/exposition.cpp ingest/exposition/% \
   ingest/prometheus/decode% ingest/prometheus/map% ingest/logs/level.cpp ingest/loki/decode.cpp store/log/text_values.cpp \
   store/log/text_writer.cpp store/log/words.cpp capture/protocol/http1% capture/protocol/http_message.cpp capture/tracker% \
   capture/%_secrets.cpp capture/redactor% capture/service_metrics.cpp capture/protocol/span_export.cpp \
