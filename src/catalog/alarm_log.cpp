@@ -1,7 +1,6 @@
 #include "catalog/alarm_log.h"
 
 #include "base/hex.h"
-#include "catalog/secret.h"
 
 #include <unistd.h>
 

@@ -150,6 +150,7 @@ Result<Database> Database::open(const std::string& path) {
     Database database = TRY(connect(path, vfs));
     if (vfs != nullptr) keep_disk_headroom(database.db_.get());
     // A transaction may hold 32 MiB of dirty pages. Pages that spill earlier are written and read several times.
+    // SQLite also reads the low byte of that page count as a boolean, so it must not be a multiple of 256.
     auto set = database.execute(
         "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA foreign_keys=ON; PRAGMA trusted_schema=OFF; "
         "PRAGMA cache_spill=8191;");
