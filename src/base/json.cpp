@@ -1,5 +1,6 @@
 #include "base/json.h"
 
+#include "base/json_fast_parser.h"
 #include "base/json_plain.h"
 #include "base/number.h"
 #include "base/utf8.h"
@@ -141,6 +142,14 @@ JsonWriter& JsonWriter::raw(std::string_view json) {
 }
 
 Result<JsonView> JsonView::parse(std::string_view text) {
+    const auto view_of = [](nlohmann::json document) {
+        JsonView view;
+        view.document_ = std::make_shared<const nlohmann::json>(std::move(document));
+        view.node_ = view.document_.get();
+        return view;
+    };
+    if (nlohmann::json document; JsonFastParser<nlohmann::json>::parse(text, DEPTH_MAX, document))
+        return view_of(std::move(document));
     // The depth is checked by hand: the library's parser is not recursive, but its destructor and dump are.
     int depth = 0;
     bool in_string = false;
@@ -160,10 +169,7 @@ Result<JsonView> JsonView::parse(std::string_view text) {
         }
     }
     try {
-        JsonView view;
-        view.document_ = std::make_shared<const nlohmann::json>(nlohmann::json::parse(text));
-        view.node_ = view.document_.get();
-        return view;
+        return view_of(nlohmann::json::parse(text));
     } catch (const nlohmann::json::parse_error& e) {
         return make_error(Code::invalid, "bad JSON: {}", cause_of(text, e.byte, e.what()));
     } catch (const nlohmann::json::exception&) {
