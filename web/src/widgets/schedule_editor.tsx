@@ -11,7 +11,7 @@ import {
   type ScheduleSettings,
 } from '../api/schedules.ts';
 import { inert } from '../lib/logs/line.ts';
-import { advice, scheduledScript } from '../lib/pxl/schedule.ts';
+import { advice, scheduledScript } from './schedule_settings.ts';
 import { parseVis } from '../lib/pxl/vis.ts';
 import { Fld } from '../parts/ask.tsx';
 import { Duration } from '../parts/field.tsx';

@@ -16,7 +16,7 @@ import {
   settingsOf,
   TYPE_NAMES,
   type Draft,
-} from '../lib/uptime_settings.ts';
+} from './uptime_settings.ts';
 
 /** Label, placeholder and hint of the target field. */
 const TARGETS = {

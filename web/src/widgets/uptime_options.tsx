@@ -4,7 +4,7 @@ import { Fld } from '../parts/ask.tsx';
 import { Duration } from '../parts/field.tsx';
 import { SecretHeaders, SecretInput } from '../parts/secrets.tsx';
 import { Seg } from '../parts/seg.tsx';
-import { AUTH_NAMES, type Draft } from '../lib/uptime_settings.ts';
+import { AUTH_NAMES, type Draft } from './uptime_settings.ts';
 
 interface Props {
   draft: Draft;

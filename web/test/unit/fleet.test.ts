@@ -6,14 +6,14 @@ import type { MonitorSettings } from '../../src/api/uptime.ts';
 import { mergeEntities, partialText } from '../../src/lib/pxl/fleet.ts';
 import type { Table } from '../../src/lib/pxl/table.ts';
 import { byUrgency, probeSummary, summary } from '../../src/pages/agents/health.ts';
-import { advice, lagMs, scheduledScript, stateOf } from '../../src/lib/pxl/schedule.ts';
+import { advice, lagMs, scheduledScript, stateOf } from '../../src/widgets/schedule_settings.ts';
 import {
   availabilityText,
   bucketMs,
   durationQuery,
   stretchesOf,
 } from '../../src/pages/uptime/history.ts';
-import { cronExample, draftOf, settingsOf } from '../../src/lib/uptime_settings.ts';
+import { cronExample, draftOf, settingsOf } from '../../src/widgets/uptime_settings.ts';
 
 const agent = (name: string, more: Partial<Agent> = {}): Agent =>
   ({ name, state: 'healthy', outdated: false, problem: '', probes: [], ...more }) as Agent;

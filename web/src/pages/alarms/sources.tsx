@@ -9,7 +9,7 @@ import {
 } from '../../api/definitions.ts';
 import { saveMonitor } from '../../api/uptime.ts';
 import { quote } from '../../lib/parse/promql.ts';
-import { isRestricted, ROWS_ALARM } from '../../lib/pxl/schedule.ts';
+import { isRestricted, ROWS_ALARM } from '../../widgets/schedule_settings.ts';
 import { durationText } from '../../lib/timespec.ts';
 import {
   DOWN_ALARM,
@@ -17,7 +17,7 @@ import {
   draftOf,
   missingSetting,
   settingsOf,
-} from '../../lib/uptime_settings.ts';
+} from '../../widgets/uptime_settings.ts';
 import { Choose } from '../../parts/choose.tsx';
 import { Panel } from '../../parts/empty.tsx';
 import { Duration } from '../../parts/field.tsx';

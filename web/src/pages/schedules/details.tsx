@@ -24,7 +24,7 @@ import {
   OUTCOMES,
   ROWS_ALARM,
   stateOf,
-} from '../../lib/pxl/schedule.ts';
+} from '../../widgets/schedule_settings.ts';
 
 /** A lag within the age of the list is not a lag of the schedule. */
 export function lagText(s: Schedule): string {

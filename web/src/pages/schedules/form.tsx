@@ -4,7 +4,7 @@ import { messageOf } from '../../api/http.ts';
 import type { ScheduleSettings } from '../../api/schedules.ts';
 import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
-import { isRestricted } from '../../lib/pxl/schedule.ts';
+import { isRestricted } from '../../widgets/schedule_settings.ts';
 import { Check } from '../../parts/check.tsx';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';

@@ -15,7 +15,7 @@ import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
 import { Destinations } from './destinations.tsx';
 import { lagText, ScheduleDetails } from './details.tsx';
 import { FormPage } from './form.tsx';
-import { stateOf } from '../../lib/pxl/schedule.ts';
+import { stateOf } from '../../widgets/schedule_settings.ts';
 
 const COLUMNS: readonly Column<Schedule>[] = [
   { title: 'Interval', class: 'num', cell: (s) => durationText(s.interval_ms) },

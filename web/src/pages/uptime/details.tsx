@@ -26,7 +26,7 @@ import {
   settingsOf,
   STATES,
   TYPE_NAMES,
-} from '../../lib/uptime_settings.ts';
+} from '../../widgets/uptime_settings.ts';
 
 export interface History {
   /** Empty without samples. */

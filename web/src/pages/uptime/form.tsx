@@ -1,7 +1,7 @@
 // The dialog that edits a monitor. The alarm form creates them.
 import { useState } from 'preact/hooks';
 import { saveMonitor, type Monitor } from '../../api/uptime.ts';
-import { draftOf, missingSetting, settingsOf } from '../../lib/uptime_settings.ts';
+import { draftOf, missingSetting, settingsOf } from '../../widgets/uptime_settings.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
 import { UptimeFields } from '../../widgets/uptime_fields.tsx';

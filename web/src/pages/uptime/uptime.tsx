@@ -23,7 +23,7 @@ import {
   SAMPLE_MS,
   stretchesOf,
 } from './history.ts';
-import { byState, STATES, TYPE_NAMES } from '../../lib/uptime_settings.ts';
+import { byState, STATES, TYPE_NAMES } from '../../widgets/uptime_settings.ts';
 
 /** A long range is reloaded less often: once per this fraction of its length. */
 const RELOADS_PER_RANGE = 5760;

@@ -1,7 +1,7 @@
 // A schedule's lag and state, and the conversion of a Live script to one that reads a window. Pure.
-import type { Schedule, ScheduleSettings } from '../../api/schedules.ts';
-import { objectOf, objectsOf, textOf, type JsonObject } from './json.ts';
-import type { Arguments, Source } from './vis.ts';
+import type { Schedule, ScheduleSettings } from '../api/schedules.ts';
+import { objectOf, objectsOf, textOf, type JsonObject } from '../lib/pxl/json.ts';
+import type { Arguments, Source } from '../lib/pxl/vis.ts';
 
 /** The name of the built-in alarm. */
 export const ROWS_ALARM = 'Scheduled script found rows';
