@@ -41,6 +41,7 @@
 #include "ingest/traces/span_limits_config.h"
 #include "ingest/traces/span_rules_config.h"
 #include "ingest/xray/xray_config.h"
+#include "insight/insight_config.h"
 #include "journal/segment_log.h"
 #include "kafka/kafka_config.h"
 #include "notify/notify_config.h"
@@ -106,6 +107,7 @@ struct Config {
     capture::CaptureConfig capture;
     fleet::FleetConfig fleet;
     events::EventsConfig events;
+    insight::InsightConfig insights;
     shard::ShardConfig shards;
     entity::EntityConfig entities;
 };

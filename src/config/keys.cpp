@@ -38,6 +38,7 @@
 #include "ingest/syslog/config_keys.h"
 #include "ingest/traces/config_keys.h"
 #include "ingest/xray/config_keys.h"
+#include "insight/config_keys.h"
 #include "journal/config_keys.h"
 #include "kafka/config_keys.h"
 #include "notify/config_keys.h"
@@ -90,6 +91,7 @@ std::vector<Key> make_keys() {
     add(all, &Config::agent, ingest::agent::agent_keys());
     add(all, &Config::fleet, fleet::fleet_keys());
     add(all, &Config::events, events::events_keys());
+    add(all, &Config::insights, insight::insight_keys());
     add(all, &Config::entities, entity::entity_keys());
     add(all, &Config::shards, shard::shard_keys());
     add(all, &Config::transform, alarm::transform_keys());

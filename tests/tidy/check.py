@@ -26,6 +26,7 @@ ROOMS = [
     ["audit"],
     ["uptime"],  # monitors, and the probes that the checks in ingest/agent share
     ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others
+    ["insight"],  # root-cause analysis
     ["events"],  # changes to entities, and error tracking
     ["entity"],  # an index that is derived from the query sources
     ["resource"],  # the registry of kinds that users define

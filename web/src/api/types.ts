@@ -848,6 +848,48 @@ export type IngestionRejection = {
   sample: string;
 };
 
+export type InsightCause = {
+  entity: InsightEntity;
+  /** From 0 to 1. Notifications repeat a cause from 0.5 on. */
+  confidence: number;
+  summary: string;
+  evidence: InsightEvidence[];
+};
+
+export type InsightEntity = {
+  kind: EntityType;
+  name: string;
+  namespace: string;
+  environment: string;
+  display_name: string;
+  /** Its page. */
+  path: string;
+};
+
+export type InsightEvidence = {
+  summary: string;
+  language: "promql" | "logql" | "traceql" | "events";
+  query: string;
+  /** The page that shows it, with its time range. */
+  path: string;
+};
+
+/** Times are Unix seconds. */
+export type Insights = {
+  start: number;
+  end: number;
+  baseline_start: number;
+  baseline_end: number;
+  scope?: InsightEntity;
+  /** The likeliest first. */
+  causes: InsightCause[];
+  not_examined: {
+    signal: "traces" | "logs" | "metrics" | "events";
+    reason: string;
+  }[];
+  warnings?: string[];
+};
+
 export type Invitation = {
   id: string;
   tenant: string;

@@ -1,0 +1,53 @@
+#pragma once
+
+#include "base/json.h"
+#include "base/result.h"
+#include "model/entity.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+// The request and the result of a root-cause analysis. api/schema/insights.api describes their JSON.
+
+namespace belfry::insight {
+
+/// From this confidence on, a notification repeats a cause.
+inline constexpr double CONFIDENT_CAUSE = 0.5;
+
+struct Windows {
+    int64_t start_ms = 0;
+    int64_t end_ms = 0;  // later data is ignored
+    int64_t baseline_start_ms = 0;
+    int64_t baseline_end_ms = 0;
+};
+
+struct Evidence {
+    std::string summary;
+    std::string language;  // promql, logql, traceql or events
+    std::string query;
+    std::string path;  // the page that shows it, with its time range
+};
+
+struct Cause {
+    model::EntityRef entity;
+    double confidence = 0;
+    std::string summary;  // one sentence that names the entity, without a final period
+    std::vector<Evidence> evidence;
+};
+
+/// Something that the analysis could not examine, or examined only in part.
+struct Omission {
+    std::string signal;  // traces, logs, metrics or events
+    std::string reason;
+};
+
+struct Report {
+    Windows windows;
+    std::optional<model::EntityRef> scope;  // the entity with the symptom
+    std::vector<Cause> causes;              // the likeliest first
+    std::vector<Omission> not_examined;
+};
+
+}  // namespace belfry::insight
