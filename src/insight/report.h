@@ -50,4 +50,12 @@ struct Report {
     std::vector<Omission> not_examined;
 };
 
+/// `InsightEntity`, `InsightCause` and `Insights`, each as a whole object. The readers accept what the writers write.
+void write_entity(JsonWriter& json, const model::EntityRef& entity);
+void write_cause(JsonWriter& json, const Cause& cause);
+void write_report(JsonWriter& json, const Report& report);
+[[nodiscard]] model::EntityRef read_entity(const JsonView& json);
+[[nodiscard]] Cause read_cause(const JsonView& json);
+[[nodiscard]] Report read_report(const JsonView& json);
+
 }  // namespace belfry::insight
