@@ -79,6 +79,15 @@ export type Alarm = {
   } | null;
 };
 
+export type AlarmAnalysis = {
+  at_ms: number;
+  /** When the alarm began to fire that time; 0 while it is pending. */
+  fired_ms: number;
+  /** The cause that notifications repeat: it is confident, and related to the alarm's entity. */
+  cause: InsightCause | null;
+  report: Insights;
+};
+
 /** One condition in words. `join` is what stands before it; the first has none. */
 export type AlarmCondition = {
   function: string;
@@ -222,6 +231,17 @@ export type AlarmIndicator = {
   built_in: boolean;
 };
 
+export type AlarmInsights = {
+  /** `queued`: the first analysis is not ready. `none`: the alarm has not fired within the retention. */
+  status: "ready" | "queued" | "failed" | "disabled" | "none";
+  /** Why the analysis failed. */
+  error?: string;
+  /** Newest first, including those of earlier times that it fired. */
+  analyses: AlarmAnalysis[];
+  /** The incident of the last time that it fired. */
+  incident: Incident | null;
+};
+
 /** `promql` is TraceQL, too: the text tells. */
 export type AlarmLanguage = "monasca" | "promql" | "logql";
 
@@ -254,6 +274,13 @@ export type AlarmStrips = {
   cut?: string[];
 };
 
+/** The alarm definition that a monitor owns. It has the monitor's ID and name. */
+export type AnomalyAlarm = {
+  severity?: Severity;
+  /** IDs of receivers, notified when it fires and resolves. Routes apply as well. */
+  receivers?: string[];
+};
+
 export type AnomalyDetector = {
   type: string;
   hint: string;
@@ -269,6 +296,15 @@ export type AnomalyMonitor = {
   id?: string;
   name: string;
   query: string;
+  /** `promql` includes TraceQL. */
+  language?: "promql" | "logql";
+  sensitivity?: "low" | "medium" | "high";
+  tail?: "two" | "right" | "left";
+  /** For notifications: seconds, bytes, bytes/s, ratio, percent or a suffix. Default: inferred. */
+  unit?: string;
+  alarm?: AnomalyAlarm | null;
+  /** Read-only: the expression of an alarm on this monitor. It needs no pending period. */
+  condition?: string;
   detector?: string;
   status?: AnomalyStatus | null;
   [key: string]: unknown;
@@ -279,6 +315,8 @@ export type AnomalySeries = {
   detector: string;
   cycle: number;
   errors?: { [key: string]: number | null };
+  /** What the default detector still lacks history for. With `range`, it cannot fire yet. */
+  learning?: "range" | "daily" | "weekly" | null;
 } & {
   at_ms: number;
   level: string;
@@ -297,6 +335,10 @@ export type AnomalyStatus = {
   weak: number;
   strong: number;
   soonest_s: number | null;
+  /** Series with too little history to be evaluated. */
+  warming_up?: number;
+  /** The evaluation interval in use. */
+  step_ms?: number;
   duration_s?: number;
   evaluated_ms?: number;
   missed?: number;
@@ -398,6 +440,12 @@ export type BandPreview = {
   to_ms: number;
   step_ms: number;
   series_count: number;
+  /** How often and how long the alarm would have fired, summed over all series. */
+  alarms?: number;
+  firing_ms?: number;
+  condition?: string;
+  unit?: string;
+  /** At most 20, those that fired longest first. */
   series: BandSeries[];
 };
 
@@ -414,6 +462,13 @@ export type BandSeries = {
   levels: string[];
   errors?: { [key: string]: number | null };
   scores?: (number | null)[];
+  /** When the alarm would have fired. */
+  firing?: {
+    from_ms: number;
+    to_ms: number;
+  }[];
+  /** What the default detector still lacks history for. With `range`, it cannot fire yet. */
+  learning?: "range" | "daily" | "weekly" | null;
 };
 
 export type BrowserSession = {
@@ -820,6 +875,58 @@ export type HostSeries = {
 };
 
 export type HostUnit = "ratio" | "bytes" | "bytes_per_s" | "per_s" | "count" | "seconds";
+
+export type Incident = {
+  id: string;
+  title: string;
+  status: "open" | "resolved";
+  /** The highest of its alarms. */
+  severity: Severity;
+  started_ms: number;
+  resolved_ms: number | null;
+  alarms_total: number;
+  alarms_firing: number;
+  /** The first ten. */
+  entities: InsightEntity[];
+  entities_total: number;
+  cause: InsightCause | null;
+};
+
+export type IncidentAlarm = {
+  id: string;
+  name: string;
+  summary: string;
+  severity: Severity;
+  entity: InsightEntity | null;
+  fired_ms: number;
+  resolved_ms: number | null;
+  /** Why it is part of the incident: "checkout calls payments". Empty for the first alarm. */
+  relation: string;
+};
+
+export type IncidentDetail = Incident & {
+  /** In the order in which they fired. */
+  alarms: IncidentAlarm[];
+  /** Oldest first. */
+  timeline: IncidentTimelineEntry[];
+  /** The analysis that found `cause`, or else the newest one. */
+  report: Insights | null;
+};
+
+export type IncidentList = {
+  /** Open ones first, then the newest first. */
+  incidents: Incident[];
+  total: number;
+  open: number;
+};
+
+export type IncidentTimelineEntry = {
+  at_ms: number;
+  kind: "fired" | "resolved" | "acknowledged" | "event" | "cause";
+  text: string;
+  /** The page of the alarm or entity; may be empty. */
+  path: string;
+};
 
 export type IngestionReceiver = {
   id: string;
@@ -1306,6 +1413,7 @@ export type Responses = {
   "GET alarms/:id/history": {
     entries: AlarmHistoryEntry[];
   };
+  "GET alarms/:id/insights": AlarmInsights;
   "GET alarms/strips": AlarmStrips;
   "GET anomaly-monitors": {
     monitors: AnomalyMonitor[];
@@ -1354,6 +1462,8 @@ export type Responses = {
     }[];
   };
   "GET host/live": HostLive;
+  "GET incidents": IncidentList;
+  "GET incidents/:id": IncidentDetail;
   "GET invitations": {
     invitations: Invitation[];
   };
