@@ -98,6 +98,11 @@ uint32_t role_bits(const Identity& identity) {
 
 }  // namespace
 
+bool writes_by_tenant_role(const Identity& identity) {
+    const auto has = [&identity](std::string_view role) { return std::ranges::count(identity.roles, role) > 0; };
+    return identity.role != Role::admin && !has(MONASCA_USER_ROLE) && (has(EDITOR_ROLE) || has(TENANT_ADMIN_ROLE));
+}
+
 std::span<const Action> all_actions() {
     return ACTION_TABLE;
 }

@@ -18,6 +18,9 @@ inline constexpr std::string_view MONASCA_USER_ROLE = "monasca-user";
 /// The only roles that a tenant's admin may grant.
 inline constexpr std::array<std::string_view, 3> TENANT_ROLES = {VIEWER_ROLE, EDITOR_ROLE, TENANT_ADMIN_ROLE};
 
+/// It is an editor or tenant admin, and has none of the wider rights of admins and Monasca users.
+[[nodiscard]] bool writes_by_tenant_role(const Identity& identity);
+
 /// Does one of the identity's roles include the action? Scope and credential are checked by `authorise`.
 [[nodiscard]] bool has_role_for(const Identity& identity, const Action& action);
 

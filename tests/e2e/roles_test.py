@@ -129,6 +129,7 @@ def test_only_monitors_and_webhooks_of_tenant_users_stay_in_their_tenant():
             ("editor", ann, API, [200, 404]),
             ("monasca", ann, "/monasca/v2.0/", [200, 404]),
             ("admin", admin, API, [404, 200]),
+            ("monasca-user", sign_in(server, "mona", {"shop": ["monasca-user"]}), API, [404, 200]),
         ):
             transaction = API + "queue/transactions/" + name
             webhook = {"name": name, "type": "WEBHOOK", "address": f"http://127.0.0.1:{server.port}{transaction}"}

@@ -121,7 +121,7 @@ Status build_receiver(const notify::NotifyConfig& config, resource::Draft& draft
             return make_error(Code::invalid, "address must be a URL such as https://example.org/hook");
         return checked;
     }
-    method.is_restricted = draft.author.tenant_bound;
+    method.is_restricted = http::writes_by_tenant_role(draft.author);
     draft.document = catalog::to_document(method);
     return {};
 }
@@ -192,7 +192,7 @@ Status build_routing(const notify::NotifyConfig& config, resource::Draft& draft)
     notify::RoutingSource source;
     source.templates = notify::routing_source(draft.document).templates;
     source.yaml = stored.yaml;
-    source.is_restricted = draft.author.tenant_bound;
+    source.is_restricted = http::writes_by_tenant_role(draft.author);
     if (given != notify::shown_yaml(stored.yaml)) source.yaml = TRY(notify::restore_secrets(given, stored.yaml));
     // The routing's own route does not return uploaded templates, so an edit of its response keeps them.
     if (draft.is_declared || source.yaml == given) stored.templates.clear();
@@ -209,11 +209,8 @@ Status build_routing(const notify::NotifyConfig& config, resource::Draft& draft)
 }  // namespace
 
 std::string visible_address(const catalog::NotificationMethod& method, const http::Request& request, bool is_writer) {
-    const http::Identity& reader = request.identity;
     const std::string mask = lower(request.query.get("mask_secrets").value_or("false"));
-    const auto has = [&](std::string_view role) { return std::ranges::count(reader.roles, role) > 0; };
-    const bool is_tenant_role = reader.role != http::Role::admin && !has(http::MONASCA_USER_ROLE) &&
-                                (has(http::EDITOR_ROLE) || has(http::TENANT_ADMIN_ROLE));
+    const bool is_tenant_role = http::writes_by_tenant_role(request.identity);
     const bool is_hidden = has_secret_address(method.type) && (is_tenant_role || (mask != "false" && mask != "0"));
     return is_writer && !is_hidden ? method.address : std::string(resource::SECRET_MASK);
 }
