@@ -7,7 +7,6 @@ namespace {
 
 constexpr size_t MATCHERS_MAX = 100;
 constexpr size_t COMMENT_BYTES_MAX = 10'000;
-constexpr int64_t TIME_MS_MAX = 32'503'680'000'000;  // the year 3000
 
 }  // namespace
 
@@ -22,7 +21,7 @@ Status check_silence(const catalog::Silence& silence, int64_t now_ms) {
                           "at least one matcher must not match the empty string, or everything would be silenced");
     if (silence.ends_ms <= silence.starts_ms) return make_error(Code::invalid, "a silence must end after it starts");
     if (silence.ends_ms <= now_ms) return make_error(Code::invalid, "the end of the silence is in the past");
-    if (silence.starts_ms < 0 || silence.ends_ms > TIME_MS_MAX)
+    if (silence.starts_ms < 0 || silence.ends_ms > SILENCE_END_MS_MAX)
         return make_error(Code::invalid, "a silence must be between the years 1970 and 3000");
     if (silence.comment.empty()) return make_error(Code::invalid, "a silence needs a reason (comment)");
     if (silence.comment.size() > COMMENT_BYTES_MAX || !is_utf8(silence.comment))

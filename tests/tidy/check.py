@@ -48,6 +48,7 @@ ROOMS = [
 ]
 # (from, to) that the rows alone do not say, and why
 EXTRA = {
+    ("alarm", "notify"): "muting an alarm saves a silence",
     ("fleet", "uptime"): "heartbeats carry monitors and their results",
     ("http", "net"): "the front door stands on the loops' connections",
 }

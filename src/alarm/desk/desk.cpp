@@ -2,6 +2,9 @@
 
 #include "base/utf8.h"
 #include "catalog/alarm_merge.h"
+#include "notify/silence_check.h"
+#include "notify/silence_kind.h"
+#include "resource/adapter.h"
 
 namespace belfry::alarm {
 namespace {
@@ -192,28 +195,27 @@ Result<catalog::Silence> Desk::mute(std::string_view tenant,
     if (quiet.until_ms == 0) return make_error(Code::invalid, "until_ms is required: a mute must have an end time");
     const std::lock_guard lock(mutex_);
     TRY(find(tenant, id));
-    catalog::Silence silence{.id = catalog::random_uuid(), .tenant = std::string(tenant), .starts_ms = now_ms};
+    catalog::Silence silence{.tenant = std::string(tenant), .starts_ms = now_ms};
     if (auto before = mutes_of(parts_.catalog, tenant, id, now_ms); !before.empty())
         silence = std::move(before.front());
     if (silence.matchers.empty())
         silence.matchers.push_back(
             TRY(model::Matcher::make(model::Matcher::Op::equal, std::string(ALARM_ID), std::string(id))));
     silence.starts_ms = std::min(silence.starts_ms, now_ms);
-    silence.ends_ms = quiet.until_ms;
-    silence.created_by = by;
+    silence.ends_ms = std::min(quiet.until_ms, notify::SILENCE_END_MS_MAX);
     silence.comment = quiet.reason;
-    TRY(parts_.changes.save_document(catalog::to_document(silence), by));
-    return silence;
+    const resource::SaveRequest request{.author = {.user = std::string(by), .tenant = silence.tenant},
+                                        .spec = resource::json_view(catalog::to_document(silence).json),
+                                        .id = silence.id};
+    return catalog::read_silence(TRY(resource::save(parts_.changes, notify::silence_kind(std::string(by)), request)));
 }
 
 Status Desk::unmute(std::string_view tenant, std::string_view id, std::string_view by) {
     const std::lock_guard lock(mutex_);
     TRY(find(tenant, id));
-    const int64_t now_ms = parts_.clock.now_ms();
-    for (catalog::Silence& silence : mutes_of(parts_.catalog, tenant, id, now_ms)) {
-        silence.ends_ms = now_ms;
-        TRY(parts_.changes.save_document(catalog::to_document(silence), by));
-    }
+    const http::Identity author{.user = std::string(by), .tenant = std::string(tenant)};
+    for (const catalog::Silence& silence : mutes_of(parts_.catalog, tenant, id, parts_.clock.now_ms()))
+        TRY(resource::remove(parts_.changes, notify::silence_kind(), author, silence.id));
     return {};
 }
 

@@ -1,8 +1,8 @@
 #include "api/alertmanager/alertmanager_api.h"
-#include "api/belfry/kinds.h"
 #include "base/rfc3339.h"
 #include "http/route_table.h"
 #include "notify/silence_check.h"
+#include "notify/silence_kind.h"
 #include "resource/adapter.h"
 
 namespace belfry::api {
@@ -81,7 +81,7 @@ Result<catalog::Document> put(const AlertmanagerParts& parts, const http::Reques
         if (notify::status_of(before, now_ms) == "expired") silence.id.clear();
     }
     const JsonView spec = resource::json_view(catalog::to_document(silence).json);
-    return resource::save(parts.changes, silence_kind(silence.created_by),
+    return resource::save(parts.changes, notify::silence_kind(silence.created_by),
                           {silence_author(request, silence), spec, silence.id});
 }
 
@@ -125,7 +125,7 @@ Result<http::Response> one(const AlertmanagerParts& parts, const http::Request& 
 
 Result<http::Response> expire(const AlertmanagerParts& parts, const http::Request& request) {
     const Silence silence = TRY(find(parts, id_of(request), request.identity.tenant));
-    TRY(resource::remove(parts.changes, silence_kind(), silence_author(request, silence), silence.id));
+    TRY(resource::remove(parts.changes, notify::silence_kind(), silence_author(request, silence), silence.id));
     return http::empty_response(200);
 }
 

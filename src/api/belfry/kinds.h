@@ -2,7 +2,6 @@
 
 #include "resource/kind.h"
 
-#include <optional>
 #include <string>
 
 namespace belfry::alarm {
@@ -31,8 +30,6 @@ struct ScrapeJobParts;
 [[nodiscard]] resource::Kind receiver_kind(const notify::NotifyConfig& config);
 [[nodiscard]] resource::Kind routing_kind(notify::Engine& engine);
 [[nodiscard]] resource::Kind scrape_job_kind(const ScrapeJobParts& parts);
-/// `creator` replaces the author as `created_by`, which Alertmanager's clients choose themselves.
-[[nodiscard]] resource::Kind silence_kind(const std::optional<std::string>& creator = {});
 
 /// The address as the receivers' own routes return it. For compatibility, admins and Monasca users also get one that is a
 /// secret, unless they ask for `mask_secrets`. `is_writer`: the caller may change receivers.

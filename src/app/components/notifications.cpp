@@ -6,6 +6,7 @@
 #include "app/configuration/file_report.h"
 #include "app/exposure.h"
 #include "base/log.h"
+#include "notify/silence_kind.h"
 #include "resource/service.h"
 
 namespace belfry::app {
@@ -62,7 +63,7 @@ void NotifyComponent::refresh_texts(model::Alarm& alarm) const {
 void NotifyComponent::add_routes(http::Router& router) {
     catalog_.resources().add(api::receiver_kind(engine_->config()));
     catalog_.resources().add(api::routing_kind(*engine_));
-    catalog_.resources().add(api::silence_kind());
+    catalog_.resources().add(notify::silence_kind());
     api::add_notification_routes(router, {.clock = shared_.clock,
                                           .engine = *engine_,
                                           .catalog = catalog_.catalog(),

@@ -75,6 +75,7 @@ TEST_CASE("a mute is a silence on the alarm's id, moved by another mute and ende
     CHECK(f.desk.mute("default", "a", {"more", now_ms + 5000}, "bob")->id == silence->id);
     CHECK(f.desk.muted_until("default", "a") == now_ms + 5000);
     CHECK_FALSE(f.desk.muted_until("shop", "a").has_value());
+    CHECK(f.desk.mute("default", "a", {"forever", INT64_MAX}, "bob").ok());
     REQUIRE(f.desk.unmute("default", "a", "ana").ok());
     CHECK_FALSE(f.desk.muted_until("default", "a").has_value());
     CHECK(f.catalog->snapshot()->document(catalog::SILENCE, silence->id, "default") !=
