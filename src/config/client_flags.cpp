@@ -25,6 +25,19 @@ void FlagTree::add_logs() {
     add_client_flags(sub);
 }
 
+void FlagTree::add_why() {
+    CLI::App* sub = command(app, "why", Command::why, "Show the likely causes of a service's or host's problem");
+    sub->add_option("SERVICE", line.entity, "The service or host with the symptom; default: all");
+    sub->add_option("--environment,--env", line.environment, "The service's environment")->type_name("NAME");
+    CLI::Option* since =
+        sub->add_option("--since", line.since, "How long ago the problem began; default: 15m")->type_name("TIME");
+    sub->add_option("--start", line.start, "When it began: 2026-12-18 14:00, now-1h, ...")
+        ->type_name("TIME")
+        ->excludes(since);
+    sub->add_option("--end", line.end, "When it ended; default: now")->type_name("TIME");
+    add_client_flags(sub);
+}
+
 void FlagTree::add_status() {
     CLI::App* sub =
         command(app, "status", Command::status, "Show the health of a running server; exit code 1 if it is unhealthy");

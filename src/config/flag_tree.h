@@ -44,6 +44,7 @@ struct FlagTree {
     // what asks a running server: client_flags.cpp
     void add_query();
     void add_logs();
+    void add_why();
     void add_status();
     void add_open();
     void add_import();

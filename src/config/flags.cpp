@@ -10,6 +10,7 @@ FlagTree::FlagTree() {
     add_check_rules();
     add_query();
     add_logs();
+    add_why();
     add_status();
     add_open();
     add_import();

@@ -65,7 +65,8 @@ enum class Command {
     completion,
     get,
     apply,
-    schema
+    schema,
+    why
 };
 
 /// How to reach an s3:// URL. An empty field falls back to AWS's environment variable.
@@ -175,6 +176,11 @@ struct CommandLine {
     std::vector<std::string> script_arguments;  // the words after `--`
 
     std::string shell;  // completion
+
+    // why (also `start` and `end`)
+    std::string entity;
+    std::string environment;
+    std::string since;
 };
 
 /// Nothing to run: help was asked for (status 0), or the usage is wrong (status 2).

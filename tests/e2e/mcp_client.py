@@ -48,6 +48,7 @@ def main():
             ("list-entities", {"type": "service"}, "till"),
             ("list-events", SERVICE, "Jam"),
             ("list-errors", SERVICE, "Jam"),
+            ("find-causes", {"name": "till", "start": "now-10m"}, "/services/till"),
             ("list-metrics", {}, "till_open"),
             ("promql-instant", {"query": "till_open"}, '"7"'),
             ("promql-range", {"query": "till_open"}, '"7"'),

@@ -14,7 +14,7 @@ constexpr size_t RESULT_BYTES_MAX = 1 << 20;  // more than this exceeds an assis
 constexpr int64_t DEFAULT_POINTS = 60;
 
 /// How a route takes the arguments.
-enum class Binding : uint8_t { plain, seconds, milliseconds, stepped, script };
+enum class Binding : uint8_t { plain, seconds, milliseconds, stepped, script, scoped };
 
 struct RouteTool {
     std::string_view name;
@@ -46,6 +46,14 @@ const std::vector<RouteTool>& entity_tools() {
          Binding::plain,
          "Get an alarm with its condition and value.",
          {{"id", "segment", "The alarm's ID.", true}}},
+        {"find-causes",
+         "/api/v1/insights",
+         Binding::scoped,
+         "Rank the likely causes of a problem, with evidence. Compares a time range with the time before it.",
+         {{NAME.name, NAME.param, "The service or host with the symptom."},
+          ENVIRONMENT,
+          {START.name, START.param, "When the problem began: RFC 3339, or relative. Default: now-15m."},
+          END}},
         {"list-entities",
          "/api/v1/belfry/entities",
          Binding::plain,
@@ -121,6 +129,18 @@ const std::vector<RouteTool>& query_tools() {
     return all;
 }
 
+void write_scoped_range(JsonWriter& body, const http::Params& given) {
+    const auto copy = [&](std::initializer_list<Argument> arguments) {
+        for (const Argument& argument : arguments)
+            if (const auto value = given.get(argument.param)) body.field(argument.param, *value);
+    };
+    body.begin_object();
+    copy({START, END});
+    body.key("scope").begin_object();
+    copy({NAME, ENVIRONMENT});
+    body.end_object().end_object();
+}
+
 struct ToolCaller {
     const http::Router& router;
     http::AccessPolicy policy;
@@ -135,6 +155,8 @@ struct ToolCaller {
         if (tool.binding == Binding::script) {
             body.begin_object().field("script", given.get("script").value_or("")).field("export", false).end_object();
             given = {};
+        } else if (tool.binding == Binding::scoped) {
+            write_scoped_range(body, std::exchange(given, {}));
         } else if (tool.binding != Binding::plain) {
             // Rounded up, so that the range includes the current second.
             const Seconds range =

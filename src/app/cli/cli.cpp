@@ -50,6 +50,7 @@ Outcome run_with_server(const config::CommandLine& line) {
         case config::Command::agents_retire: return agents_retire_command(line, *remote);
         case config::Command::shards_status: return shards_status_command(line, *remote);
         case config::Command::shards_adopt: return shards_adopt_command(line, *remote);
+        case config::Command::why: return why_command(line, *remote, system_clock());
         case config::Command::alarms_list: return alarms_list_command(line, *remote);
         case config::Command::alarms_show: return alarms_show_command(line, *remote);
         case config::Command::alarms_history: return alarms_history_command(line, *remote);

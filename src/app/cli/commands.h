@@ -18,6 +18,7 @@ namespace belfry::app {
 [[nodiscard]] Outcome query_command(const config::CommandLine& line, const Remote& remote, std::FILE* input);
 /// With `follow` it writes to `output` until that is closed or a signal ends it.
 [[nodiscard]] Outcome logs_command(const config::CommandLine& line, const Remote& remote, std::FILE* output);
+[[nodiscard]] Outcome why_command(const config::CommandLine& line, const Remote& remote, const Clock& clock);
 [[nodiscard]] Outcome status_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome open_command(const config::CommandLine& line, const Remote& remote);
 [[nodiscard]] Outcome import_command(const config::CommandLine& line, const Remote& remote, std::FILE* input);
