@@ -277,8 +277,6 @@ export type AlarmStrips = {
 /** The alarm definition that a monitor owns. It has the monitor's ID and name. */
 export type AnomalyAlarm = {
   severity?: Severity;
-  /** IDs of receivers, notified when it fires and resolves. Routes apply as well. */
-  receivers?: string[];
 };
 
 export type AnomalyDetector = {
@@ -303,6 +301,8 @@ export type AnomalyMonitor = {
   /** For notifications: seconds, bytes, bytes/s, ratio, percent or a suffix. Default: inferred. */
   unit?: string;
   alarm?: AnomalyAlarm | null;
+  /** IDs of receivers, notified when the alarm fires and resolves. Routes apply as well. */
+  receivers?: string[];
   /** Read-only: the expression of an alarm on this monitor. It needs no pending period. */
   condition?: string;
   detector?: string;
@@ -979,6 +979,21 @@ export type InsightEvidence = {
   query: string;
   /** The page that shows it, with its time range. */
   path: string;
+};
+
+/** Times are Unix seconds, RFC 3339 or relative, such as `now-15m`. */
+export type InsightRequest = {
+  /** Default: 15 minutes before `end`. */
+  start?: number | string;
+  /** Default: now. */
+  end?: number | string;
+  /** Default: the baseline is four times as long as the incident, from 10 minutes to 6 hours. */
+  baseline_start?: number | string;
+  /** Default: `start`. */
+  baseline_end?: number | string;
+  /** The entity with the symptom: its name, labels such as `service` or `host`, or an `InsightEntity`. */
+  scope?: string | { [key: string]: string };
+  environment?: string;
 };
 
 /** Times are Unix seconds. */
@@ -1698,6 +1713,10 @@ export type Responses = {
     expires_ms?: number;
   };
   "POST monitors": UptimeMonitor;
+  "POST monitors/backtest": Backtest & {
+    monitor?: string;
+  };
+  "POST monitors/test": LocationResult;
   "POST notification-methods": NotificationMethod;
   "POST notification-methods/:id/test": ReceiverTest;
   "POST queue/groups/:group/reset": {
@@ -1722,8 +1741,10 @@ export type Responses = {
   "POST silences": Silence;
   "POST silences/match": SilenceMatch;
   "POST users": User;
+  "POST /api/v1/insights": Insights;
   "POST /api/v1/pxl": ScriptResult;
   "POST /api/v1/pxl/schedules": Schedule;
+  "POST /api/v1/pxl/schedules/backtest": Backtest;
   "PUT account/password": Session;
   "PUT alarm-definitions/:id": AlarmDefinition;
   "PUT anomaly-monitors/:id": AnomalyMonitor;
