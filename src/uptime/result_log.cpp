@@ -6,6 +6,7 @@
 #include "http/route_table.h"
 
 #include <algorithm>
+#include <cmath>
 
 namespace belfry::uptime {
 namespace {
@@ -20,14 +21,21 @@ Result<int64_t> range_bound_ns(const http::Request& request, std::string_view na
     return std::clamp<int64_t>(time_ms, 0, INT64_MAX / 2'000'000) * 1'000'000;
 }
 
+Result<model::Matchers> result_streams(const std::string& monitor_id) {
+    using model::Matcher;
+    model::Matchers out;
+    out.push_back(TRY(Matcher::make(Matcher::Op::equal, "service_name", std::string(RESULT_SERVICE))));
+    out.push_back(TRY(Matcher::make(Matcher::Op::equal, "monitor_id", monitor_id)));
+    return out;
+}
+
 Result<model::LogScan> result_scan(const http::Request& request, int64_t now_ms) {
     using model::Matcher;
     model::LogScan scan;
     scan.from_ns = TRY(range_bound_ns(request, "start", {.now_ms = now_ms}));
     scan.to_ns = TRY(range_bound_ns(request, "end", {.now_ms = now_ms, .is_end = true}));
     if (scan.to_ns < scan.from_ns) return make_error(Code::invalid, "the parameter end is before start");
-    scan.streams.push_back(TRY(Matcher::make(Matcher::Op::equal, "service_name", std::string(RESULT_SERVICE))));
-    scan.streams.push_back(TRY(Matcher::make(Matcher::Op::equal, "monitor_id", request.path_params.at("id"))));
+    scan.streams = TRY(result_streams(request.path_params.at("id")));
     const std::string kind = lower(request.query.get("result").value_or(""));
     if (kind.empty()) return scan;
     if (kind != "success" && kind != "failure")
@@ -36,14 +44,22 @@ Result<model::LogScan> result_scan(const http::Request& request, int64_t now_ms)
     return scan;
 }
 
-void write_result_line(JsonWriter& json, const model::LogLine& line) {
-    const bool is_success = line.stream.get("result") == "success";
-    json.begin_object().field("time_ms", line.time_ns / 1'000'000).field("result", is_success ? "success" : "failure");
-    json.field("reason", is_success ? std::string_view() : line.text);
+MonitorResult result_of_line(const model::LogLine& line) {
+    MonitorResult out{.time_ms = line.time_ns / 1'000'000};
+    if (line.stream.get("result") != "success") out.error = line.text;
     for (const model::Label& field : line.metadata) {
-        if (field.name == "location") json.field(field.name, field.value);
-        if (field.name == "duration_ms") json.field(field.name, parse_double(field.value).value_or(0));
+        if (field.name == "location") out.location = field.value;
+        if (field.name == "duration_ms") out.duration_us = std::llround(parse_double(field.value).value_or(0) * 1e3);
     }
+    return out;
+}
+
+void write_result_line(JsonWriter& json, const model::LogLine& line) {
+    const MonitorResult result = result_of_line(line);
+    json.begin_object().field("time_ms", result.time_ms).field("result", result.error.empty() ? "success" : "failure");
+    json.field("reason", result.error);
+    if (!result.location.empty()) json.field("location", result.location);
+    if (result.duration_us > 0) json.field("duration_ms", static_cast<double>(result.duration_us) / 1e3);
     json.end_object();
 }
 
@@ -80,6 +96,19 @@ ResultLine line_of(const MonitorResult& result) {
     if (result.duration_us > 0)
         out.fields.emplace_back("duration_ms", format_double(static_cast<double>(result.duration_us) / 1e3));
     return out;
+}
+
+Status read_results(const query::LogSource& logs,
+                    query::Context& context,
+                    const std::string& monitor_id,
+                    model::TimeRange range,
+                    const std::function<void(MonitorResult)>& visit) {
+    model::LogScan scan{.from_ns = range.from_ms * 1'000'000, .to_ns = range.to_ms * 1'000'000};
+    scan.streams = TRY(result_streams(monitor_id));
+    return logs.scan(context, scan, model::LogOrder::oldest_first, [&](const model::LogLine& line) {
+        visit(result_of_line(line));
+        return true;
+    });
 }
 
 void add_result_route(http::Router& router, const ResultApi& api) {

@@ -2,9 +2,11 @@
 
 #include "http/router.h"
 #include "model/labels.h"
+#include "model/sample.h"
 #include "query/log_source.h"
 #include "uptime/state_tracker.h"
 
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +20,13 @@ struct ResultLine {
     std::vector<std::pair<std::string_view, std::string>> fields;
 };
 [[nodiscard]] ResultLine line_of(const MonitorResult& result);
+
+/// Reads a monitor's stored results, oldest first. Their `monitor` is null.
+[[nodiscard]] Status read_results(const query::LogSource& logs,
+                                  query::Context& context,
+                                  const std::string& monitor_id,
+                                  model::TimeRange range,
+                                  const std::function<void(MonitorResult)>& visit);
 
 /// The references outlive the route.
 struct ResultApi {

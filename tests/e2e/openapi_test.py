@@ -75,6 +75,10 @@ def create_definitions(call):
         call("GET", out["dashboards"] + suffix)
     call("GET", out["monitors"] + "/results")
     call("POST", out["notification-methods"] + "/test")
+    for route in ("monitors/backtest", "monitors/test"):
+        call("POST", route, {"name": "draft", "type": "http", "target": f"http://{target}/-/ready"})
+    rows = {"name": "draft", "script": "import px\npx.display(px.DataFrame('logs'))", "interval_ms": 3_600_000}
+    call("POST", "/api/v1/pxl/schedules/backtest", rows)
     call("POST", "alarm-definitions/check", alarm)
     call("POST", "alarm-definitions/backtest", {**alarm, "from_ms": now_ms - 60_000, "to_ms": now_ms})
     call("POST", "anomaly-monitors/preview", {"monitor": anomaly})

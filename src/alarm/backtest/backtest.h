@@ -37,6 +37,8 @@ struct BacktestRun {
     uint64_t rings = 0;                     // of all alarms: each time one went to ALARM
     std::vector<BacktestSegment> segments;  // one after the other, without holes
 
+    /// For a run of one alarm. Extends the last segment if it has the same state, and ignores an empty one.
+    void append(BacktestSegment segment);
     [[nodiscard]] uint64_t times() const;    // segments in ALARM
     [[nodiscard]] int64_t total_ms() const;  // in ALARM
 };
@@ -49,6 +51,9 @@ struct Backtest {
     std::string why;                // it is not
     std::vector<BacktestRun> runs;  // the definition's own threshold first
 };
+
+/// The range is that of the segments; without any, there is no series. A `caveat` makes the result incomplete.
+[[nodiscard]] Backtest single_alarm_backtest(BacktestRun run, std::string caveat);
 
 inline constexpr size_t BACKTEST_THRESHOLDS_MAX = 20;
 inline constexpr size_t BACKTEST_SEGMENTS_MAX = 10'000;  // of one run; then the play ends and says so

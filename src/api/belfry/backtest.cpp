@@ -1,5 +1,6 @@
 #include "api/belfry/backtest.h"
 
+#include "alarm/backtest/backtest_json.h"
 #include "api/query_context.h"
 #include "base/json.h"
 #include "http/route_table.h"
@@ -38,31 +39,10 @@ Result<alarm::BacktestRequest> read_request(const http::Request& request) {
     return out;
 }
 
-/// The play fills the time before the first series with an OK that has no reason. Nothing was OK then: it is left out.
-/// An expression that is no comparison says nothing of series that are well, so its OK stays.
-bool is_before_data(const alarm::BacktestRun& run, const alarm::BacktestSegment& segment, bool tells_absence) {
-    return tells_absence && &segment == run.segments.data() && segment.state == model::AlarmState::ok &&
-           segment.reason.empty();
-}
-
-void write_run(JsonWriter& json, const alarm::BacktestRun& run, bool tells_absence) {
-    json.begin_object().key("threshold");
-    if (run.threshold)
-        json.number(*run.threshold);
-    else
-        json.null();
-    json.field("times", run.times()).field("rings", run.rings).field("total_ms", run.total_ms());
-    json.key("segments").begin_array();
-    for (const alarm::BacktestSegment& s : run.segments) {
-        if (is_before_data(run, s, tells_absence)) continue;
-        json.begin_array()
-            .integer(s.from_ms)
-            .integer(s.to_ms)
-            .string(model::to_string(s.state))
-            .string(s.reason)
-            .end_array();
-    }
-    json.end_array().end_object();
+/// A run fills the time before its first series with an OK that has no reason, although the state was unknown.
+void drop_time_before_data(std::vector<alarm::BacktestSegment>& segments) {
+    if (!segments.empty() && segments.front().state == model::AlarmState::ok && segments.front().reason.empty())
+        segments.erase(segments.begin());
 }
 
 http::Response play(const BacktestApi& api, const http::Request& request) {
@@ -70,21 +50,15 @@ http::Response play(const BacktestApi& api, const http::Request& request) {
     if (!wish.ok()) return http::error_response(wish.error());
     wish->range.to_ms = std::min(wish->range.to_ms, api.clock.now_ms());
     query::Context context = query_context(request, api.limits, api.clock);
-    const auto done = alarm::backtest(api.parts, *wish, context);
+    auto done = alarm::backtest(api.parts, *wish, context);
     if (!done.ok()) return http::error_response(done.error());
+    // An expression that is not a comparison returns no series while it is OK.
+    for (alarm::BacktestRun& run : done->runs)
+        if (run.threshold || wish->definition.language == catalog::AlarmLanguage::monasca)
+            drop_time_before_data(run.segments);
     JsonWriter json;
-    json.begin_object().field("from_ms", done->range.from_ms).field("to_ms", done->range.to_ms);
-    json.field("series", done->series).field("alarms", done->alarms).field("complete", done->complete).key("why");
-    if (done->complete)
-        json.null();
-    else
-        json.string(done->why);
-    json.key("runs").begin_array();
-    const bool monasca = wish->definition.language == catalog::AlarmLanguage::monasca;
-    for (const alarm::BacktestRun& run : done->runs)
-        write_run(json, run, monasca || run.threshold.has_value());
-    json.end_array().end_object();
-    return http::json_response(json.take());
+    alarm::write_backtest(json.begin_object(), *done);
+    return http::json_response(json.end_object().take());
 }
 
 }  // namespace

@@ -61,6 +61,13 @@ Result<std::vector<pxl::Fragment>> in_reading_order(const pxl::SplitPlan& plan,
     return out;
 }
 
+void warn_about_node(query::Context& context, std::string_view node, std::string_view what) {
+    if (context.warnings())
+        (void)context.warnings()->add(fmt::format("{}: {}", node, fleet::shortened(what, fleet::MESSAGE_BYTES_MAX)));
+}
+
+}  // namespace
+
 bool reads_captured_rows(const pxl::Plan& plan) {
     const std::vector<pxl::NodePtr> nodes = pxl::topological_order(plan);
     return std::any_of(nodes.begin(), nodes.end(), [](const pxl::NodePtr& node) {
@@ -68,13 +75,6 @@ bool reads_captured_rows(const pxl::Plan& plan) {
         return scan != nullptr && pxl::is_captured(*scan->source);
     });
 }
-
-void warn_about_node(query::Context& context, std::string_view node, std::string_view what) {
-    if (context.warnings())
-        (void)context.warnings()->add(fmt::format("{}: {}", node, fleet::shortened(what, fleet::MESSAGE_BYTES_MAX)));
-}
-
-}  // namespace
 
 DistributedRun::DistributedRun(const PxlParts& parts, const http::Identity& identity)
     : parts_(parts),

@@ -14,6 +14,8 @@
 
 namespace belfry::pixie {
 
+[[nodiscard]] bool reads_captured_rows(const pxl::Plan& plan);
+
 /// The part of a script that runs on all nodes. One thread at a time.
 class DistributedRun {
   public:

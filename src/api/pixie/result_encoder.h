@@ -23,7 +23,8 @@ struct RunSummary {
     uint64_t bytes_transferred = 0;  // from other nodes
     int64_t compilation_ns = 0;
     int64_t execution_ns = 0;
-    std::optional<int64_t> complete_since_ns;
+    std::optional<int64_t> complete_since_ns;  // none if no node captures
+    bool reads_captured_rows = false;
     std::vector<std::string> truncated;  // names of tables
     std::vector<std::string> warnings;
     std::vector<std::string> incomplete;  // the nodes whose rows are missing

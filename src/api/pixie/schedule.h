@@ -66,6 +66,7 @@ struct ScheduleRun {
     int64_t exported = 0;
     int64_t rejected = 0;
     std::string message;
+    bool predates_capture = false;  // no node has captured rows this old; not stored
 };
 
 /// The checkpoint of a schedule and its recent runs. It is in the catalog, so a new leader continues at the same window.

@@ -1,4 +1,6 @@
 // The HTTP routes for scheduled scripts, their destinations and their presets.
+#include "alarm/backtest/backtest_json.h"
+#include "api/pixie/schedule_backtest.h"
 #include "api/pixie/scheduler.h"
 #include "api/pixie/script_request.h"
 #include "api/pixie/window_run.h"
@@ -76,6 +78,20 @@ Result<http::Response> save_schedule(Scheduler* scheduler, const http::Request& 
     return out;
 }
 
+Result<http::Response> post_schedule_backtest(Scheduler* scheduler, const http::Request& request) {
+    Schedule schedule = TRY(Schedule::from_request(request.body));
+    schedule.tenant = request.identity.tenant;
+    schedule.author = request.identity;
+    schedule.alarm = true;
+    pxl::SourcePosition position;
+    if (Status checked = check_schedule_script(scheduler->parts(), schedule, position); !checked.ok())
+        return compile_error_response(std::move(checked).error(), position);
+    const alarm::Backtest result = TRY(backtest_schedule(scheduler->parts(), schedule, request.disconnected));
+    JsonWriter json;
+    alarm::write_backtest(json.begin_object(), result);
+    return http::json_response(json.end_object().take());
+}
+
 Result<http::Response> delete_schedule(Scheduler* scheduler, const http::Request& request) {
     TRY(scheduler->remove(request.identity.tenant, request.path_params.at("id"), request.identity.user));
     return http::empty_response();
@@ -144,6 +160,7 @@ void add_schedule_routes(http::Router& router, Scheduler& scheduler) {
     http::RouteTable<Scheduler*> rows = {
         {"GET", "/api/v1/pxl/schedules", "pxl.read", get_schedules, CHEAP},
         {"POST", "/api/v1/pxl/schedules", "pxl.write", save_schedule},
+        {"POST", "/api/v1/pxl/schedules/backtest", "pxl.run", post_schedule_backtest},
         {"GET", "/api/v1/pxl/schedules/:id", "pxl.read", get_schedule, CHEAP},
         {"PUT", "/api/v1/pxl/schedules/:id", "pxl.write", save_schedule},
         {"DELETE", "/api/v1/pxl/schedules/:id", "pxl.write", delete_schedule},

@@ -12,7 +12,6 @@ namespace belfry::pixie {
 namespace {
 
 constexpr int64_t DESTINATION_TIMEOUT_MS = 10'000;
-constexpr int64_t ALARM_HOLD_MS = 120'000;  // longer than the alarm's evaluation interval, so that no window is missed
 
 void record_run(ScheduleProgress& progress, ScheduleRun run) {
     if (!progress.runs.empty() && progress.runs.front().outcome == "retrying") progress.runs.pop_front();
@@ -215,6 +214,7 @@ void Scheduler::add_gauges(fleet::Gauges& out) const {
         out.set(schedule.tenant, "belfry_schedule_failing", labels, is_failing ? 1 : 0);
         if (!schedule.alarm || last == progress.runs.end()) continue;
         const int64_t held_rows = now_ms - progress.alarm.ran_ms < ALARM_HOLD_MS ? progress.alarm.rows : 0;
+        if (last->outcome == "skipped" && held_rows == 0) continue;  // unknown, not zero
         out.set(schedule.tenant, "belfry_schedule_alarm_rows", labels,
                 static_cast<double>(last->rows > 0 ? last->rows : held_rows));
     }

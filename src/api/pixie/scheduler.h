@@ -52,6 +52,7 @@ class Scheduler {
     static constexpr int64_t NODE_WAIT_MS = 120'000;          // a window is retried this long for a missing node
     static constexpr int64_t CATCH_UP_MS = 24 * 3'600'000LL;  // captured rows are never older
     static constexpr int64_t ATTEMPTS_MAX = 3;                // of a window whose error is not transient
+    static constexpr int64_t ALARM_HOLD_MS = 120'000;         // exceeds the alarm's evaluation interval
 
   private:
     struct Slot {

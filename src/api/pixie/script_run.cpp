@@ -9,6 +9,7 @@
 #include "api/query_context.h"
 #include "audit/requests.h"
 #include "http/live_body.h"
+#include "query/pxl/plan_edit.h"
 
 namespace belfry::pixie {
 namespace {
@@ -22,6 +23,21 @@ void prepare_scheduled_exports(const RunRequest& run, pxl::Plan& plan) {
         spec.is_scheduled = true;
         output.export_spec = std::make_shared<const pxl::ExportSpec>(std::move(spec));
     }
+}
+
+/// Removes the exports, and hides the rows that did not exist yet at `to_ns`.
+void prepare_backtest(pxl::Plan& plan, int64_t to_ns) {
+    std::erase_if(plan.outputs, [](const pxl::PlanOutput& output) { return output.export_spec != nullptr; });
+    std::map<pxl::NodePtr, pxl::NodePtr> bounded;
+    for (const pxl::NodePtr& node : pxl::topological_order(plan)) {
+        pxl::Node copy = *node;
+        for (pxl::NodePtr& input : copy.inputs)
+            input = bounded.at(input);
+        if (auto* scan = std::get_if<pxl::ScanOp>(&copy.op)) scan->request.to_ns = std::min(scan->request.to_ns, to_ns);
+        bounded[node] = std::make_shared<const pxl::Node>(std::move(copy));
+    }
+    for (pxl::PlanOutput& output : plan.outputs)
+        output.node = bounded.at(output.node);
 }
 
 /// A script from its compilation to the last byte of its response. It runs in rounds: the first produces all tables, and each
@@ -112,6 +128,8 @@ Status ScriptRun::start(const RunRequest& run, std::optional<pxl::SourcePosition
         if (run.script.text.find("upid_to_cmdline") != std::string::npos)
             audited->captured_sources.emplace("command lines");
     }
+    if (run.is_backtest) prepare_backtest(*plan, visible.now_ns);
+    summary_.reads_captured_rows = reads_captured_rows(*plan);
     summary_.compilation_ns = parts_.clock.monotonic_ns() - began_ns;
     for (size_t output = 0; output < plan->outputs.size(); ++output) {
         bool& streaming = plan->outputs[output].streaming;

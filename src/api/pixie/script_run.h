@@ -23,6 +23,7 @@ struct RunRequest {
     std::optional<pxl::ExportEndpoint> destination;  // for exports without an endpoint
     bool requires_live_nodes = false;  // it fails before any export if `RunSummary::misses_live_node` is set
     int64_t settled_ns = INT64_MIN;    // a node whose clock is earlier does not have all of the window's rows yet
+    bool is_backtest = false;          // exports nothing, and reads no rows after the window
 };
 
 /// Compiles and runs a script, and sets the body of `response`: whole, in parts, or as a live stream. If the compiler rejects

@@ -15,7 +15,7 @@ namespace {
 /// Counts a script's rows and exports instead of encoding them.
 class RunRecorder final : public ResultEncoder {
   public:
-    RunRecorder(ScheduleRun& run, int64_t from_ns) : run_(run), from_ns_(from_ns) {}
+    RunRecorder(ScheduleRun& run, bool is_alarm) : run_(run), is_alarm_(is_alarm) {}
 
     std::string begin(const std::vector<pxl::PlanOutput>& outputs) override {
         outputs_ = &outputs;
@@ -38,8 +38,13 @@ class RunRecorder final : public ResultEncoder {
         return {};
     }
     std::string summary(const RunSummary& done) override {
-        const bool begins_late = done.complete_since_ns > from_ns_;
+        const bool begins_late = done.complete_since_ns > ns_of_ms(run_.from_ms);
+        run_.predates_capture = done.complete_since_ns >= ns_of_ms(run_.to_ms) && done.rows_scanned == 0;
         run_.outcome = done.incomplete.empty() && done.warnings.empty() && !begins_late ? "ok" : "incomplete";
+        if (done.reads_captured_rows && !done.complete_since_ns) {
+            run_.outcome = is_alarm_ && run_.rows == 0 ? "skipped" : "incomplete";
+            note("the script reads captured data, but capture is off on every connected node (capture.enabled)");
+        }
         for (const std::string& warning : done.warnings)
             note(warning);
         if (begins_late && done.warnings.empty())
@@ -58,7 +63,7 @@ class RunRecorder final : public ResultEncoder {
     }
 
     ScheduleRun& run_;  // outlives this
-    const int64_t from_ns_;
+    const bool is_alarm_;
     const std::vector<pxl::PlanOutput>* outputs_ = nullptr;
 };
 
@@ -73,12 +78,13 @@ Result<ScheduleRun> run_window(const PxlParts& parts, const Schedule& schedule, 
                          .window = pxl::RunWindow{ns_of_ms(window.from_ms), ns_of_ms(window.to_ms)},
                          .destination = window.destination,
                          .requires_live_nodes = window.requires_live_nodes,
-                         .settled_ns = ns_of_ms(window.to_ms + schedule.delay_ms / 2)};
-    ScheduleRun out;
+                         .settled_ns = ns_of_ms(window.to_ms + schedule.delay_ms / 2),
+                         .is_backtest = window.is_backtest};
+    ScheduleRun out{.from_ms = window.from_ms, .to_ms = window.to_ms};
     http::Response response;
     std::optional<pxl::SourcePosition> position;
     Status ran =
-        run_script(parts, request, run, std::make_unique<RunRecorder>(out, run.window->from_ns), response, position);
+        run_script(parts, request, run, std::make_unique<RunRecorder>(out, schedule.alarm), response, position);
     if (position) return make_error(Code::unavailable, "line {}: {}", position->line, ran.error().message);
     TRY(std::move(ran));
     for (bool has_more = static_cast<bool>(response.more); has_more;)

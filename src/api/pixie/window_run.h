@@ -16,10 +16,11 @@ struct WindowRequest {
     std::optional<pxl::ExportEndpoint> destination;
     bool requires_live_nodes = false;  // fails before it exports if a node that is not known to be silent is missing
     std::shared_ptr<std::atomic<bool>> cancelled;
+    bool is_backtest = false;  // see `RunRequest`
 };
 
-/// Runs a schedule's script for one window. The outcome is `ok` or `incomplete`. A script that does not compile gives a
-/// transient error, because it fails for every window until someone fixes it.
+/// Runs a schedule's script for one window. The outcome is `ok`, `incomplete`, or `skipped` for an alarm that lacks capture.
+/// A script that does not compile gives a transient error, because it fails for every window until someone fixes it.
 [[nodiscard]] Result<ScheduleRun> run_window(const PxlParts& parts,
                                              const Schedule& schedule,
                                              const WindowRequest& window);

@@ -5,6 +5,7 @@
 #include "fleet/routes.h"
 #include "ingest/logs/line_answer.h"
 #include "resource/service.h"
+#include "uptime/backtest_routes.h"
 #include "uptime/result_log.h"
 #include "uptime/routes.h"
 #include "uptime/stats.h"
@@ -36,6 +37,12 @@ void UptimeComponent::add_routes(http::Router& router) {
     fleet::add_heartbeat_route(router, uses_.registry, monitors_);
     uptime::add_monitor_routes(router, monitors_, shared_.clock);
     uptime::add_result_route(router, {monitors_.states(), uses_.logs.source(), shared_.clock, shared_.config.query});
+    uptime::add_backtest_routes(router, {.monitors = monitors_,
+                                         .logs = uses_.logs.source(),
+                                         .clock = shared_.clock,
+                                         .limits = shared_.config.query,
+                                         .allow_networks = shared_.config.notify.allow_networks,
+                                         .deny_networks = shared_.config.notify.deny_networks});
 }
 
 void UptimeComponent::add_status(api::StatusFacts& out) const {

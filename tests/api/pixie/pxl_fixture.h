@@ -26,7 +26,7 @@ class RequestTable final : public pxl::TableSource {
         double share = 0.5;
     };
     std::vector<Row> rows;
-    int64_t since_ns = 42;
+    std::optional<int64_t> since_ns = 42;  // none: capture is off
     mutable pxl::ScanRequest last_scan;
 
     [[nodiscard]] std::string_view name() const override { return "http_events"; }

@@ -15,6 +15,7 @@ df = px.DataFrame('http_events', start_time=px.plugin.start_time, end_time=px.pl
 px.export(df, px.otel.Data(resource={'service.name': df.req_path},
                            data=[px.otel.trace.Span(name=df.req_path, start_time=df.time_, end_time=df.time_)]))
 )";
+constexpr std::string_view ALARM_SCRIPT = "import px\npx.display(px.DataFrame('http_events'))\n";
 
 struct SchedulerFixture : tests::PxlFixture {
     struct Delivery {
@@ -76,6 +77,15 @@ struct SchedulerFixture : tests::PxlFixture {
             id.empty() ? send("POST", "/api/v1/pxl/schedules", body) : send("PUT", "/api/v1/pxl/schedules/" + id, body);
         if (out.status == 201) id = JsonView::parse(out.body).value().string_or("id", "");
         return out;
+    }
+
+    JsonView backtest(std::string_view script) {
+        const http::Response out =
+            send("POST", "/api/v1/pxl/schedules/backtest",
+                 fmt::format(R"({{"name":"a","interval_ms":3600000,"destination":"vendor","script":{}}})",
+                             JsonWriter().string(script).take()));
+        REQUIRE(out.status == 200);
+        return JsonView::parse(out.body).value();
     }
 
     void run_after(int64_t ms) {
@@ -231,13 +241,51 @@ TEST_CASE("windows beyond the retention of captured rows are skipped in one step
 TEST_CASE("the rows of an alarm script are reported long enough for the alarm to see them") {
     SchedulerFixture f;
     CHECK(f.save(EXPORT_SCRIPT, R"("alarm":true)").status == 400);
-    REQUIRE(f.save("import px\npx.display(px.DataFrame('http_events'))", R"("alarm":true)").status == 201);
+    REQUIRE(f.save(ALARM_SCRIPT, R"("alarm":true)").status == 201);
     f.run_after(12'000);
     f.requests->rows.clear();
     f.run_after(100'000);
     CHECK(f.gauge("belfry_schedule_alarm_rows") == 1);
     f.run_after(30'000);
     CHECK(f.gauge("belfry_schedule_alarm_rows") == 0);
+}
+
+TEST_CASE("an alarm script fails instead of reporting zero rows while capture is off") {
+    SchedulerFixture f;
+    f.requests->rows.clear();
+    f.requests->since_ns.reset();
+    REQUIRE(f.save(ALARM_SCRIPT, R"("alarm":true)").status == 201);
+    f.run_after(12'000);
+    CHECK(f.progress().runs.at(0).message.find("capture is off") != std::string::npos);
+    CHECK(f.gauge("belfry_schedule_failing") == 1);
+    CHECK_THROWS((void)f.gauge("belfry_schedule_alarm_rows"));
+    CHECK(f.backtest(ALARM_SCRIPT).int_or("series", -1) == 0);
+    f.requests->since_ns = 1;
+    f.run_after(10'000);
+    CHECK(f.gauge("belfry_schedule_failing") == 0);
+    CHECK(f.gauge("belfry_schedule_alarm_rows") == 0);
+}
+
+TEST_CASE("a script's backtest exports nothing and reads no rows after a window") {
+    SchedulerFixture f;
+    const JsonView result = f.backtest(fmt::format("{}{}", EXPORT_SCRIPT, ALARM_SCRIPT));
+    CHECK(result.bool_or("complete", false));
+    CHECK(result.get("runs").at(0).int_or("total_ms", 0) == pixie::Scheduler::CATCH_UP_MS);
+    CHECK(f.requests->last_scan.to_ns == (result.int_or("from_ms", 0) + 3'600'000) * 1'000'000);
+    CHECK(f.deliveries.empty());
+}
+
+TEST_CASE("a script's backtest begins where the captured data does") {
+    SchedulerFixture f;
+    f.requests->rows.clear();
+    f.requests->since_ns = f.clock.now_ns() + 1;
+    f.clock.advance_ms(4 * 3'600'000LL);
+    const JsonView result = f.backtest(ALARM_SCRIPT);
+    CHECK(result.int_or("from_ms", 0) == tests::PXL_NOW_MS - tests::PXL_NOW_MS % 3'600'000);
+    CHECK(result.string_or("why", "") == "there is no earlier captured data");
+    const JsonView segments = result.get("runs").at(0).get("segments");
+    CHECK(segments.at(0).at(2).as_string() == "UNDETERMINED");
+    CHECK(segments.at(1).at(2).as_string() == "OK");
 }
 
 TEST_CASE("schedules are checked when they are saved, and belong to their tenant") {
