@@ -103,7 +103,8 @@ void put_warnings(const http::Route& route, const Texts& warnings, http::Respons
         return;
     if (body.ends_with(R"("errors":null})"))
         put_in_jaeger(warnings, message, body);
-    else if (body.starts_with(R"({"status":"success")") || route.is_native())
+    else if (body.starts_with(R"({"status":"success")") || route.is_native() ||
+             route.options.warnings == http::WarningField::always)
         put_in_warnings(warnings, body);
 }
 

@@ -42,6 +42,10 @@ class Analyzer {
     /// The entity that some labels describe, under the name that findings use. Never waits.
     [[nodiscard]] std::optional<model::EntityRef> resolve(const std::string& tenant,
                                                           const model::EntityIdentity& identity) const;
+    /// The matches for a reference that a user typed, the best first. Its name may be "namespace/name", in any case.
+    [[nodiscard]] std::vector<model::EntityRef> find(const std::string& tenant,
+                                                     const model::EntityRef& wanted,
+                                                     bool any_type) const;
 
   private:
     const Parts parts_;

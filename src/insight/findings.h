@@ -4,7 +4,9 @@
 #include "model/entity.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,6 +78,7 @@ struct Findings {
     std::vector<Call> calls;
     std::vector<Placement> placements;
     std::vector<model::EntityRef> traced;  // services whose self time and own errors were measured
+    std::map<model::EntityRef, std::set<std::string>> environments;  // of what hosts, pods and containers run
     std::vector<Omission> not_examined;
 };
 

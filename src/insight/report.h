@@ -41,6 +41,8 @@ struct Cause {
 struct Omission {
     std::string signal;  // traces, logs, metrics or events
     std::string reason;
+
+    friend bool operator==(const Omission&, const Omission&) = default;
 };
 
 struct Report {

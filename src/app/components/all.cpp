@@ -21,6 +21,7 @@
 #include "app/components/fleet.h"
 #include "app/components/forwarding.h"
 #include "app/components/health.h"
+#include "app/components/insights.h"
 #include "app/components/integrity.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
@@ -86,6 +87,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog, &all));
     auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
+    TRY(all.open<InsightComponent>(shared, queries, traces, entities));
     TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries, &notifications));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));

@@ -1,0 +1,83 @@
+#include "insight/candidate.h"
+
+#include <algorithm>
+
+namespace belfry::insight {
+namespace {
+
+constexpr KindSet INDEPENDENT_KINDS[] = {LATENCY_KINDS,         FAILURE_KINDS,
+                                         BEHAVIOR_KINDS,        RESOURCE_KINDS,
+                                         OUTAGE_KINDS,          {FindingKind::attribute},
+                                         {FindingKind::change}, {FindingKind::traffic_rise}};
+constexpr double CORROBORATION = 0.6;        // how much the findings besides the heaviest count
+constexpr double LEADING_STATE_SHARE = 0.5;  // of the largest weight: a state change then leads the sentence
+constexpr double EVIDENCE_SHARE_MIN = 0.4;   // of the leading finding's strength
+constexpr size_t EVIDENCE_PER_CAUSE = 6;
+
+/// Removes the capital of a sentence, unless it starts with a name or an acronym.
+std::string as_clause(const Finding& finding) {
+    std::string text = finding.summary;
+    const std::string word = text.substr(0, text.find(' '));
+    const auto is_lower = [](char c) { return c >= 'a' && c <= 'z'; };
+    const bool is_name =
+        text.starts_with(finding.entity.name) || (finding.peer && text.starts_with(finding.peer->name));
+    if (!is_name && word[0] >= 'A' && word[0] <= 'Z' && std::all_of(word.begin() + 1, word.end(), is_lower))
+        text[0] = static_cast<char>(text[0] - 'A' + 'a');
+    return text;
+}
+
+void cite_finding(const Finding& finding, Cause& cause) {
+    for (const Evidence& evidence : finding.evidence)
+        if (cause.evidence.size() < EVIDENCE_PER_CAUSE &&
+            std::ranges::count(cause.evidence, evidence.summary, &Evidence::summary) == 0)
+            cause.evidence.push_back(evidence);
+}
+
+}  // namespace
+
+WeightedFinding Candidate::heaviest(KindSet kinds) const {
+    WeightedFinding out;
+    for (const WeightedFinding& item : findings)
+        if (kinds.contains(item.finding->kind) && item.weight > out.weight) out = item;
+    return out;
+}
+
+double Candidate::strength(KindSet kinds) const {
+    double out = 0;
+    for (const WeightedFinding& item : findings)
+        if (kinds.contains(item.finding->kind)) out = std::max(out, item.finding->strength);
+    return out;
+}
+
+double Candidate::score() const {
+    const WeightedFinding first = heaviest(SYMPTOM_KINDS | STATE_KINDS);
+    if (first.finding == nullptr) return 0;
+    double doubt = 1 - first.weight;
+    for (const KindSet kinds : INDEPENDENT_KINDS)
+        if (!kinds.contains(first.finding->kind)) doubt *= 1 - CORROBORATION * heaviest(kinds).weight;
+    return 1 - doubt;
+}
+
+Cause Candidate::describe(const model::EntityRef& entity) const {
+    std::vector<WeightedFinding> sorted = findings;
+    std::ranges::stable_sort(sorted, std::greater<>(), &WeightedFinding::weight);
+    WeightedFinding lead = sorted.front();
+    // A deployment precedes the restarts and the resource usage that it causes.
+    for (const WeightedFinding& state : {heaviest(STATE_KINDS), heaviest({FindingKind::change})})
+        if (state.weight > LEADING_STATE_SHARE * sorted.front().weight) lead = state;
+
+    Cause cause{.entity = entity, .summary = lead.finding->summary};
+    cite_finding(*lead.finding, cause);
+    if (lead.consequence != nullptr) {
+        cause.summary += "; " + as_clause(*lead.consequence);
+        cite_finding(*lead.consequence, cause);
+    }
+    for (const WeightedFinding& item : sorted) {
+        if (item.finding->strength < EVIDENCE_SHARE_MIN * lead.finding->strength) continue;
+        cite_finding(*item.finding, cause);
+        if (item.consequence != nullptr) cite_finding(*item.consequence, cause);
+    }
+    return cause;
+}
+
+}  // namespace belfry::insight
