@@ -28,6 +28,7 @@ KindWeight weight_of_kind(FindingKind kind) {
         case FindingKind::errors: return {0.8};
         case FindingKind::error_logs:
         case FindingKind::missing_calls:
+        case FindingKind::extra_calls:
         case FindingKind::missing_logs: return {0.7};
         case FindingKind::attribute: return {0.5};
         case FindingKind::new_logs:
@@ -50,7 +51,7 @@ void explain_away(WeightedFinding& item, double share) {
 /// The symptoms that a state change can cause.
 KindSet consequences_of(const Finding& state) {
     if (state.kind == FindingKind::change)
-        return DEGRADATION_KINDS | RESOURCE_KINDS | KindSet{FindingKind::missing_calls};
+        return DEGRADATION_KINDS | RESOURCE_KINDS | KindSet{FindingKind::missing_calls, FindingKind::extra_calls};
     if (OUTAGE_KINDS.contains(state.kind)) return SYMPTOM_KINDS;
     if (state.resource == "disk") return FAILURE_KINDS;
     if (state.resource == "cpu" || state.resource == "io") return LATENCY_KINDS;
@@ -96,7 +97,7 @@ class Attribution {
         const WeightedFinding item{&finding, std::min(finding.strength, 1.0) * weight_of_kind(finding.kind).alone};
         const size_t node = topology_.index_of(finding.entity);
         candidates_[node].findings.push_back(item);
-        if (!finding.peer || finding.kind == FindingKind::missing_calls) return;
+        if (!finding.peer || BEHAVIOR_KINDS.contains(finding.kind)) return;
         if (const size_t peer = topology_.index_of(*finding.peer); peer != node)
             candidates_[peer].findings.push_back(item);
     }
@@ -127,8 +128,8 @@ class Attribution {
         double share = 0;
         if (KindSet{traffic_rise, traffic_drop}.contains(finding.kind)) {
             for (const size_t caller : topology_[node].callers)
-                share = std::max(share,
-                                 candidates_[caller].strength({finding.kind, missing_calls, down}) / finding.strength);
+                share = std::max(share, candidates_[caller].strength({finding.kind, missing_calls, extra_calls, down}) /
+                                            finding.strength);
         } else if ((BEHAVIOR_KINDS | KindSet{latency, errors, error_logs}).contains(finding.kind)) {
             for (const size_t callee : topology_[node].callees)
                 for (const WeightedFinding& below : candidates_[callee].findings)

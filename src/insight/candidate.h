@@ -31,8 +31,8 @@ class KindSet {
 inline constexpr KindSet LATENCY_KINDS = {FindingKind::latency, FindingKind::self_time, FindingKind::network};
 inline constexpr KindSet FAILURE_KINDS = {FindingKind::errors, FindingKind::own_errors, FindingKind::error_logs,
                                           FindingKind::unreachable};
-inline constexpr KindSet BEHAVIOR_KINDS = {FindingKind::missing_calls, FindingKind::missing_logs, FindingKind::new_logs,
-                                           FindingKind::traffic_drop};
+inline constexpr KindSet BEHAVIOR_KINDS = {FindingKind::missing_calls, FindingKind::missing_logs,
+                                           FindingKind::extra_calls, FindingKind::new_logs, FindingKind::traffic_drop};
 inline constexpr KindSet RESOURCE_KINDS = {FindingKind::resource_usage, FindingKind::saturation};
 inline constexpr KindSet OUTAGE_KINDS = {FindingKind::down, FindingKind::crash};
 inline constexpr KindSet DEGRADATION_KINDS = LATENCY_KINDS | FAILURE_KINDS;

@@ -28,6 +28,7 @@ enum class FindingKind : uint8_t {
     unreachable,    // calls fail without reaching it
     missing_calls,  // its operations still run, but no longer call `peer`
     missing_logs,   // its operations still run, but no longer log a pattern
+    extra_calls,    // its requests call `peer` much more often: retries, or N+1 queries
     attribute,      // a version, pod, host or other attribute sets its bad requests apart
     // State changes.
     traffic_rise,
@@ -41,7 +42,7 @@ enum class FindingKind : uint8_t {
 struct Finding {
     FindingKind kind = FindingKind::latency;
     model::EntityRef entity;
-    /// `network`: the caller. `missing_calls`: the callee. `attribute`: the pod or host that it names.
+    /// `network`: the caller. Missing and extra calls: the callee. `attribute`: the pod or host that it names.
     std::optional<model::EntityRef> peer;
     /// From 0 to 1: how certain it is that the change is real and large enough to matter. Noise stays below 0.3.
     double strength = 0;
