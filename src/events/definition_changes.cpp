@@ -2,6 +2,7 @@
 
 #include "catalog/scrape_job.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace belfry::events {
@@ -44,6 +45,12 @@ std::vector<Event> definition_changes(const catalog::Snapshot& before, const cat
             });
     }
     return out;
+}
+
+bool is_definition_change(const Event& event) {
+    return event.kind == EventKind::config && std::ranges::any_of(EDITED_KINDS, [&](const auto& edited) {
+               return event.title.starts_with(fmt::format("{} \"", edited.second));
+           });
 }
 
 }  // namespace belfry::events
