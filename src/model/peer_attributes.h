@@ -4,7 +4,7 @@
 
 namespace belfry::model {
 
-/// The span attributes that name the other end of a call, in order of precedence. trend/peer.cpp relies on their positions.
+/// The span attributes that name the other end of a call, in order of precedence. model/peer.cpp relies on their positions.
 inline constexpr std::string_view PEER_ATTRIBUTES[] = {
     "service.peer.name",
     "peer.service",

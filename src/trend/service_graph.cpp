@@ -1,6 +1,7 @@
 #include "trend/service_graph.h"
 
 #include "base/bytes.h"
+#include "model/peer.h"
 #include "model/span_parts.h"
 #include "model/span_text.h"
 #include "trend/late_spans.h"
@@ -10,6 +11,7 @@
 namespace belfry::trend {
 namespace {
 
+using model::Peer;
 using model::SpanKind;
 
 constexpr std::string_view MESSAGING = "messaging_system";

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "trend/peer.h"
 #include "trend/row_table.h"
 #include "trend/span_metrics.h"
 #include "trend/span_window.h"

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-namespace belfry::trend {
+namespace belfry::model {
 
 /// Who is at the other end of a call, as the calling span says, in the old or the new names of the semantic conventions.
 struct Peer {
@@ -15,9 +15,9 @@ struct Peer {
 };
 
 /// Of a client or producer: the peer service, the queue, the address, or else the database.
-[[nodiscard]] Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span);
+[[nodiscard]] Peer peer_of_call(const SpanBatch& batch, const Span& span);
 /// Of a server or consumer: peer.service, which Zipkin's spans have, is who called it. A consumer names its queue as its
 /// producers do.
-[[nodiscard]] Peer peer_of_answer(const model::SpanBatch& batch, const model::Span& span);
+[[nodiscard]] Peer peer_of_answer(const SpanBatch& batch, const Span& span);
 
-}  // namespace belfry::trend
+}  // namespace belfry::model

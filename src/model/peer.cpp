@@ -1,14 +1,12 @@
-#include "trend/peer.h"
+#include "model/peer.h"
 
 #include "model/peer_attributes.h"
 
 #include <array>
 #include <bit>
 
-namespace belfry::trend {
+namespace belfry::model {
 namespace {
-
-using model::PEER_ATTRIBUTES;
 
 constexpr size_t FIRST_QUEUE = 2;
 constexpr size_t FIRST_ADDRESS = 4;
@@ -38,10 +36,10 @@ size_t place_of(std::string_view key) {
 /// The values of PEER_ATTRIBUTES's attributes; "" for those that the span lacks.
 using Names = std::array<std::string_view, std::size(PEER_ATTRIBUTES)>;
 
-Names names_of(const model::SpanBatch& batch, const model::Span& span) {
+Names names_of(const SpanBatch& batch, const Span& span) {
     Names out;
-    for (const model::Attribute& attribute : batch.attributes_of(span.attributes)) {
-        if (attribute.value.kind != model::ValueKind::text) continue;
+    for (const Attribute& attribute : batch.attributes_of(span.attributes)) {
+        if (attribute.value.kind != ValueKind::text) continue;
         if (const size_t place = place_of(attribute.key); place < out.size()) out[place] = attribute.value.text;
     }
     return out;
@@ -68,9 +66,9 @@ std::string_view host_of(std::string_view url) {
 }
 
 /// Some HTTP instrumentation, such as that of Python's `requests`, reports only the URL.
-Peer peer_of_url(const model::SpanBatch& batch, const model::Span& span) {
-    for (const model::Attribute& attribute : batch.attributes_of(span.attributes)) {
-        if (attribute.value.kind != model::ValueKind::text) continue;
+Peer peer_of_url(const SpanBatch& batch, const Span& span) {
+    for (const Attribute& attribute : batch.attributes_of(span.attributes)) {
+        if (attribute.value.kind != ValueKind::text) continue;
         if (attribute.key != "url.full" && attribute.key != "http.url") continue;
         if (const std::string_view host = host_of(attribute.value.text); !host.empty())
             return {Peer::Kind::service, host};
@@ -80,7 +78,7 @@ Peer peer_of_url(const model::SpanBatch& batch, const model::Span& span) {
 
 }  // namespace
 
-Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span) {
+Peer peer_of_call(const SpanBatch& batch, const Span& span) {
     const Names names = names_of(batch, span);
     const std::string_view name = first_of(names, 0);
     if (name.empty()) return peer_of_url(batch, span);
@@ -89,13 +87,13 @@ Peer peer_of_call(const model::SpanBatch& batch, const model::Span& span) {
     return {Peer::Kind::database, is_loopback(name) && !system.empty() ? system : name, system};
 }
 
-Peer peer_of_answer(const model::SpanBatch& batch, const model::Span& span) {
+Peer peer_of_answer(const SpanBatch& batch, const Span& span) {
     const Names names = names_of(batch, span);
-    const bool consumes = span.kind == model::SpanKind::consumer;
+    const bool consumes = span.kind == SpanKind::consumer;
     const bool names_queue =
         consumes && (!first_of(names, FIRST_QUEUE, FIRST_ADDRESS).empty() || !names[MESSAGING_SYSTEM].empty());
     const std::string_view name = first_of(names, 0, names_queue ? FIRST_DATABASE : FIRST_QUEUE);
     return {name.empty() ? Peer::Kind::unknown : Peer::Kind::service, name};
 }
 
-}  // namespace belfry::trend
+}  // namespace belfry::model
