@@ -9,8 +9,8 @@ namespace belfry::analysis {
 std::vector<int64_t> self_ns_of(const model::SpanBatch& trace, const traceql::TraceTree& tree) {
     std::vector<uint32_t> by_start(trace.spans.size());
     std::iota(by_start.begin(), by_start.end(), 0);
-    std::stable_sort(by_start.begin(), by_start.end(),
-                     [&](uint32_t a, uint32_t b) { return trace.spans[a].start_ns < trace.spans[b].start_ns; });
+    const auto start_of = [&](uint32_t i) { return trace.spans[i].start_ns; };
+    if (!std::ranges::is_sorted(by_start, {}, start_of)) std::ranges::stable_sort(by_start, {}, start_of);
     std::vector<int64_t> self(trace.spans.size());
     std::vector<int64_t> covered_to(trace.spans.size());  // by the children that came before
     for (size_t i = 0; i < self.size(); ++i) {
@@ -28,6 +28,14 @@ std::vector<int64_t> self_ns_of(const model::SpanBatch& trace, const traceql::Tr
         covered_to[parent] = to;
     }
     return self;
+}
+
+std::optional<int64_t> network_ns_of(const model::SpanBatch& trace, const traceql::TraceTree& tree, uint32_t server) {
+    const uint32_t client = tree.parent(server);
+    if (trace.spans[server].kind != model::SpanKind::server || client == traceql::TraceTree::NONE ||
+        trace.spans[client].kind != model::SpanKind::client || tree.children_count(client) != 1)
+        return std::nullopt;
+    return std::max<int64_t>(0, duration_ns_of(trace.spans[client]) - duration_ns_of(trace.spans[server]));
 }
 
 std::vector<int64_t> critical_ns_of(const model::SpanBatch& trace, const traceql::TraceTree& tree) {

@@ -234,7 +234,7 @@ export type AlarmIndicator = {
 export type AlarmInsights = {
   /** `queued`: the first analysis is not ready. `none`: the alarm has not fired within the retention. */
   status: "ready" | "queued" | "failed" | "disabled" | "none";
-  /** Why the analysis failed. */
+  /** Why there is no analysis. */
   error?: string;
   /** Newest first, including those of earlier times that it fired. */
   analyses: AlarmAnalysis[];
@@ -339,6 +339,8 @@ export type AnomalyStatus = {
   warming_up?: number;
   /** The evaluation interval in use. */
   step_ms?: number;
+  /** Why it works with less history, or with an older model. */
+  training_error?: string;
   duration_s?: number;
   evaluated_ms?: number;
   missed?: number;
@@ -443,6 +445,8 @@ export type BandPreview = {
   /** How often and how long the alarm would have fired, summed over all series. */
   alarms?: number;
   firing_ms?: number;
+  /** Why a part of the training history was skipped. */
+  training_error?: string;
   condition?: string;
   unit?: string;
   /** At most 20, those that fired longest first. */
@@ -886,9 +890,11 @@ export type Incident = {
   resolved_ms: number | null;
   alarms_total: number;
   alarms_firing: number;
+  firing_alarm_ids: string[];
   /** The first ten. */
   entities: InsightEntity[];
   entities_total: number;
+  /** Its evidence is listed only in the incident's detail. */
   cause: InsightCause | null;
 };
 
@@ -1243,6 +1249,8 @@ export type OperationTimes = {
   others_ms: number;
   selected_calls: number;
   others_calls: number;
+  /** The row is the service's network time: client minus server duration. */
+  network?: boolean;
 };
 
 export type Partition = {

@@ -38,15 +38,17 @@ Result<TraceDifference::Selection> selection_param(const http::Request& request,
 
 void write_operations(JsonWriter& json, const analysis::SelfTimes& times) {
     json.begin_array();
-    for (const analysis::SelfTimes::Row& row : times.ranked(OPERATIONS_MAX))
+    for (const analysis::SelfTimes::Row& row : times.ranked(OPERATIONS_MAX)) {
         json.begin_object()
             .field("service", row.service)
             .field("name", row.name)
             .field("selected_ms", row.selected.ms)
             .field("others_ms", row.others.ms)
             .field("selected_calls", row.selected.calls)
-            .field("others_calls", row.others.calls)
-            .end_object();
+            .field("others_calls", row.others.calls);
+        if (row.is_network) json.field("network", true);
+        json.end_object();
+    }
     json.end_array();
 }
 

@@ -64,6 +64,30 @@ TEST_CASE("the operations in which slow traces spend their time come first") {
     CHECK(found.at(1).double_or("selected_ms", 0) == 20);
 }
 
+TEST_CASE("network time counts for the service that the slow calls share, and faster operations come last") {
+    Visits f;
+    const std::string chain[] = {"gateway", "cart", "stock"};
+    for (const bool slow : {false, true}) {
+        test::NewSpan span{
+            .trace = slow ? 5'001U : 5'000U, .id = 0, .start_ms = 150'000, .duration_ms = slow ? 300 : 900};
+        span.attributes = {{"slow", slow}};
+        for (const std::string& service : chain) {
+            span.service = service;
+            for (const model::SpanKind kind : {model::SpanKind::server, model::SpanKind::client}) {
+                span.parent = span.id++;
+                span.kind = kind;
+                f.traces.add(span);
+            }
+            span.duration_ms -= slow ? 100 : 1;
+        }
+    }
+    const JsonView found =
+        f.difference({{"q", "{ .slow != nil }"}, {"selection", "{ .slow = true }"}}).get("operations");
+    CHECK(found.at(0).dump() == R"({"name":"network time","network":true,"others_calls":2,"others_ms":2,)"
+                                R"("selected_calls":2,"selected_ms":200,"service":"cart"})");
+    CHECK(found.at(found.size() - 1).string_or("service", "") == "stock");
+}
+
 TEST_CASE("a selection can be a part of the time, and spans can be compared instead of traces") {
     Visits f;
     const JsonView half = f.difference({{"selection_start", "100"}, {"selection_end", "149.999"}});

@@ -396,7 +396,7 @@ function Times({ list }: { list: readonly OperationTimes[] }) {
         <h2 class="h2" id="dt-h">
           Time by operation
         </h2>
-        <span class="faint small">mean self time per trace</span>
+        <span class="faint small">mean self time and network time per trace</span>
       </header>
       <ul>
         {list.map((x) => {
@@ -410,7 +410,7 @@ function Times({ list }: { list: readonly OperationTimes[] }) {
                 onClick={() =>
                   addCondition(
                     { key: 'service', op: '=', value: x.service },
-                    { key: 'name', op: '=', value: x.name },
+                    ...(x.network ? [] : [{ key: 'name', op: '=' as const, value: x.name }]),
                   )
                 }
               >
