@@ -108,26 +108,37 @@ struct United {
     std::string level;
     uint64_t lines = 0;
     std::map<int64_t, uint64_t> counts;
+    std::vector<uint32_t> kinds;
 };
 
 }  // namespace
 
 void FoundPatterns::add(const Entry& entry) {
+    add(entry.get(model::LEVEL_LABEL), entry.text(), entry.time_ns());
+}
+
+std::optional<uint32_t> FoundPatterns::add(std::string_view level, std::string_view text, int64_t time_ns) {
     key_.clear();
-    std::string_view level;
-    if (const auto label = entry.find(model::LEVEL_LABEL)) level = *label;
     (key_ += level) += '\0';
-    append_signature(key_, entry.text());
+    append_signature(key_, text);
     auto kind = kinds_.find(key_);
     if (kind == kinds_.end()) {
         if (kinds_.size() == KINDS_MAX) {
             ++others_;
-            return;
+            return std::nullopt;
         }
-        kind = kinds_.emplace(key_, Kind{std::string(level), 0, {}}).first;
+        kind = kinds_.emplace(key_, Kind{std::string(level), 0, {}, static_cast<uint32_t>(kinds_.size())}).first;
     }
     ++kind->second.lines;
-    ++kind->second.counts[entry.time_ns() / step_ns_ * step_ns_];
+    ++kind->second.counts[time_ns / step_ns_ * step_ns_];
+    return kind->second.number;
+}
+
+std::string_view FoundPatterns::first_words(std::string_view text, size_t count) {
+    for (size_t at = 1; at < text.size(); ++at)
+        if (class_of(text[at]) == SEPARATOR && class_of(text[at - 1]) != SEPARATOR && --count == 0)
+            return text.substr(0, at);
+    return text;
 }
 
 std::vector<FoundPatterns::Pattern> FoundPatterns::take() {
@@ -147,10 +158,11 @@ std::vector<FoundPatterns::Pattern> FoundPatterns::take() {
         const auto end = group.begin() + static_cast<std::ptrdiff_t>(std::min(group.size(), COMPARED_MAX));
         auto same = std::find_if(group.begin(), end, [&](const United& one) { return one.parts.resembles(parts); });
         if (same == end)
-            same = group.insert(group.end(), United{parts, kind.level, 0, {}});
+            same = group.insert(group.end(), United{parts, kind.level, 0, {}, {}});
         else
             same->parts.unite(parts);
         same->lines += kind.lines;
+        same->kinds.push_back(kind.number);
         for (const auto& [time_ns, count] : kind.counts)
             same->counts[time_ns] += count;
     }
@@ -158,7 +170,11 @@ std::vector<FoundPatterns::Pattern> FoundPatterns::take() {
     std::vector<Pattern> out;
     for (auto& [key, group] : groups)
         for (United& one : group)
-            out.push_back({one.parts.text(), std::move(one.level), one.lines, {one.counts.begin(), one.counts.end()}});
+            out.push_back({one.parts.text(),
+                           std::move(one.level),
+                           one.lines,
+                           {one.counts.begin(), one.counts.end()},
+                           std::move(one.kinds)});
     std::sort(out.begin(), out.end(), [](const Pattern& a, const Pattern& b) {
         return a.lines != b.lines ? a.lines > b.lines : std::tie(a.text, a.level) < std::tie(b.text, b.level);
     });

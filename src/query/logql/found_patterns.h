@@ -3,6 +3,7 @@
 #include "query/logql/entry.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -23,10 +24,16 @@ class FoundPatterns {
         std::string level;  // detected_level
         uint64_t lines = 0;
         std::vector<std::pair<int64_t, uint64_t>> counts;  // by the begin of a step, ascending
+        std::vector<uint32_t> kinds;                       // what `add` returned for its lines
     };
 
     explicit FoundPatterns(int64_t step_ns) : step_ns_(step_ns) {}
     void add(const Entry& entry);
+    /// Returns the line's kind, numbered from 0, or nothing beyond KINDS_MAX.
+    std::optional<uint32_t> add(std::string_view level, std::string_view text, int64_t time_ns);
+
+    /// `text` up to the end of its first `count` words.
+    [[nodiscard]] static std::string_view first_words(std::string_view text, size_t count);
 
     /// The most frequent ones first.
     [[nodiscard]] std::vector<Pattern> take();
@@ -38,6 +45,7 @@ class FoundPatterns {
         std::string level;
         uint64_t lines = 0;
         std::unordered_map<int64_t, uint64_t> counts;
+        uint32_t number = 0;
     };
     const int64_t step_ns_;
     std::unordered_map<std::string, Kind> kinds_;  // by level, NUL, signature

@@ -1,0 +1,280 @@
+#include "entity/selectors.h"
+#include "insight/log_sample.h"
+#include "insight/log_statement.h"
+#include "insight/wording.h"
+#include "query/literal.h"
+
+namespace belfry::insight {
+namespace {
+
+constexpr double LOG_STRENGTH_MIN = 0.05;
+constexpr size_t LOG_FINDINGS_PER_KIND = 2;
+constexpr double WARNING_RELEVANCE = 0.6;
+constexpr double NEW_PATTERN_RELEVANCE = 0.5;
+constexpr double NOTICEABLE_LOG_SHARE = 0.002;  // of the entity's lines
+constexpr size_t COMPANION_PATTERNS_MAX = 64;   // the most frequent ones
+constexpr double REGULAR_LOG_SHARE = 0.9;       // a statement that fewer requests log depends on their input
+constexpr double MISSING_LOG_RELEVANCE = 0.85;
+constexpr double UNTRACED_LOG_RELEVANCE = 0.35;  // without trace IDs, the traffic mix may have changed
+constexpr double REWORDED_LOG_RELEVANCE = 0.3;
+
+/// The lines of one pattern in one window.
+struct PatternLines {
+    struct Request {
+        uint64_t id = 0;
+        double lines = 0;
+    };
+    std::vector<Request> requests;  // by ID
+    double lines = 0;
+    double traced_lines = 0;
+    TimeSlots slots;
+    int64_t first_ns = INT64_MAX;
+    int64_t last_ns = INT64_MIN;
+
+    [[nodiscard]] double request_count() const { return static_cast<double>(requests.size()); }
+};
+
+struct ComparedPattern {
+    std::string text;
+    std::string level;
+    std::array<PatternLines, 2> windows;
+
+    [[nodiscard]] const PatternLines& before() const { return windows[LOG_BASELINE]; }
+    [[nodiscard]] const PatternLines& during() const { return windows[LOG_INCIDENT]; }
+    [[nodiscard]] bool is_problem() const { return is_error_log_level(level) || level == "warn"; }
+};
+
+/// The most frequent first.
+std::vector<ComparedPattern> mine_log_patterns(EntityLogs& logs, const std::array<PeriodNs, 2>& periods) {
+    std::vector<ComparedPattern> out;
+    std::vector<size_t> pattern_of_kind;
+    for (logql::FoundPatterns::Pattern& pattern : logs.patterns.take()) {
+        for (const uint32_t kind : pattern.kinds) {
+            if (kind >= pattern_of_kind.size()) pattern_of_kind.resize(kind + 1);
+            pattern_of_kind[kind] = out.size();
+        }
+        out.push_back({std::move(pattern.text), std::move(pattern.level)});
+    }
+    for (const size_t window : {LOG_BASELINE, LOG_INCIDENT}) {
+        std::ranges::sort(logs.windows[window].lines, {}, &EntityLogs::Line::request);
+        for (const EntityLogs::Line& line : logs.windows[window].lines) {
+            PatternLines& sum = out[pattern_of_kind[line.kind]].windows[window];
+            if (sum.requests.empty() || sum.requests.back().id != line.request) sum.requests.push_back({line.request});
+            ++sum.requests.back().lines;
+            ++sum.lines;
+            if (line.has_trace_id) ++sum.traced_lines;
+            sum.slots.set(periods[window].slot_of(line.time_ns));
+            sum.first_ns = std::min(sum.first_ns, line.time_ns);
+            sum.last_ns = std::max(sum.last_ns, line.time_ns);
+        }
+    }
+    return out;
+}
+
+/// For each request with `companion`, the lines of `pattern` per line of `companion`.
+std::vector<double> lines_per_companion(const PatternLines& pattern, const PatternLines& companion) {
+    std::vector<double> out;
+    auto same = pattern.requests.begin();
+    for (const PatternLines::Request& request : companion.requests) {
+        while (same != pattern.requests.end() && same->id < request.id)
+            ++same;
+        out.push_back(same != pattern.requests.end() && same->id == request.id ? same->lines / request.lines : 0);
+    }
+    return out;
+}
+
+/// The requests that log a companion statement, but lack lines of a pattern that used to come with it.
+struct MissingLines {
+    Proportion during;
+    double strength = 0;
+};
+
+MissingLines find_missing_lines(const ComparedPattern& pattern, const ComparedPattern& companion) {
+    constexpr double SHORTFALL = 0.6;  // of the usual lines: two statements can share a pattern
+    if (companion.before().requests.empty() || companion.during().requests.empty() ||
+        pattern.before().request_count() < REGULAR_LOG_SHARE * companion.before().request_count())
+        return {};
+    const bool is_traced = pattern.before().traced_lines > pattern.before().lines / 2;
+    std::vector<double> usual = lines_per_companion(pattern.before(), companion.before());
+    const auto low =
+        usual.begin() + static_cast<ptrdiff_t>((1 - REGULAR_LOG_SHARE) * static_cast<double>(usual.size()));
+    std::ranges::nth_element(usual, low);
+    if (*low == 0) return {};
+    const double limit = is_traced ? SHORTFALL * *low : 0;
+    const auto lacking = [&](const std::vector<double>& ratios) {
+        return Proportion{
+            static_cast<double>(std::ranges::count_if(ratios, [&](double ratio) { return ratio <= limit; })),
+            static_cast<double>(ratios.size())};
+    };
+    const Proportion before = lacking(usual);
+    const Proportion during = lacking(lines_per_companion(pattern.during(), companion.during()));
+    const double score = proportion_score(before, during) * independent_share(during.count, companion.during().slots);
+    return {during, certainty_of_score(score) * (during.value() - before.value()) *
+                        (is_traced ? MISSING_LOG_RELEVANCE : UNTRACED_LOG_RELEVANCE)};
+}
+
+/// Finds the changes in the logs of one entity. All arguments outlive it.
+class LogComparison {
+  public:
+    LogComparison(const CollectorInput& input, const model::EntityRef& ref, EntityLogs& logs)
+        : entities_(input.entities),
+          ref_(ref),
+          logs_(logs),
+          periods_{baseline_period(input.windows), incident_period(input.windows)},
+          patterns_(mine_log_patterns(logs, periods_)),
+          traffic_growth_(find_traffic_growth()) {}
+
+    void run(Findings& out) {
+        for (const ComparedPattern& pattern : patterns_)
+            find_surge(pattern);
+        const auto frequent = std::span(patterns_).first(std::min(patterns_.size(), COMPANION_PATTERNS_MAX));
+        for (const ComparedPattern& pattern : frequent)
+            if (!pattern.is_problem()) find_stop(pattern, frequent);
+        std::ranges::stable_sort(found_, std::greater<>(), [](const auto& one) { return one.first.strength; });
+        std::map<FindingKind, size_t> counts;
+        for (auto& [finding, pattern] : found_) {
+            if (++counts[finding.kind] > LOG_FINDINGS_PER_KIND) continue;
+            finding.evidence = {{.language = "logql", .query = query_of(*pattern)}};
+            out.all.push_back(std::move(finding));
+        }
+    }
+
+  private:
+    /// The minutes that the sampled lines of a pattern stand for.
+    [[nodiscard]] double minutes_of(const ComparedPattern& pattern, size_t window) const {
+        return coverage_of(pattern, window) * static_cast<double>(periods_[window].length_ns()) / 60e9;
+    }
+    [[nodiscard]] double coverage_of(const ComparedPattern& pattern, size_t window) const {
+        return is_error_log_level(pattern.level) ? logs_.windows[window].error_coverage
+                                                 : logs_.windows[window].other_coverage;
+    }
+    [[nodiscard]] double per_minute(const ComparedPattern& pattern, size_t window) const {
+        return Proportion{pattern.windows[window].lines, minutes_of(pattern, window)}.value();
+    }
+
+    /// How much more often the entity logs its routine statements; at least 1.
+    [[nodiscard]] double find_traffic_growth() const {
+        Proportion growth;
+        for (const ComparedPattern& pattern : patterns_) {
+            if (pattern.is_problem() || pattern.before().slots.count() < TIME_SLOT_COUNT / 8) continue;
+            growth.count += per_minute(pattern, LOG_INCIDENT);
+            growth.total += per_minute(pattern, LOG_BASELINE);
+        }
+        return std::max(1.0, growth.value());
+    }
+
+    [[nodiscard]] std::string query_of(const ComparedPattern& pattern) const {
+        const entity::Entity* known = entities_.graph.find(ref_);
+        const entity::Entity unknown{.ref = ref_};
+        std::string out =
+            selectors_of(entities_.graph, entities_.resource_keys, known != nullptr ? *known : unknown).logs +
+            log_pattern_filters(pattern.text);
+        if (pattern.is_problem())
+            query::append_quoted(out.append(" | ").append(model::LEVEL_LABEL).append("="), pattern.level);
+        return out;
+    }
+
+    /// From 0.5 for a burst that is over, to 1 for a pattern that continues.
+    [[nodiscard]] double persistence_of(const ComparedPattern& pattern) const {
+        if (coverage_of(pattern, LOG_INCIDENT) < 1) return 1;
+        const PatternLines& lines = pattern.during();
+        return std::min(1.0, 0.5 + static_cast<double>(lines.last_ns - lines.first_ns) /
+                                       static_cast<double>(periods_[LOG_INCIDENT].to_ns - lines.first_ns));
+    }
+
+    void find_surge(const ComparedPattern& pattern) {
+        const PatternLines& lines = pattern.during();
+        const Proportion before{pattern.before().lines, minutes_of(pattern, LOG_BASELINE) / traffic_growth_};
+        const Proportion during{lines.lines, minutes_of(pattern, LOG_INCIDENT)};
+        double score = rate_score(before, during);
+        if (score <= 0 || (!pattern.is_problem() && logs_.windows[LOG_BASELINE].lines.empty())) return;
+        score *= lines.request_count() / lines.lines * independent_share(lines.request_count(), lines.slots);
+        const double added = (during.value() - before.value()) * during.total / coverage_of(pattern, LOG_INCIDENT);
+        const double share = added / std::max(added, logs_.windows[LOG_INCIDENT].stored_lines);
+        double relevance = (during.value() - before.value()) / (during.value() + 2 * before.value());
+        relevance *= persistence_of(pattern) * (1 + share / (share + NOTICEABLE_LOG_SHARE)) / 2;
+        if (!is_error_log_level(pattern.level))
+            relevance *= pattern.is_problem() ? WARNING_RELEVANCE : NEW_PATTERN_RELEVANCE;
+        const double strength = certainty_of_score(score) * relevance;
+        if (strength < LOG_STRENGTH_MIN) return;
+        const bool is_onset_known = before.count == 0 && coverage_of(pattern, LOG_INCIDENT) >= 1;
+        found_.emplace_back(
+            Finding{.kind = pattern.is_problem() ? FindingKind::error_logs : FindingKind::new_logs,
+                    .entity = ref_,
+                    .strength = strength,
+                    .effect = added,
+                    .onset_ms = is_onset_known ? lines.first_ns / 1'000'000 : 0,
+                    .summary = fmt::format("{} logs \"{}\" {} times per minute, up from {}", ref_.name,
+                                           log_pattern_excerpt(pattern.text), format_amount(during.value()),
+                                           format_amount(per_minute(pattern, LOG_BASELINE)))},
+            &pattern);
+    }
+
+    /// Whether new, harmless patterns have taken the place of the missing lines, as after a release.
+    [[nodiscard]] bool is_reworded(const ComparedPattern& companion, double missing_requests) const {
+        double replaced = 0;
+        for (const ComparedPattern& pattern :
+             std::span(patterns_).first(std::min(patterns_.size(), 2 * COMPANION_PATTERNS_MAX)))
+            if (!pattern.is_problem() && pattern.before().lines == 0)
+                replaced += static_cast<double>(std::ranges::count_if(
+                    lines_per_companion(companion.during(), pattern.during()), [](double ratio) { return ratio > 0; }));
+        return replaced >= REGULAR_LOG_SHARE * missing_requests;
+    }
+
+    /// A companion that continues shows that the operation still runs, whatever the traffic mix.
+    void find_stop(const ComparedPattern& pattern, std::span<const ComparedPattern> companions) {
+        if (pattern.level == "debug" || pattern.level == "trace") return;  // they stop when the log level changes
+        MissingLines best;
+        const ComparedPattern* best_companion = nullptr;
+        for (const ComparedPattern& companion : companions) {
+            if (&companion == &pattern || companion.is_problem()) continue;
+            const MissingLines missing = find_missing_lines(pattern, companion);
+            if (missing.strength <= best.strength) continue;
+            best = missing;
+            best_companion = &companion;
+        }
+        if (best_companion == nullptr || best.strength < LOG_STRENGTH_MIN) return;
+        if (is_reworded(*best_companion, best.during.count)) best.strength *= REWORDED_LOG_RELEVANCE;
+        const std::string excerpt = log_pattern_excerpt(pattern.text);
+        found_.emplace_back(
+            Finding{.kind = FindingKind::missing_logs,
+                    .entity = ref_,
+                    .strength = best.strength,
+                    .effect = best.during.count / coverage_of(pattern, LOG_INCIDENT),
+                    .summary = pattern.during().lines == 0
+                                   ? fmt::format("{} stopped logging \"{}\", while related log lines continue",
+                                                 ref_.name, excerpt)
+                                   : fmt::format("{} omits the usual log line \"{}\" {} of the time", ref_.name,
+                                                 excerpt, format_percent(best.during.value()))},
+            &pattern);
+    }
+
+    const entity::Snapshot& entities_;
+    const model::EntityRef& ref_;
+    const EntityLogs& logs_;
+    const std::array<PeriodNs, 2> periods_;
+    const std::vector<ComparedPattern> patterns_;
+    const double traffic_growth_;
+    std::vector<std::pair<Finding, const ComparedPattern*>> found_;
+};
+
+}  // namespace
+
+Status collect_logs(const CollectorInput& input, query::Context& context, LogReadLimits limits, Findings& out) {
+    auto sample = TRY(read_log_sample(input, context, limits, out.not_examined));
+    for (auto& [ref, logs] : sample) {
+        TRY(context.check());
+        if (logs.patterns.others() > 0)
+            out.not_examined.push_back(
+                {"logs", fmt::format("The logs of {} have too many patterns to compare", ref.name)});
+        else
+            LogComparison(input, ref, logs).run(out);
+    }
+    return {};
+}
+
+Status collect_logs(const CollectorInput& input, query::Context& context, Findings& out) {
+    return collect_logs(input, context, {}, out);
+}
+
+}  // namespace belfry::insight
