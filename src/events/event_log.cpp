@@ -14,6 +14,8 @@ namespace {
 
 constexpr int64_t LINE_TIME_MS_MAX = INT64_MAX / 2'000'000;
 
+}  // namespace
+
 Result<model::LogScan> internal_scan(const char* kind, const EventLogQuery& query) {
     using model::Matcher;
     model::LogScan out{.from_ns = ns_of_ms(std::clamp<int64_t>(query.range.from_ms, 0, LINE_TIME_MS_MAX)),
@@ -23,8 +25,6 @@ Result<model::LogScan> internal_scan(const char* kind, const EventLogQuery& quer
         out.streams.push_back(TRY(Matcher::make(Matcher::Op::equal, "belfry_tenant", query.tenant)));
     return out;
 }
-
-}  // namespace
 
 void EventLogBatch::add_line(std::string_view kind,
                              std::string_view tenant,

@@ -39,15 +39,15 @@ class EventLogBatch {
     void add(const Event& event);
     void add(const std::string& tenant, const ErrorCount& count, const CountCheckpoint& checkpoint);
     void add(const CountCheckpoint& checkpoint);
-    [[nodiscard]] std::shared_ptr<const model::LogLines> lines() const;
-
-  private:
+    /// A line whose subject is in the demo environment is deleted with the demo.
     void add_line(std::string_view kind,
                   std::string_view tenant,
                   const model::EntityRef& subject,
                   int64_t time_ns,
                   std::string text);
+    [[nodiscard]] std::shared_ptr<const model::LogLines> lines() const;
 
+  private:
     std::map<std::string, std::multimap<int64_t, std::string>> streams_;
 };
 
@@ -56,6 +56,9 @@ struct EventLogQuery {
     EntityFilter entity;
     model::TimeRange range;
 };
+
+/// Selects the lines of one kind, by the tenant and the range of `query`.
+[[nodiscard]] Result<model::LogScan> internal_scan(const char* kind, const EventLogQuery& query);
 
 // `context` has the internal tenant.
 

@@ -4,6 +4,7 @@
 #include "catalog/alarm_log.h"
 #include "notify/demo_alarms.h"
 #include "notify/failing_receivers.h"
+#include "notify/likely_cause.h"
 #include "notify/message.h"
 #include "notify/net_line.h"
 #include "notify/stats.h"
@@ -81,6 +82,9 @@ void Engine::restore(Store::Restored restored) {
     groups_.restore(restored.groups, now);
     repeats_.restore(restored.repeats, now);
     hushed_.restore(restored.hushed);
+    const auto is_of_incident = [](const StateRow& row) { return row.key.starts_with(IncidentSource::KEY_PREFIX); };
+    std::ranges::copy_if(restored.memory, std::back_inserter(incident_rows_), is_of_incident);
+    std::erase_if(restored.memory, is_of_incident);
     lasting_.restore(restored.memory);
     waiting_ = std::move(restored.waiting);
 }
@@ -90,10 +94,17 @@ Engine::~Engine() {
     ::close(cancel_fd_);
 }
 
+void Engine::use_incidents(IncidentSource& incidents) {
+    const std::lock_guard lock(mutex_);
+    incidents_ = &incidents;
+    groups_.use_incidents(incidents);
+}
+
 void Engine::start() {
     {
         const std::lock_guard lock(mutex_);
         if (started_ || stopping_) return;
+        if (incidents_ != nullptr) incidents_->restore(std::exchange(incident_rows_, {}));
         outbox_->restore(std::exchange(waiting_, {}));
         definitions_ = parts_.catalog.snapshot()->documents(catalog::ALARM_DEFINITION);
         if (parts_.alarms)
@@ -159,7 +170,7 @@ bool Engine::tell(const EventPtr& happened, const MethodPtr& method, uint64_t of
     const bool repeat = why == Why::repeat;
     auto notice = std::make_shared<Notice>();
     notice->key = repeat ? fmt::format("{}-{}", event->id, repeat_number) : event->id;
-    notice->events = {event};
+    notice->events = {with_cause(event, incidents_)};
     notice->repeat = repeat;
     notice->at_ms = why == Why::transition ? event->at_ms : now_ms;
     DeliveryPtr d = make_delivery(std::move(notice), *method, alarm.tenant);
@@ -271,6 +282,7 @@ void Engine::run_added_actions(Firing& firing) {
 
 void Engine::decide(const model::AlarmEvent& event, Hushed::Place place) {
     using Kind = model::AlarmEvent::Kind;
+    if (incidents_ != nullptr) incidents_->observe(event);
     if (event.kind == Kind::deleted) {
         const model::Alarm& alarm = event.alarm;
         ringing_.erase(alarm.id);
@@ -425,8 +437,11 @@ void Engine::tick() {
         for (const Hushed::Due& due : hushed_.due(now.wall_ms))
             tell(due.event, due.method, Delivery::NO_OFFSET, Why::quiet_over);
         tell_groups(now);
-        for (const Resends::Due& due : resends_.due(now))
+        for (Resends::Due& due : resends_.due(now)) {
+            for (Outbox::Resend& resend : due.alarms)
+                resend.event = with_cause(resend.event, incidents_);
             outbox_->resend(due.tenant, *due.method, due.alarms);
+        }
     }
     while (true) {
         const std::vector<int64_t> ids = outbox_->due();
@@ -495,8 +510,11 @@ Status Engine::flush(bool all) {
         hushed_.take(batch);
         lasting_.take(batch);
         batch.next_id = next_id_;
-        if (batch.empty() && batch.position == stored_to_) return {};
     }
+    // Without the lock, so that encoding a storm's rows delays no notification.
+    const std::vector<StateRow> incident_rows = incidents_ != nullptr ? incidents_->take() : std::vector<StateRow>();
+    batch.memory.insert(batch.memory.end(), incident_rows.begin(), incident_rows.end());
+    if (batch.empty() && batch.position == stored_to()) return {};
     batch.position = std::max(batch.position, stored_to());
     Status done = write(batch);
     const std::lock_guard lock(mutex_);
@@ -504,6 +522,8 @@ Status Engine::flush(bool all) {
         groups_.put_back(batch.groups);
         repeats_.put_back(batch.repeats);
         hushed_.put_back(batch.hushed);
+        if (incidents_ != nullptr) incidents_->put_back(incident_rows);
+        batch.memory.resize(batch.memory.size() - incident_rows.size());
         lasting_.put_back(batch.memory);
         outbox_->put_back(std::move(batch));
         return done;

@@ -59,6 +59,8 @@ class Engine {
     Engine(const Engine&) = delete;
     Engine& operator=(const Engine&) = delete;
 
+    /// Before `start`. `incidents` must live until `stop` has returned.
+    void use_incidents(IncidentSource& incidents);
     /// Starts sending: when the catalog and the alarms are known.
     void start();
     /// Ends what is under way and stores the rest.
@@ -148,6 +150,7 @@ class Engine {
     LastingMemory lasting_;
     DeliveryChecks checks_{parts_.catalog, view_, lasting_, parts_.alarms};
     std::unique_ptr<Outbox> outbox_;
+    IncidentSource* incidents_ = nullptr;
 
     std::mutex flush_mutex_;    // one flush at a time
     mutable std::mutex mutex_;  // guards all below, but threads
@@ -168,6 +171,7 @@ class Engine {
     std::shared_ptr<const catalog::Documents> definitions_;  // as of the last tick
     std::unordered_set<std::string> told_;  // by Store::told_key, of records that are applied a second time
     std::vector<Store::Waiting> waiting_;   // until `start`
+    std::vector<StateRow> incident_rows_;   // likewise
     std::thread clock_thread_, store_thread_;
 };
 

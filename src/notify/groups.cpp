@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "codec/alarm_record.h"
+#include "notify/likely_cause.h"
 #include "notify/stats.h"
 #include "templates/format.h"
 
@@ -27,6 +28,14 @@ std::string alertmanager_key_of(const Route& route, const model::Dimensions& lab
     for (const auto& [name, value] : labels)
         out += fmt::format("{}{}={}", out.empty() ? "" : ", ", name, templates::quote(value));
     return fmt::format("{}:{{{}}}", route.alertmanager_key, out);
+}
+
+model::Dimensions with_incident(model::Dimensions labels, std::string_view incident_id) {
+    if (incident_id.empty()) return labels;
+    std::erase_if(labels, [](const auto& label) { return label.first == INCIDENT_LABEL; });
+    labels.emplace_back(INCIDENT_LABEL, incident_id);
+    std::ranges::sort(labels);
+    return labels;
 }
 
 /// In Alertmanager's order: by job, by instance, by the number of labels, then by their values. Of two alerts, the one that
@@ -71,13 +80,63 @@ void Groups::remove(const std::string& key) {
     const auto found = groups_.find(key);
     if (found == groups_.end()) return;
     due_.erase({found->second.next_ms, key});
-    for (const auto& [id, event] : found->second.alarms) {
-        const auto of = groups_of_.find(id);
-        if (of == groups_of_.end()) continue;
-        of->second.erase(key);
-        if (of->second.empty()) groups_of_.erase(of);
-    }
+    for (const auto& [id, event] : found->second.alarms)
+        leave(id, key);
     groups_.erase(found);
+}
+
+void Groups::leave(const std::string& alarm_id, const std::string& key) {
+    const auto of = groups_of_.find(alarm_id);
+    if (of == groups_of_.end()) return;
+    of->second.erase(key);
+    if (of->second.empty()) groups_of_.erase(of);
+}
+
+std::string Groups::incident_for(const Route& route, const model::Alarm& alarm, const AlarmNames& names) const {
+    if (incidents_ == nullptr || std::ranges::count(route.group_by, INCIDENT_LABEL) == 0) return "";
+    if (!names.value(INCIDENT_LABEL).empty()) return "";
+    // An alarm stays in its group, because receivers match a resolution by the group's key.
+    if (const auto member = groups_of_.find(alarm.id); member != groups_of_.end())
+        for (const std::string& key : member->second) {
+            const Group& group = groups_.at(key);
+            const std::string_view id = value_of(group.labels, INCIDENT_LABEL);
+            if (group.route == route.id && !id.empty()) return std::string(id);
+        }
+    return incidents_->correlate(alarm);
+}
+
+void Groups::follow_merges(const Moment& now) {
+    const uint64_t merges = incidents_->merge_count();
+    if (std::exchange(followed_merges_, merges) == merges) return;
+    std::vector<std::pair<std::string, EventPtr>> unannounced;
+    for (const auto& [key, group] : groups_) {
+        if (value_of(group.labels, INCIDENT_LABEL).empty()) continue;
+        for (const auto& [id, event] : group.alarms)
+            if (!group.told.contains(id) && is_incident_group(group.labels, event->alarm))
+                unannounced.emplace_back(key, event);
+    }
+    for (const auto& [key, event] : unannounced) {
+        Group& group = groups_.at(key);
+        const model::Dimensions labels = with_incident(group.labels, incidents_->context_of(event->alarm).incident_id);
+        const RoutingPtr routing = catalog_.routing(group.tenant);
+        const Route* route = routing->by_id(group.route);
+        if (route == nullptr || labels == group.labels) continue;
+        const std::string merged_key = key_of(group.tenant, *route, labels);
+        const auto [merged, is_new] =
+            groups_.emplace(merged_key, Group{.tenant = group.tenant,
+                                              .route = group.route,
+                                              .receiver = group.receiver,
+                                              .labels = labels,
+                                              .alertmanager_key = alertmanager_key_of(*route, labels),
+                                              .sequence = group.sequence});
+        if (is_new || group.next_ms < merged->second.next_ms) schedule(merged_key, merged->second, group.next_ms);
+        merged->second.alarms.insert(group.alarms.extract(event->alarm.id));
+        groups_of_[event->alarm.id].insert(merged_key);
+        leave(event->alarm.id, key);
+        note_dirty(key, Delivery::NO_OFFSET, now.steady_ms, true);
+        note_dirty(merged_key, Delivery::NO_OFFSET, now.steady_ms, true);
+        if (group.alarms.empty()) remove(key);
+    }
 }
 
 bool Groups::add(const EventPtr& event, uint64_t offset, const Moment& now) {
@@ -96,7 +155,7 @@ bool Groups::add(const EventPtr& event, uint64_t offset, const Moment& now) {
     const RoutingPtr routing = catalog_.routing(alarm.tenant);
     for (const Route* route : routing->find(names)) {
         if (route->receiver.empty()) continue;
-        model::Dimensions own = group_labels(*route, names);
+        model::Dimensions own = with_incident(group_labels(*route, names), incident_for(*route, alarm, names));
         const std::string key = key_of(alarm.tenant, *route, own);
         auto found = groups_.find(key);
         if (found == groups_.end()) {
@@ -153,7 +212,8 @@ bool Groups::has_moved(const model::Alarm& alarm, const Routing& routing, const 
         return false;
     const AlarmNames names(alarm);
     return std::ranges::none_of(routing.find(names), [&](const Route* route) {
-        return key_of(alarm.tenant, *route, group_labels(*route, names)) == key;
+        const auto labels = with_incident(group_labels(*route, names), incident_for(*route, alarm, names));
+        return key_of(alarm.tenant, *route, labels) == key;
     });
 }
 
@@ -174,9 +234,13 @@ std::vector<GroupNotice> Groups::tell(
     std::vector<EventPtr> firing, over;
     bool news = false;
     bool unattended = false;
+    bool has_cause = false;
+    const bool is_incident =
+        !group.alarms.empty() && is_incident_group(group.labels, group.alarms.begin()->second->alarm);
     for (const auto& [id, event] : group.alarms) {
         if (!is_firing(event->alarm)) {
-            if (group.told.contains(id)) over.push_back(event);  // else resolved before anybody was notified
+            // One that resolved before anybody was notified is dropped.
+            if (group.told.contains(id)) over.push_back(with_cause(event, incidents_, is_incident));
             continue;
         }
         // Like silenced alarms, these are not repeated, but their resolution is sent.
@@ -185,11 +249,13 @@ std::vector<GroupNotice> Groups::tell(
         const AlarmNames names(event->alarm);
         if (!catalog_.silenced_by(group.tenant, names, now.wall_ms).empty()) continue;
         if (!inhibition_.inhibited_by(routing, event->alarm, names).empty()) continue;
-        firing.push_back(with_newest_texts(event, refresh_));
+        firing.push_back(with_cause(with_newest_texts(event, refresh_), incidents_, is_incident));
+        has_cause = has_cause || (is_incident && !unstated_cause(firing.back()->alarm).empty());
         const bool attended = is_acknowledged(event->alarm);
         unattended |= !attended;
         news |= !attended && !group.told.contains(id);
     }
+    news |= unattended && has_cause && !group.has_sent_cause;
     const bool is_late = !group.last_told_ms || now.steady_ms - *group.last_told_ms >= route->repeat_interval_ms;
     const bool repeat = !news && unattended && is_late;
     const auto wants = [&](const MethodPtr& method) {
@@ -206,6 +272,7 @@ std::vector<GroupNotice> Groups::tell(
         shared.detail = "time interval " + interval;
     } else {
         group.hushed = false;
+        group.has_sent_cause |= has_cause;
         group.last_told_ms = now.steady_ms;
         // Those that are silenced now count as sent until they are resolved.
         std::erase_if(group.told, [&](const std::string& id) {
@@ -246,6 +313,7 @@ std::vector<GroupNotice> Groups::tell(
 std::vector<GroupNotice> Groups::due(const Moment& now, const IsWaiting& is_waiting) {
     std::vector<GroupNotice> out;
     const int64_t now_ms = now.steady_ms;
+    if (incidents_ != nullptr && next_due_ms().value_or(INT64_MAX) <= now_ms) follow_merges(now);
     while (!due_.empty() && due_.begin()->first <= now_ms) {
         const std::string key = due_.begin()->second;
         Group& group = groups_.at(key);
@@ -264,10 +332,7 @@ std::vector<GroupNotice> Groups::due(const Moment& now, const IsWaiting& is_wait
                 !route || (!is_firing(entry.second->alarm) && !(muted && group.told.contains(entry.first)));
             if (!gone) return false;
             group.told.erase(entry.first);
-            if (const auto of = groups_of_.find(entry.first); of != groups_of_.end()) {
-                of->second.erase(key);
-                if (of->second.empty()) groups_of_.erase(of);
-            }
+            leave(entry.first, key);
             return true;
         });
         note_dirty(key, Delivery::NO_OFFSET, now_ms, true);
@@ -343,7 +408,8 @@ void Groups::restore(const std::vector<StateRow>& rows, const Moment& now) {
                  .labels = codec::read_dimensions(json->get("labels")),
                  .alertmanager_key = json->string_or("alertmanager_key", ""),
                  .last_told_ms = std::nullopt,
-                 .sequence = json->int_or("sequence", 0)};
+                 .sequence = json->int_or("sequence", 0),
+                 .has_sent_cause = json->bool_or("has_sent_cause", false)};
         if (const int64_t told_ms = json->int_or("last_told_ms", 0); told_ms > 0)
             group.last_told_ms = now.gone(told_ms);
         for (model::AlarmEvent& event : batch->events) {
@@ -384,6 +450,7 @@ void Groups::take(StoreBatch& batch, const Moment& now, bool all) {
             codec::write_dimensions(json, group.labels);
             json.field("alertmanager_key", group.alertmanager_key).field("next_ms", now.to_wall(group.next_ms));
             json.field("last_told_ms", group.last_told_ms ? now.to_wall(*group.last_told_ms) : 0);
+            if (group.has_sent_cause) json.field("has_sent_cause", true);
             json.field("sequence", group.sequence).key("told").begin_array();
             for (const std::string& id : group.told)
                 json.string(id);

@@ -2,6 +2,7 @@
 
 #include "notify/catalog_view.h"
 #include "notify/delivery.h"
+#include "notify/incident_source.h"
 #include "notify/inhibit.h"
 #include "notify/moment.h"
 #include "notify/store.h"
@@ -55,6 +56,8 @@ class Groups {
     [[nodiscard]] bool add(const EventPtr& event, uint64_t offset, const Moment& now);
     /// Alarms for which it returns true were sent in another way, so a group does not announce them.
     void exclude(std::function<bool(const model::Alarm&)> is_sent) { is_sent_ = std::move(is_sent); }
+    /// Enables `group_by: [incident]`, and causes in messages. `incidents` outlives its use.
+    void use_incidents(IncidentSource& incidents) { incidents_ = &incidents; }
     void forget(const std::string& alarm_id);
     /// `is_waiting` says whether a message of that group (GroupFacts::key) to that method is to be tried again.
     using IsWaiting = std::function<bool(std::string_view group, const std::string& method_id)>;
@@ -91,8 +94,9 @@ class Groups {
         std::optional<int64_t> last_told_ms;
         int64_t sequence =
             0;  // part of the idempotency key; starts at a timestamp, as later incidents reuse the group key
-        bool hushed = false;  // that it is muted stands in the log already
-        bool waits = false;   // it would have sent something, had the last message arrived
+        bool hushed = false;          // that it is muted stands in the log already
+        bool waits = false;           // it would have sent something, had the last message arrived
+        bool has_sent_cause = false;  // of an incident
     };
     struct Dirty {
         uint64_t offset = Delivery::NO_OFFSET;
@@ -102,6 +106,13 @@ class Groups {
     void note_dirty(const std::string& key, uint64_t offset, int64_t now_ms, bool told);
     void schedule(const std::string& key, Group& group, int64_t next_ms);
     void remove(const std::string& key);
+    void leave(const std::string& alarm_id, const std::string& key);
+    /// The incident by which the route groups the alarm; empty if it does not.
+    [[nodiscard]] std::string incident_for(const Route& route,
+                                           const model::Alarm& alarm,
+                                           const AlarmNames& names) const;
+    /// Moves alarms that were not yet announced to the group of the incident that theirs was merged into.
+    void follow_merges(const Moment& now);
     [[nodiscard]] static const Route* route_of(const Routing& routing, std::string_view group);
     [[nodiscard]] bool is_acknowledged(const model::Alarm& alarm) const;
     /// Whether a change of its labels or of the routes has put a firing alarm into other groups instead of this one.
@@ -116,6 +127,8 @@ class Groups {
     const RefreshTexts refresh_;
     const NotifyConfig& config_;  // outlives this
     std::function<bool(const model::Alarm&)> is_sent_;
+    IncidentSource* incidents_ = nullptr;
+    std::optional<uint64_t> followed_merges_;
     std::map<std::string, Group> groups_;
     std::set<std::pair<int64_t, std::string>> due_;
     std::unordered_map<std::string, std::set<std::string>> groups_of_;  // alarm id -> keys

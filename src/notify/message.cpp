@@ -5,6 +5,7 @@
 #include "base/plural.h"
 #include "model/entity.h"
 #include "notify/clip.h"
+#include "notify/likely_cause.h"
 #include "notify/reading.h"
 #include "templates/humanize.h"
 
@@ -17,6 +18,9 @@ namespace {
 constexpr size_t HEADLINE_CHARACTERS_MAX = 200;  // fits the title field of every service
 constexpr size_t FACT_CHARACTERS_MAX = 1'500;    // leaves room for the other facts
 constexpr size_t MESSAGE_ALARMS_MAX = 50;
+constexpr size_t INCIDENT_ALARMS_LISTED_MAX = 10;  // its page has all
+constexpr std::string_view CAUSE_FACT = "Likely cause";
+constexpr std::string_view PAST_CAUSE_FACT = "Likely cause while firing";
 
 // Without an entity, the first of these that an alarm has leads its location, without the label's name.
 constexpr std::string_view SUBJECT_LABELS[] = {"instance", "monitor", "subject", "agent"};
@@ -49,6 +53,7 @@ model::Dimensions location_labels(const model::Alarm& alarm) {
     std::erase_if(out, [&](const auto& label) {
         const auto& [name, value] = label;
         if (!check.empty() && (name == "check" || (name == "subject" && check != "receivers"))) return true;
+        if (name == "monitor" && value == alarm.name) return true;
         return value.empty() || name.starts_with("__") || std::ranges::count(NOISE_LABELS, name) > 0 ||
                (name == "device" && has_mountpoint) || (name == "job" && (value == "host" || value == "belfry"));
     });
@@ -83,21 +88,6 @@ std::string first_annotation(const model::Alarm& alarm, std::initializer_list<st
     return "";
 }
 
-/// Percent-encodes whatever would end a link or start markup.
-std::string markup_free_url(std::string_view url) {
-    std::string out;
-    const size_t path = url.find('/', url.find("//") + 2);
-    for (size_t i = 0; i < url.size(); ++i) {
-        const auto byte = static_cast<unsigned char>(url[i]);
-        const std::string_view markup = i < path ? "<>|\"`*\\{}()" : "<>|\"`*\\{}()[]";  // an IPv6 host has brackets
-        if (byte <= ' ' || markup.find(url[i]) != std::string_view::npos)
-            out += fmt::format("%{:02X}", byte);
-        else
-            out += url[i];
-    }
-    return out;
-}
-
 bool is_test_alarm(const model::Alarm& alarm) {
     return alarm.source == model::AlarmSource::threshold && !value_of(alarm.annotations, TEST_ANNOTATION).empty();
 }
@@ -106,11 +96,6 @@ std::string alarm_page_url(const model::Alarm& alarm, std::string_view public_ur
     std::string page = is_test_alarm(alarm) ? "/alarms/notifications" : first_annotation(alarm, {"page"});
     if (!page.starts_with('/')) page = "/alarms/" + alarm.id;
     return markup_free_url(page_url(public_url, page, alarm.tenant));
-}
-
-std::string readable_time(int64_t ms) {
-    const std::string text = rfc3339(ms);
-    return text.substr(0, 10) + " " + text.substr(11, 8) + " UTC";
 }
 
 class MessageWriter {
@@ -143,6 +128,7 @@ class MessageWriter {
     void write_firing() {
         const std::string value = reading_ && !reading_->value.empty() ? ": " + reading_->value : "";
         set_headline("FIRING", summary_.empty() ? alarm_.name + located("on") + value : summary_);
+        add(CAUSE_FACT, unstated_cause(alarm_));
         const model::Dimensions labels = labels_of(alarm_);
         const std::string_view severity = value_of(labels, "severity");
         add("Alarm", severity.empty() ? alarm_.name : fmt::format("{} ({} severity)", alarm_.name, severity));
@@ -179,6 +165,7 @@ class MessageWriter {
         if (alarm_.started_ms != 0) add("Fired at", readable_time(alarm_.started_ms));
         if (const int64_t seconds = (alarm_.state_updated_ms - started_ms(alarm_)) / 1000; seconds > 0)
             add("Fired for", templates::humanize_duration(static_cast<double>(seconds)));
+        add(PAST_CAUSE_FACT, likely_cause(alarm_));
     }
 
     void add_value(std::string_view name) {
@@ -246,13 +233,90 @@ std::string render_message(const Message& message, const TextStyle& style) {
     return clip(out + link, style.characters_max);
 }
 
+std::string without_status(const std::string& headline) {
+    return headline.substr(headline.find("] ") + 2);
+}
+
+/// Firing alarms first, and among those the one at the cause, then the oldest.
+std::vector<EventPtr> in_incident_order(const Notice& notice) {
+    std::vector<EventPtr> out = notice.events;
+    std::ranges::stable_sort(out, {}, [](const EventPtr& event) {
+        return std::tuple(!is_firing(event->alarm), !is_own_cause(event->alarm), started_ms(event->alarm));
+    });
+    return out;
+}
+
+/// The message of the leading alarm, with a line for each other one.
+Message incident_message(const Notice& notice, std::string_view public_url) {
+    std::vector<EventPtr> others = in_incident_order(notice);
+    const EventPtr lead = others.front();
+    others.erase(others.begin());
+    Message out = message_of(*lead, public_url);
+    out.link = message_link(notice, public_url);
+    if (others.empty()) return out;
+    if (!out.headline.ends_with("...")) out.headline += fmt::format(" (+{})", plural(others.size(), "related alarm"));
+    const auto explained = std::ranges::find_if(others, [](const auto& e) { return !likely_cause(e->alarm).empty(); });
+    if (likely_cause(lead->alarm).empty() && explained != others.end())
+        out.facts.insert(std::ranges::find_if(out.facts, [](const auto& fact) { return fact.name != "Continued"; }),
+                         {.name = is_firing(notice) ? CAUSE_FACT : PAST_CAUSE_FACT,
+                          .text = clip(likely_cause((*explained)->alarm), FACT_CHARACTERS_MAX)});
+    const auto is_known = [&](const EventPtr& e) {
+        return is_firing(e->alarm) && notice.announced.contains(e->alarm.id);
+    };
+    std::stable_partition(others.begin(), others.end(), std::not_fn(is_known));
+    for (size_t i = 0; i < std::min(others.size(), INCIDENT_ALARMS_LISTED_MAX); ++i) {
+        const char* status = is_known(others[i])           ? "Still firing"
+                             : is_firing(others[i]->alarm) ? "Also firing"
+                                                           : "Resolved";
+        out.facts.push_back({.name = status, .text = without_status(message_of(*others[i], "").headline)});
+    }
+    if (others.size() > INCIDENT_ALARMS_LISTED_MAX)
+        out.facts.push_back(
+            {.name = "Not listed", .text = plural(others.size() - INCIDENT_ALARMS_LISTED_MAX, "alarm")});
+    return out;
+}
+
 }  // namespace
+
+std::string markup_free_url(std::string_view url) {
+    std::string out;
+    const size_t path = url.find('/', url.find("//") + 2);
+    for (size_t i = 0; i < url.size(); ++i) {
+        const auto byte = static_cast<unsigned char>(url[i]);
+        const std::string_view markup = i < path ? "<>|\"`*\\{}()" : "<>|\"`*\\{}()[]";  // an IPv6 host has brackets
+        if (byte <= ' ' || markup.find(url[i]) != std::string_view::npos)
+            out += fmt::format("%{:02X}", byte);
+        else
+            out += url[i];
+    }
+    return out;
+}
+
+std::string readable_time(int64_t ms) {
+    const std::string text = rfc3339(ms);
+    return text.substr(0, 10) + " " + text.substr(11, 8) + " UTC";
+}
+
+std::string summary_of(const model::Alarm& alarm) {
+    return without_status(message_of({.alarm = alarm}, "").headline);
+}
+
+std::string message_cause(const Notice& notice, Escape escape) {
+    for (const EventPtr& event : firing_first(notice)) {
+        const std::string cause = clip(likely_cause(event->alarm), FACT_CHARACTERS_MAX);
+        if (cause.empty()) continue;
+        return fmt::format("{}: {}", is_firing(event->alarm) ? CAUSE_FACT : PAST_CAUSE_FACT,
+                           escape != nullptr ? escape(cause) : cause);
+    }
+    return "";
+}
 
 Message message_of(const model::AlarmEvent& event, std::string_view public_url) {
     return MessageWriter(event).write(public_url);
 }
 
 std::string message_title(const Notice& notice) {
+    if (!incident_of(notice).empty()) return incident_message(notice, "").headline;
     if (const auto changes = changes_of(notice)) return message_title(*changes);
     if (notice.events.size() == 1) return message_of(*notice.events.front(), "").headline;
     const bool any_firing = is_firing(notice);
@@ -272,9 +336,13 @@ std::string message_title(const Notice& notice) {
 }
 
 std::string message_text(const Notice& notice, std::string_view public_url, const TextStyle& style) {
+    if (!incident_of(notice).empty()) return render_message(incident_message(notice, public_url), style);
     if (const auto changes = changes_of(notice)) {
-        const std::string rest =
+        std::string rest =
             fmt::format("\n\nStill firing: {}", plural(notice.events.size() - changes->events.size(), "other alarm"));
+        if (const std::string cause = message_cause(notice, style.escape);
+            !cause.empty() && message_cause(*changes, nullptr).empty())
+            rest = clip(rest + ". " + cause, style.characters_max / 2);
         TextStyle shorter = style;
         shorter.characters_max -= std::min(style.characters_max / 2, rest.size());
         return message_text(*changes, public_url, shorter) + rest;
@@ -290,6 +358,7 @@ std::string message_text(const Notice& notice, std::string_view public_url, cons
     for (size_t i = 0; i < events.size(); ++i) {
         Message message = message_of(*events[i], public_url);
         std::erase_if(message.facts, [&](const Message::Fact& fact) {
+            if (fact.name == CAUSE_FACT || fact.name == PAST_CAUSE_FACT) return !said.insert(fact.text).second;
             const bool is_shared = fact.name == "What to do" || fact.name == "Runbook" || fact.name == "Details";
             return is_shared && !said.insert(events[i]->alarm.name + fact.text).second;
         });
@@ -302,6 +371,9 @@ std::string message_text(const Notice& notice, std::string_view public_url, cons
 }
 
 std::string message_link(const Notice& notice, std::string_view public_url) {
+    if (const std::string_view id = incident_of(notice); !id.empty())
+        return markup_free_url(
+            page_url(public_url, fmt::format("/incidents/{}", id), notice.events.front()->alarm.tenant));
     return alarm_page_url(leading_event(changes_of(notice).value_or(notice)).alarm, public_url);
 }
 

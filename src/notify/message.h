@@ -24,6 +24,12 @@ struct Message {
     std::string link;
 };
 [[nodiscard]] Message message_of(const model::AlarmEvent& event, std::string_view public_url);
+/// The headline of a firing alarm, without its status.
+[[nodiscard]] std::string summary_of(const model::Alarm& alarm);
+/// "2026-11-22 21:20:33 UTC"
+[[nodiscard]] std::string readable_time(int64_t ms);
+/// Percent-encodes whatever would end a link or start markup.
+[[nodiscard]] std::string markup_free_url(std::string_view url);
 
 using Escape = std::string (*)(std::string_view);
 /// How a receiver takes Belfry's own text.
@@ -38,7 +44,9 @@ struct TextStyle {
 [[nodiscard]] std::string message_title(const Notice& notice);
 /// The text below the title, firing alarms first. Alarms that do not fit are counted at the end.
 [[nodiscard]] std::string message_text(const Notice& notice, std::string_view public_url, const TextStyle& style = {});
-/// The link of the first alarm in that text.
+/// "Likely cause: ..." of the first alarm that has one, or nothing. `escape` may be null.
+[[nodiscard]] std::string message_cause(const Notice& notice, Escape escape);
+/// The link of the incident, or else of the first alarm in the text.
 [[nodiscard]] std::string message_link(const Notice& notice, std::string_view public_url);
 
 }  // namespace belfry::notify

@@ -1,6 +1,7 @@
 #include "notify/notice.h"
 
 #include "base/hash.h"
+#include "notify/likely_cause.h"
 
 #include <ctime>
 
@@ -27,8 +28,7 @@ model::Dimensions common_labels(const Notice& notice) {
 }
 
 model::Dimensions shown_annotations(const model::Alarm& alarm) {
-    model::Dimensions out = alarm.annotations;
-    std::erase_if(out, [](const auto& pair) { return pair.first.starts_with("__"); });
+    model::Dimensions out = public_annotations(alarm);
     // Of Belfry's own definitions the reason says what an alert's description would.
     const bool own = alarm.source == model::AlarmSource::threshold || alarm.source == model::AlarmSource::query;
     if (own && value_of(out, "description").empty() && !alarm.reason.empty()) {

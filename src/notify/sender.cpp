@@ -9,6 +9,7 @@
 #include "http/redirect.h"
 #include "model/labels.h"
 #include "notify/clip.h"
+#include "notify/likely_cause.h"
 #include "notify/method_check.h"
 #include "notify/receiver.h"
 #include "notify/stats.h"
@@ -102,8 +103,8 @@ std::string text_of(const model::Alarm& alarm, std::string_view external_url) {
         if (name != "alarmname") out += fmt::format(" {}={}", name, value);
     out += fmt::format("\n{}\nsince {}\n{}\n", alarm.reason, rfc3339(alarm.state_updated_ms),
                        link_of(alarm, external_url));
-    for (const auto& [name, value] : alarm.annotations)
-        if (!name.starts_with("__")) out += fmt::format("{}: {}\n", name, value);
+    for (const auto& [name, value] : public_annotations(alarm))
+        out += fmt::format("{}: {}\n", name, value);
     return out;
 }
 
@@ -266,6 +267,7 @@ bool uses_message(const Telling& telling) {
     const Method& method = telling.method;
     if (method.method.id.starts_with(RECEIVER_ID)) return true;  // wherever it has no template
     if (method.texts.contains("template") || method.texts.contains("html")) return false;
+    if (!incident_of(telling.notice).empty()) return true;
     if (!method.method.format.empty()) return method.method.format == "message";
     // Its origin is unknown. Monasca's API can use a receiver only as an action of a definition in Monasca's language.
     return telling.notice.group || telling.notice.events.front()->alarm.source != model::AlarmSource::threshold;

@@ -1,6 +1,7 @@
 #include "notify/text.h"
 
 #include "notify/alarm_labels.h"
+#include "notify/likely_cause.h"
 #include "notify/message.h"
 #include "notify/sender.h"
 #include "notify/text_functions.h"
@@ -143,14 +144,16 @@ std::string escape_common_markdown(std::string_view text) {
 }
 
 std::string message_part(const Notice& notice, std::string_view public_url, const MessagePart& wanted) {
-    // Alerts from rule files and other systems look as they do in Alertmanager.
-    for (const EventPtr& event : notice.events)
-        if (event->alarm.source == model::AlarmSource::rule || event->alarm.source == model::AlarmSource::outside)
-            return "";
-    if (wanted.part == "link") return message_link(notice, public_url);
     const Escape escape = wanted.markup == "html"       ? escape_angles
                           : wanted.markup == "markdown" ? escape_common_markdown
                                                         : nullptr;
+    if (wanted.part == "cause") return message_cause(notice, escape);
+    // Alerts from rule files and other systems look as they do in Alertmanager, which has no incidents.
+    const auto is_foreign = [](const EventPtr& event) {
+        return event->alarm.source == model::AlarmSource::rule || event->alarm.source == model::AlarmSource::outside;
+    };
+    if (incident_of(notice).empty() && std::ranges::any_of(notice.events, is_foreign)) return "";
+    if (wanted.part == "link") return message_link(notice, public_url);
     if (wanted.part == "title") return escape != nullptr ? escape(message_title(notice)) : message_title(notice);
     return message_text(notice, public_url,
                         {.characters_max = wanted.characters_max,

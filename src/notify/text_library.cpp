@@ -45,6 +45,8 @@ Alerts Resolved:
 {{ template "__text_alert_list_markdown" . }}{{ end }}{{ end }}
 {{ define "__annotations_and_lists" }}{{ .CommonAnnotations.Values.Join " " }}
 {{ template "__both_lists" . }}{{ end }}
+{{ define "__likely_cause" }}{{ belfryMessage "cause" "html" 0 }}{{ end }}
+{{ define "__likely_cause_markdown" }}{{ belfryMessage "cause" "markdown" 0 }}{{ end }}
 {{ define "__color" }}{{ if eq .Status "firing" }}danger{{ else }}good{{ end }}{{ end }}
 )";
 
@@ -58,7 +60,7 @@ constexpr std::pair<std::string_view, std::string_view> OF_KINDS[] = {
     {"slack.default.pretext", ""},
     {"slack.default.iconemoji", ""},
     {"slack.default.iconurl", ""},
-    {"slack.default.text", ""},
+    {"slack.default.text", "__likely_cause"},
     {"slack.default.footer", ""},
     {"pagerduty.default.description", "__subject"},
     {"pagerduty.default.client", "__alertmanager"},
@@ -97,7 +99,7 @@ constexpr std::pair<std::string_view, std::string_view> OF_KINDS[] = {
     {"rocketchat.default.titlelink", "__alertmanagerURL"},
     {"rocketchat.default.emoji", ""},
     {"rocketchat.default.iconurl", ""},
-    {"rocketchat.default.text", ""},
+    {"rocketchat.default.text", "__likely_cause_markdown"},
     {"mattermost.default.color", "__color"},
     {"mattermost.default.username", "__alertmanager"},
     {"mattermost.default.title", "__subject"},

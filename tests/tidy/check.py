@@ -23,6 +23,7 @@ ROOMS = [
     ["capture"],  # eBPF probes, protocol parsers and process metadata
     ["trend"],  # a consumer that writes samples by the way in
     ["api", "ingest"],
+    ["incident"],  # incidents, and the analyses of alarms
     ["audit"],
     ["uptime"],  # monitors, and the probes that the checks in ingest/agent share
     ["alarm", "consumer", "fleet", "forward", "notify"],  # forward: a consumer of the queue that speaks HTTP to others

@@ -21,6 +21,7 @@
 #include "app/components/fleet.h"
 #include "app/components/forwarding.h"
 #include "app/components/health.h"
+#include "app/components/incidents.h"
 #include "app/components/insights.h"
 #include "app/components/integrity.h"
 #include "app/components/kafka.h"
@@ -87,15 +88,16 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog, &all));
     auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
-    TRY(all.open<InsightComponent>(shared, queries, traces, entities));
-    TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
+    auto& insights = *TRY(all.open<InsightComponent>(shared, queries, traces, entities));
+    auto& event_log =
+        *TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries, &notifications));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
     auto& rules =
         *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule, &files));
-    auto& query_alarms = *TRY(all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications,
-                                                                      schedule, keeper, rules));
     auto& anomalies = *TRY(all.open_at_leader<AnomalyComponent>(shared, metrics, catalog, queries, traces, schedule));
+    auto& query_alarms = *TRY(all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications,
+                                                                      schedule, keeper, rules, anomalies));
     TRY(all.open_at_leader<TransformComponent>(shared,
                                                TransformComponent::Uses{metrics, catalog, queries, files, shards}));
 
@@ -120,9 +122,12 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& pxl = *TRY(all.open<PxlComponent>(
         shared, router, PxlComponent::Uses{capture, metrics, logs, traces, queries, catalog, alarms}));
     TRY(all.open<MonascaComponent>(shared, MonascaComponent::Uses{wal, logs, metrics, catalog, alarms, queries}));
-    TRY(all.open_at_leader<AlarmPagesComponent>(
-        shared, AlarmPagesComponent::Uses{catalog, alarms, threshold, queries, rules, query_alarms, notifications,
-                                          traces, entities}));
+    const auto alarm_engines = [&] {
+        return AlarmPagesComponent::Uses{catalog,      alarms,        threshold, queries, rules,
+                                         query_alarms, notifications, traces,    entities};
+    };
+    TRY(all.open_at_leader<AlarmPagesComponent>(shared, alarm_engines()));
+    TRY(all.open_at_leader<IncidentComponent>(shared, alarm_engines(), event_log, insights.analyzer()));
     auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
     TRY(all.open<ShardBackupComponent>(shared, shards, backups.snapshots()));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));

@@ -2,6 +2,7 @@
 
 #include "app/components/cluster.h"
 #include "app/demo/demo.h"
+#include "app/task.h"
 #include "base/log.h"
 #include "base/time_units.h"
 #include "entity/index.h"
@@ -12,7 +13,6 @@
 #include "model/internal_tenant.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace belfry::app {
@@ -24,10 +24,6 @@ constexpr int64_t OBSERVATION_CALL_MS = 2'000;
 constexpr int64_t EXCEPTION_GAUGE_MS = 15'000;
 /// The kind and ID of the document that says that the backfill is done.
 constexpr const char* EVENT_BACKFILL = "event_backfill";
-
-bool is_task_running(const std::future<void>& task) {
-    return task.valid() && task.wait_for(std::chrono::seconds(0)) != std::future_status::ready;
-}
 
 /// What happens to a container also concerns the services that it runs.
 std::vector<model::EntityRef> affected_entities(entity::Index& index,

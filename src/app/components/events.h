@@ -49,6 +49,9 @@ class EventComponent final : public Component {
     };
     EventComponent(Shared& shared, Uses uses);
 
+    /// Returns when the lines are durable. Any thread.
+    [[nodiscard]] Status write(const events::EventLogBatch& batch);
+
     void add_routes(http::Router& router) override;
     void start() override;
     void every_second() override;
@@ -56,7 +59,6 @@ class EventComponent final : public Component {
     void stop() override;
 
   private:
-    [[nodiscard]] Status write(const events::EventLogBatch& batch);
     void track(bool is_housekeeping);
     [[nodiscard]] Status write_gauges();
     [[nodiscard]] Status remove_demo();

@@ -120,7 +120,7 @@ std::optional<catalog::AlarmDefinition> RuleComponent::definition_of(const model
 void RuleComponent::visit_pending(std::string_view tenant,
                                   const std::function<void(model::Alarm, int64_t for_ms)>& visit) const {
     for (const auto& view : book_->groups()) {
-        if (view->tenant != tenant) continue;
+        if (!tenant.empty() && view->tenant != tenant) continue;
         for (const alarm::RuleView& evaluated : view->rules) {
             for (const alarm::Alert& alert : evaluated.alerts) {
                 if (alert.state != alarm::AlertState::pending) continue;

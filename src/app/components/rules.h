@@ -43,7 +43,8 @@ class RuleComponent final : public Component {
     [[nodiscard]] model::Dimensions external_labels() { return prometheus_->last_external_labels(); }
     /// The rule that decides an alarm, as a definition of its own would say it. Any thread.
     [[nodiscard]] std::optional<catalog::AlarmDefinition> definition_of(const model::Alarm& alarm) const;
-    /// Visits each pending alert as the alarm that it will become, with its rule's `for` period. Any thread.
+    /// Visits each pending alert as the alarm that it will become, with its rule's `for` period. An empty tenant means
+    /// all. Any thread.
     void visit_pending(std::string_view tenant, const std::function<void(model::Alarm, int64_t for_ms)>& visit) const;
 
     [[nodiscard]] Status open() override;

@@ -1,6 +1,7 @@
 // ALERTMANAGER: POST /api/v2/alerts of one Alertmanager or of all members of a cluster; it groups, silences and sends by
 // its own rules. It resolves what it does not get again (notify/resends.h).
 #include "base/json.h"
+#include "notify/likely_cause.h"
 #include "notify/sender.h"
 
 namespace belfry::notify {
@@ -43,8 +44,8 @@ std::string alerts_json(const Telling& telling, std::span<const EventPtr> events
         for (const auto& [name, value] : labels_for_it(alarm, plain_names))
             json.field(name, value);
         json.end_object().key("annotations").begin_object();
-        for (const auto& [name, value] : alarm.annotations)
-            if (!name.starts_with("__")) json.field(plain_names ? plain_name(name) : name, value);
+        for (const auto& [name, value] : public_annotations(alarm))
+            json.field(plain_names ? plain_name(name) : name, value);
         if (value_of(alarm.annotations, "description").empty()) json.field("description", alarm.reason);
         if (value_of(alarm.annotations, "summary").empty()) json.field("summary", alarm.name);
         json.end_object();

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "http/url.h"
+#include "notify/likely_cause.h"
 #include "notify/sender.h"
 
 namespace belfry::notify {
@@ -67,6 +68,7 @@ std::string body_of(const model::AlarmEvent& event, std::string_view external_ur
     std::string reason = alarm.reason;
     if (!reason.empty()) reason = lower(reason.substr(0, 1)) + reason.substr(1);
     std::string out = fmt::format("On{}, {}.\n\n", where.empty() ? " this system" : where.substr(3), reason);
+    if (!likely_cause(alarm).empty()) out += fmt::format("Likely cause: {}\n\n", likely_cause(alarm));
     out += fmt::format("Alarm \"{}\" transitioned to the {} state at {}\n", alarm.name, model::to_string(alarm.state),
                        utc(event.at_ms));
     out += fmt::format("alarm_id: {}\n", alarm.id);

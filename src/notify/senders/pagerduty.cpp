@@ -3,6 +3,7 @@
 #include "model/entity.h"
 #include "notify/alarm_labels.h"
 #include "notify/clip.h"
+#include "notify/likely_cause.h"
 #include "notify/sender.h"
 
 namespace belfry::notify {
@@ -52,6 +53,7 @@ std::string event_json(const Telling& telling) {
     json.field("message", notice.group || uses_message(telling)
                               ? plain_text(telling, {.characters_max = MESSAGE_CHARACTERS_MAX})
                               : clip_lines(alarm.reason, MESSAGE_CHARACTERS_MAX));
+    if (!likely_cause(alarm).empty()) json.field(LIKELY_CAUSE_FIELD, likely_cause(alarm));
     json.key("labels").begin_object();
     for (size_t i = 0; i < std::min(alarm.labels.size(), LABELS_MAX); ++i)
         json.field(clip(alarm.labels[i].first, LABEL_CHARACTERS_MAX),

@@ -1,6 +1,7 @@
 // TEAMS: a workflow "when a Teams webhook request is received", which posts an adaptive card.
 #include "base/json.h"
 #include "notify/clip.h"
+#include "notify/likely_cause.h"
 #include "notify/sender.h"
 
 namespace belfry::notify {
@@ -71,6 +72,7 @@ std::string card(const Telling& telling, const Room& room) {
     json.end_object();
     if (!notice.group && !uses_message(telling)) {
         json.begin_object().field("type", "FactSet").key("facts").begin_array();
+        write_fact(json, "Likely cause", likely_cause(alarm), room.fact_characters);
         write_fact(json, "State", model::to_string(alarm.state));
         write_fact(json, "Severity", model::to_string(alarm.severity));
         write_fact(json, "Since", rfc3339(alarm.state_updated_ms));

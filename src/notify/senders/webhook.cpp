@@ -1,5 +1,6 @@
 // WEBHOOK: Monasca's payload of one transition; of a route's group Alertmanager's, version 4; or the method's template.
 #include "base/json.h"
+#include "notify/likely_cause.h"
 #include "notify/sender.h"
 
 namespace belfry::notify {
@@ -21,6 +22,7 @@ std::string monasca_json(const model::AlarmEvent& event) {
     json.field("alarm_name", alarm.name).field("alarm_description", alarm.description);
     json.field("alarm_timestamp", event.at_ms / 1000).field("state", model::to_string(alarm.state));
     json.field("old_state", model::to_string(event.old_state)).field("message", alarm.reason);
+    if (!likely_cause(alarm).empty()) json.field(LIKELY_CAUSE_FIELD, likely_cause(alarm));
     json.field("tenant_id", alarm.tenant).key("metrics").begin_array();
     for (const model::AlarmMetric& metric : alarm.metrics) {
         json.begin_object().field("name", metric.name).key("dimensions");
@@ -50,6 +52,7 @@ std::string group_json(const Telling& telling) {
     write_texts(json, common_labels(notice));
     json.key("commonAnnotations");
     write_texts(json, common_annotations(notice));
+    if (!incident_of(notice).empty()) json.field("incidentURL", message_link(notice, telling.external_url));
     json.field("externalURL", telling.external_url).key("alerts").begin_array();
     for (size_t i = 0; i < listed; ++i) {
         const model::Alarm& alarm = notice.events[i]->alarm;
