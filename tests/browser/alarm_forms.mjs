@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { startServer } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
-const onNewServer = (name, steps, expect = []) => ({
+export const onNewServer = (name, steps, expect = []) => ({
   name,
   async run({ browser }) {
     const server = await startServer();
@@ -27,8 +27,18 @@ const onNewServer = (name, steps, expect = []) => ({
     }
   },
 });
-const press = (p, name) => p.getByRole('button', { name, exact: true }).click();
+export const press = (p, name) => p.getByRole('button', { name, exact: true }).click();
 const field = (p, label) => p.getByLabel(label, { exact: true });
+
+/** On a desktop and on a phone. */
+export async function checkLayouts(p, name) {
+  assert.deepEqual(await unspoken(p), []);
+  await picture(p, name);
+  await p.setViewportSize({ width: 390, height: 844 });
+  await until('no sideways scrolling', () => noSideways(p, name).then(() => true));
+  await picture(p, `${name}-phone`);
+  await p.setViewportSize({ width: 1440, height: 900 });
+}
 
 async function alarmForm(p, base, call) {
   const says = (words) => p.locator('.in-words', { hasText: words }).waitFor(),
@@ -140,41 +150,60 @@ async function sourceForms(p, base, call) {
     await p.getByRole('radio', { name: kind }).click();
   };
   const create = async (kind, address) => {
-    assert.deepEqual(await unspoken(p), []);
-    await picture(p, `alarm-${kind}`);
-    await p.setViewportSize({ width: 390, height: 844 });
-    await until('no sideways scrolling', () => noSideways(p, kind).then(() => true));
-    await picture(p, `alarm-${kind}-phone`);
-    await p.setViewportSize({ width: 1440, height: 900 });
+    await checkLayouts(p, `alarm-${kind}`);
     await press(p, 'Create alarm');
     await p.waitForURL(address);
   };
+  const backtest = (result) => p.locator('.backtest', { hasText: result }).waitFor();
+  await call('POST', '/loki/api/v1/push', {
+    streams: [
+      { stream: { app: 'cart' }, values: [[`${Date.now() - 3 * 3_600_000}000000`, 'panic']] },
+    ],
+  });
+  const script = `import px
+df = px.DataFrame('logs', start_time=px.plugin.start_time)
+px.display(df[df.message == 'panic'])`;
   await open('PxL');
   await p.getByLabel('Preset').selectOption('http_error_alarm');
+  await backtest('capture is off');
+  await p.getByRole('textbox', { name: 'Interval' }).fill('1h');
+  await p.locator('.px-code .cm-content').fill(script);
+  await backtest(/fired 1 time, 1\sh/);
   await p.getByRole('textbox', { name: 'Interval' }).fill('1s');
   await create('script', /\/schedules\?sel=/);
 
-  await open('Uptime');
-  await p.getByLabel('URL').fill(`${base}/-/ready`);
-  await field(p, 'Name').fill('website');
+  const enterTarget = async () => {
+    await open('Uptime');
+    await p.getByLabel('URL').fill(`${base}/api/missing`);
+    await field(p, 'Retries').fill('0');
+  };
+  await enterTarget();
+  await backtest(/no history.*Down.*HTTP status 40/);
   await create('uptime', /\/uptime\?sel=/);
+  const results = `monitors/${new URL(p.url()).searchParams.get('sel')}/results`;
+  await until('a stored result', async () => (await call('GET', results)).results.length);
+  await enterTarget();
+  await backtest(/fired 1 time.*Replayed/);
+  await picture(p, 'alarm-uptime-replay');
 
   await call('POST', 'alarm-definitions', {
     name: 'taken',
     language: 'promql',
     expression: 'up < 1',
   });
-  await open('Anomaly');
+  await p.getByRole('radio', { name: 'Anomaly' }).click();
   await p.locator('.ed-stack textarea').fill('vector(1)');
-  await p.getByRole('textbox', { name: 'Evaluation interval' }).fill('15s');
+  await backtest('never fired');
   await field(p, 'Name').fill('taken');
   await press(p, 'Create alarm');
   await p.locator('main [role=alert]', { hasText: 'taken' }).waitFor();
   assert.deepEqual((await call('GET', 'anomaly-monitors')).monitors, []);
   await field(p, 'Name').fill('Odd "orders"');
-  await create('anomaly', /\/alarms\?/);
+  await create('anomaly', /tab=anomalies/);
+  await p.getByRole('link', { name: 'Show alarms' }).waitFor();
+  await picture(p, 'anomaly-monitors');
 
-  for (const q of ['orders', 'monitor is down', 'found rows']) {
+  for (const q of ['monitor is down', 'found rows']) {
     await p.goto(`${base}/alarms?${new URLSearchParams({ q })}`);
     await p
       .locator('.alist a[href^="/alarms/"]', { hasText: q })
@@ -187,11 +216,9 @@ export const journeys =
   process.env.BELFRY && !process.env.BASE_URL
     ? [
         onNewServer('Alarm forms: from an indicator or a query', alarmForm),
-        onNewServer(
-          'Alarm forms: anomaly, uptime and PxL alarms reach the alarm list',
-          sourceForms,
-          [/409/],
-        ),
+        onNewServer('Alarm forms: anomaly, uptime and PxL alarms have backtests', sourceForms, [
+          /409/,
+        ]),
         onNewServer('Alarm forms: routing preserves what it does not show', routingForm),
       ]
     : [];

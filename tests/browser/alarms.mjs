@@ -354,13 +354,6 @@ export const journeys = [
       await until('the routing is active', async () =>
         /Routing configuration applied/.test(await text(p, '.toasts')),
       );
-      await p.goto(m.base + '/alarms/definitions?tab=anomalies');
-      await p.getByRole('button', { name: 'New monitor' }).click();
-      await p.getByLabel('Name', { exact: true }).fill('Load by day');
-      await p.locator('.ed-stack textarea').fill('node_load1');
-      await until('the preview', () => p.locator('.inset .uplot canvas, .inset .empty').count());
-      await p.getByRole('button', { name: 'Create monitor' }).click();
-      await until('listed', async () => /Load by day/.test(await p.locator('main').innerText()));
       await p.goto(m.base + '/settings');
       await p.getByRole('button', { name: 'New user' }).click();
       await dialog(p).getByLabel('Name', { exact: true }).fill('ben');

@@ -10,7 +10,7 @@ const HISTORY_S = 1140,
   CLIENT = 3,
   ERROR = 2;
 
-const attributes = (pairs) =>
+export const attributes = (pairs) =>
   Object.entries(pairs).map(([key, stringValue]) => ({ key, value: { stringValue } }));
 const resource = (service, environment, version) => ({
   attributes: attributes({
@@ -80,13 +80,21 @@ const samples = (series, endMinutes, value) =>
     (_, i) => `${series} ${value(i)} ${Date.now() - endMinutes * 60_000 - (60 - i) * 20_000}\n`,
   ).join('');
 
-/** `page` is signed in. */
+/** Returns a function that sends requests with the session of `page`, which is signed in. */
+export async function poster(page, base) {
+  const { csrf } = await (await page.request.get(`${base}/api/v1/belfry/session`)).json();
+  return async (path, data, method = 'POST') => {
+    const r = await page.request.fetch(base + path, {
+      method,
+      data,
+      headers: { 'X-Belfry-Csrf': csrf },
+    });
+    assert.ok(r.ok(), `${path}: ${await r.text()}`);
+  };
+}
+
 export async function sendShop(page, base) {
-  const { csrf } = await (await page.request.get(`${base}/api/v1/belfry/session`)).json(),
-    post = async (path, data) => {
-      const r = await page.request.post(base + path, { data, headers: { 'X-Belfry-Csrf': csrf } });
-      assert.ok(r.ok(), `${path}: ${await r.text()}`);
-    },
+  const post = await poster(page, base),
     timeUnixNano = `${Date.now() - 5000}000000`,
     pod = 'namespace="shop",pod="checkout-production-0"';
   for (const [environment, length] of [

@@ -8,7 +8,9 @@ import { startServer } from './server.mjs';
 import { journeys as main } from './journeys.mjs';
 import { journeys as alarms } from './alarms.mjs';
 import { journeys as calls } from './calls.mjs';
+import { journeys as causes } from './causes.mjs';
 import { journeys as chain } from './chain.mjs';
+import { journeys as chartActions } from './chart_actions.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
 import { journeys as entities } from './entities.mjs';
@@ -38,6 +40,7 @@ const all = [
   ...alarms,
   ...calls,
   ...chain,
+  ...chartActions,
   ...charts,
   ...dashboards,
   ...logs,
@@ -60,6 +63,7 @@ const all = [
   ...live,
   ...fleet,
   ...entities,
+  ...causes,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

@@ -32,6 +32,8 @@ const PAGES = [
   '/status',
   '/settings',
   '/rules',
+  '/incidents',
+  '/causes',
   '/alarms',
   '/alarms/new',
   '/alarms/definitions',

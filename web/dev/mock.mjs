@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { mockAlarms } from './mock_alarms.mjs';
+import { mockIncidents } from './mock_incidents.mjs';
 import { mockCardinality, mockRules } from './mock_rules.mjs';
 import { mockFleet } from './mock_fleet.mjs';
 import { mockLogs } from './mock_logs.mjs';
@@ -310,6 +311,11 @@ export function startMock(o = {}) {
   const ok = (json, headers) => ({ status: 200, json, headers });
   const success = (data, headers) => ok({ status: 'success', data }, headers);
   const alarms = mockAlarms(o, hostile, { ok, fail }),
+    incidents = mockIncidents(
+      o,
+      hostile,
+      () => alarms.api('GET', 'alarms', new URLSearchParams('state=ALARM')).json.alarms,
+    ),
     services = mockServices(o, hostile),
     traces = mockTraces(o, hostile),
     logs = mockLogs(o),
@@ -604,6 +610,8 @@ export function startMock(o = {}) {
         newest_alarm_ms: o.empty ? 0 : alarms.newest(),
         demo: demo.running,
       });
+    const insight = incidents(path);
+    if (insight) return ok(insight);
     const bell = path.startsWith(B) && alarms.api(method, path.slice(B.length), p, body);
     if (bell) return bell;
     const entities = mockEntities(o, hostile, path.slice(B.length), p, body);

@@ -743,52 +743,7 @@ export function mockAlarms(o, hostile, { ok, fail }) {
         ),
       });
     }
-    if (what === 'anomaly-monitors') {
-      if (id === 'preview') {
-        const t0 = Date.now() - DAY,
-          n = 288,
-          times_ms = Array.from({ length: n }, (_, i) => t0 + i * 300000),
-          base = times_ms.map((t) => 5 + 3 * Math.sin(t / 1.4e7)),
-          values = base.map(
-            (b, i) =>
-              b + wave(4, times_ms[i], { base: 0, noise: 0.4 }) + (i > 200 && i < 208 ? 4 : 0),
-          );
-        return ok({
-          from_ms: t0,
-          to_ms: Date.now(),
-          step_ms: 300000,
-          series_count: 1,
-          series: [
-            {
-              labels: { job: hostile('node', 1) },
-              detector: 'holt_winters',
-              cycle: 288,
-              errors: {},
-              anomalies: 7,
-              times_ms,
-              values,
-              expected: base,
-              lower: base.map((b) => b - 1),
-              upper: base.map((b) => b + 1),
-              scores: values,
-              levels: values.map((v, i) => (Math.abs(v - base[i]) > 1.5 ? 'STRONG' : 'NORMAL')),
-            },
-          ],
-        });
-      }
-      if (method === 'POST') {
-        monitors.push({ id: uid(String(Math.random())), ...j() });
-        return ok(monitors.at(-1));
-      }
-      if (method === 'DELETE') {
-        monitors.splice(
-          monitors.findIndex((m) => m.id === id),
-          1,
-        );
-        return { status: 204 };
-      }
-      return ok({ monitors });
-    }
+    if (what === 'anomaly-monitors') return ok({ monitors });
     if (what === 'users') {
       if (method === 'POST') {
         const u = j();

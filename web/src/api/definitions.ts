@@ -1,4 +1,5 @@
 // What rings when: definitions, what one would match now, and when it would have rung.
+import type { Range } from '../lib/timespec.ts';
 import { ask, get } from './http.ts';
 import type {
   Responses,
@@ -86,11 +87,20 @@ export const backtest = async (
 const M = '/api/v1/belfry/anomaly-monitors';
 export const listMonitors = async (s?: AbortSignal): Promise<Monitor[]> =>
   (await get<Responses['GET anomaly-monitors']>(M, s)).monitors;
-export const saveMonitor = async (m: Monitor): Promise<Monitor> =>
-  (await ask<Monitor>(M, { method: 'POST', body: m })).body;
-export const previewMonitor = async (m: Monitor, s?: AbortSignal): Promise<BandPreview> =>
-  (await ask<BandPreview>(`${M}/preview`, { method: 'POST', body: { monitor: m }, signal: s }))
-    .body;
+export const getMonitor = (id: string, s?: AbortSignal): Promise<Monitor> =>
+  get(`${M}/${encodeURIComponent(id)}`, s);
+export async function saveMonitor(m: Monitor): Promise<Monitor> {
+  const path = m.id ? `${M}/${encodeURIComponent(m.id)}` : M;
+  return (await ask<Monitor>(path, { method: m.id ? 'PUT' : 'POST', body: m })).body;
+}
+export async function previewMonitor(
+  monitor: Monitor,
+  r: Range,
+  signal?: AbortSignal,
+): Promise<BandPreview> {
+  const body = { monitor, from_ms: Math.round(r.fromMs), to_ms: Math.round(r.toMs) };
+  return (await ask<BandPreview>(`${M}/preview`, { method: 'POST', body, signal })).body;
+}
 export const deleteMonitor = async (id: string): Promise<void> => {
   await ask(`${M}/${encodeURIComponent(id)}`, { method: 'DELETE' });
 };

@@ -1,6 +1,7 @@
 // Scheduled PxL scripts, their presets and their export destinations.
 import { ask, get } from './http.ts';
 import type {
+  Backtest,
   Responses,
   ScheduleSettings,
   ScheduleRun,
@@ -23,6 +24,8 @@ export async function saveSchedule(body: ScheduleSettings, id?: string): Promise
   const path = id ? below(SCHEDULES, id) : SCHEDULES;
   return (await ask<Schedule>(path, { method: id ? 'PUT' : 'POST', body })).body;
 }
+export const backtestSchedule = async (body: Partial<ScheduleSettings>, signal: AbortSignal) =>
+  (await ask<Backtest>(`${SCHEDULES}/backtest`, { method: 'POST', body, signal })).body;
 export async function deleteSchedule(id: string): Promise<void> {
   await ask(below(SCHEDULES, id), { method: 'DELETE' });
 }

@@ -20,6 +20,16 @@ export const listMonitors = async (signal?: AbortSignal): Promise<Monitor[]> =>
   (await get<Responses['GET monitors']>(MONITORS, signal)).monitors;
 export const saveMonitor = async (body: MonitorSettings, id?: string): Promise<Monitor> =>
   (await ask<Monitor>(id ? pathOf(id) : MONITORS, { method: id ? 'PUT' : 'POST', body })).body;
+export const backtestMonitor = async (body: MonitorSettings, signal: AbortSignal) =>
+  (
+    await ask<Responses['POST monitors/backtest']>(`${MONITORS}/backtest`, {
+      method: 'POST',
+      body,
+      signal,
+    })
+  ).body;
+export const testMonitor = async (body: MonitorSettings, signal: AbortSignal) =>
+  (await ask<LocationResult>(`${MONITORS}/test`, { method: 'POST', body, signal })).body;
 export async function deleteMonitor(id: string): Promise<void> {
   await ask(pathOf(id), { method: 'DELETE' });
 }

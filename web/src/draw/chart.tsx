@@ -5,8 +5,9 @@ import uPlot from 'uplot';
 import type { Mark } from '../lib/exemplars.ts';
 import { stack, summarize, type Matrix } from '../lib/series.ts';
 import { timeLabel, timeTicks, yScale } from '../lib/ticks.ts';
-import { clock, fullTime } from '../lib/timespec.ts';
+import { clock, fullTime, type Range } from '../lib/timespec.ts';
 import { fmt, plural, type Unit } from '../lib/units.ts';
+import { chartSelection, type ChartQuery } from '../state/chart_actions.ts';
 import { dark, token } from '../state/theme.ts';
 import { crossMs } from '../state/time.ts';
 import { nearest } from './mini.tsx';
@@ -15,17 +16,21 @@ import {
   colourOf,
   fade,
   lonely,
+  paintBand,
   paintBrush,
   paintLimit,
   paintMark,
   paintMarkers,
   paintShade,
   placeOfMark,
+  type Band,
   type Limit,
   type Marker,
   type Shade,
 } from './paint.ts';
+import { SELECTION_KEYS, useSelection } from './selection.tsx';
 import { Tip, type TipRow } from './tip.tsx';
+import { UnusualButton } from './unusual_button.tsx';
 
 export type { Limit, Shade };
 /** How one series differs from the others of its chart. */
@@ -56,6 +61,10 @@ export interface ChartProps {
   high?: number | null;
   limits?: readonly Limit[];
   shades?: readonly Shade[];
+  /** The expected range of the first series. */
+  band?: Band;
+  /** What "Alert when unusual" offers to watch. */
+  queries?: readonly ChartQuery[];
   markers?: readonly Marker[];
   /** Example traces: diamonds that can be clicked. */
   marks?: readonly Mark[];
@@ -63,8 +72,9 @@ export interface ChartProps {
   /** Index of the series brought out, -1 for none. */
   chosen: number;
   onChoose: (i: number) => void;
-  brush: { fromMs: number; toMs: number } | null;
-  onBrush: (b: { fromMs: number; toMs: number } | null) => void;
+  /** For a page that keeps the selection. Without `onBrush`, a selection zooms. */
+  brush?: Range | null;
+  onBrush?: (b: Range | null) => void;
   onZoom: (fromMs: number, toMs: number) => void;
   onBack: () => void;
   title: string;
@@ -122,7 +132,9 @@ export function Chart(props: ChartProps) {
   const scale = useMemo(() => {
     const side = (right: boolean, unit: Unit) => {
       const mine = rows.filter((_, i) => !!look(i).right === right),
-        { min: low, max: high } = summarize(mine.flat());
+        { min: low, max: high } = summarize(
+          [...mine, ...(p.band && !right ? [p.band.upper] : [])].flat(),
+        );
       let min = low ?? Infinity,
         max = high ?? -Infinity;
       if (!right)
@@ -141,7 +153,7 @@ export function Chart(props: ChartProps) {
       return { ...y, min: from ?? y.min, max: to ?? y.max };
     };
     return { left: side(false, p.unit), right: side(true, p.rightUnit ?? p.unit) };
-  }, [rows, p.unit, p.rightUnit, p.free, p.stacked, p.low, p.high, p.limits]);
+  }, [rows, p.unit, p.rightUnit, p.free, p.stacked, p.low, p.high, p.limits, p.band]);
   const shape = `${p.m.series.length}|${p.stacked}|${p.draw}|${isDark}|${p.colours.join()}|${p.height}|${looks}`;
   const live = useRef({ scale, rows, clean });
   live.current = { scale, rows, clean };
@@ -264,13 +276,13 @@ export function Chart(props: ChartProps) {
               fill: () => fade(colourOf(p.colours[i]!), dim(i) ? 0.15 : 0.5),
             })),
         cursor: {
-          drag: { x: true, y: false, setScale: false, dist: 4 },
+          drag: { x: false, y: false, setScale: false },
           points: { size: 7, fill: (_u, si) => colourOf(p.colours[si - 1] ?? 0) },
           y: false,
           focus: { prox: 1e6 },
           bind: {
             dblclick: () => () => {
-              latest.current.onBrush(null);
+              latest.current.onBrush?.(null);
               latest.current.onBack();
               return null;
             },
@@ -291,18 +303,10 @@ export function Chart(props: ChartProps) {
             },
           ],
           setSeries: [(_u, i) => setNear(i == null ? -1 : i - 1)],
-          setSelect: [
-            (c) => {
-              if (c.select.width < 4) return;
-              const a = c.posToVal(c.select.left, 'x'),
-                b = c.posToVal(c.select.left + c.select.width, 'x');
-              c.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
-              latest.current.onBrush({ fromMs: a, toMs: b });
-            },
-          ],
           drawClear: [
             (c) => {
               for (const x of latest.current.shades ?? []) paintShade(c, x);
+              if (latest.current.band) paintBand(c, latest.current.band, colourOf(p.colours[0]!));
               paintMarkers(c, latest.current.markers ?? []);
               const b = latest.current.brush;
               if (b) paintBrush(c, b);
@@ -370,37 +374,23 @@ export function Chart(props: ChartProps) {
       k = (e.deltaY || e.deltaX) > 0 ? 1.25 : 0.8;
     p.onZoom(t - (t - p.fromMs) * k, t + (p.toMs - t) * k);
   };
+  const selection = useSelection({
+    fromMs: p.fromMs,
+    toMs: p.toMs,
+    stepMs: p.m.stepMs,
+    plot: () => plot.current?.over,
+    queries: p.queries,
+    onSelect: p.onBrush ?? ((r) => p.onZoom(r.fromMs, r.toMs)),
+    onExtend: p.onBrush,
+    startMs: () => p.m.timesMs.findLast((_, i) => clean.some((r) => r[i] != null)),
+  });
+  useEffect(() => {
+    if (p.onBrush && !latest.current.brush) chartSelection.value = null;
+  }, [p.brush]);
   const key = (e: KeyboardEvent): void => {
-    const d = e.key === 'ArrowLeft' ? -1 : e.key === 'ArrowRight' ? 1 : 0;
-    if (e.key === 'Escape' && (p.brush || crossMs.peek() != null)) {
-      e.preventDefault();
-      e.stopPropagation();
-      p.onBrush(null);
-      crossMs.value = null;
-      return;
-    }
-    if (!d) return;
-    e.preventDefault();
-    e.stopPropagation();
-    mine.current = true;
-    // The first press shows the newest values there are, which need not be at the end of the range.
-    const at = crossMs.peek(),
-      newest = p.m.timesMs.findLastIndex((_, i) => clean.some((r) => r[i] != null));
-    const from = at ?? p.m.timesMs[newest] ?? p.toMs,
-      to =
-        at == null
-          ? from
-          : Math.min(p.toMs, Math.max(p.fromMs, from + d * p.m.stepMs * (e.ctrlKey ? 10 : 1)));
-    crossMs.value = to;
-    if (e.shiftKey) {
-      const b = p.brush,
-        anchor = b
-          ? Math.abs(b.fromMs - from) < Math.abs(b.toMs - from)
-            ? b.toMs
-            : b.fromMs
-          : from;
-      p.onBrush({ fromMs: Math.min(anchor, to), toMs: Math.max(anchor, to) });
-    }
+    if (e.key.startsWith('Arrow')) mine.current = true;
+    if (e.key === 'Escape') p.onBrush?.(null);
+    selection.keyboard.onKeyDown(e);
   };
 
   /** The example under the pointer. */
@@ -432,13 +422,27 @@ export function Chart(props: ChartProps) {
               : [{ i, name: p.names[i]!, colour: p.colours[i]!, value: v, unit: unitOf(i) }];
           })
           .sort((a, b) => b.value - a.value);
+  for (const side of ['upper', 'lower'] as const) {
+    const value = p.band?.[side][at];
+    if (value != null)
+      tip.push({
+        i: p.m.series.length + tip.length,
+        name: `${side} bound`,
+        colour: 0,
+        value,
+        unit: p.unit,
+      });
+  }
+  const upper = summarize(p.band?.upper ?? []).last,
+    expected = upper == null ? '' : `, expected up to ${fmt(upper, p.unit)}`;
   const all = summarize(clean.flat());
-  const words = `${p.title}: ${plural(p.m.series.length, 'series', 'series')}, ${clock(p.fromMs, p.toMs)} to ${clock(p.toMs, p.toMs)}${all.count ? `, from ${fmt(all.min, p.unit)} to ${fmt(all.max, p.unit)}` : ', no values'}. Use the arrow keys to move the crosshair, Shift and arrow keys to select a range, and v for the table view.`;
+  const words = `${p.title}: ${plural(p.m.series.length, 'series', 'series')}, ${clock(p.fromMs, p.toMs)} to ${clock(p.toMs, p.toMs)}${all.count ? `, from ${fmt(all.min, p.unit)} to ${fmt(all.max, p.unit)}` : ', no values'}${expected}. ${SELECTION_KEYS} Press v for the table view.`;
   return (
     <div
       class="chart rel"
-      tabIndex={0}
-      data-arrows
+      ref={selection.box}
+      {...selection.keyboard}
+      {...selection.pointer}
       role="group"
       aria-label={words}
       onWheel={wheel}
@@ -446,13 +450,18 @@ export function Chart(props: ChartProps) {
       onPointerEnter={() => {
         mine.current = true;
       }}
-      onBlur={leave}
+      onBlur={() => {
+        selection.keyboard.onBlur();
+        leave();
+      }}
       onPointerLeave={leave}
       onPointerMove={(e) => {
+        selection.pointer.onPointerMove(e);
         if (p.marks?.length && plot.current)
           plot.current.over.style.cursor = markAt(e) ? 'pointer' : '';
       }}
       onClick={(e) => {
+        if (selection.wasDrag()) return;
         const mark = markAt(e);
         if (mark && !e.altKey) {
           p.onMark?.(mark);
@@ -469,6 +478,8 @@ export function Chart(props: ChartProps) {
       }}
     >
       <div ref={box} role="img" aria-label={words} />
+      {selection.overlay}
+      <UnusualButton title={p.title} unit={p.unit} queries={p.queries} />
       {at >= 0 && tip.length > 0 && (
         <Tip
           rows={tip.slice(0, TIP_ROWS)}

@@ -6,6 +6,7 @@ import { ALL_SHOWN, effective, isShown, type Choice } from '../lib/shown.ts';
 import type { Unit } from '../lib/units.ts';
 import { Empty, Panel } from '../parts/empty.tsx';
 import { LegendList } from '../parts/legend.tsx';
+import type { ChartQuery } from '../state/chart_actions.ts';
 import type { Loaded } from '../state/live.ts';
 import { setAbsolute } from '../state/time.ts';
 import { Chart } from './chart.tsx';
@@ -15,6 +16,7 @@ const DRAWN_MOST = 20,
 
 export function Curves({
   l,
+  query,
   title,
   unit,
   none,
@@ -22,6 +24,7 @@ export function Curves({
   toMs,
 }: {
   l: Loaded<Matrix>;
+  query: ChartQuery;
   title: string;
   unit: Unit;
   /** Said when there is no curve. */
@@ -75,8 +78,7 @@ export function Curves({
                 height={HEIGHT}
                 chosen={-1}
                 onChoose={() => undefined}
-                brush={null}
-                onBrush={(b) => b && setAbsolute(b.fromMs, b.toMs)}
+                queries={[query]}
                 onZoom={setAbsolute}
                 onBack={() => undefined}
                 title={title}

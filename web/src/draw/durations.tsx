@@ -6,6 +6,7 @@ import { fmt, plural } from '../lib/units.ts';
 import { dark, token } from '../state/theme.ts';
 import { fit } from './canvas.ts';
 import { fade } from './paint.ts';
+import { SELECTION_KEYS, useSelection } from './selection.tsx';
 
 /** Column, row, how many, how many with errors, an example. */
 export type Cell = readonly [number, number, number, number, string];
@@ -195,6 +196,15 @@ export function Durations({
     const cell = near(e);
     setTip(cell && { x: Math.min(x + 14, w - 250), y: y + 14, cell });
   };
+  // The pointer selects durations as well, so it has its own handlers.
+  const selection = useSelection({
+    fromMs: grid.fromMs,
+    toMs,
+    stepMs: grid.columnMs,
+    plot: () => canvas.current,
+    margins: [LEFT, RIGHT],
+    onSelect: (r) => onBrush({ ...r, shortestMs: 0, longestMs: Infinity }),
+  });
   const up = (e: PointerEvent): void => {
     if (!drag) return;
     const { x, y, w, h } = at(e),
@@ -208,22 +218,24 @@ export function Durations({
     const time = (px: number): number => grid.fromMs + p.column(px) * grid.columnMs,
       took = (px: number): number => rowMs(p.row(px), grid.rowsPerDecade),
       flat = Math.abs(y - drag.y0) < 3 * CLICK_PX;
-    onBrush({
+    const box = {
       fromMs: time(Math.min(x, drag.x0)),
       toMs: time(Math.max(x, drag.x0)),
       shortestMs: flat ? 0 : took(Math.max(y, drag.y0)),
       longestMs: flat || Math.min(y, drag.y0) <= TOP ? Infinity : took(Math.min(y, drag.y0)),
-    });
+    };
+    selection.select(box, onBrush);
   };
   const all = grid.cells.reduce((n, c) => n + c[2], 0),
     failed = grid.cells.reduce((n, c) => n + c[3], 0);
   return (
-    <div class="rel dur">
+    <div class="rel dur" ref={selection.box}>
       <canvas
         ref={canvas}
         style={{ height: `${height}px` }}
         role="img"
-        aria-label={`Durations over time: ${plural(all, what)}, ${plural(failed, 'error')}. Press v for the table view.`}
+        aria-label={`Durations over time: ${plural(all, what)}, ${plural(failed, 'error')}. ${SELECTION_KEYS} Press v for the table view.`}
+        {...selection.keyboard}
         onPointerDown={(e) => {
           if (e.button) return;
           const { x, y } = at(e);
@@ -236,6 +248,7 @@ export function Durations({
         onPointerCancel={() => setDrag(null)}
         onPointerLeave={() => setTip(null)}
       />
+      {selection.overlay}
       {tip && !drag && (
         <div class="tip" style={{ left: `${tip.x}px`, top: `${tip.y}px` }}>
           <div class="t">{clock(grid.fromMs + tip.cell[0] * grid.columnMs, toMs, true)}</div>

@@ -7,8 +7,10 @@ import { clock } from '../lib/timespec.ts';
 import { fmt, type Unit } from '../lib/units.ts';
 import { Empty } from '../parts/empty.tsx';
 import { dark, token } from '../state/theme.ts';
+import { setAbsolute } from '../state/time.ts';
 import { fit } from './canvas.ts';
 import { fade } from './paint.ts';
+import { SELECTION_KEYS, useSelection } from './selection.tsx';
 
 const LEFT = 64,
   BOTTOM = 22,
@@ -84,6 +86,14 @@ export function HeatMap({
     if (canvas.current) seen.observe(canvas.current);
     return () => seen.disconnect();
   });
+  const selection = useSelection({
+    fromMs,
+    toMs,
+    stepMs: m.stepMs,
+    plot: () => canvas.current,
+    margins: [LEFT, RIGHT],
+    onSelect: (r) => setAbsolute(r.fromMs, r.toMs),
+  });
   if (!heat || !heat.max)
     return (
       <Empty icon="metrics" title="No heatmap for this query">
@@ -110,17 +120,18 @@ export function HeatMap({
     );
   };
   return (
-    <div class="chart rel">
+    <div class="chart rel" ref={selection.box} {...selection.pointer}>
       <canvas
         ref={canvas}
         class="heat"
         style={{ height: `${height}px` }}
         role="img"
-        tabIndex={0}
-        aria-label={`${title} as a heatmap of ${heat.what}, at most ${fmt(heat.max, 'count')} in one cell. Press v for the table view.`}
+        {...selection.keyboard}
+        aria-label={`${title} as a heatmap of ${heat.what}, at most ${fmt(heat.max, 'count')} in one cell. ${SELECTION_KEYS} Press v for the table view.`}
         onPointerMove={over}
         onPointerLeave={() => setTip(null)}
       />
+      {selection.overlay}
       {tip && (
         <div
           class="tip"

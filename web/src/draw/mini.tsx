@@ -9,6 +9,8 @@ import { dark, token } from '../state/theme.ts';
 import { crossMs, momentMs, setAbsolute, setRange } from '../state/time.ts';
 import { page } from '../state/url.ts';
 import { fit, pieces, strokePieces, type Line } from './canvas.ts';
+import { SELECTION_KEYS, useSelection } from './selection.tsx';
+import { UnusualButton } from './unusual_button.tsx';
 
 const LEAST_PART_MS = 5000;
 
@@ -20,6 +22,8 @@ export interface MiniProps extends Line {
   toMs: number;
   max?: number;
   note?: string;
+  /** PromQL for "Alert when unusual". */
+  query?: string;
   /** Labels the top of the value axis. */
   scale?: boolean;
   /** Where an alarm on this begins. */ alarm?: string;
@@ -47,9 +51,7 @@ export function Mini(p: MiniProps) {
     value = useRef<HTMLElement>(null),
     unit = useRef<HTMLElement>(null),
     title = useRef<HTMLAnchorElement>(null),
-    mine = useRef(false),
-    /** Where a drag began, in time. */
-    drag = useRef<number | null>(null);
+    mine = useRef(false);
   latest.current = { ...p, markers };
   const sum = summarize(p.values);
   const now = show(lastOf(p.values), p.unit);
@@ -82,13 +84,6 @@ export function Mini(p: MiniProps) {
       g.textBaseline = 'top';
       g.textAlign = 'left';
       g.fillText(fmt(top, q.unit), 0, y(top) + 3);
-    }
-    if (drag.current != null && at != null) {
-      const from = x(drag.current);
-      g.fillStyle = token('bronze');
-      g.globalAlpha = 0.14;
-      g.fillRect(Math.min(from, x(at)), 0, Math.abs(x(at) - from), h);
-      g.globalAlpha = 1;
     }
     if (at != null && at >= q.fromMs && at <= q.toMs) {
       g.strokeStyle = token('text-3');
@@ -132,55 +127,35 @@ export function Mini(p: MiniProps) {
     };
   }, []);
 
-  const timeAt = (e: PointerEvent): number => {
-    const q = latest.current,
-      r = canvas.current!.getBoundingClientRect(),
-      part = Math.min(1, Math.max(0, (e.clientX - r.left) / r.width));
-    return q.fromMs + part * (q.toMs - q.fromMs);
-  };
+  const queries = p.query ? [{ query: p.query }] : [];
+  const selection = useSelection({
+    fromMs: p.fromMs,
+    toMs: p.toMs,
+    stepMs: p.stepMs,
+    plot: () => canvas.current,
+    queries,
+    onSelect({ fromMs, toMs }) {
+      if (toMs - fromMs >= LEAST_PART_MS) setAbsolute(fromMs, toMs);
+    },
+  });
   const over = (e: PointerEvent): void => {
     mine.current = true;
-    crossMs.value = timeAt(e);
+    crossMs.value = selection.timeAt(e);
   };
   const leave = (): void => {
     mine.current = false;
     crossMs.value = momentMs.peek();
   };
-  // Dragging chooses a part of the time for the whole page; a finger scrolls instead.
-  const press = (e: PointerEvent): void => {
-    if (e.button !== 0 || e.pointerType !== 'mouse') return;
-    canvas.current!.setPointerCapture(e.pointerId);
-    drag.current = timeAt(e);
-  };
-  const release = (e: PointerEvent): void => {
-    const from = drag.current,
-      to = timeAt(e);
-    drag.current = null;
-    if (from != null && Math.abs(to - from) >= LEAST_PART_MS)
-      setAbsolute(Math.min(from, to), Math.max(from, to));
-  };
   const key = (e: KeyboardEvent): void => {
-    if (e.key === 'Enter') {
-      title.current?.click();
-      return;
-    }
-    if (e.key !== 'ArrowLeft' && e.key !== 'ArrowRight' && e.key !== 'Escape') return;
-    e.preventDefault();
-    e.stopPropagation();
-    const q = latest.current;
-    if (e.key === 'Escape') {
-      crossMs.value = momentMs.peek();
-      return;
-    }
     mine.current = true;
-    const d = (e.key === 'ArrowLeft' ? -1 : 1) * q.stepMs * (e.shiftKey ? 10 : 1);
-    crossMs.value = Math.min(q.toMs, Math.max(q.fromMs, (crossMs.peek() ?? q.toMs) + d));
+    selection.keyboard.onKeyDown(e);
+    if (e.key === 'Enter' && !e.defaultPrevented) title.current?.click();
   };
   const words = sum.count
     ? `${p.title}: now ${fmt(sum.last, p.unit)}, min ${fmt(sum.min, p.unit)}, max ${fmt(sum.max, p.unit)}, ${clock(p.fromMs, p.toMs, true)} to ${clock(p.toMs, p.toMs, true)}`
     : `${p.title}: ${p.note ?? 'no data in this range'}`;
   return (
-    <div class="mini">
+    <div class="mini" ref={selection.box} {...selection.pointer}>
       <div class="t">
         {p.open ? (
           <a ref={title} class="mini-t" href={p.open} title={`Open ${p.title} in Metrics`}>
@@ -210,21 +185,21 @@ export function Mini(p: MiniProps) {
         ref={canvas}
         role="img"
         aria-label={words}
-        tabIndex={0}
-        data-arrows
+        aria-description={SELECTION_KEYS}
+        {...selection.keyboard}
         onPointerMove={over}
-        onPointerDown={press}
-        onPointerUp={release}
-        onPointerCancel={() => {
-          drag.current = null;
-        }}
         onPointerLeave={leave}
         onDblClick={() => {
           if (page.value?.range) setRange(page.value.range);
         }}
         onKeyDown={key}
-        onBlur={leave}
+        onBlur={() => {
+          selection.keyboard.onBlur();
+          leave();
+        }}
       />
+      {selection.overlay}
+      <UnusualButton title={p.title} unit={p.unit} queries={queries} />
       {sum.count === 0 && <span class="mini-none">{p.note ?? 'no data in this range'}</span>}
     </div>
   );

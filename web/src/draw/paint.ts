@@ -16,6 +16,11 @@ export interface Shade {
   toMs: number;
   token: string;
 }
+/** An expected range at each time of a chart. A missing bound leaves that side open. */
+export interface Band {
+  lower: readonly (number | null)[];
+  upper: readonly (number | null)[];
+}
 export type { Marker };
 export const colourOf = (c: number): string => (c ? token('s' + c) : token('s8'));
 
@@ -96,6 +101,31 @@ function paintMarker(u: uPlot, m: Marker, labeled: [number, number][]): void {
     labeled.push([left, left + width]);
     ctx.fillText(m.label, x + (onRight ? -4 : 4) * dpr, bbox.top + bbox.height - 2 * dpr);
   }
+  ctx.restore();
+}
+
+export function paintBand(u: uPlot, band: Band, colour: string): void {
+  const { ctx, bbox } = u,
+    times = u.data[0],
+    x = (i: number): number =>
+      u.valToPos(times[Math.min(Math.max(i, 0), times.length - 1)]!, 'x', true),
+    y = (v: number | null | undefined, edge: number): number =>
+      v == null ? edge : u.valToPos(v, 'y', true);
+  ctx.save();
+  ctx.beginPath();
+  ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
+  ctx.clip();
+  ctx.beginPath();
+  for (let i = 0; i < times.length; i++) {
+    if (band.lower[i] == null && band.upper[i] == null) continue;
+    const left = Math.floor((x(i - 1) + x(i)) / 2),
+      right = Math.floor((x(i) + x(i + 1)) / 2),
+      top = y(band.upper[i], bbox.top);
+    if (right > left)
+      ctx.rect(left, top, right - left, y(band.lower[i], bbox.top + bbox.height) - top);
+  }
+  ctx.fillStyle = fade(colour, 0.2);
+  ctx.fill();
   ctx.restore();
 }
 

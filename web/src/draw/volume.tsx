@@ -1,18 +1,20 @@
 // How many lines were logged, by level, in columns over time. A drag chooses a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { LEVELS, type Level } from '../lib/logs/line.ts';
+import { countOver } from '../lib/logs/logql.ts';
 import { timeLabel, timeTicks, yScale } from '../lib/ticks.ts';
 import { clock } from '../lib/timespec.ts';
 import { fmt, plural, whole } from '../lib/units.ts';
+import { ALARM_WINDOW_S } from '../state/chart_actions.ts';
 import { dark, token } from '../state/theme.ts';
 import { fit } from './canvas.ts';
-import { fade } from './paint.ts';
+import { SELECTION_KEYS, useSelection } from './selection.tsx';
+import { UnusualButton } from './unusual_button.tsx';
 
 const LEFT = 48,
   RIGHT = 16,
   TOP = 8,
-  BOTTOM = 20,
-  CLICK_PX = 4;
+  BOTTOM = 20;
 export const LEVEL_TOKEN: Record<Level, string> = {
   error: 'alarm',
   warn: 'warn',
@@ -31,16 +33,18 @@ export interface Columns {
 
 export function VolumeChart({
   v,
+  query,
   height,
   onBrush,
 }: {
   v: Columns;
+  /** The LogQL that selects the lines. */
+  query: string;
   height: number;
   onBrush: (fromMs: number, toMs: number) => void;
 }) {
   const canvas = useRef<HTMLCanvasElement>(null),
-    [tip, setTip] = useState<{ x: number; column: number } | null>(null),
-    [drag, setDrag] = useState<{ x0: number; x: number } | null>(null);
+    [tip, setTip] = useState<{ x: number; column: number } | null>(null);
   const columns = v.timesMs.length,
     fromMs = v.timesMs[0] ?? 0,
     toMs = fromMs + columns * v.stepMs,
@@ -88,66 +92,51 @@ export function VolumeChart({
         g.fillRect(x0, bottom - tall, Math.max(1, x1 - x0), tall);
       });
     }
-    if (drag) {
-      const x = Math.min(drag.x0, drag.x),
-        wide = Math.abs(drag.x - drag.x0);
-      g.fillStyle = fade(token('bronze'), 0.12);
-      g.fillRect(x, TOP, wide, h - TOP - BOTTOM);
-      g.strokeStyle = token('bronze');
-      g.strokeRect(x + 0.5, TOP + 0.5, wide, h - TOP - BOTTOM);
-    }
   };
-  useEffect(() => draw.current(), [v, isDark, drag]);
+  useEffect(() => draw.current(), [v, isDark]);
   useEffect(() => {
     const seen = new ResizeObserver(() => draw.current());
     seen.observe(canvas.current!);
     return () => seen.disconnect();
   }, []);
-  const at = (e: PointerEvent): { x: number; w: number } => {
-      const r = canvas.current!.getBoundingClientRect();
-      return { x: Math.max(LEFT, Math.min(r.width - RIGHT, e.clientX - r.left)), w: r.width };
-    },
-    columnAt = (x: number, w: number): number => ((x - LEFT) / (w - LEFT - RIGHT)) * columns;
-  const up = (e: PointerEvent): void => {
-    if (!drag) return;
-    const { x, w } = at(e),
-      time = (px: number): number => fromMs + columnAt(px, w) * v.stepMs;
-    setDrag(null);
-    if (Math.abs(x - drag.x0) >= CLICK_PX)
-      onBrush(time(Math.min(x, drag.x0)), time(Math.max(x, drag.x0)));
-    else {
-      const column = Math.min(columns - 1, Math.floor(columnAt(x, w)));
+  const columnAt = (ms: number): number =>
+      Math.min(columns - 1, Math.floor((ms - fromMs) / v.stepMs)),
+    queries = [
+      { query: `sum(${countOver(query, `${ALARM_WINDOW_S}s`)})`, language: 'logql' },
+    ] as const;
+  const selection = useSelection({
+    fromMs,
+    toMs,
+    stepMs: v.stepMs,
+    plot: () => canvas.current,
+    margins: [LEFT, RIGHT],
+    queries,
+    onSelect: (r) => onBrush(r.fromMs, r.toMs),
+    onClick(atMs) {
+      const column = columnAt(atMs);
       if (sums[column]) onBrush(v.timesMs[column]!, v.timesMs[column]! + v.stepMs);
-    }
-  };
+    },
+  });
   const i = tip?.column ?? -1;
   return (
-    <div class="rel dur">
+    <div class="rel dur" ref={selection.box} {...selection.pointer}>
       <canvas
         ref={canvas}
         style={{ height: `${height}px` }}
         role="img"
-        aria-label={`Log volume: ${plural(v.total, 'line')}, ${whole(v.levels.error.reduce((a, b) => a + b, 0))} of them errors. Press v for the table view.`}
-        onPointerDown={(e) => {
-          if (e.button) return;
-          const { x } = at(e);
-          canvas.current!.setPointerCapture(e.pointerId);
-          setTip(null);
-          setDrag({ x0: x, x });
-        }}
-        onPointerMove={(e) => {
-          const { x, w } = at(e);
-          if (drag) setDrag({ ...drag, x });
-          else {
-            const column = Math.min(columns - 1, Math.floor(columnAt(x, w)));
-            setTip(sums[column] ? { x: Math.min(x + 14, w - 190), column } : null);
-          }
-        }}
-        onPointerUp={up}
-        onPointerCancel={() => setDrag(null)}
+        aria-label={`Log volume: ${plural(v.total, 'line')}, ${whole(v.levels.error.reduce((a, b) => a + b, 0))} of them errors. ${SELECTION_KEYS} Press v for the table view.`}
+        {...selection.keyboard}
+        onPointerMove={(e) =>
+          setTip({
+            x: Math.min(e.offsetX + 14, e.currentTarget.clientWidth - 190),
+            column: columnAt(selection.timeAt(e)),
+          })
+        }
         onPointerLeave={() => setTip(null)}
       />
-      {tip && !drag && sums[i]! > 0 && (
+      {selection.overlay}
+      <UnusualButton title="Log volume" unit="count" queries={queries} />
+      {tip && !selection.overlay && sums[i]! > 0 && (
         <div class="tip" style={{ left: `${tip.x}px`, top: `${TOP}px` }}>
           <div class="t">{clock(v.timesMs[i]!, toMs, true)}</div>
           <b>{plural(sums[i]!, 'line')}</b>

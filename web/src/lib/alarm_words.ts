@@ -3,6 +3,7 @@ import type { Alarm, AlarmState, Counts, Names, Part, Seg, Severity } from './al
 import { displayName } from './entity.ts';
 import type { Stretch } from './samples.ts';
 import { tellingLabels } from './series.ts';
+import { lasted } from './timespec.ts';
 import { plural, unitFromName, unitFromWord, type Unit } from './units.ts';
 
 export type Short = 'ok' | 'alarm' | 'undet';
@@ -258,3 +259,9 @@ export const timesInAlarm = (segs: readonly Stretch[]): string =>
 /** An SLO generated the definition. Its thresholds are inside its query, and its description states them. */
 export const isBurnRate = (d: { name: string; labels: Record<string, string> } | null): boolean =>
   !!d?.labels['slo'] && d.name.startsWith('SLO ');
+
+/** The result of a backtest. */
+export const runText = (r: { times: number; total_ms: number }): string =>
+  r.times === 0
+    ? 'never fired'
+    : `fired ${plural(r.times, 'time')}, ${lasted(r.total_ms)} in total`;

@@ -28,3 +28,7 @@ export function defaultReceivers(yaml: string): string[] | null {
     return null;
   }
 }
+
+/** A new alarm notifies the only receiver, unless that already gets all alarms. */
+export const preselectedReceivers = (ids: string[], routingYaml: string): string[] =>
+  ids.length === 1 && !defaultReceivers(routingYaml)?.length ? ids : [];

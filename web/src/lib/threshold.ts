@@ -42,6 +42,15 @@ function directionOf(query: string): { lowIsBad: boolean; ofErrors: boolean } {
   return { lowIsBad: ofErrors === reversed, ofErrors: ofErrors || /success/i.test(text) };
 }
 
+/** Errors and latency, whose decrease needs no alarm. */
+export function onlyHighIsBad(query: string): boolean {
+  const { lowIsBad, ofErrors } = directionOf(query.replace(/![=~]\s*("[^"]*"|\w+)/g, '')),
+    names = query.replace(STRING, '').replace(/\{.*?\}/g, ''),
+    isLatency =
+      /latency|duration/.test(names) && (!/count|_total/.test(names) || /_sum/.test(names));
+  return !lowIsBad && (ofErrors || isLatency);
+}
+
 /** The value that means 100 %, or null if the query is not a percentage. */
 export function fullOf(query: string, unit: Unit): number | null {
   if (unit === 'percent') return 100;

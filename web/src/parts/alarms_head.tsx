@@ -6,9 +6,10 @@ import { Ico } from './icon.tsx';
 import { noticesDenied, noticesMissing, noticesOn, setNotices } from '../state/notices.ts';
 import { href, param } from '../state/url.ts';
 
-export type Tab = 'alarms' | 'definitions' | 'rules' | 'notifications';
+export type Tab = 'alarms' | 'incidents' | 'definitions' | 'rules' | 'notifications';
 const TABS: readonly (readonly [Tab, string, string])[] = [
   ['alarms', 'Alarms', '/alarms'],
+  ['incidents', 'Incidents', '/incidents'],
   ['definitions', 'Definitions', '/alarms/definitions'],
   ['rules', 'Rules', '/rules'],
   ['notifications', 'Notifications', '/alarms/notifications'],
@@ -30,7 +31,7 @@ export function Head({ tab, children }: { tab: Tab; children?: ComponentChildren
   };
   return (
     <div class="head">
-      <h1>{tab === 'rules' ? 'Rules' : 'Alarms'}</h1>
+      <h1>{tab === 'rules' ? 'Rules' : tab === 'incidents' ? 'Incidents' : 'Alarms'}</h1>
       <span class="seg" role="tablist" aria-label="Alarms" ref={box} onKeyDown={move}>
         {TABS.map(([t, word, path]) => (
           <a

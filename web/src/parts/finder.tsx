@@ -20,6 +20,7 @@ import { plural } from '../lib/units.ts';
 import { KEYS } from '../keys.ts';
 import { PAGES, type PageId } from '../routes.ts';
 import { metricFamilies, metricQuery, wantMetrics } from '../state/catalog.ts';
+import { whatChangedRoute } from '../state/cause_links.ts';
 import { filterMatchers } from '../state/filter.ts';
 import { useAsk } from '../state/live.ts';
 import { floating } from '../state/floating.ts';
@@ -187,7 +188,9 @@ const PAGE_WORDS: Partial<Record<PageId, string>> = {
   agents: 'fleet registry sites',
   uptime: 'monitors checks synthetic ping certificate heartbeat cron',
   schedules: 'pxl cron scripts export destinations',
-  alarms: 'alerts alerting incidents thresholds anomaly detection',
+  alarms: 'alerts alerting thresholds anomaly detection',
+  incidents: 'outages timeline postmortem',
+  causes: 'why root cause analysis rca insights',
   dash: 'grafana import panels',
   targets: 'scrape scraping exporters jobs service discovery',
   queue: 'kafka topics partitions offsets consumer groups lag',
@@ -452,7 +455,7 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
         icon: p.icon,
         text: p.title,
         keys: p.keys,
-        run: () => go(p.path),
+        run: () => (p.id === 'causes' ? go(...whatChangedRoute()) : go(p.path)),
       });
     const actions = ACTIONS.filter((a) => a.when?.() ?? true);
     for (const a of t

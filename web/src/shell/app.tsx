@@ -4,11 +4,13 @@ import type { ComponentType } from 'preact';
 import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
 import { link, needLogin } from '../api/http.ts';
 import { Ico } from '../parts/icon.tsx';
+import { later } from '../parts/later.tsx';
 import { Glyph } from '../parts/state.tsx';
 import { Toasts } from '../parts/toasts.tsx';
 import { Waiting } from '../parts/waiting.tsx';
 import { LOADERS } from '../pages.ts';
 import { PAGES } from '../routes.ts';
+import { anomalyRequest, chartSelection } from '../state/chart_actions.ts';
 import { entityInUrl } from '../state/entity_links.ts';
 import { aliasState, followEnvironments } from '../state/environments.ts';
 import { floating } from '../state/floating.ts';
@@ -124,6 +126,15 @@ effect(() => {
   }
 });
 
+const SelectionBar = later(() => import('./selection_bar.tsx')),
+  AnomalyDialog = later(() => import('../widgets/anomaly_dialog.tsx'));
+const ChartActions = () =>
+  anomalyRequest.value ? (
+    <AnomalyDialog {...anomalyRequest.value} />
+  ) : (
+    chartSelection.value && <SelectionBar {...chartSelection.value} />
+  );
+
 const open = (f: typeof floating.value) => (): void => {
   floating.value = floating.value === f ? null : f;
 };
@@ -236,6 +247,7 @@ export function App() {
           }}
         />
       )}
+      <ChartActions />
       <Toasts />
       <Announce />
     </div>

@@ -50,6 +50,11 @@ export function entityInUrl(): EntityRef | null {
   } catch {
     // A typed URL can contain a bare percent sign.
   }
+  return entityWithUrlScope(type, name);
+}
+
+/** Adds the namespace and the environment of the URL. */
+export function entityWithUrlScope(type: EntityType, name: string): EntityRef {
   const scoped = type === 'service' || type === 'dependency';
   return { type, name, namespace: param('ns'), environment: scoped ? environment.value : '' };
 }

@@ -10,7 +10,7 @@ import {
   type EventList,
   type Period,
 } from '../api/events.ts';
-import { entityKey } from '../lib/entity.ts';
+import { entityKey, type EntityRef } from '../lib/entity.ts';
 import { useAsk, type Loaded } from './live.ts';
 import { PageMarkers, type Marker } from './page_markers.ts';
 import { range } from './time.ts';
@@ -74,7 +74,7 @@ export function useMarkers(
 async function entityOfQueries(
   queries: readonly string[],
   signal: AbortSignal,
-): Promise<EntityFilter | null> {
+): Promise<EntityRef | null> {
   const found = await resolveEntities(
       queries.map((query) => ({ labels: {}, query })),
       signal,
@@ -82,27 +82,29 @@ async function entityOfQueries(
     subjects = found.flatMap((entities) => entities.slice(0, 1));
   if (new Set(subjects.map(entityKey)).size !== 1) return null;
   const { type, name, namespace, environment: own } = subjects[0]!;
-  return {
-    type,
-    name,
-    namespace: namespace || undefined,
-    environment: own || environment.value || undefined,
-  };
+  return { type, name, namespace, environment: own || environment.value };
 }
 
-/** The markers of the entity that these queries select, unless they select several. */
+/** The entity that these queries select, unless they select several. */
+export function useQueryEntity(queries: readonly string[]): EntityRef | null {
+  const selective = queries.filter((query) => query.includes('=')),
+    key = JSON.stringify([param('tenant'), selective]);
+  return useAsk(
+    selective.length ? (signal) => entityOfQueries(selective, signal) : null,
+    [key],
+    key,
+  ).value.data;
+}
+
 export function useQueryMarkers(
   queries: readonly string[],
   period?: Period,
 ): readonly Marker[] | undefined {
-  const selective = queries.filter((query) => query.includes('=')),
-    key = JSON.stringify([param('tenant'), selective]),
-    entity = useAsk(
-      selective.length ? (signal) => entityOfQueries(selective, signal) : null,
-      [key],
-      key,
-    ).value.data;
-  return useMarkers(entity, period);
+  const e = useQueryEntity(queries);
+  return useMarkers(
+    e && { ...e, namespace: e.namespace || undefined, environment: e.environment || undefined },
+    period,
+  );
 }
 
 /** Marks the entity's events on every chart inside. */

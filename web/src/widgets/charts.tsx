@@ -59,8 +59,6 @@ export function TimeSeriesWidget({
         draw={data.draw}
         chosen={-1}
         onChoose={(i) => i >= 0 && setChosen(single(choice, drawn(names)[i]!))}
-        brush={null}
-        onBrush={(b) => b && setAbsolute(b.fromMs, b.toMs)}
         onZoom={setAbsolute}
         onBack={zoomOut}
         title={title}

@@ -51,6 +51,13 @@ export function useScheduleEditor(initial: ScheduleSettings, id: string | undefi
   const [changes, setChanges] = useState<Partial<ScheduleSettings>>({}),
     [scriptError, setScriptError] = useState<ScriptError | null>(null),
     d = { ...initial, ...changes };
+  /** Marks a compile error in the editor, and adds its position to the message. */
+  const rethrow = (e: unknown): never => {
+    if (!(e instanceof ApiError) || !e.position) throw e;
+    const message = inert(messageOf(e));
+    setScriptError({ message, ...e.position });
+    throw new Error(`Line ${e.position.line}, column ${e.position.column}: ${message}`);
+  };
   return {
     d,
     scriptError,
@@ -64,17 +71,8 @@ export function useScheduleEditor(initial: ScheduleSettings, id: string | undefi
       setChanges((old) => ({ ...old, ...change }));
       if (change.script !== undefined) setScriptError(null);
     },
-    /** A compile error is also marked in the editor. */
-    async save(): Promise<Schedule> {
-      try {
-        return await saveSchedule({ ...d, name: d.name.trim() }, id);
-      } catch (e) {
-        const at = e instanceof ApiError ? e.position : undefined,
-          message = inert(messageOf(e));
-        setScriptError(at ? { message, ...at } : null);
-        throw new Error(at ? `Line ${at.line}, column ${at.column}: ${message}` : message);
-      }
-    },
+    rethrow,
+    save: (): Promise<Schedule> => saveSchedule({ ...d, name: d.name.trim() }, id).catch(rethrow),
   };
 }
 

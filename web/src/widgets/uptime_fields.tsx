@@ -36,10 +36,12 @@ const LOCATIONS_SHOWN = 8,
 export function UptimeFields({
   d,
   onChange,
+  onTargetBlur,
   savedName,
 }: {
   d: Draft;
   onChange: (update: (old: Draft) => Draft) => void;
+  onTargetBlur?: () => void;
   savedName?: string;
 }) {
   const set = (change: Partial<Draft>): void => onChange((old) => ({ ...old, ...change }));
@@ -51,6 +53,7 @@ export function UptimeFields({
       data-first={field === 'target' || undefined}
       autocomplete="off"
       spellcheck={false}
+      onBlur={field === 'target' ? onTargetBlur : undefined}
       onInput={(e) => set({ [field]: e.currentTarget.value })}
     />
   );

@@ -2,9 +2,11 @@
 import { go, param, place } from '../../state/url.ts';
 import { AlarmList } from './list.tsx';
 import { Definitions } from './definitions.tsx';
-import { Editor } from './editor.tsx';
+import { later } from '../../parts/later.tsx';
 import { keep } from '../../parts/alarms_head.tsx';
 import { Notifications } from './notifications.tsx';
+
+const Editor = later(() => import('./editor.tsx'));
 
 export default function AlarmsPage() {
   const [, , second = '', third = ''] = place.value.path.split('/').map(decodeURIComponent);

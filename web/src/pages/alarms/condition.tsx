@@ -38,12 +38,15 @@ export function ConditionPanel({
   mode: Mode | SourceKind;
   onMode: (m: Mode | SourceKind) => void;
   /** The language of a saved definition cannot change. */
-  savedLanguage: Draft['language'] | undefined;
+  savedLanguage: Draft['language'] | SourceKind | undefined;
   words: ComponentChildren;
   children: ComponentChildren;
 }) {
   const modes = savedLanguage
-    ? MODES.filter((m) => m[2] === savedLanguage)
+    ? [
+        ...MODES.filter((m) => m[2] === savedLanguage),
+        ...SOURCES.filter(([kind]) => kind === savedLanguage),
+      ]
     : [...MODES, ...SOURCES];
   return (
     <section class="panel alarm-condition" aria-labelledby="cd">

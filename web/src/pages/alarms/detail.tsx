@@ -11,6 +11,7 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
+import { getAlarmInsights } from '../../api/insights.ts';
 import { can } from '../../api/session.ts';
 import {
   forText,
@@ -22,6 +23,7 @@ import {
   unitWord,
 } from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
+import { ANALYSIS_REFRESH_MS } from '../../parts/alarm_causes.tsx';
 import { Ask } from '../../parts/ask.tsx';
 import { Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -36,11 +38,13 @@ import { narrow } from '../../state/theme.ts';
 import { now, range, refreshMs, serverNow } from '../../state/time.ts';
 import { copy, toast } from '../../state/toast.ts';
 import { go, href } from '../../state/url.ts';
+import { owningMonitor } from '../../widgets/anomaly_settings.ts';
 import { AckDialog, MuteDialog } from './dialogs.tsx';
 import { History } from './history.tsx';
 import { Lead } from './lead.tsx';
 import { Moment } from './moment.tsx';
 import { fmt } from '../../lib/units.ts';
+import { useMonitorOf } from './monitor_chart.tsx';
 import { RingsWhen } from './rings_when.tsx';
 import { Tried } from './tried.tsx';
 import { chartUnit, nameOfValue, pageOf, ValueChart } from './value_chart.tsx';
@@ -58,7 +62,8 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       turn,
     ]).value,
     d = l.data,
-    a = d?.alarm;
+    a = d?.alarm,
+    monitor = useMonitorOf(d);
   const history = useAsk(a ? (s) => getHistory(id, most, s) : null, [
     id,
     a?.state,
@@ -67,6 +72,10 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
     most,
     turn,
     d?.notified.map((n) => n.method + n.status).join(),
+  ]).value;
+  const insights = usePoll((s) => getAlarmInsights(id, s), ANALYSIS_REFRESH_MS, true, [
+    id,
+    a?.since_ms,
   ]).value;
   const r = range.value,
     due = Math.floor(r.toMs / 15_000);
@@ -114,7 +123,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
         </section>
       </aside>
     );
-  const lastFiring = history.data?.entries.find((e) => e.new === 'ALARM'),
+  const lastFiring = history.data?.entries.find((e) => e.new === 'ALARM' && e.old !== 'ALARM'),
     firedMs = a.state === 'ALARM' ? a.since_ms : (lastFiring?.at_ms ?? null),
     // The alarm of a rule file is stored only once it has fired.
     editable = can('alarms.write') && !(a.source === 'rule' && a.pending && firedMs === null),
@@ -252,12 +261,12 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           {!narrow.value && back}
         </span>
       </div>
-      <Lead d={d} lastSummary={lastFiring?.summary} firedMs={firedMs} />
+      <Lead d={d} history={history.data?.entries ?? []} lastFiredMs={firedMs} insights={insights} />
       <Sentence d={d} a={a} stale={l.error} />
-      <ValueChart firedMs={firedMs} d={d} segs={segs} />
+      <ValueChart firedMs={firedMs} d={d} monitor={monitor} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
-      <RingsWhen d={d} />
-      {d.definition && !isServiceBuiltIn && (
+      <RingsWhen d={d} monitor={monitor} />
+      {d.definition && !isServiceBuiltIn && !owningMonitor(d.definition) && (
         <Tried
           definition={d.definition}
           chart={d.chart}
@@ -267,6 +276,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       <div class="cols2">
         <History
           l={history}
+          analyses={insights.data?.analyses ?? []}
           onMore={() => setMost(most * 4)}
           full={(history.data?.entries.length ?? 0) < most}
         />
@@ -327,7 +337,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         {a.pending &&
           !a.covered_by &&
           `Fires ${leftMs >= 1000 ? `in ${lasted(leftMs)}` : 'at the next evaluation'} if the condition still holds. `}
-        {value && !isBurnRate(d.definition) && (
+        {value && !isBurnRate(d.definition) && !owningMonitor(d.definition) && (
           <>
             {(!d.definition?.indicator && nameOfValue(d.chart)) || 'The value'} is <b>{value}</b>
             {d.chart?.threshold != null ? `, the threshold is ${fmt(d.chart.threshold, unit)}` : ''}

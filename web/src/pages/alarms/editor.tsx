@@ -3,11 +3,13 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   checkDefinition,
   getDefinition,
+  getMonitor,
   listIndicators,
   saveDefinition,
   type Definition,
   type Draft,
   type Indicator,
+  type Monitor,
   type Part,
 } from '../../api/definitions.ts';
 import { messageOf } from '../../api/http.ts';
@@ -28,11 +30,13 @@ import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { wantMetrics } from '../../state/catalog.ts';
 import { useKeys } from '../../state/keyboard.ts';
+import { useLate } from '../../state/late.ts';
 import { useAsk } from '../../state/live.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
+import { owningMonitor } from '../../widgets/anomaly_settings.ts';
 import { ConditionFields, ConditionPanel, type Mode } from './condition.tsx';
 import {
   ANY_ENTITY,
@@ -46,7 +50,6 @@ import {
 } from './draft.ts';
 import { AboutPanel, TellPanel, TextsPanel } from './editor_more.tsx';
 import { IndicatorCondition } from './indicator_condition.tsx';
-import { useLate } from './late.ts';
 import { Matches } from './matches.tsx';
 import { Words } from './rings_when.tsx';
 import { sourceKind, SourcePanels, useSource, type Source } from './sources.tsx';
@@ -58,11 +61,19 @@ const DAY_MS = 86_400_000;
 /** A count of lines covers its own time, and without any it is none. */
 const OF_LINES = { language: 'logql', for_ms: 0 } as const;
 
-export function Editor({ id }: { id: string | null; from: string }) {
-  const l = useAsk(
-    (s) => Promise.all([id ? getDefinition(id, s) : null, listIndicators(s)]),
-    [id],
-  ).value;
+/** An anomaly alarm is edited through its monitor. The URL can also name a monitor without an alarm. */
+async function loadForm(id: string | null, signal: AbortSignal) {
+  const [before, indicators] = await Promise.all([
+      id ? getDefinition(id, signal) : null,
+      listIndicators(signal),
+    ]),
+    monitorId = owningMonitor(before) || param('monitor'),
+    stored = monitorId ? await getMonitor(monitorId, signal) : null;
+  return { before, indicators, monitor: stored && { ...stored, alarm: stored.alarm ?? {} } };
+}
+
+export default function Editor({ id }: { id: string | null; from: string }) {
+  const l = useAsk((s) => loadForm(id, s), [id]).value;
   useEffect(() => {
     void wantMetrics();
   }, []);
@@ -81,7 +92,7 @@ export function Editor({ id }: { id: string | null; from: string }) {
         </section>
       </div>
     );
-  return <Form key={id ?? 'new'} before={l.data[0]} indicators={l.data[1]} />;
+  return <Form key={id ?? 'new'} {...l.data} />;
 }
 
 /** The entity and indicator of a link from an entity's page, or else the error rate of any service. */
@@ -132,7 +143,15 @@ function fromUrl(indicators: readonly Indicator[]): { draft: Draft; given: boole
   };
 }
 
-function Form({ before, indicators }: { before: Definition | null; indicators: Indicator[] }) {
+function Form({
+  before,
+  monitor,
+  indicators,
+}: {
+  before: Definition | null;
+  monitor: Monitor | null;
+  indicators: Indicator[];
+}) {
   const first = useMemo(
     () => (before ? { draft: draftOf(before), given: false } : fromUrl(indicators)),
     [],
@@ -147,8 +166,8 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
     [told, setTold] = useState(true),
     begun = useRef(JSON.stringify(first.draft)),
     form = useForm();
-  const [kind, setKind] = useState(before ? undefined : sourceKind(param('source'))),
-    source = useSource(kind, d, () => save()),
+  const [kind, setKind] = useState(sourceKind(monitor ? 'anomaly' : before ? '' : param('source'))),
+    source = useSource(kind, monitor, () => save()),
     isEdited = !!source?.isEdited || JSON.stringify(d) !== begun.current;
   const may = can(source?.action ?? 'alarms.write'),
     set = (c: Partial<Draft>): void => setD((x) => (before ? { ...x, ...c } : edited(x, c)));
@@ -260,13 +279,11 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
           kind: 'ok',
           text: before ? `Definition “${name}” saved` : `Alarm “${name}” created`,
           detail:
-            before || source?.builtIn
+            before || source
               ? ''
               : !told
                 ? 'No receiver is selected, so it sends no notifications.'
-                : source
-                  ? ''
-                  : `The first evaluation runs within ${lasted(d.interval_ms)}.`,
+                : `The first evaluation runs within ${lasted(d.interval_ms)}.`,
         });
         go(...next);
       },
@@ -352,7 +369,13 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
             {before ? 'Save' : 'Create alarm'}
           </button>
         </div>
-        {before && <ResourceSource kind="alarm" name={before.id} version={before.updated_ms} />}
+        {before && (
+          <ResourceSource
+            kind={monitor ? 'anomaly_monitor' : 'alarm'}
+            name={before.id}
+            version={before.updated_ms}
+          />
+        )}
         {error && (
           <p class="stale-note bad" role="alert">
             <Glyph s="alarm" />
@@ -368,7 +391,7 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
                 setKind(sourceKind(m));
                 if (!sourceKind(m)) switchMode(m as Mode);
               }}
-              savedLanguage={before?.language}
+              savedLanguage={monitor ? 'anomaly' : before?.language}
               words={
                 source ? (
                   <p class="break">{source.words}</p>
@@ -402,9 +425,9 @@ function Form({ before, indicators }: { before: Definition | null; indicators: I
               )}
             </ConditionPanel>
             {!before && !source && mode === 'promql' && !d.expression && <Templates onPick={set} />}
-            {!source?.builtIn && (
+            {!source && (
               <>
-                <AboutPanel d={d} set={set} suggested={source ? '' : suggestedName} />
+                <AboutPanel d={d} set={set} suggested={suggestedName} />
                 <TellPanel
                   d={d}
                   set={set}

@@ -3,7 +3,7 @@ import type { Draft } from '../../api/definitions.ts';
 import { getRouting, listMethods } from '../../api/notify.ts';
 import { useEffect } from 'preact/hooks';
 import { SEVERITIES, severityWord, shortOf, STATES, WORD } from '../../lib/alarm_words.ts';
-import { defaultReceivers } from '../../lib/default_route.ts';
+import { preselectedReceivers } from '../../lib/default_route.ts';
 import { Fld } from '../../parts/ask.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Seg } from '../../parts/seg.tsx';
@@ -91,15 +91,8 @@ export function TellPanel({
     chosen = STATES.some((s) => d[FIELD[s]].length > 0),
     told = d.actions_enabled && (d.alarm_actions.length > 0 || !!routed);
   useEffect(() => {
-    // A receiver that gets all alarms would be notified twice.
-    if (
-      fresh &&
-      loaded &&
-      m?.length === 1 &&
-      !chosen &&
-      !defaultReceivers(routing.data?.yaml ?? '')?.length
-    )
-      onBegin({ alarm_actions: [m[0]!.id], ok_actions: [m[0]!.id] });
+    const ids = preselectedReceivers(m?.map((x) => x.id) ?? [], routing.data?.yaml ?? '');
+    if (fresh && loaded && !chosen && ids.length) onBegin({ alarm_actions: ids, ok_actions: ids });
   }, [m?.length, loaded]);
   useEffect(() => {
     // A deleted receiver has no row to uncheck, so saving the definition removes it.

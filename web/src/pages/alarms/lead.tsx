@@ -1,9 +1,15 @@
-// The top of an alarm's page: what fails, what changed before, and where to look next.
-import type { AlarmDetail } from '../../api/alarms.ts';
+// The top of an alarm's page: what fails, its likely cause, and where to look next. `fired=` selects an earlier firing.
+import type { AlarmDetail, HistoryEntry } from '../../api/alarms.ts';
+import type { AlarmInsights } from '../../api/insights.ts';
 import { causeText } from '../../lib/alarm_words.ts';
 import { displayName } from '../../lib/entity.ts';
+import { clock } from '../../lib/timespec.ts';
+import { AlarmCauses } from '../../parts/alarm_causes.tsx';
+import { keep } from '../../parts/alarms_head.tsx';
 import { entityHref } from '../../state/entity_links.ts';
-import { href } from '../../state/url.ts';
+import type { Loaded } from '../../state/live.ts';
+import { serverNow } from '../../state/time.ts';
+import { href, param, place } from '../../state/url.ts';
 
 const BEFORE_MS = 1_800_000,
   AFTER_MS = 900_000,
@@ -15,23 +21,47 @@ export const incidentRange = (d: AlarmDetail, firedMs: number): string =>
 
 export function Lead({
   d,
-  lastSummary,
-  firedMs,
+  history,
+  lastFiredMs,
+  insights,
 }: {
   d: AlarmDetail;
-  lastSummary: string | undefined;
-  firedMs: number | null;
+  history: readonly HistoryEntry[];
+  lastFiredMs: number | null;
+  insights: Loaded<AlarmInsights>;
 }) {
   const a = d.alarm,
     e = a.entity,
+    firedMs = Number(param('fired')) || lastFiredMs,
+    isEarlier = lastFiredMs !== null && firedMs !== lastFiredMs,
+    summary = history.find((entry) => entry.at_ms === firedMs && entry.summary)?.summary,
     t = firedMs == null ? undefined : incidentRange(d, firedMs);
   return (
     <>
-      {a.summary && <p class="alarm-lead">{a.summary}</p>}
-      {a.state !== 'ALARM' && lastSummary && (
+      {isEarlier ? (
         <p class="alarm-lead">
-          <span class="faint">When it last fired:</span> {lastSummary}
+          <span class="faint">When it fired at {clock(firedMs!, serverNow(), true)}:</span>{' '}
+          {summary}{' '}
+          <a class="link small" href={href(place.value.path, keep())}>
+            Show the latest firing
+          </a>
         </p>
+      ) : (
+        a.summary && <p class="alarm-lead">{a.summary}</p>
+      )}
+      {!isEarlier && a.state !== 'ALARM' && summary && (
+        <p class="alarm-lead">
+          <span class="faint">When it last fired:</span> {summary}
+        </p>
+      )}
+      {firedMs !== null && (
+        <AlarmCauses
+          alarm={a}
+          firedMs={firedMs}
+          isEarlier={isEarlier}
+          insights={insights.data}
+          error={insights.error}
+        />
       )}
       {a.covered_by && (
         <p class="dnote">

@@ -35,6 +35,7 @@ import { refreshMs } from '../../state/time.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import { Detail } from './detail.tsx';
 import { Head } from '../../parts/alarms_head.tsx';
+import { IncidentCard, IncidentRow, useIncidentRows } from './incident_rows.tsx';
 import { AlarmCard, AlarmRow, GroupRow } from './rows.tsx';
 
 const FIRST = 200,
@@ -73,7 +74,7 @@ export function AlarmList({
   const d = l.data,
     filtered = !!q || show.length > 0 || !!sev || !!said;
   useEffect(() => setRead(d?.read ?? 0), [d]);
-  const rows = useMemo(
+  const flat = useMemo(
     () =>
       d
         ? listRows(
@@ -84,6 +85,9 @@ export function AlarmList({
         : [],
     [d, group, narrow.value],
   );
+  // The other groupings would split an incident.
+  const nestable = group === 'state' || narrow.value ? (d?.counts.ALARM ?? 0) : 0,
+    { rows, onToggle } = useIncidentRows(flat, nestable, chosen);
   const telling = useMemo(() => tellingOf(d?.alarms ?? []), [d]);
   useEffect(wantAlarmUnits, [d]);
   const ids = rows.flatMap((r) => ('alarm' in r ? [r.alarm.id] : [])),
@@ -145,7 +149,11 @@ export function AlarmList({
             role="list"
             render={(i) => {
               const r = rows[i];
-              return r && 'alarm' in r ? <AlarmCard key={r.alarm.id} a={r.alarm} /> : null;
+              if (r && 'incident' in r)
+                return <IncidentCard key={r.incident.id} {...r} onToggle={onToggle} />;
+              return r && 'alarm' in r ? (
+                <AlarmCard key={r.alarm.id} a={r.alarm} nested={'nested' in r} />
+              ) : null;
             }}
           />
         ) : (
@@ -178,11 +186,16 @@ export function AlarmList({
               keepInView={at}
               render={(i) => {
                 const r = rows[i];
+                if (r && 'incident' in r)
+                  return (
+                    <IncidentRow key={r.incident.id} {...r} index={i + 2} onToggle={onToggle} />
+                  );
                 return !r ? null : 'alarm' in r ? (
                   <AlarmRow
                     key={r.alarm.id}
                     a={r.alarm}
                     on={r.alarm.id === chosen}
+                    nested={'nested' in r}
                     index={i + 2}
                     telling={telling.get(r.alarm.name)}
                   />

@@ -1,8 +1,8 @@
 // Anomaly monitors: a query whose usual range is learned. What they find is stored, for charts and alarms.
 import { useState } from 'preact/hooks';
-import { deleteMonitor, listMonitors, saveMonitor, type Monitor } from '../../api/definitions.ts';
+import { deleteMonitor, listMonitors, type Monitor } from '../../api/definitions.ts';
 import { can } from '../../api/session.ts';
-import { Ask, Fld } from '../../parts/ask.tsx';
+import { Ask } from '../../parts/ask.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -12,18 +12,20 @@ import { plural } from '../../lib/units.ts';
 import { Chip, Glyph } from '../../parts/state.tsx';
 import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
-import { useAsk } from '../../state/live.ts';
+import { usePoll } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
-import { go, href, param } from '../../state/url.ts';
-import { anomalyDraft, AnomalyFields, AnomalyPreview, monitorOf } from './anomaly_fields.tsx';
-import { quote } from '../../lib/parse/promql.ts';
-import { chartUnit, QueryChart } from './value_chart.tsx';
+import { href, param } from '../../state/url.ts';
+import { AnomalyBacktest } from '../../widgets/anomaly_backtest.tsx';
+import { AnomalyFields, useAnomalyEditor } from '../../widgets/anomaly_fields.tsx';
+import { newMonitor } from '../../widgets/anomaly_settings.ts';
+import { MonitorChart, queryOfMonitor } from './monitor_chart.tsx';
+import { pageOf } from './value_chart.tsx';
 
-/** The query with what was expected of it: bands are stored as metrics like any other. */
-const withBands = (m: Monitor): string =>
-  `(${m.query}) or {__name__=~"belfry_anomaly_(expected|lower|upper)", monitor=${quote(m.name)}}`;
+const REFRESH_MS = 5000;
 const KNOWN = new Set([
   'status',
+  'alarm',
+  'receivers',
   'id',
   'name',
   'query',
@@ -37,9 +39,9 @@ const text = (v: unknown): string => (typeof v === 'object' ? JSON.stringify(v) 
 export function Monitors() {
   const [turn, setTurn] = useState(0),
     [gone, setGone] = useState<Monitor | null>(null),
-    [open, setOpen] = useState(''),
+    [open, setOpen] = useState(param('sel')),
     [making, setMaking] = useState(param('new') === 'monitor'),
-    l = useAsk(listMonitors, [turn]).value,
+    l = usePoll(listMonitors, REFRESH_MS, true, [turn]).value,
     may = can('alarms.write'),
     again = (): void => setTurn((n) => n + 1);
   return (
@@ -48,11 +50,10 @@ export function Monitors() {
         <header>
           <h2 id="an">Anomaly monitors</h2>
           <span class="sub">
-            learn the expected range of a query and give outliers an anomaly score that alarms can
-            use
+            learn the expected range of a query and fire when a series leaves it
           </span>
           <span class="r">
-            {may && !making && (
+            {may && (
               <button type="button" class="ctl sm" onClick={() => setMaking(true)}>
                 <Ico n="add" s />
                 New monitor
@@ -60,14 +61,6 @@ export function Monitors() {
             )}
           </span>
         </header>
-        {making && (
-          <MonitorForm
-            onDone={(made) => {
-              setMaking(false);
-              if (made) again();
-            }}
-          />
-        )}
         {!l.data ? (
           l.error ? (
             <Fault l={l} what="the anomaly monitors" again={again} />
@@ -75,12 +68,10 @@ export function Monitors() {
             <Waiting rows={3} what="the monitors" sinceMs={l.sinceMs} />
           )
         ) : !l.data.length ? (
-          !making && (
-            <Empty icon="metrics" title="No monitors yet">
-              Useful for metrics without a fixed threshold, such as hourly request rates or queue
-              sizes.
-            </Empty>
-          )
+          <Empty icon="metrics" title="No monitors yet">
+            Useful for metrics without a fixed threshold, such as hourly request rates or queue
+            sizes.
+          </Empty>
         ) : (
           <table class="tbl fixed defs">
             <thead>
@@ -137,13 +128,7 @@ export function Monitors() {
                     {open === id && (
                       <tr class="rule-d" key={id + 'd'}>
                         <td colSpan={4}>
-                          <QueryChart
-                            query={withBands(m)}
-                            limit={null}
-                            unit={chartUnit(m.query)}
-                            segs={[]}
-                            title={m.name}
-                          />
+                          <MonitorChart monitor={m} />
                           <div class="tags">
                             {Object.entries(m)
                               .filter(([k, v]) => !KNOWN.has(k) && v != null && v !== '')
@@ -152,23 +137,7 @@ export function Monitors() {
                               ))}
                           </div>
                           <div class="prow">
-                            <a class="ctl sm" href={href('/metrics', { q: m.query })}>
-                              <Ico n="metrics" s />
-                              Open in Metrics
-                            </a>
-                            <button
-                              type="button"
-                              class="ctl sm"
-                              onClick={() =>
-                                go('/alarms/new', {
-                                  q: `belfry_anomaly_level{monitor=${quote(m.name)}} > 0`,
-                                  name: `${m.name} anomaly`,
-                                })
-                              }
-                            >
-                              <Ico n="alarms" s />
-                              Alarm on anomaly score
-                            </button>
+                            <Links m={m} />
                             <ResourceSource kind="anomaly_monitor" name={m.id ?? m.name} />
                           </div>
                         </td>
@@ -181,6 +150,14 @@ export function Monitors() {
           </table>
         )}
       </section>
+      {making && (
+        <NewMonitor
+          onClose={() => {
+            setMaking(false);
+            again();
+          }}
+        />
+      )}
       {gone && (
         <Ask
           title={`Delete “${gone.name}”?`}
@@ -193,8 +170,59 @@ export function Monitors() {
             again();
           }}
         >
-          <p class="dim">The trained model is deleted. Stored bands and scores are kept.</p>
+          <p class="dim">
+            The trained model{gone.alarm ? ' and the alarm are' : ' is'} deleted. Stored bands and
+            scores are kept.
+          </p>
         </Ask>
+      )}
+    </>
+  );
+}
+
+function NewMonitor({ onClose }: { onClose: () => void }) {
+  const editor = useAnomalyEditor(newMonitor(param('name'), { query: param('q') })),
+    form = useForm();
+  const create = async (): Promise<void> => {
+    toast({ kind: 'ok', text: `Monitor “${(await editor.save()).name}” created` });
+  };
+  return (
+    <FormFields value={form.fields}>
+      <Ask
+        title="New anomaly monitor"
+        verb="Create monitor"
+        ready={!editor.missing && !form.wrong}
+        onClose={onClose}
+        run={create}
+      >
+        <AnomalyFields editor={editor} />
+        <AnomalyBacktest monitor={editor.m} />
+      </Ask>
+    </FormFields>
+  );
+}
+
+function Links({ m }: { m: Monitor }) {
+  const page = pageOf(queryOfMonitor(m));
+  return (
+    <>
+      <a class="ctl sm" href={page.to}>
+        <Ico n="metrics" s />
+        Open in {page.name}
+      </a>
+      {m.alarm ? (
+        <>
+          <a class="ctl sm" href={href('/alarms', { q: m.name })}>
+            Show alarms
+          </a>
+          <a class="ctl sm" href={href(`/alarms/definitions/${encodeURIComponent(m.id!)}`)}>
+            Edit
+          </a>
+        </>
+      ) : (
+        <a class="ctl sm" href={href('/alarms/new', { monitor: m.id })}>
+          Alert when unusual
+        </a>
       )}
     </>
   );
@@ -212,71 +240,14 @@ function StatusOf({ m }: { m: Monitor }) {
     );
   return (
     <span class="st">
-      <Glyph s={s.strong ? 'alarm' : s.weak ? 'undet' : 'ok'} />
+      <Glyph s={s.strong ? 'alarm' : s.weak || s.warming_up || !s.series_count ? 'undet' : 'ok'} />
       <span class="cut">
         {s.strong || s.weak
           ? `${s.strong + s.weak} of ${plural(s.series_count, 'series', 'series')} anomalous`
           : plural(s.series_count, 'series', 'series')}
+        {s.warming_up ? `, ${s.warming_up} still learning` : ''}
         {s.soonest_s != null ? `, reaches the threshold in ${lasted(s.soonest_s * 1000)}` : ''}
       </span>
     </span>
-  );
-}
-
-function MonitorForm({ onDone }: { onDone: (made: boolean) => void }) {
-  const [name, setName] = useState(param('name')),
-    [d, setDraft] = useState(anomalyDraft(param('q'))),
-    form = useForm(),
-    [busy, setBusy] = useState(false),
-    [error, setError] = useState('');
-  const save = (e: Event): void => {
-    e.preventDefault();
-    if (form.wrong) return;
-    setBusy(true);
-    setError('');
-    saveMonitor(monitorOf(name, d)).then(
-      () => {
-        toast({ kind: 'ok', text: `Monitor “${name.trim()}” created` });
-        onDone(true);
-      },
-      (x: unknown) => {
-        setError(x instanceof Error ? x.message : String(x));
-        setBusy(false);
-      },
-    );
-  };
-  return (
-    <FormFields value={form.fields}>
-      <form class="pbox inset" onSubmit={save}>
-        <Fld label="Name">
-          <input
-            class="inp"
-            value={name}
-            placeholder="Orders by hour"
-            onInput={(e) => setName(e.currentTarget.value)}
-          />
-        </Fld>
-        <AnomalyFields d={d} onChange={setDraft} />
-        <AnomalyPreview d={d} />
-        {error && (
-          <p class="stale-note bad" role="alert">
-            {error}
-          </p>
-        )}
-        <div class="prow">
-          <button
-            type="submit"
-            class="ctl sm primary"
-            disabled={busy || !name.trim() || !d.query.trim() || !!form.wrong}
-            title={form.wrong || undefined}
-          >
-            Create monitor
-          </button>
-          <button type="button" class="ctl sm ghost" onClick={() => onDone(false)}>
-            Cancel
-          </button>
-        </div>
-      </form>
-    </FormFields>
   );
 }

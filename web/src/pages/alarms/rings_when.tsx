@@ -1,7 +1,7 @@
 // The condition of an alarm: in words and as text, which are the same thing.
 import { useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
-import type { Definition, NoData, Part } from '../../api/definitions.ts';
+import type { Definition, Monitor, NoData, Part } from '../../api/definitions.ts';
 import { functionWord, isBurnRate, opWord, partsText, plainNumber } from '../../lib/alarm_words.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { tokenizeMonasca } from '../../lib/parse/monasca.ts';
@@ -11,6 +11,7 @@ import { Painted } from '../../parts/promql_field.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip } from '../../parts/state.tsx';
 import { href } from '../../state/url.ts';
+import { anomalyCondition, owningMonitor } from '../../widgets/anomaly_settings.ts';
 
 export const NO_DATA: readonly (readonly [NoData, string])[] = [
   ['undetermined', 'NO DATA'],
@@ -118,7 +119,7 @@ export function Words({
   );
 }
 
-export function RingsWhen({ d }: { d: AlarmDetail }) {
+export function RingsWhen({ d, monitor }: { d: AlarmDetail; monitor?: Monitor | null }) {
   const [as, setAs] = useState<'words' | 'text'>('words'),
     def = d.definition;
   if (!def)
@@ -168,9 +169,14 @@ export function RingsWhen({ d }: { d: AlarmDetail }) {
         </span>
       </header>
       <div class="pbox rw">
-        {as === 'words' && (
-          <Words d={isBurnRate(def) ? { ...def, condition: def.description } : def} />
-        )}
+        {as === 'words' &&
+          (monitor && owningMonitor(def) ? (
+            <p class="break">
+              {anomalyCondition(monitor)} Query: <code class="mono">{monitor.query}</code>
+            </p>
+          ) : (
+            <Words d={isBurnRate(def) ? { ...def, condition: def.description } : def} />
+          ))}
         {(as === 'text' || def.language === 'monasca') && (
           <pre class="expr-p">
             {def.language === 'monasca' ? (

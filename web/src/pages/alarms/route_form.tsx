@@ -43,9 +43,32 @@ function Text({
   );
 }
 
+/** Replaces the other labels, which would split an incident, and restores them when it is cleared. */
+function IncidentGrouping({
+  groupBy,
+  onChange,
+}: {
+  groupBy: string[];
+  onChange: (labels: string[]) => void;
+}) {
+  const [previous, setPrevious] = useState(['alertname']),
+    checked = groupBy.join() === 'incident';
+  const toggle = (): void => {
+    if (!checked) setPrevious(groupBy);
+    onChange(checked ? previous : ['incident']);
+  };
+  return (
+    <label class="chk">
+      <input type="checkbox" checked={checked} onChange={toggle} />
+      One notification per incident
+    </label>
+  );
+}
+
 export function RouteForm({
   route,
   number = '',
+  inheritedGroupBy = [],
   receivers,
   onChange,
   onRemove,
@@ -54,12 +77,14 @@ export function RouteForm({
   route: Route;
   /** "2.1"; empty for the root. */
   number?: string;
+  inheritedGroupBy?: string[];
   receivers: readonly string[];
   onChange: (r: Route) => void;
   onRemove?: () => void;
   onRaise?: () => void;
 }) {
   const set = (c: Route): void => onChange({ ...route, ...c }),
+    groupBy = route.group_by ?? inheritedGroupBy,
     children = route.routes ?? [],
     splice = (at: number, count: number, ...put: Route[]): void =>
       set({ routes: [...children.slice(0, at), ...put, ...children.slice(at + count)] }),
@@ -138,6 +163,7 @@ export function RouteForm({
             />
           ))}
         </div>
+        <IncidentGrouping groupBy={groupBy} onChange={(group_by) => set({ group_by })} />
         {hidden.map((k) => (
           <p key={k} class="small dim break">
             Preserved; edit it in YAML:{' '}
@@ -152,6 +178,7 @@ export function RouteForm({
           key={i}
           route={child}
           number={`${number}${number && '.'}${i + 1}`}
+          inheritedGroupBy={groupBy}
           receivers={receivers}
           onChange={(next) => splice(i, 1, next)}
           onRemove={() => splice(i, 1)}

@@ -66,15 +66,23 @@ const Marks = ({ a }: { a: Alarm }) => (
 export const AlarmRow = ({
   a,
   on,
+  nested,
   index,
   telling,
 }: {
   a: Alarm;
   on: boolean;
+  /** It is listed below its incident. */
+  nested: boolean;
   index: number;
   telling?: readonly string[];
 }) => (
-  <div class={'arow' + (on ? ' sel' : '')} role="row" aria-rowindex={index} aria-selected={on}>
+  <div
+    class={'arow' + (on ? ' sel' : '') + (nested ? ' nested' : '')}
+    role="row"
+    aria-rowindex={index}
+    aria-selected={on}
+  >
     <span role="cell" class="cut">
       <a
         class="name"
@@ -116,8 +124,8 @@ export const GroupRow = ({ head, n, index }: { head: string; n: number | null; i
   </div>
 );
 
-export const AlarmCard = ({ a }: { a: Alarm }) => (
-  <div role="listitem" class="acard">
+export const AlarmCard = ({ a, nested }: { a: Alarm; nested: boolean }) => (
+  <div role="listitem" class={nested ? 'acard nested' : 'acard'}>
     <a class="card" data-id={a.id} href={to(a)}>
       <div class="r1">
         <StateBadge s={lookOf(a)} />

@@ -27,7 +27,7 @@ import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { param, setParams } from '../../state/url.ts';
 import { EndField, untilOf } from './dialogs.tsx';
-import { useLate } from './late.ts';
+import { useLate } from '../../state/late.ts';
 
 const EVERY_MS = 5000,
   OPS = [

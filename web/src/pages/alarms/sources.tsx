@@ -1,14 +1,8 @@
 // The conditions of the alarm form that also create their data source: an anomaly monitor, an uptime monitor or a schedule.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import {
-  deleteMonitor,
-  saveDefinition,
-  saveMonitor as saveAnomalyMonitor,
-  type Draft,
-} from '../../api/definitions.ts';
+import type { Monitor } from '../../api/definitions.ts';
 import { saveMonitor } from '../../api/uptime.ts';
-import { quote } from '../../lib/parse/promql.ts';
 import { isRestricted, ROWS_ALARM } from '../../widgets/schedule_settings.ts';
 import { durationText } from '../../lib/timespec.ts';
 import {
@@ -18,11 +12,12 @@ import {
   missingSetting,
   settingsOf,
 } from '../../widgets/uptime_settings.ts';
-import { Choose } from '../../parts/choose.tsx';
 import { Panel } from '../../parts/empty.tsx';
-import { Duration } from '../../parts/field.tsx';
 import { useAsk } from '../../state/live.ts';
 import { href, param, type go } from '../../state/url.ts';
+import { AnomalyBacktest } from '../../widgets/anomaly_backtest.tsx';
+import { AnomalyFields, useAnomalyEditor } from '../../widgets/anomaly_fields.tsx';
+import { anomalyCondition, newMonitor, pageOfMonitor } from '../../widgets/anomaly_settings.ts';
 import {
   loadSchedule,
   NEW_SCHEDULE,
@@ -30,8 +25,7 @@ import {
   useScheduleEditor,
 } from '../../widgets/schedule_editor.tsx';
 import { UptimeFields } from '../../widgets/uptime_fields.tsx';
-import { anomalyDraft, AnomalyFields, AnomalyPreview, monitorOf } from './anomaly_fields.tsx';
-import { NO_INDICATOR } from './draft.ts';
+import { ScriptBacktest, UptimeBacktest } from './source_backtests.tsx';
 
 export const SOURCES = [
   ['anomaly', 'Anomaly'],
@@ -58,77 +52,36 @@ export interface Source {
   save: () => Promise<Parameters<typeof go>>;
 }
 
-/** Values of `belfry_anomaly_level`. */
-const LEVELS = [
-  ['2', 'strong anomalies'],
-  ['1', 'weak and strong anomalies'],
-] as const;
-
-function useAnomalySource(definition: Draft): Source {
-  const [initial] = useState(anomalyDraft(param('q'))),
-    [d, setDraft] = useState(initial),
-    [level, setLevel] = useState('2'),
-    [forMs, setForMs] = useState(0),
-    name = definition.name.trim(),
-    side = d.tail === 'two' ? 'outside' : d.tail === 'right' ? 'above' : 'below';
+function useAnomalySource(isSelected: boolean, saved: Monitor | null): Source {
+  const language = param('language') === 'logql' ? 'logql' : 'promql',
+    editor = useAnomalyEditor(
+      saved ?? newMonitor(param('name'), { query: param('q'), language }),
+      isSelected,
+    );
   return {
-    name,
-    fields: (
-      <>
-        <AnomalyFields d={d} onChange={setDraft} />
-        <div class="fld-3">
-          <div class="fld">
-            <span class="label">Fire on</span>
-            <Choose label="Fire on" value={level} options={LEVELS} onPick={setLevel} />
-          </div>
-          <Duration label="For" ms={forMs} none="immediately" onChange={setForMs} />
-        </div>
-      </>
-    ),
-    words: `A series is ${level === '2' ? 'far ' : ''}${side} its expected range${forMs ? ` for ${durationText(forMs)}` : ''}.`,
-    backtest: <AnomalyPreview d={d} />,
+    name: editor.m.name.trim(),
+    fields: <AnomalyFields editor={editor} />,
+    words: anomalyCondition(editor.m),
+    backtest: <AnomalyBacktest monitor={editor.m} />,
     action: 'alarms.write',
-    missing: !d.query.trim() ? 'A query is required.' : name ? '' : 'A name is required.',
-    isEdited: d !== initial,
-    async save() {
-      const monitor = await saveAnomalyMonitor(monitorOf(name, d));
-      try {
-        await saveDefinition({
-          ...definition,
-          ...NO_INDICATOR,
-          name,
-          language: 'promql',
-          expression: `belfry_anomaly_level{monitor=${quote(name)}} >= ${level}`,
-          annotations: {
-            summary: `{{ $labels.monitor }} is ${side} its expected range`,
-            unit: 'none', // omits the anomaly level from notifications
-            ...definition.annotations,
-          },
-          match_by: [],
-          interval_ms: d.step_ms,
-          for_ms: forMs,
-          keep_firing_for_ms: 0,
-          no_data: 'undetermined',
-        });
-      } catch (e) {
-        // Otherwise a retry would conflict with this monitor.
-        await deleteMonitor(monitor.id ?? name);
-        throw e;
-      }
-      return ['/alarms', { q: name, made: String(d.step_ms) }];
-    },
+    missing: editor.missing,
+    isEdited: editor.isEdited,
+    save: async () => pageOfMonitor(await editor.save()),
   };
 }
 
 function useUptimeSource(): Source {
   const [initial] = useState(draftOf(null)),
     [d, setDraft] = useState(initial),
+    [finalTarget, setFinalTarget] = useState(''),
     settings = settingsOf(d);
   return {
     name: settings.name,
-    fields: <UptimeFields d={d} onChange={setDraft} />,
+    fields: (
+      <UptimeFields d={d} onChange={setDraft} onTargetBlur={() => setFinalTarget(d.target)} />
+    ),
     words: downCondition(d),
-    backtest: <p class="small dim">A new monitor has no past results to test against.</p>,
+    backtest: <UptimeBacktest settings={settings} isTargetFinal={d.target === finalTarget} />,
     builtIn: DOWN_ALARM,
     action: 'monitors.write',
     missing: missingSetting(d),
@@ -150,11 +103,7 @@ function useScriptSource(isSelected: boolean, onSubmit: () => void): Source {
       </Panel>
     ),
     words: `The script displays a row. It runs every ${durationText(editor.d.interval_ms)} on all agents, with your current permissions.`,
-    backtest: (
-      <p class="small dim">
-        Scripts are not backtested, because they can export data. The schedule lists each run.
-      </p>
-    ),
+    backtest: <ScriptBacktest editor={editor} />,
     builtIn: ROWS_ALARM,
     action: 'pxl.write',
     missing: isRestricted(editor.d)
@@ -168,11 +117,11 @@ function useScriptSource(isSelected: boolean, onSubmit: () => void): Source {
 /** Each kind keeps its input while another is selected. */
 export function useSource(
   kind: SourceKind | undefined,
-  definition: Draft,
+  savedMonitor: Monitor | null,
   onSubmit: () => void,
 ): Source | undefined {
   const sources = {
-    anomaly: useAnomalySource(definition),
+    anomaly: useAnomalySource(kind === 'anomaly', savedMonitor),
     uptime: useUptimeSource(),
     script: useScriptSource(kind === 'script', onSubmit),
   };

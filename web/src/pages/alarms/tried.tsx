@@ -1,10 +1,9 @@
 // The back-test: when the condition would have been true on stored data, also with neighbouring limits.
 import { useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
-import { backtest, type Definition, type Draft, type Run } from '../../api/definitions.ts';
-import { neighbours, segsOf } from '../../lib/alarm_words.ts';
+import { backtest, type Definition, type Draft } from '../../api/definitions.ts';
+import { neighbours, runText, segsOf } from '../../lib/alarm_words.ts';
 import { fullOf } from '../../lib/threshold.ts';
-import { lasted } from '../../lib/timespec.ts';
 import { fmt, plural, type Unit } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Strip } from '../../parts/strip.tsx';
@@ -16,10 +15,6 @@ import { metricsOf } from '../../lib/parse/promql.ts';
 import { chartUnit } from './value_chart.tsx';
 
 const WEEK_MS = 7 * 86_400_000;
-export const runText = (r: Run): string =>
-  r.times === 0
-    ? 'never fired'
-    : `fired ${plural(r.times, 'time')}, ${lasted(r.total_ms)} in total`;
 
 export function Tried({
   definition: d,

@@ -1,7 +1,9 @@
 // The value of an alarm over the range, its limit, and when it was in ALARM.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
-import { Chart } from '../../draw/chart.tsx';
+import type { Monitor } from '../../api/definitions.ts';
+import { RANGE_QUERY, type QueryLanguage } from '../../api/languages.ts';
+import { Chart, type Shade } from '../../draw/chart.tsx';
 import { isBurnRate, timesInAlarm, unitWord } from '../../lib/alarm_words.ts';
 import { Colours } from '../../lib/color.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
@@ -10,9 +12,6 @@ import type { Stretch } from '../../lib/samples.ts';
 import { keyOf, shortName, tellingLabels } from '../../lib/series.ts';
 import { ALL_SHOWN, effective, isShown, single } from '../../lib/shown.ts';
 import { unitFromQuery } from '../../lib/query_unit.ts';
-import { queryRange } from '../../api/prom.ts';
-import { lineCurves } from '../../api/logs.ts';
-import { traceCurves } from '../../api/traceql.ts';
 import { unitFromWord, type Unit } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { LegendList, type LegendEntry } from '../../parts/legend.tsx';
@@ -23,12 +22,11 @@ import { EventMarkers, useQueryMarkers } from '../../state/markers.tsx';
 import { now, range, setAbsolute, setRange } from '../../state/time.ts';
 import { useRange } from '../../state/query.ts';
 import { href, param, place } from '../../state/url.ts';
+import { MonitorChart, queryOfMonitor } from './monitor_chart.tsx';
 
 const NEAR_MS = 3_600_000,
   HEIGHT = 172,
   DRAWN_MOST = 8;
-const ASK = { promql: queryRange, traceql: traceCurves, logql: lineCurves };
-type AskedIn = keyof typeof ASK;
 const PAGE = {
   promql: ['/metrics', 'Metrics'],
   traceql: ['/traces', 'Traces'],
@@ -36,7 +34,7 @@ const PAGE = {
 } as const;
 /** The page that shows what a chart of an alarm asks. */
 export const pageOf = (
-  c: NonNullable<AlarmDetail['chart']>,
+  c: { query: string; language?: QueryLanguage },
   t?: string,
 ): { to: string; name: string } => {
   const [path, name] = PAGE[c.language ?? 'promql'];
@@ -58,16 +56,25 @@ function recentMs(a: AlarmDetail['alarm'], firedMs: number | null): number {
   return [NEAR_MS, 6 * NEAR_MS].find((ms) => ageMs < ms / 2) ?? 0;
 }
 
+const shadesOf = (segs: readonly Stretch[]): Shade[] =>
+  segs
+    .filter((s) => s.state === 'alarm')
+    .map((s) => ({ fromMs: s.fromMs, toMs: s.toMs, token: 'alarm' }));
+
 export function ValueChart({
   d,
+  monitor,
   firedMs,
   segs,
 }: {
   d: AlarmDetail;
+  /** See `useMonitorOf`. */
+  monitor: Monitor | null | undefined;
   firedMs: number | null;
   segs: readonly Stretch[];
 }) {
   const q = d.chart?.query ?? '',
+    source = monitor ? queryOfMonitor(monitor) : d.chart,
     isBurn = isBurnRate(d.definition),
     lastMs = recentMs(d.alarm, firedMs),
     r = lastMs ? { fromMs: range.value.toMs - lastMs, toMs: range.value.toMs } : range.value,
@@ -77,9 +84,13 @@ export function ValueChart({
   return (
     <section class="panel" aria-labelledby="vl">
       <header>
-        <h2 id="vl">{isBurn ? 'Error ratio while the condition is met' : 'Value and threshold'}</h2>
+        <h2 id="vl">
+          {isBurn
+            ? 'Error ratio while the condition is met'
+            : `Value and ${monitor ? 'expected range' : 'threshold'}`}
+        </h2>
         <span class="sub mono">
-          {isBurn || d.definition?.indicator
+          {isBurn || monitor || d.definition?.indicator
             ? ''
             : (nameOfValue(d.chart) ?? d.metrics[0]?.name ?? '')}
         </span>
@@ -92,14 +103,25 @@ export function ValueChart({
               Show 24 hours
             </a>
           )}
-          {d.chart && (
-            <a class="link small" href={pageOf(d.chart).to}>
-              Open in {pageOf(d.chart).name}
+          {source && (
+            <a class="link small" href={pageOf(source).to}>
+              Open in {pageOf(source).name}
             </a>
           )}
         </span>
       </header>
-      {q ? (
+      {monitor === undefined ? (
+        <Waiting rows={4} what="the values" sinceMs={0} />
+      ) : monitor ? (
+        <EventMarkers entity={d.alarm.entity}>
+          <MonitorChart
+            monitor={monitor}
+            labels={d.alarm.labels}
+            shades={shadesOf(segs)}
+            lastMs={lastMs}
+          />
+        </EventMarkers>
+      ) : q ? (
         <EventMarkers entity={d.alarm.entity}>
           <QueryChart
             query={q}
@@ -141,7 +163,7 @@ export function QueryChart({
   lastMs = 0,
 }: {
   query: string;
-  language?: AskedIn;
+  language?: QueryLanguage;
   limit: number | null;
   unit: Unit;
   segs: readonly Stretch[];
@@ -154,7 +176,7 @@ export function QueryChart({
     [chosen, setChosen] = useState(ALL_SHOWN),
     [near, setNear] = useState(''),
     close = near === query,
-    { l, again } = useRange(query, width || 600, close ? NEAR_MS : lastMs, ASK[language]),
+    { l, again } = useRange(query, width || 600, close ? NEAR_MS : lastMs, RANGE_QUERY[language]),
     data = l.data,
     markers = useQueryMarkers([query]),
     span = lastMs || range.value.toMs - range.value.fromMs;
@@ -195,13 +217,7 @@ export function QueryChart({
     () => (limit == null ? [] : [{ value: limit, token: 'alarm', word: 'threshold' }]),
     [limit],
   );
-  const shades = useMemo(
-    () =>
-      segs
-        .filter((s) => s.state === 'alarm')
-        .map((s) => ({ fromMs: s.fromMs, toMs: s.toMs, token: 'alarm' })),
-    [segs],
-  );
+  const shades = useMemo(() => shadesOf(segs), [segs]);
   return (
     <div ref={box} class={'vchart' + (l.loading && data && data.query !== query ? ' stale' : '')}>
       {l.error && (!data || data.query !== query) ? (
@@ -242,10 +258,7 @@ export function QueryChart({
             onChoose={(i) => {
               if (i >= 0) setChosen(single(choice, drawn.entries[i]!.key));
             }}
-            brush={null}
-            onBrush={(b) => {
-              if (b && b.toMs - b.fromMs > 2000) setAbsolute(b.fromMs, Math.min(b.toMs, now.value));
-            }}
+            queries={[{ query, language }]}
             onZoom={(a, b) => {
               if (b - a > 2000) setAbsolute(a, Math.min(b, now.value));
             }}

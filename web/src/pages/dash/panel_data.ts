@@ -1,8 +1,9 @@
 // What a panel shows: its queries with the variables written out, over the page's time, in steps that fit its width.
 import { useRef, useState } from 'preact/hooks';
-import { query, queryRange, type RangeResult } from '../../api/prom.ts';
-import { lineCurves, lineCounts } from '../../api/logs.ts';
-import { traceCurves, traceRows } from '../../api/traceql.ts';
+import { RANGE_QUERY } from '../../api/languages.ts';
+import { query, type RangeResult } from '../../api/prom.ts';
+import { lineCounts } from '../../api/logs.ts';
+import { traceRows } from '../../api/traceql.ts';
 import { heatOfNative, type Heat } from '../../lib/heat.ts';
 import { keyOf, parseValue, toGrid, type Labels, type Matrix } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
@@ -14,6 +15,7 @@ import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
 import { parseDuration } from '../../lib/timespec.ts';
 import { metricsOf } from '../../lib/parse/promql.ts';
 import { unitOf } from '../../state/catalog.ts';
+import { ALARM_WINDOW_S, type ChartQuery } from '../../state/chart_actions.ts';
 import { logqlIn } from '../../lib/environment.ts';
 import { withBar } from '../../lib/trace/bar.ts';
 import { environment } from '../../state/url.ts';
@@ -37,6 +39,7 @@ export interface PanelData {
   /** Of each series the letter of its query. */
   letters: string[];
   exprs: string[];
+  alarmQueries?: ChartQuery[];
   unit: Unit;
   /** Of each query. */
   units: readonly Unit[];
@@ -60,6 +63,21 @@ const asAsked = (p: Panel, values: Values, moment: Moment): string[] =>
     if (languageOf(q) === 'traceql') return withBar(expr, [], environment.value);
     return languageOf(q) === 'promql' ? filtered(expr) : expr;
   });
+/** With an `$__interval` that does not depend on the time range or the panel's width. */
+function alarmQueriesOf(
+  p: Panel,
+  values: Values,
+  at: Moment,
+  units: readonly Unit[],
+): ChartQuery[] {
+  const stepMs = Math.max(ALARM_WINDOW_S * 1000, 2 * at.scrapeMs),
+    languages = shownQueries(p).map(languageOf);
+  return asAsked(p, values, { ...at, stepMs }).map((query, i) => ({
+    query,
+    language: languages[i],
+    unit: units[i],
+  }));
+}
 const shownQueries = (p: Panel): Panel['queries'] =>
   p.queries.filter((q) => !q.hidden && q.expr.trim());
 /** The letters of the queries that are shown, as the editor and overrides have them. */
@@ -139,7 +157,8 @@ export function usePanelData(
                 at = ms ? momentOf(p, widthPx, title, fromMs, toMs, { ms, use }) : m,
                 asked = ms ? asAsked(p, values, at) : exprs,
                 formats = shownQueries(p).map((q) => interpolate(q.legend, values, at, 'text'));
-              return loadAll(p, asked, formats, at, s, turn);
+              const data = await loadAll(p, asked, formats, at, s, turn);
+              return { ...data, alarmQueries: alarmQueriesOf(p, values, at, data.units) };
             }
           : null,
       };
@@ -148,16 +167,11 @@ export function usePanelData(
   return { l, again: () => setTurn((n) => n + 1) };
 }
 
-const CURVES: Record<Language, typeof queryRange> = {
-    promql: queryRange,
-    traceql: traceCurves,
-    logql: lineCurves,
-  },
-  ONE_VALUE: Record<Language, typeof traceRows> = {
-    promql: (q, _, atMs, s) => query(q, atMs, s),
-    traceql: traceRows,
-    logql: (q, _, atMs, s) => lineCounts(q, atMs, s),
-  };
+const ONE_VALUE: Record<Language, typeof traceRows> = {
+  promql: (q, _, atMs, s) => query(q, atMs, s),
+  traceql: traceRows,
+  logql: (q, _, atMs, s) => lineCounts(q, atMs, s),
+};
 
 async function loadAll(
   p: Panel,
@@ -209,7 +223,7 @@ async function loadAll(
     exprs.map((e, i) =>
       shared(
         `r|${languages[i]}|${tenant}|${turn}|${m.fromMs}|${m.toMs}|${m.stepMs}|${e}`,
-        (s) => CURVES[languages[i]!](e, m.fromMs, m.toMs, m.stepMs, s),
+        (s) => RANGE_QUERY[languages[i]!](e, m.fromMs, m.toMs, m.stepMs, s),
         signal,
       ),
     ),

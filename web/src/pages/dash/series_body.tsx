@@ -161,10 +161,7 @@ export function SeriesBody({
         onChoose={(i) => {
           if (i >= 0) setChosen(single(choice, shown.keys[i]!));
         }}
-        brush={null}
-        onBrush={(b) => {
-          if (b) zoom(b.fromMs, b.toMs);
-        }}
+        queries={data.alarmQueries}
         onZoom={zoom}
         onBack={back}
         title={p.title || 'Panel'}

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { alarmsOfEntity } from '../../api/alarms.ts';
 import { getEntity, type EntityDetail } from '../../api/entities.ts';
 import { displayName, entityKey, type EntityRef } from '../../lib/entity.ts';
+import { FiringCauses } from '../../parts/alarm_causes.tsx';
 import { Panel } from '../../parts/empty.tsx';
 import EntityAlarms from '../../parts/entity_alarms.tsx';
 import { scopeText } from '../../parts/entity_table.tsx';
@@ -12,9 +13,11 @@ import { Ico } from '../../parts/icon.tsx';
 import { later } from '../../parts/later.tsx';
 import { LinkTabs } from '../../parts/link_tabs.tsx';
 import { Mid } from '../../parts/mid.tsx';
+import { whatChangedHref } from '../../state/cause_links.ts';
 import { entityHref, entityInUrl } from '../../state/entity_links.ts';
 import { frame, usePoll } from '../../state/live.ts';
 import { EventMarkers } from '../../state/markers.tsx';
+import { range } from '../../state/time.ts';
 import { pageTitle } from '../../state/title.ts';
 import { href, page, param } from '../../state/url.ts';
 import { HostStatus } from './host.tsx';
@@ -89,6 +92,10 @@ function Lookup({ wanted }: { wanted: EntityRef }) {
             ))}
           </nav>
         )}
+        <a class="ctl sm what-changed" href={whatChangedHref(range.value, shown)}>
+          <Ico n="search" s />
+          What changed?
+        </a>
       </div>
       <Panel l={l} what={`this ${wanted.type}`} rows={8}>
         {(entity) => <Content key={entityKey(entity)} entity={entity} />}
@@ -126,6 +133,9 @@ function Content({ entity }: { entity: EntityDetail }) {
           ),
         }))}
       />
+      {!!firing?.alarms.length && current.id === 'overview' && (
+        <FiringCauses alarms={firing.alarms} />
+      )}
       <EventMarkers entity={entity}>
         <current.Body entity={entity} />
       </EventMarkers>

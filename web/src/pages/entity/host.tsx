@@ -13,6 +13,7 @@ import { Empty, Panel } from '../../parts/empty.tsx';
 import { Spark } from '../../parts/spark.tsx';
 import { StateBadge } from '../../parts/state.tsx';
 import { filtered, filtersSaid } from '../../state/filter.ts';
+import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
 import { useAsk, usePoll } from '../../state/live.ts';
 import { momentMs, range, serverNow } from '../../state/time.ts';
 import { href } from '../../state/url.ts';
@@ -83,8 +84,8 @@ export function HostCharts({ entity }: TabProps) {
     fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
     toMs = Math.floor(r.toMs / stepMs) * stepMs,
     window = `${Math.max(60, Math.ceil((stepMs * 2) / 1000))}s`;
-  const text = (id: string): string =>
-      filtered(SHAPE[id]!.stored!.replaceAll('%h', m).replaceAll('%w', window)),
+  const text = (id: string, w = window): string =>
+      filtered(SHAPE[id]!.stored!.replaceAll('%h', m).replaceAll('%w', w)),
     said = filtersSaid();
   const l = useAsk(
     async (s) => {
@@ -167,6 +168,7 @@ export function HostCharts({ entity }: TabProps) {
                     toMs={d.toMs}
                     note={row.error}
                     open={href('/metrics', { q })}
+                    query={text(c.id, `${ALARM_WINDOW_S}s`)}
                     alarm={href('/alarms/new', {
                       q,
                       name: `${SHAPE[c.id]!.title} of ${entity.name}`,

@@ -70,7 +70,7 @@ export function LogsTab(p: TabProps) {
       <Lines query={query} limit={TAB_LINES}>
         {!!volume?.total && (
           <div class="tr-pic">
-            <VolumeChart v={volume} height={VOLUME_PX} onBrush={setAbsolute} />
+            <VolumeChart v={volume} query={query} height={VOLUME_PX} onBrush={setAbsolute} />
           </div>
         )}
       </Lines>

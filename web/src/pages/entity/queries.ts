@@ -17,8 +17,11 @@ export const servesRequests = (e: EntityRef): boolean =>
 export const windowSeconds = (rangeMs: number): number =>
   Math.max(60, Math.ceil(rangeMs / 1000 / 120));
 
+const QUANTILES = '0.5, 0.95, 0.99';
+/** One alarm instead of one for each percentile. */
+export const onlyP95 = (latency: string): string => latency.replace(`${QUANTILES})`, '0.95)');
 const percentiles = (histogram: string): string =>
-  `histogram_quantiles(${histogram}, "quantile", 0.5, 0.95, 0.99)`;
+  `histogram_quantiles(${histogram}, "quantile", ${QUANTILES})`;
 const orMissing = (value: string): string => quote(value && `${escapeRegex(value)}|`);
 
 /** Span metrics that were stored before the service metrics existed have no namespace or environment. */

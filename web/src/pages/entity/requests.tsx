@@ -3,6 +3,7 @@ import { listOperations, type Operation } from '../../api/services.ts';
 import { quote } from '../../lib/parse/promql.ts';
 import { newAlarmHref } from '../../parts/entity_alarms.tsx';
 import { Chip } from '../../parts/state.tsx';
+import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
 import { environment, param, setParams } from '../../state/url.ts';
@@ -11,6 +12,7 @@ import Heat from './heat.tsx';
 import { Examples, Operations } from './operations.tsx';
 import {
   dependencyQueries,
+  onlyP95,
   servesRequests,
   serviceQueries,
   spanMatchers,
@@ -41,14 +43,16 @@ function Charts({
   operation,
   inboundOnly,
 }: TabProps & { operation: string; inboundOnly: boolean }) {
-  const windowS = windowSeconds(range.value.toMs - range.value.fromMs),
-    service = entity.type === 'service',
-    queries = service
-      ? serviceQueries(entity, { operation, inboundOnly, windowS })
-      : dependencyQueries(
-          { ...entity, environment: entity.environment || environment.value },
-          windowS,
-        ),
+  const service = entity.type === 'service',
+    queriesFor = (windowS: number) =>
+      service
+        ? serviceQueries(entity, { operation, inboundOnly, windowS })
+        : dependencyQueries(
+            { ...entity, environment: entity.environment || environment.value },
+            windowS,
+          ),
+    queries = queriesFor(windowSeconds(range.value.toMs - range.value.fromMs)),
+    fixed = queriesFor(ALARM_WINDOW_S),
     alarm = (indicator: 'request_rate' | 'error_rate' | 'latency') =>
       service && !operation ? newAlarmHref(entity, indicator) : undefined;
   return (
@@ -57,6 +61,7 @@ function Charts({
         title="Request rate"
         unit="per_s"
         queries={queries.rate}
+        alarmQuery={fixed.rate[0]!}
         colours={[1]}
         alarm={alarm('request_rate')}
       />
@@ -64,6 +69,7 @@ function Charts({
         title="Error rate"
         unit="ratio"
         queries={queries.errors}
+        alarmQuery={fixed.errors[0]!}
         colours={[4]}
         alarm={alarm('error_rate')}
       />
@@ -71,6 +77,7 @@ function Charts({
         title="Latency"
         unit="seconds"
         queries={queries.latency}
+        alarmQuery={onlyP95(fixed.latency[0]!)}
         name="quantile"
         colours={[3, 2, 5]}
         alarm={alarm('latency')}

@@ -2,6 +2,7 @@
 import { labelValues } from '../../api/prom.ts';
 import { escapeRegex, quote } from '../../lib/parse/promql.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
+import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
 import { href, param } from '../../state/url.ts';
@@ -53,6 +54,7 @@ export const UsageCharts = (p: TabProps) =>
 function ProcessCharts({ entity }: TabProps) {
   const selectors = usageSelectors({ entity }),
     l = useMetricNames(selectors),
+    fixed = usageCharts(l.data ?? [], selectors, ALARM_WINDOW_S),
     charts = usageCharts(
       l.data ?? [],
       selectors,
@@ -60,12 +62,13 @@ function ProcessCharts({ entity }: TabProps) {
     );
   return charts.length ? (
     <div class="entity-columns">
-      {charts.map((c) => (
+      {charts.map((c, i) => (
         <TrendChart
           key={c.title}
           title={c.title}
           unit={c.unit}
           queries={[c.query]}
+          alarmQuery={fixed[i]!.query}
           colours={[c.colour]}
         />
       ))}

@@ -47,6 +47,7 @@ export function TrendChart({
   title,
   unit,
   queries: [query = '', ...older],
+  alarmQuery,
   alarm,
   name,
   colours,
@@ -55,6 +56,8 @@ export function TrendChart({
   unit: Unit;
   /** The preferred query, then those for older data. */
   queries: readonly string[];
+  /** The query with a window that does not depend on the time range. */
+  alarmQuery: string;
   /** The address of the alarm form; by default for the query. */
   alarm?: string;
   /** What its lines are called by; the title when it has one. */
@@ -82,7 +85,7 @@ export function TrendChart({
         <span class="r">
           <a
             class="ctl sm ghost icon"
-            href={alarm ?? href('/alarms/new', { q: query, t: undefined })}
+            href={alarm ?? href('/alarms/new', { q: alarmQuery, t: undefined })}
             aria-label={`Alarm on ${title}`}
             title="Create an alarm"
           >
@@ -130,8 +133,7 @@ export function TrendChart({
 
             chosen={-1}
             onChoose={() => undefined}
-            brush={null}
-            onBrush={(b) => b && zoom(b.fromMs, b.toMs)}
+            queries={[{ query: alarmQuery }]}
             onZoom={zoom}
             onBack={() => page.value?.range && setRange(page.value.range)}
             title={title}

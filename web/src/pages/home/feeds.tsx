@@ -1,5 +1,6 @@
 // The three lists at the bottom: what stands out, what is busy, how the pipeline does.
 import type { ComponentChildren } from 'preact';
+import type { Incident } from '../../api/insights.ts';
 import type { Status } from '../../api/status.ts';
 import { ago } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
@@ -43,8 +44,16 @@ const Row = ({
   </li>
 );
 
-function Noticed({ s, bell }: { s: Status; bell: Loaded<AlarmList> }) {
-  const all = [...bellNotices(bell.data?.alarms ?? [], s.now_ms), ...notices(s)].sort(
+function Noticed({
+  s,
+  bell,
+  incidents,
+}: {
+  s: Status;
+  bell: Loaded<AlarmList>;
+  incidents: readonly Incident[];
+}) {
+  const all = [...bellNotices(bell.data?.alarms ?? [], s.now_ms, incidents), ...notices(s)].sort(
     (a, b) => b.weight - a.weight,
   );
   if (!all.length)
@@ -207,10 +216,12 @@ export function Feeds({
   status,
   host,
   bell,
+  incidents,
 }: {
   status: Loaded<Status>;
   host: Loaded<HostLive> | null;
   bell: Loaded<AlarmList>;
+  incidents: readonly Incident[];
 }) {
   return (
     <div class={host ? 'cols3' : 'cols2'}>
@@ -222,7 +233,7 @@ export function Feeds({
           </span>
         </header>
         <Panel l={status} what="recent problems">
-          {(s) => <Noticed s={s} bell={bell} />}
+          {(s) => <Noticed s={s} bell={bell} incidents={incidents} />}
         </Panel>
       </section>
       {host && (

@@ -96,6 +96,7 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
               unit: drawUnit(s.unit),
               colour: shape.colour,
               max,
+              query: storedQuery(s.id),
               open: storedQuery(s.id) ? href('/metrics', { q: storedQuery(s.id) }) : undefined,
               alarm: storedQuery(s.id)
                 ? href('/alarms/new', { q: storedQuery(s.id), name: shape.title, t: undefined })

@@ -119,7 +119,12 @@ function LogSearch() {
                 asTables.value ? (
                   <VolumeTable v={v} toMs={r.toMs} />
                 ) : (
-                  <VolumeChart v={v} height={HEIGHT} onBrush={setAbsolute} />
+                  <VolumeChart
+                    v={v}
+                    query={lineQuery ?? '{}'}
+                    height={HEIGHT}
+                    onBrush={setAbsolute}
+                  />
                 )
               ) : (
                 <div style={{ height: `${v || volume.error ? 0 : HEIGHT}px` }} />

@@ -23,7 +23,8 @@ export default function Numbers({ q }: { q: string }) {
     <div class="lg-num">
       <Curves
         l={l}
-        title="LogQL"
+        query={{ query: q, language: 'logql' }}
+        title="Log metric"
         unit={/\b(bytes_over_time|bytes_rate)\b/.test(q) ? 'bytes' : 'count'}
         none="No matching logs in this time range"
         fromMs={fromMs}

@@ -371,6 +371,7 @@ export function Result({
                   onBack={back}
                   title={title}
                   markers={markers}
+                  queries={[{ query: answer.query }]}
                   marks={shown === 'lines' ? examples : undefined}
                   onMark={(x) => go('/traces/' + x.trace, { sel: x.span || undefined })}
                 />

@@ -52,8 +52,7 @@ function TopicChart({ title, unit, query }: { title: string; unit: Unit; query: 
             draw="lines"
             chosen={-1}
             onChoose={() => undefined}
-            brush={null}
-            onBrush={(b) => b && zoom(b.fromMs, b.toMs)}
+            queries={[{ query }]}
             onZoom={zoom}
             onBack={() => page.value?.range && setRange(page.value.range)}
             title={title}

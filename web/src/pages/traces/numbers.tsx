@@ -29,7 +29,8 @@ export default function Numbers({ q }: { q: string }) {
   return (
     <Curves
       l={l}
-      title="TraceQL"
+      query={{ query: q, language: 'traceql' }}
+      title="Trace metric"
       unit={unitOfTraceql(q)}
       none="No matching spans in this time range"
       fromMs={fromMs}

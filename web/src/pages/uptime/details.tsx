@@ -34,7 +34,8 @@ export interface History {
   strip: ComponentProps<typeof Strip>;
 }
 
-const ResponseTimes = later(() => import('./response_times.tsx'));
+const ResponseTimes = later(() => import('./response_times.tsx')),
+  MonitorCauses = later(() => import('./causes.tsx'));
 
 export function MonitorDetails({
   monitor: m,
@@ -74,6 +75,7 @@ export function MonitorDetails({
           </>
         )}
       </div>
+      {status.state === 'down' && <MonitorCauses key={m.id} monitor={m.name} />}
       <ResourceSource
         kind="uptime_monitor"
         name={m.id}

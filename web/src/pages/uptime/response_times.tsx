@@ -35,8 +35,7 @@ export default function ResponseTimes({ monitor }: { monitor: string }) {
                 draw="lines"
                 chosen={-1}
                 onChoose={() => undefined}
-                brush={null}
-                onBrush={(b) => b && zoom(b.fromMs, b.toMs)}
+                queries={[{ query: durationQuery(monitor) }]}
                 onZoom={zoom}
                 onBack={() => page.value?.range && setRange(page.value.range)}
                 title="Response time"

@@ -1,0 +1,186 @@
+// "Alert when unusual" and "What changed?" on charts, against the real server.
+import assert from 'node:assert/strict';
+import { checkLayouts, onNewServer, press } from './alarm_forms.mjs';
+import { sendShop } from './entity_data.mjs';
+import { picture, until } from './tools.mjs';
+
+const MINUTE_MS = 60_000,
+  DAY_MINUTES = 1440,
+  LATENCY = 'shop_latency_seconds';
+
+/** Four days with a daily cycle. The EU was ten times slower for an hour yesterday, and is again now. */
+async function importLatency(call) {
+  const ages = Array.from({ length: 4 * DAY_MINUTES }, (_, i) => 4 * DAY_MINUTES - 1 - i),
+    nowMs = Date.now(),
+    usual = (age) =>
+      0.2 + 0.08 * Math.sin((2 * Math.PI * age) / DAY_MINUTES) + 0.02 * Math.sin(age * age),
+    isSlow = (age) => age < 20 || (age >= 1000 && age < 1060);
+  for (const [region, factor] of [
+    ['eu', 10],
+    ['asia', 1],
+  ])
+    await call('POST', '/api/v1/import', {
+      metric: { __name__: LATENCY, region },
+      timestamps: ages.map((age) => nowMs - age * MINUTE_MS),
+      values: ages.map((age) => usual(age) * (isSlow(age) ? factor : 1)),
+    });
+}
+
+const dialog = (p) => p.getByRole('dialog', { name: 'Alert when unusual' });
+async function create(p, call) {
+  const before = (await call('GET', 'anomaly-monitors')).monitors.map((m) => m.id);
+  await press(dialog(p), 'Create alarm');
+  await dialog(p).waitFor({ state: 'detached' });
+  return (await call('GET', 'anomaly-monitors')).monitors.find((m) => !before.includes(m.id));
+}
+
+async function fromChartToAlarm(p, base, call) {
+  await importLatency(call);
+  const receiver = await call('POST', 'notification-methods', {
+    name: 'ops',
+    type: 'WEBHOOK',
+    address: `${base}/hook`,
+  });
+  await p.goto(`${base}/metrics?q=${LATENCY}`);
+  await press(p, 'Alert when unusual');
+  await dialog(p)
+    .getByText(/fired 2 times.*2 series/)
+    .waitFor();
+  await p.getByRole('radio', { name: 'High', exact: true }).click();
+  await checkLayouts(p, 'unusual-dialog');
+  const made = await create(p, call);
+  assert.deepEqual(
+    [made.query, made.sensitivity, made.tail, made.receivers],
+    [LATENCY, 'high', 'right', [receiver.id]],
+  );
+
+  // A short interval saves the wait for the first evaluations.
+  await p.goto(`${base}/alarms/definitions/${made.id}`);
+  await p.getByText('More options').click();
+  await p.getByRole('textbox', { name: 'Evaluation interval' }).fill('10s');
+  await press(p, 'Save');
+  await p.waitForURL(/tab=anomalies/);
+  const edited = await call('GET', `anomaly-monitors/${made.id}`);
+  assert.deepEqual(
+    [edited.step_ms, edited.sensitivity, edited.receivers],
+    [10_000, 'high', [receiver.id]],
+  );
+
+  const firing = await until(
+    'the alarm fires',
+    async () =>
+      (await call('GET', `alarms?definition_id=${made.id}`)).alarms.find(
+        (a) => a.state === 'ALARM',
+      ),
+    150_000,
+  );
+  assert.equal(firing.labels.region, 'eu');
+  await p.goto(`${base}/alarms/${firing.id}`);
+  await p
+    .getByRole('group', { name: /1 series.* to 2[.\d]*\ss, expected up to \d+\sms/ })
+    .waitFor();
+  await checkLayouts(p, 'unusual-alarm');
+  await p.goto(base);
+  await p
+    .locator('.feed', { hasText: `${LATENCY} is unusual` })
+    .getByText(/expected/)
+    .waitFor();
+}
+
+async function everyChart(p, base, call) {
+  await sendShop(p, base);
+  await importLatency(call);
+  const expr = `max_over_time(${LATENCY}[$__interval])`,
+    { id } = await call('POST', 'dashboards', {
+      format: 1,
+      title: 'Shop',
+      panels: [
+        { id: 1, type: 'timeseries', title: 'Peak', x: 0, y: 0, w: 12, h: 8, queries: [{ expr }] },
+      ],
+    });
+  for (const [path, params, query, language] of [
+    [`/dash/${id}`, { t: 'now-7d..now' }, /^max_over_time.*\[(5m|300s)\]/],
+    ['/logs', {}, /^sum\(count_over_time/, 'logql'],
+    ['/logs', { q: 'sum(rate({service_name="checkout"}[5m]))' }, /^sum\(rate/, 'logql'],
+    ['/traces', { q: '{} | rate()' }, /\| rate\(\)/],
+    ['/services/checkout', { env: 'production' }, /"production".*\[300s\]/],
+  ]) {
+    await p.goto(`${base}${path}?${new URLSearchParams(params)}`);
+    await p.getByRole('button', { name: 'Alert when unusual' }).first().click();
+    await dialog(p)
+      .getByText(/^Last |returned no series/)
+      .waitFor();
+    const made = await create(p, call);
+    assert.match(made.query, query);
+    assert.equal(made.language ?? 'promql', language ?? 'promql');
+  }
+  await selectRanges(p, base, `/dash/${id}?`);
+}
+
+/** Each selects a part of a chart that has this box. */
+const GESTURES = {
+  async mouse(p, { x, y, width, height }) {
+    await p.mouse.move(x + width * 0.4, y + height / 2);
+    await p.mouse.down();
+    await p.mouse.move(x + width * 0.7, y + height / 2, { steps: 3 });
+    await p.mouse.up();
+  },
+  async touch(p, { x, y, width, height }) {
+    const session = await p.context().newCDPSession(p);
+    for (const [type, ...parts] of [
+      ['touchStart', 0.4],
+      ['touchMove', 0.5],
+      ['touchMove', 0.7],
+      ['touchEnd'],
+    ])
+      await session.send('Input.dispatchTouchEvent', {
+        type,
+        touchPoints: parts.map((part) => ({ x: x + width * part, y: y + height / 2 })),
+      });
+  },
+  async keyboard(p) {
+    for (const key of ['ArrowLeft', 'Control+ArrowLeft', 'Control+Shift+ArrowLeft', 'Enter'])
+      await p.keyboard.press(key);
+    await p.locator('a:focus', { hasText: 'What changed?' }).waitFor();
+  },
+};
+
+async function selectRanges(p, base, dashboard) {
+  const link = p
+      .getByRole('region', { name: 'Selected range' })
+      .getByRole('link', { name: 'What changed?' }),
+    param = (url, name) => new URL(url, base).searchParams.get(name);
+  for (const [path, gesture, entity = null] of [
+    [dashboard, 'keyboard'],
+    [`/metrics?q=${LATENCY}&view=heatmap`, 'mouse'],
+    ['/traces?', 'keyboard'],
+    [dashboard, 'touch'],
+    ['/logs?', 'touch'],
+    ['/services/checkout?env=production', 'mouse', 'checkout'],
+  ]) {
+    await p.setViewportSize({ width: gesture === 'touch' ? 390 : 1440, height: 844 });
+    await p.goto(base + path);
+    const chart = p.locator('.chart:has(.u-over), :is(.chart, .dur) > canvas').first();
+    await chart.focus();
+    await GESTURES[gesture](p, await chart.boundingBox());
+    await p.waitForURL(/t=\d+\.\.\d+/);
+    const href = await link.getAttribute('href');
+    assert.deepEqual(
+      [param(href, 't'), param(href, 'entity')],
+      [param(p.url(), 't'), entity],
+      `${gesture} on ${path}`,
+    );
+    await picture(p, `selection-${gesture}`);
+  }
+  await link.click();
+  await p.waitForURL(/\/causes\?/);
+  await link.waitFor({ state: 'detached' });
+}
+
+export const journeys =
+  process.env.BELFRY && !process.env.BASE_URL
+    ? [
+        onNewServer('Chart actions: from a chart to a firing anomaly alarm', fromChartToAlarm),
+        onNewServer('Chart actions: every kind of chart and gesture', everyChart),
+      ]
+    : [];

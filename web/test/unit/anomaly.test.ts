@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { isResultOf, newMonitor, unusedName } from '../../src/widgets/anomaly_settings.ts';
+
+test('an anomaly alarm ignores a drop only for errors and latency', () => {
+  for (const [query, tail] of [
+    ['sum(rate(requests_total{outcome="error"}[5m]))', 'right'],
+    ['histogram_quantile(0.95, rate(request_duration_seconds_bucket[5m]))', 'right'],
+    ['rate(request_duration_seconds_count[5m])', 'two'],
+    ['1 - rate(errors_total[5m]) / rate(requests_total[5m])', 'two'],
+    ['queue_size{service="latency-error-reporter"}', 'two'],
+    ['{ duration > 1ms } | rate()', 'two'],
+    ['{ status != error } | rate()', 'two'],
+    ['sum(count_over_time({app="a"} != "error" [5m]))', 'two'],
+  ] as const)
+    assert.equal(newMonitor('m', { query }).tail, tail, query);
+});
+
+test('an anomaly alarm finds its series despite the labels that its monitor replaces', () => {
+  const monitor = { name: 'm', query: 'x', labels: { team: 'ops' } },
+    series = { __name__: 'x', monitor: 'website', team: 'web', region: 'eu' };
+  assert.ok(isResultOf(series, { monitor: 'm', team: 'ops', region: 'eu' }, monitor));
+  assert.ok(!isResultOf(series, { monitor: 'm', team: 'ops', region: 'us' }, monitor));
+});
+
+test('a suggested name is not taken', () => {
+  assert.equal(unusedName('CPU', ['CPU', 'CPU (2)']), 'CPU (3)');
+});
