@@ -13,7 +13,7 @@ Keys<AnomalyConfig> anomaly_keys() {
         count_key("anomaly.series_max", "series", {1, 1'000'000}, &AnomalyConfig::series_max,
                   "Maximum series per anomaly monitor; an evaluation that returns more fails."),
         duration_key("anomaly.choose_again", {MINUTE, 365 * DAY}, &AnomalyConfig::choose_again_ms,
-                     "How often models are reselected and retrained from history."),
+                     "How often configured detectors are retrained, and sample intervals are measured."),
         duration_key("anomaly.forget", {MINUTE, 365 * DAY}, &AnomalyConfig::forget_ms,
                      "A monitor drops a series that has had no samples for this long."),
     };

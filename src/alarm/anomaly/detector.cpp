@@ -63,7 +63,7 @@ constexpr ParameterRow BREAKOUT[] = {{"delta", 6, 2, 100, "minimum number of val
                                      {"alpha_weak", 0.05, 0, 1, "probability below which a value is unusual"}};
 
 constexpr DetectorRow DETECTORS[] = {
-    {"auto", true, "selects the detector that forecasts the history best", AUTO},
+    {"auto", true, "learns the usual range, with daily and weekly seasonality", AUTO},
     {"constant", false, "fixed thresholds", CONSTANT},
     {"ewma", true, "exponentially weighted moving average", EWMA},
     {"pewma", true, "exponentially weighted moving average that down-weights outliers", PEWMA},

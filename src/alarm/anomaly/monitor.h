@@ -1,6 +1,8 @@
 #pragma once
 
 #include "alarm/anomaly/detector.h"
+#include "alarm/anomaly/robust_detector.h"
+#include "alarm/rules/split.h"
 #include "base/json.h"
 #include "base/result.h"
 #include "catalog/document.h"
@@ -13,8 +15,10 @@
 
 namespace belfry::alarm {
 
-/// The longest training in values: what one range query may give.
-inline constexpr int64_t TRAINING_STEPS_MAX = 10'000;
+inline constexpr int64_t MONITOR_STEPS_MAX = 50'000;  // of a training or a back-test
+inline constexpr int64_t MONITOR_STEP_MS_DEFAULT = 60'000;
+inline constexpr std::string_view ANOMALY_LEVEL_METRIC = "belfry_anomaly_level";
+inline constexpr std::string_view ANOMALY_MONITOR_LABEL = "monitor";
 
 /// Judges every series of a query with a detector, and writes bands and scores as metrics. A document of kind
 /// ANOMALY_MONITOR.
@@ -23,10 +27,16 @@ struct Monitor {
     std::string tenant = "default";
     std::string name;  // the value of the label `monitor`
     std::string description;
-    std::string query;  // PromQL
+    std::string query;
+    catalog::AlarmLanguage language = catalog::AlarmLanguage::promql;
+    Condition parsed;  // the query; set by `read_monitor`
+    std::string unit;  // empty: inferred from the query
     bool enabled = true;
-    int64_t step_ms = 60'000;
-    int64_t training_ms = 7 * 86'400'000LL;
+    std::optional<int64_t> step_ms;      // none: from the data
+    std::optional<int64_t> training_ms;  // none: what the default detector needs
+    Sensitivity sensitivity = Sensitivity::medium;
+    std::optional<model::Severity> alarm_severity;  // none: it owns no alarm definition
+    std::vector<std::string> receivers;
     DetectorSpec detector;
     FilterSpec filter;
     /// When will the value reach a limit?
@@ -40,6 +50,10 @@ struct Monitor {
     model::Dimensions labels;  // of what it writes, beside those of the series
     int64_t created_ms = 0;    // kept by the document
     int64_t updated_ms = 0;
+
+    /// `auto` with parameters or another interval selects among the forecasting detectors instead.
+    [[nodiscard]] bool has_default_detector() const;
+    [[nodiscard]] int64_t training_steps(int64_t used_step_ms) const;
 };
 
 [[nodiscard]] const std::vector<resource::Field>& monitor_fields();

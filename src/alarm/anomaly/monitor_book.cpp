@@ -53,7 +53,10 @@ void MonitorBook::sync() {
     for (const auto& [id, gone] : before) {
         schedule_.remove(*gone);
         const std::lock_guard turn(gone->turn);
-        gone->end(now_ms);
+        if (const auto edited = runs.find(id); edited != runs.end())
+            edited->second->take_over(*gone);
+        else
+            gone->end(now_ms);
     }
     for (const auto& [id, run] : runs)
         schedule_.put(run);
@@ -69,6 +72,13 @@ std::map<std::string, std::shared_ptr<const MonitorView>> MonitorBook::views() c
     for (const auto& [id, run] : runs_)
         out.emplace(id, run->view());
     return out;
+}
+
+std::shared_ptr<const MonitorView> MonitorBook::view(std::string_view tenant, std::string_view name) const {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, run] : runs_)
+        if (run->monitor().name == name && run->monitor().tenant == tenant) return run->view();
+    return nullptr;
 }
 
 }  // namespace belfry::alarm

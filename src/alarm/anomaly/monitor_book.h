@@ -26,6 +26,9 @@ class MonitorBook {
     void sync();
     /// By id; of one that is not enabled there is none.
     [[nodiscard]] std::map<std::string, std::shared_ptr<const MonitorView>> views() const;
+    /// Null if the tenant has no enabled monitor of that name.
+    [[nodiscard]] std::shared_ptr<const MonitorView> view(std::string_view tenant, std::string_view name) const;
+    [[nodiscard]] const MonitorParts& parts() const { return parts_; }
 
   private:
     const MonitorParts parts_;

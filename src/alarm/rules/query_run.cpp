@@ -408,6 +408,8 @@ model::Alarm QueryRun::alarm_of(const std::string& id, const Entry& entry, int64
     out.created_ms = entry.created_ms;
     out.updated_ms = at_ms;
     out.actions_enabled = definition_->actions_enabled;
+    if (const auto* selector = parts_.explain && entry.value ? live_selector(*condition_) : nullptr)
+        parts_.explain(selector->name, entry.labels.view(), out);
     return out;
 }
 

@@ -46,6 +46,8 @@ struct QueryParts {
     std::function<std::string(const std::string& tenant, model::LabelsView, int64_t from_ms, int64_t to_ms)> changes =
         {};
     std::function<model::Dimensions()> external_labels = {};  // for built-in and burn-rate alarms
+    /// May improve the texts of an alarm that compares a series of this metric with a threshold.
+    std::function<void(std::string_view metric, model::LabelsView, model::Alarm&)> explain = {};
 };
 
 /// How a definition does. Times are 0 before the first evaluation.

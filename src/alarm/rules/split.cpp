@@ -203,6 +203,13 @@ double Condition::worse(double a, double b) const {
     }
 }
 
+bool counts_events(const Condition& condition) {
+    if (condition.lines) return counts_lines(*std::get<logql::SeriesPtr>(condition.lines->root));
+    if (!condition.spans || !condition.spans->root->spans) return false;
+    const traceql::SpanFunction function = condition.spans->root->spans->function;
+    return function == traceql::SpanFunction::rate || function == traceql::SpanFunction::count_over_time;
+}
+
 catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language) {
     using catalog::NoData;
     const bool is_logql = language == catalog::AlarmLanguage::logql;
@@ -210,9 +217,7 @@ catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage la
     const Result<Condition> condition = read_condition(text, language);
     if (!condition.ok()) return NoData::undetermined;
     const bool zero_fires = condition->split && condition->breaches(0);
-    if (is_logql)
-        return zero_fires && counts_lines(*std::get<logql::SeriesPtr>(condition->lines->root)) ? NoData::alarm
-                                                                                               : NoData::ok;
+    if (is_logql) return zero_fires && counts_events(*condition) ? NoData::alarm : NoData::ok;
     if (!condition->spans && condition->split && selects_series(*condition->value)) return NoData::ok;
     const bool is_sparse = condition->spans || (condition->split && filters_series(*condition->value));
     return is_sparse && !zero_fires ? NoData::ok : NoData::undetermined;

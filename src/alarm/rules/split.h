@@ -47,6 +47,9 @@ struct Condition {
 [[nodiscard]] Result<Condition> read_condition(std::string_view text,
                                                catalog::AlarmLanguage language = catalog::AlarmLanguage::promql);
 
+/// Whether it is a count or rate of log lines or spans, for which a missing series means 0.
+[[nodiscard]] bool counts_events(const Condition& condition);
+
 /// The `no_data` policy of a definition that sets none. A series of TraceQL, LogQL or filtering PromQL disappears when nothing
 /// matches, which is OK unless a value of 0 would fire the alarm. A count of log lines then fires.
 [[nodiscard]] catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language);

@@ -5,6 +5,7 @@
 #include "alarm/rules/indicators.h"
 #include "alarm/rules/split.h"
 #include "api/belfry/alarm_json.h"
+#include "api/belfry/anomaly_alarm.h"
 #include "api/belfry/kinds.h"
 #include "catalog/alarm_log.h"
 #include "resource/adapter.h"
@@ -134,7 +135,12 @@ resource::Kind alarm_kind(alarm::Definitions& definitions, bool has_built_ins) {
         catalog::AlarmDefinition definition = TRY(read_definition(draft.spec));
         return build_alarm(definitions, std::move(definition), alarm::ChangeRules::free, has_built_ins, draft);
     };
-    if (has_built_ins) kind.remove = restore_built_in_alarm;
+    kind.remove = [has_built_ins](resource::Draft& draft) {
+        if (draft.catalog.document(catalog::ANOMALY_MONITOR, draft.before->id, draft.before->tenant) != nullptr)
+            draft.related.emplace_back(
+                catalog::RemoveDocument{std::string(catalog::ANOMALY_MONITOR), draft.before->id});
+        return has_built_ins ? restore_built_in_alarm(draft) : Status();
+    };
     kind.after_commit = [&definitions](std::span<const resource::Edit> edits, std::string_view by) -> Status {
         for (const resource::Edit& edit : edits)
             if (!edit.after) TRY(definitions.desk().remove_of_definition(edit.before->tenant, edit.before->id, by));
@@ -142,6 +148,7 @@ resource::Kind alarm_kind(alarm::Definitions& definitions, bool has_built_ins) {
     };
     // Every server creates its own built-in and burn-rate definitions. A user can also be named belfry.
     kind.is_listed = [](const catalog::Document& document, int64_t /*now_ms*/) {
+        if (is_owned_by_monitor(document)) return false;
         if (document.updated_by != "belfry") return true;
         const JsonView json = resource::json_view(document.json);
         return !json.bool_or("ready_made", false) && !json.get("labels").has("slo");

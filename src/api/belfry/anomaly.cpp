@@ -1,7 +1,8 @@
 #include "api/belfry/anomaly.h"
 
+#include "alarm/anomaly/preview.h"
+#include "api/belfry/anomaly_alarm.h"
 #include "api/belfry/kinds.h"
-#include "api/query_context.h"
 #include "base/json.h"
 #include "http/route_table.h"
 #include "resource/adapter.h"
@@ -27,20 +28,22 @@ void write_labels(JsonWriter& json, model::LabelsView labels) {
     json.end_object();
 }
 
-void write_choice(JsonWriter& json,
-                  std::string_view detector,
-                  size_t cycle,
-                  const std::vector<std::pair<std::string, double>>& errors) {
-    json.field("detector", detector).field("cycle", cycle).key("errors").begin_object();
-    for (const auto& [name, error] : errors)
+void write_series_model(JsonWriter& json, const alarm::MonitoredSeries& series) {
+    static constexpr std::string_view LEARNING[] = {"range", "daily", "weekly"};
+    write_labels(json, series.labels.view());
+    json.field("detector", series.detector).field("cycle", series.cycle).key("errors").begin_object();
+    for (const auto& [name, error] : series.errors)
         json.field(name, error);
-    json.end_object();
+    json.end_object().key("learning");
+    if (series.learning == alarm::Learning::complete)
+        json.null();
+    else
+        json.string(LEARNING[static_cast<size_t>(series.learning)]);
 }
 
 void write_series(JsonWriter& json, const alarm::MonitoredSeries& s) {
     json.begin_object();
-    write_labels(json, s.labels.view());
-    write_choice(json, s.detector, s.cycle, s.errors);
+    write_series_model(json, s);
     json.field("at_ms", s.at_ms).field("value", s.value).field("expected", s.verdict.expected);
     json.field("lower", s.verdict.bands.lower_weak).field("upper", s.verdict.bands.upper_weak);
     json.field("level", alarm::to_string(s.verdict.level)).field("score", s.verdict.score).key("seconds_until");
@@ -55,7 +58,10 @@ void write_status(JsonWriter& json, const alarm::MonitorView& view, bool with_se
     static constexpr std::string_view HEALTH[] = {"unknown", "ok", "err"};
     json.begin_object().field("health", HEALTH[static_cast<size_t>(view.health)]).field("last_error", view.last_error);
     json.field("evaluated_ms", view.evaluated_ms).field("duration_s", view.duration_s).field("missed", view.missed);
-    json.field("series_count", view.series.size());
+    json.field("series_count", view.series.size()).field("step_ms", view.step_ms);
+    json.field("training_error", view.training_error);
+    json.field("warming_up",
+               std::ranges::count(view.series, alarm::Learning::range, &alarm::MonitoredSeries::learning));
     size_t weak = 0;
     size_t strong = 0;
     std::optional<double> soonest;
@@ -88,6 +94,9 @@ void write_status(JsonWriter& json, const alarm::MonitorView& view, bool with_se
 void write_whole(JsonWriter& json, const alarm::Monitor& monitor, const alarm::MonitorView* view, bool with_series) {
     json.begin_object().field("id", monitor.id).field("name", monitor.name);
     alarm::write_monitor(json, monitor);
+    if (!monitor.step_ms) json.key("step_ms").null();
+    if (!monitor.training_ms) json.key("training_ms").null();
+    json.field("condition", anomaly_condition(monitor));
     json.field("created_ms", monitor.created_ms).field("updated_ms", monitor.updated_ms).key("status");
     if (view)
         write_status(json, *view, with_series);
@@ -145,45 +154,56 @@ Result<http::Response> remove(const AnomalyApi& api, const http::Request& reques
     return resource::remove_response(api.changes, anomaly_monitor_kind(), request);
 }
 
-/// {"monitor": MONITOR, "from_ms", "to_ms"}; a day when no times are given.
-http::Response preview(const AnomalyApi& api, const http::Request& request) {
-    const auto body = JsonView::parse(request.body);
-    if (!body.ok()) return http::error_response(body.error());
-    auto monitor = alarm::read_monitor(body->get("monitor"));
-    if (!monitor.ok()) return http::error_response(monitor.error());
-    monitor->tenant = request.identity.tenant;
-    const int64_t to_ms = body->int_or("to_ms", api.clock.now_ms());
-    const int64_t from_ms = body->int_or("from_ms", to_ms - PREVIEW_MS);
-    query::Context context = query_context(request, api.limits, api.clock);
-    const auto made =
-        alarm::preview_monitor(api.engine, *monitor, {.from_ms = from_ms, .to_ms = to_ms}, PREVIEW_SERIES_MAX, context);
-    if (!made.ok()) return http::error_response(made.error());
+void write_previewed_series(JsonWriter& json, const alarm::MonitorPreview::Series& series) {
+    using Point = const alarm::EvaluatedValue&;
+    json.begin_object();
+    write_series_model(json, series.last);
+    json.field("anomalies",
+               std::ranges::count_if(series.values, [](Point p) { return p.verdict.level == alarm::Level::strong; }));
+    json.key("firing").begin_array();
+    for (const model::TimeRange& range : series.firing)
+        json.begin_object().field("from_ms", range.from_ms).field("to_ms", range.to_ms).end_object();
+    json.end_array();
+    const auto column = [&](std::string_view name, const auto& write) {
+        json.key(name).begin_array();
+        std::ranges::for_each(series.values, write);
+        json.end_array();
+    };
+    column("times_ms", [&](Point p) { json.integer(p.at_ms); });
+    column("values", [&](Point p) { json.number(p.value); });
+    column("expected", [&](Point p) { json.number(p.verdict.expected); });
+    column("lower", [&](Point p) { json.number(p.verdict.bands.lower_weak); });
+    column("upper", [&](Point p) { json.number(p.verdict.bands.upper_weak); });
+    column("scores", [&](Point p) { json.number(p.verdict.score); });
+    column("levels", [&](Point p) { json.string(alarm::to_string(p.verdict.level)); });
+    json.end_object();
+}
+
+Result<http::Response> preview(const AnomalyApi& api, const http::Request& request) {
+    const JsonView body = TRY(JsonView::parse(request.body));
+    alarm::Monitor monitor = TRY(alarm::read_monitor(body.get("monitor")));
+    monitor.tenant = request.identity.tenant;
+    monitor.created_ms = body.get("monitor").int_or("created_ms", 0);
+    const int64_t now_ms = api.clock.now_ms();
+    int64_t to_ms = std::max<int64_t>(0, body.int_or("to_ms", now_ms));
+    if (alarm::counts_events(monitor.parsed)) to_ms = std::min(to_ms, now_ms);  // the future would count as 0
+    const int64_t from_ms = body.int_or("from_ms", to_ms - PREVIEW_MS);
+    const alarm::MonitorParts& parts = api.book.parts();
+    const alarm::MonitorSources sources{.stores = {api.engine, parts.traces, parts.lines},
+                                        .clock = api.clock,
+                                        .limits = api.limits,
+                                        .client = {.disconnected = request.disconnected, .warnings = request.warnings}};
+    const alarm::MonitorPreview result =
+        TRY(alarm::preview_monitor(sources, {monitor, {from_ms, to_ms}, PREVIEW_SERIES_MAX, parts.config}));
     JsonWriter json;
-    json.begin_object().field("from_ms", from_ms).field("to_ms", to_ms).field("step_ms", monitor->step_ms);
-    json.field("series_count", made->series_count).key("series").begin_array();
-    for (const auto& s : made->series) {
-        json.begin_object();
-        write_labels(json, s.labels.view());
-        write_choice(json, s.choice.spec.type, s.choice.cycle, s.choice.errors);
-        size_t anomalies = 0;
-        for (const alarm::Verdict& v : s.verdicts)
-            anomalies += v.level == alarm::Level::strong ? 1 : 0;
-        json.field("anomalies", anomalies);
-        const auto column = [&](std::string_view name, const auto& write) {
-            json.key(name).begin_array();
-            for (size_t i = 0; i < s.verdicts.size(); ++i)
-                write(i);
-            json.end_array();
-        };
-        column("times_ms", [&](size_t i) { json.integer(s.times_ms[i]); });
-        column("values", [&](size_t i) { json.number(s.values[i]); });
-        column("expected", [&](size_t i) { json.number(s.verdicts[i].expected); });
-        column("lower", [&](size_t i) { json.number(s.verdicts[i].bands.lower_weak); });
-        column("upper", [&](size_t i) { json.number(s.verdicts[i].bands.upper_weak); });
-        column("scores", [&](size_t i) { json.number(s.verdicts[i].score); });
-        column("levels", [&](size_t i) { json.string(alarm::to_string(s.verdicts[i].level)); });
-        json.end_object();
-    }
+    json.begin_object().field("from_ms", from_ms).field("to_ms", to_ms).field("step_ms", result.step_ms);
+    json.field("condition", anomaly_condition(monitor)).field("unit", anomaly_unit(monitor));
+    json.field("alarms", result.alarms)
+        .field("firing_ms", result.firing_ms)
+        .field("training_error", result.training_error);
+    json.field("series_count", result.series_count).key("series").begin_array();
+    for (const alarm::MonitorPreview::Series& series : result.series)
+        write_previewed_series(json, series);
     json.end_array().end_object();
     return http::json_response(json.take());
 }
@@ -199,6 +219,10 @@ resource::Kind anomaly_monitor_kind() {
         const alarm::Monitor monitor = TRY(alarm::read_monitor(draft.spec));
         if (monitor.name.empty()) return make_error(Code::invalid, "a monitor needs a name");
         draft.document.json = alarm::to_document(monitor).json;
+        return stage_anomaly_alarm(monitor, draft);
+    };
+    kind.remove = [](resource::Draft& draft) -> Status {
+        draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::ALARM_DEFINITION), draft.before->id});
         return {};
     };
     return kind;

@@ -29,10 +29,13 @@ class AnomalyComponent final : public Component {
           schedule_(schedule) {}
 
     [[nodiscard]] alarm::MonitorBook& book() { return *book_; }
+    /// For `QueryParts::explain`.
+    void explain(std::string_view metric, model::LabelsView series, model::Alarm& subject) const;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
     void start() override { book_->sync(); }
+    void add_status(api::StatusFacts& out) const override;
 
   private:
     Shared& shared_;

@@ -32,7 +32,8 @@ Status QueryAlarmComponent::open() {
                           .live = shared_.live_metrics.get(),
                           .review = std::bind_front(&alarm::Causes::review, &keeper_.causes()),
                           .changes = changes,
-                          .external_labels = [this] { return rules_.external_labels(); }},
+                          .external_labels = [this] { return rules_.external_labels(); },
+                          .explain = std::bind_front(&AnomalyComponent::explain, &anomalies_)},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ALARM_DEFINITION); });
     notifications_.take_texts_from(model::AlarmSource::query,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });

@@ -4,6 +4,7 @@
 #include "app/component.h"
 #include "app/components/alarm_keeper.h"
 #include "app/components/alarm_schedule.h"
+#include "app/components/anomalies.h"
 #include "app/components/catalog.h"
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
@@ -24,7 +25,8 @@ class QueryAlarmComponent final : public Component {
                         NotifyComponent& notifications,
                         AlarmScheduleComponent& schedule,
                         AlarmKeeperComponent& keeper,
-                        RuleComponent& rules)
+                        RuleComponent& rules,
+                        AnomalyComponent& anomalies)
         : shared_(shared),
           catalog_(catalog),
           queries_(queries),
@@ -32,7 +34,8 @@ class QueryAlarmComponent final : public Component {
           notifications_(notifications),
           schedule_(schedule),
           keeper_(keeper),
-          rules_(rules) {}
+          rules_(rules),
+          anomalies_(anomalies) {}
 
     [[nodiscard]] alarm::QueryBook& book() { return *book_; }
 
@@ -49,6 +52,7 @@ class QueryAlarmComponent final : public Component {
     AlarmScheduleComponent& schedule_;
     AlarmKeeperComponent& keeper_;
     RuleComponent& rules_;
+    AnomalyComponent& anomalies_;
     std::unique_ptr<alarm::QueryBook> book_;
 };
 

@@ -1,0 +1,71 @@
+#include "alarm/anomaly/seasons.h"
+
+namespace belfry::alarm {
+namespace {
+
+constexpr size_t SEASON_PERIODS_MAX = 7;
+
+/// A few values in ascending order.
+struct PeriodValues {
+    std::array<float, SEASON_PERIODS_MAX> sorted{};
+    size_t count = 0;
+
+    void add(float value) {
+        size_t at = count++;
+        for (; at > 0 && sorted[at - 1] > value; --at)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = value;
+    }
+    [[nodiscard]] float lower_median() const { return sorted[(count - 1) / 2]; }
+    [[nodiscard]] float upper_median() const { return sorted[count / 2]; }
+};
+
+}  // namespace
+
+void Seasons::add(int64_t hour, const Hour& part) {
+    if (ring_.empty() || hour - last_hour_ >= KEPT_HOURS) {
+        ring_.assign(1, {});
+        first_hour_ = last_hour_ = hour;
+    }
+    while (last_hour_ < hour) {
+        const auto index = static_cast<size_t>((++last_hour_ - first_hour_) % KEPT_HOURS);
+        if (index == ring_.size()) ring_.emplace_back();
+        ring_[index] = {};
+    }
+    Hour& whole = ring_[static_cast<size_t>((hour - first_hour_) % KEPT_HOURS)];
+    whole.extremes.include(part.extremes);
+    whole.values = static_cast<uint16_t>(whole.values + part.values);
+    whole.mean += (part.mean - whole.mean) * static_cast<float>(part.values) / static_cast<float>(whole.values);
+    whole.is_anomalous = whole.is_anomalous || part.is_anomalous;
+}
+
+const Seasons::Hour* Seasons::find(int64_t hour) const {
+    if (ring_.empty() || hour < first_hour_ || hour > last_hour_ || last_hour_ - hour >= KEPT_HOURS) return nullptr;
+    const Hour& found = ring_[static_cast<size_t>((hour - first_hour_) % KEPT_HOURS)];
+    return found.values == 0 ? nullptr : &found;
+}
+
+std::optional<Seasons::Hour> Seasons::typical(int64_t hour, int64_t period_hours) const {
+    std::array<PeriodValues, Extremes::count> extremes;
+    PeriodValues means;
+    Hour out;
+    for (size_t period = 0; period < SEASON_PERIODS_MAX; ++period) {
+        hour -= period_hours;
+        const Hour* same = find(hour);
+        if (same == nullptr) continue;
+        Extremes around = same->extremes;
+        for (const Hour* adjacent : {find(hour - 1), find(hour + 1)})
+            if (adjacent != nullptr) around.include(adjacent->extremes);
+        for (size_t i = 0; i < Extremes::count; ++i)
+            extremes[i].add(around.of[i]);
+        means.add(same->mean);
+        out.is_anomalous = means.count == 1 && same->is_anomalous;  // no other period can outvote it
+    }
+    if (means.count == 0) return std::nullopt;
+    for (size_t i = 0; i < Extremes::count; ++i)
+        out.extremes.of[i] = extremes[i].upper_median();
+    out.mean = (means.lower_median() + means.upper_median()) / 2;
+    return out;
+}
+
+}  // namespace belfry::alarm

@@ -1,0 +1,106 @@
+#include "api/belfry/anomaly_alarm.h"
+
+#include "model/entity.h"
+#include "notify/unit.h"
+
+#include <cmath>
+
+namespace belfry::api {
+namespace {
+
+constexpr const char* OWNING_MONITOR_ANNOTATION = "__anomaly_monitor";
+constexpr int64_t ANOMALY_ALARM_INTERVAL_MS = 15'000;
+
+/// False if the annotation exists.
+bool add_missing_annotation(model::Dimensions& annotations, const std::string& name, std::string text) {
+    if (std::ranges::any_of(annotations, [&](const auto& pair) { return pair.first == name; })) return false;
+    annotations.emplace_back(name, std::move(text));
+    std::ranges::sort(annotations);
+    return true;
+}
+
+/// "2s (expected 85ms to 115ms)"
+std::string value_with_range(const alarm::EvaluatedValue& point, std::string_view unit) {
+    std::string value = notify::format_in_unit(point.value, unit);
+    const alarm::Bands& bands = point.verdict.bands;
+    const bool has_lower = std::isfinite(bands.lower_weak), has_upper = std::isfinite(bands.upper_weak);
+    if (!has_lower && !has_upper) return value;
+    const std::string lower = notify::format_in_unit(bands.lower_weak, unit);
+    const std::string upper = notify::format_in_unit(bands.upper_weak, unit);
+    if (!has_lower) return fmt::format("{} (expected at most {})", value, upper);
+    if (!has_upper) return fmt::format("{} (expected at least {})", value, lower);
+    return fmt::format("{} (expected {})", value, lower == upper ? lower : lower + " to " + upper);
+}
+
+}  // namespace
+
+std::string anomaly_condition(const alarm::Monitor& monitor) {
+    return fmt::format("{}{{{}={}}} == 2", alarm::ANOMALY_LEVEL_METRIC, alarm::ANOMALY_MONITOR_LABEL,
+                       resource::json_string(monitor.name));
+}
+
+std::string anomaly_unit(const alarm::Monitor& monitor) {
+    if (monitor.unit == "none") return "";
+    return monitor.unit.empty() ? notify::unit_of_query(monitor.query) : monitor.unit;
+}
+
+bool is_owned_by_monitor(const catalog::Document& definition) {
+    const JsonView json = resource::json_view(definition.json);
+    return json.get("annotations").string_or(OWNING_MONITOR_ANNOTATION, "") == definition.id;
+}
+
+Status stage_anomaly_alarm(const alarm::Monitor& monitor, resource::Draft& draft) {
+    const catalog::Document& owner = draft.document;
+    for (const std::string& id : monitor.receivers)
+        if (draft.catalog.document(catalog::NOTIFICATION_METHOD, id, owner.tenant) == nullptr)
+            return make_error(Code::invalid, "receivers: notification receiver {:.100} not found", id);
+    if (!monitor.alarm_severity || !monitor.enabled) {
+        draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::ALARM_DEFINITION), owner.id});
+        return {};
+    }
+    catalog::AlarmDefinition definition;  // keeps the edits that the monitor has no field for
+    if (const auto* before = draft.catalog.document(catalog::ALARM_DEFINITION, owner.id, owner.tenant))
+        definition = TRY(catalog::read_alarm_definition(*before));
+    definition.id = owner.id;
+    definition.tenant = owner.tenant;
+    definition.name = monitor.name;
+    definition.description = monitor.description;
+    definition.language = catalog::AlarmLanguage::promql;
+    definition.expression = anomaly_condition(monitor);
+    definition.interval_ms = std::min(monitor.step_ms.value_or(ANOMALY_ALARM_INTERVAL_MS), ANOMALY_ALARM_INTERVAL_MS);
+    definition.severity = *monitor.alarm_severity;
+    definition.alarm_actions = definition.ok_actions = monitor.receivers;
+    add_missing_annotation(definition.annotations, OWNING_MONITOR_ANNOTATION, owner.id);
+    add_missing_annotation(definition.annotations, "unit", "none");  // its value is the level
+    draft.related.emplace_back(catalog::to_document(definition));
+    return {};
+}
+
+void explain_anomaly(const alarm::MonitorBook& book, model::LabelsView series, model::Alarm& subject) {
+    const auto view = book.view(subject.tenant, series.get(alarm::ANOMALY_MONITOR_LABEL));
+    if (!view) return;
+    const auto index = view->index_of.find(std::string(series.bytes()));
+    if (index == view->index_of.end()) return;
+    const alarm::MonitoredSeries& found = view->series[index->second];
+    const std::string unit = anomaly_unit(*view->monitor);
+    if (found.verdict.level == alarm::Level::warmup) {
+        subject.reason = "Still learning the expected range";
+        return;
+    }
+    if (subject.state != model::AlarmState::alarm || found.onset_ms == 0) {
+        subject.reason = "The value is " + value_with_range(found, unit);
+        return;
+    }
+    const alarm::EvaluatedValue& point = found.outlier;
+    const bool is_low = point.value < point.verdict.expected || point.value < point.verdict.bands.lower_weak;
+    const std::string finding =
+        fmt::format("unusually {} at {}", is_low ? "low" : "high", value_with_range(point, unit));
+    subject.reason = "The value is " + finding;
+    const auto entity = model::identify(found.labels.view()).subject();
+    const std::string where = entity ? " on " + entity->display_name() : "";
+    if (!add_missing_annotation(subject.annotations, "summary", fmt::format("{}{}: {}", subject.name, where, finding)))
+        add_missing_annotation(subject.annotations, "description", subject.reason);
+    add_missing_annotation(subject.annotations, "__onset_ms", std::to_string(found.onset_ms));
+}
+
+}  // namespace belfry::api
