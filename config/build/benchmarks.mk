@@ -122,6 +122,11 @@ bench-entities: release
 bench-services: release
 	@BELFRY=build/release/belfry python3 -B tests/bench/services.py $(ARGS)
 
+## bench-insights: root-cause analysis of 100,000 series, a million spans and 1 GB of logs (ARGS="--data DIR")
+.PHONY: bench-insights
+bench-insights: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/insights.py $(ARGS)
+
 ## bench-fleet: one server with 1,000 simulated agents, and the footprint of an agent
 .PHONY: bench-fleet
 bench-fleet: release
