@@ -1,17 +1,16 @@
 #include "trend/service_graph.h"
 
 #include "base/bytes.h"
-#include "model/peer.h"
 #include "model/span_parts.h"
 #include "model/span_text.h"
 #include "trend/late_spans.h"
 #include "trend/opt_out.h"
+#include "trend/peer.h"
 #include "trend/stats.h"
 
 namespace belfry::trend {
 namespace {
 
-using model::Peer;
 using model::SpanKind;
 
 constexpr std::string_view MESSAGING = "messaging_system";
