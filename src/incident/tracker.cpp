@@ -275,6 +275,7 @@ void Tracker::close(const Incident& incident) {
     const auto current = correlator.incident_of(incident.firings().front()->id);
     if (!current || current->firings() != incident.firings()) return;
     correlator.remove(incident);
+    incidents_archived_total.add();
     for (const FiringPtr& firing : incident.firings())
         unsaved_[firing->id] = nullptr;
     if (correlator.firings().empty()) tenants_.erase(incident.tenant());

@@ -16,7 +16,7 @@ constexpr std::string_view INCIDENT_ANNOTATION = "__incident";
 constexpr size_t WORD_STEM_LETTERS = 4;
 constexpr std::string_view FILLER_WORDS =
     "a after an and are at before began down for from has have in is it its itself no none now of on own since the to "
-    "up was were with";
+    "up was were with ms s min h";
 
 /// Ignores numbers, because an alarm and an analysis measure over different windows.
 std::set<std::string> word_stems(std::string_view sentence) {
