@@ -50,6 +50,7 @@ def test_a_monitor_finds_what_is_injected_and_an_alarm_rings():
             "query": "load",
             "step_ms": STEP_MS,
             "training_ms": 1_000_000,
+            "parameters": {"strong": 4},  # selects among the forecasting detectors
             "forecast": {"limit": 1000, "window_ms": 600_000},
         }
         status, shown = call(

@@ -56,7 +56,7 @@ Status read_monitor_query(const JsonView& json, Monitor& out) {
 Status read_monitor_times(const JsonView& json, Monitor& out) {
     const int64_t step_ms = TRY(whole(json, "step_ms", MONITOR_STEP_MS_DEFAULT, STEP_MS_MIN, 86'400'000));
     const int64_t fallback_ms = std::min(CONFIGURED_TRAINING_MS, CONFIGURED_TRAINING_STEPS * step_ms);
-    const int64_t training_ms = TRY(whole(json, "training_ms", fallback_ms, 0, MONITOR_STEPS_MAX * step_ms));
+    const int64_t training_ms = TRY(whole(json, "training_ms", fallback_ms, 0, TRAINING_STEPS_MAX * step_ms));
     if (!out.has_default_detector() || !json.get("step_ms").is_null()) out.step_ms = step_ms;
     if (!out.has_default_detector() || !json.get("training_ms").is_null()) out.training_ms = training_ms;
     return {};
@@ -105,7 +105,7 @@ bool Monitor::has_default_detector() const {
 
 int64_t Monitor::training_steps(int64_t used_step_ms) const {
     const int64_t default_ms = std::max(DEFAULT_TRAINING_MS, 2 * RobustDetector::WARMUP_VALUES * used_step_ms);
-    return std::min(training_ms.value_or(default_ms) / used_step_ms, MONITOR_STEPS_MAX);
+    return std::min(training_ms.value_or(default_ms) / used_step_ms, TRAINING_STEPS_MAX);
 }
 
 const std::vector<resource::Field>& monitor_fields() {

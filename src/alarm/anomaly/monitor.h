@@ -15,7 +15,7 @@
 
 namespace belfry::alarm {
 
-inline constexpr int64_t MONITOR_STEPS_MAX = 50'000;  // of a training or a back-test
+inline constexpr int64_t TRAINING_STEPS_MAX = 50'000;  // of a training or a back-test
 inline constexpr int64_t MONITOR_STEP_MS_DEFAULT = 60'000;
 inline constexpr std::string_view ANOMALY_LEVEL_METRIC = "belfry_anomaly_level";
 inline constexpr std::string_view ANOMALY_MONITOR_LABEL = "monitor";

@@ -72,6 +72,11 @@ MonitorRun::~MonitorRun() {
     anomaly_series.add(-counted_);
 }
 
+// A new or edited monitor starts at once. After a restart, the trainings are spread out.
+int64_t MonitorRun::next_due_ms(int64_t now_ms) const {
+    return now_ms - monitor_->updated_ms < tick_ms_ ? now_ms : now_ms + delay_ms_;
+}
+
 // The default detector learns continuously, so it retrains only if the history or the sample interval has changed.
 Status MonitorRun::plan_training(int64_t data_ms) {
     if (trainee_ || (model_ && data_ms - planned_ms_ < PLAN_EVERY_TICKS * tick_ms_)) return {};

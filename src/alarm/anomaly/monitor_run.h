@@ -1,6 +1,7 @@
 #pragma once
 
 #include "alarm/anomaly/monitor_model.h"
+#include "alarm/anomaly/preview.h"
 #include "alarm/rules/data_gaps.h"
 #include "alarm/rules/group_run.h"
 #include "alarm/rules/sample_sink.h"
@@ -54,7 +55,7 @@ class MonitorRun final : public Turn {
     /// Marks its series as stale.
     void end(int64_t at_ms);
     [[nodiscard]] int64_t interval_ms() const override { return next_turn_in_ms_; }
-    [[nodiscard]] int64_t next_due_ms(int64_t now_ms) const override { return now_ms; }
+    [[nodiscard]] int64_t next_due_ms(int64_t now_ms) const override;
     void clock_was_set(int64_t by_ms) override;
     void count_missed(uint64_t /*count*/) override {}  // it catches up, and counts the late steps itself
     void stop() override { stopped_->store(true); }

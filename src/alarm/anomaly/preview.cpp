@@ -7,16 +7,24 @@ namespace {
 
 constexpr int64_t PREVIEW_TIME_MS_MAX = 253'402'300'800'000;  // the year 10000
 
+void add_preview_values(MonitorPreview::Series& series, std::span<const EvaluatedValue> values) {
+    for (const EvaluatedValue& value : values) {
+        series.times_ms.push_back(value.at_ms);
+        series.values.push_back(value.value);
+        series.verdicts.push_back(value.verdict);
+    }
+}
+
+/// Missing data does not resolve an alarm.
 void add_firing(MonitorPreview::Series& series, std::span<const EvaluatedValue> values, int64_t step_ms) {
-    bool was_firing = series.last.verdict.level == Level::strong;  // missing data does not resolve an alarm
     for (const EvaluatedValue& value : values) {
         const bool is_firing = value.verdict.level == Level::strong;
-        if (is_firing && !was_firing) series.firing.push_back({.from_ms = value.at_ms, .to_ms = value.at_ms});
+        if (is_firing && !series.is_firing) series.firing.push_back({.from_ms = value.at_ms, .to_ms = value.at_ms});
         if (is_firing) {
             const int64_t end_ms = value.at_ms + step_ms;
             series.firing_ms += end_ms - std::exchange(series.firing.back().to_ms, end_ms);
         }
-        was_firing = is_firing;
+        series.is_firing = is_firing;
     }
 }
 
@@ -31,12 +39,11 @@ class PreviewReplay {
     Result<MonitorPreview> run() {
         out_.step_ms = cadence_.step_ms;
         const int64_t steps = (request_.range.to_ms - request_.range.from_ms) / cadence_.step_ms;
-        if (steps > MONITOR_STEPS_MAX)
-            return make_error(Code::invalid, "from_ms to to_ms must span at most {} steps, not {}", MONITOR_STEPS_MAX,
+        if (steps > TRAINING_STEPS_MAX)
+            return make_error(Code::invalid, "from_ms to to_ms must span at most {} steps, not {}", TRAINING_STEPS_MAX,
                               steps);
         TRY(count_alarms());
-        if (std::ranges::any_of(out_.series, [](const auto& series) { return series.values.empty(); }))
-            TRY(record_shown_series());
+        TRY(record_shown_series());
         return std::move(out_);
     }
 
@@ -62,14 +69,14 @@ class PreviewReplay {
     Status count_alarms() {
         std::map<std::string, size_t> index_of;
         TRY(replay([&](model::LabelsView labels, const SeriesModel& state, std::span<const EvaluatedValue> values) {
-            MonitoredSeries last = state.describe(labels);
-            const size_t index = index_of.try_emplace(last.labels.bytes(), index_of.size()).first->second;
+            const size_t index = index_of.try_emplace(std::string(labels.bytes()), index_of.size()).first->second;
             out_.series.resize(index_of.size());
             MonitorPreview::Series& series = out_.series[index];
             add_firing(series, values, cadence_.step_ms);
-            series.last = std::move(last);
-            if (index < request_.shown_series_max)
-                series.values.insert(series.values.end(), values.begin(), values.end());
+            series.labels = model::Labels(labels);
+            series.choice = state.choice();
+            series.learning = state.learning();
+            if (index < request_.shown_series_max) add_preview_values(series, values);
         }));
         out_.series_count = out_.series.size();
         for (const MonitorPreview::Series& series : out_.series) {
@@ -82,12 +89,13 @@ class PreviewReplay {
     }
 
     Status record_shown_series() {
+        std::map<std::string_view, MonitorPreview::Series*> unrecorded;
         for (MonitorPreview::Series& series : out_.series)
-            series.values.clear();
+            if (series.values.empty()) unrecorded.emplace(series.labels.bytes(), &series);
+        if (unrecorded.empty()) return {};
         return replay([&](model::LabelsView labels, const SeriesModel&, std::span<const EvaluatedValue> values) {
-            for (MonitorPreview::Series& series : out_.series)
-                if (series.last.labels.bytes() == labels.bytes())
-                    series.values.insert(series.values.end(), values.begin(), values.end());
+            if (const auto found = unrecorded.find(labels.bytes()); found != unrecorded.end())
+                add_preview_values(*found->second, values);
         });
     }
 
@@ -105,6 +113,17 @@ Result<MonitorPreview> preview_monitor(const MonitorSources& sources, const Prev
     if (range.from_ms < 0 || range.from_ms >= range.to_ms || range.to_ms > PREVIEW_TIME_MS_MAX)
         return make_error(Code::invalid, "from_ms and to_ms must be ascending Unix timestamps in milliseconds");
     return PreviewReplay(sources, request).run();
+}
+
+Result<MonitorPreview> preview_monitor(const promql::Engine& engine,
+                                       const Monitor& monitor,
+                                       model::TimeRange range,
+                                       size_t series_max,
+                                       query::Context& context) {
+    Monitor parsed = TRY(read_monitor(to_document(monitor)));
+    parsed.tenant = context.tenant();
+    return preview_monitor({.stores = {engine}, .clock = system_clock(), .limits = context.limits()},
+                           {parsed, range, series_max});
 }
 
 }  // namespace belfry::alarm

@@ -11,8 +11,13 @@ namespace belfry::alarm {
 /// A back-test of a monitor and its alarm, which fires while the level is strong.
 struct MonitorPreview {
     struct Series {
-        MonitoredSeries last;
-        std::vector<EvaluatedValue> values;
+        model::Labels labels;
+        Choice choice;
+        Learning learning = Learning::complete;
+        std::vector<int64_t> times_ms;
+        std::vector<double> values;
+        std::vector<Verdict> verdicts;
+        bool is_firing = false;  // at its last value
         std::vector<model::TimeRange> firing;
         int64_t firing_ms = 0;
     };
@@ -34,5 +39,11 @@ struct PreviewRequest {
 
 /// The time limit of `sources` also applies to the whole back-test.
 [[nodiscard]] Result<MonitorPreview> preview_monitor(const MonitorSources& sources, const PreviewRequest& request);
+/// For PromQL, with the tenant and the limits of `context`.
+[[nodiscard]] Result<MonitorPreview> preview_monitor(const promql::Engine& engine,
+                                                     const Monitor& monitor,
+                                                     model::TimeRange range,
+                                                     size_t series_max,
+                                                     query::Context& context);
 
 }  // namespace belfry::alarm

@@ -8,7 +8,7 @@ namespace belfry::alarm {
 namespace {
 
 constexpr int64_t SEGMENT_MS_MAX = 3'600'000;  // an hour of `Seasons`
-constexpr int64_t SEGMENTS_PER_AGE = 8;        // a young series learns in shorter segments
+constexpr int64_t SEGMENTS_PER_AGE = 12;       // a young series learns in shorter segments
 constexpr int64_t STARTUP_VALUES = 5;          // not learned: a new rate() is still ramping up
 
 constexpr int64_t MEDIAN_WINDOW_MS = 3'600'000;
@@ -16,6 +16,7 @@ constexpr int64_t MEDIAN_VALUES_MIN = 5;
 constexpr int64_t CONFIRMATION_MS = 180'000;
 constexpr int64_t CONFIRMING_VALUES_MAX = 3;
 constexpr uint32_t CONFIRMATION_WINDOW = 0b11111;  // the last five values
+constexpr double SPIKE_SCORE = 2;
 constexpr int64_t RECOVERY_MS = 3'600'000;
 constexpr int64_t RECOVERY_VALUES_MAX = 5;
 constexpr int64_t ACCEPT_MS_MIN = 3 * SEGMENT_MS_MAX;
@@ -24,9 +25,10 @@ constexpr int64_t ACCEPT_MS_MAX = 6 * SEGMENT_MS_MAX;
 // Margins are fractions of the distance from the center to the usual limit.
 constexpr double VALUE_MARGIN = 0.2;
 constexpr double SUSTAINED_MARGIN = 0.25;
-constexpr double YOUTH_MARGIN = 6;        // divided by the root of the number of values
-constexpr double RELATIVE_MARGIN = 0.01;  // of the limit's root, so 2% of a constant series
-constexpr std::array<double, 3> SENSITIVITY_FACTORS = {2.5, 1, 0.4};
+constexpr double SUSTAINED_SPREAD_MAX = 3;  // times the limit
+constexpr double YOUTH_MARGIN = 6;          // divided by the root of the number of values
+constexpr double RELATIVE_MARGIN = 0.01;    // of the limit's root, so 2% of a constant series
+constexpr std::array<double, 3> SENSITIVITY_FACTORS = {2, 1, 0.5};
 
 /// The model works on square roots, which makes the noise of counts and rates independent of their level.
 float to_root_scale(double value) {
@@ -36,6 +38,10 @@ float to_root_scale(double value) {
 
 double from_root_scale(double root) {
     return root * std::fabs(root);
+}
+
+Bands single_band(double lower, double upper) {
+    return {.lower_strong = lower, .lower_weak = lower, .upper_weak = upper, .upper_strong = upper};
 }
 
 int64_t steps_covering(int64_t duration_ms, int64_t step_ms) {
@@ -102,19 +108,21 @@ void RobustDetector::update_bands() {
         std::min(std::max(usual.center, -limits[Extremes::sustained_low]), limits[Extremes::sustained_high]);
     const double factor = SENSITIVITY_FACTORS[static_cast<size_t>(options_.sensitivity)];
     const double youth = YOUTH_MARGIN / std::sqrt(static_cast<double>(values_));
-    const double above = limits[Extremes::high] - center;
-    const double below = limits[Extremes::low] + center;
-    const auto widen = [&](double limit, double margin) {
-        return from_root_scale(limit + factor * std::max(margin, RELATIVE_MARGIN * std::fabs(limit)));
+    const auto bound = [&](Extremes::Index index) {
+        const bool is_upper = index == Extremes::high || index == Extremes::sustained_high;
+        const bool is_sustained = index >= Extremes::sustained_high;
+        const double size = std::fabs(limits[index]);
+        double spread = is_upper ? limits[Extremes::high] - center : limits[Extremes::low] + center;
+        // Tall spikes must not hide a lasting change. A median of 0 has no scale but theirs.
+        if (is_sustained && size > 0)
+            spread = std::min(spread, SUSTAINED_SPREAD_MAX * std::max(size, std::fabs(center)));
+        const double margin = ((is_sustained ? SUSTAINED_MARGIN : VALUE_MARGIN) + youth) * spread;
+        const double widened = from_root_scale(limits[index] + factor * std::max(margin, RELATIVE_MARGIN * size));
+        if (is_upper) return widened;
+        return has_negatives_ ? -widened : std::max(0.0, -widened);
     };
-    const auto bands = [&](float low, float high, double margin) {
-        double lower = -widen(low, (margin + youth) * below);
-        if (!has_negatives_) lower = std::max(0.0, lower);
-        const double upper = widen(high, (margin + youth) * above);
-        return Bands{.lower_strong = lower, .lower_weak = lower, .upper_weak = upper, .upper_strong = upper};
-    };
-    bands_ = bands(limits[Extremes::low], limits[Extremes::high], VALUE_MARGIN);
-    sustained_bands_ = bands(limits[Extremes::sustained_low], limits[Extremes::sustained_high], SUSTAINED_MARGIN);
+    bands_ = single_band(bound(Extremes::low), bound(Extremes::high));
+    sustained_bands_ = single_band(bound(Extremes::sustained_low), bound(Extremes::sustained_high));
     expected_ = from_root_scale(center);
     period_ms_ = usual.period_hours * SEGMENT_MS_MAX;
 }
@@ -130,6 +138,7 @@ Verdict RobustDetector::compare(double value, double median) const {
 
 Level RobustDetector::confirm(const Verdict& verdict) {
     const bool is_outlier = verdict.level != Level::normal;
+    if (verdict.score > SPIKE_SCORE) segment_.has_spike = true;
     outliers_ = ((outliers_ << 1U) | (is_outlier ? 1U : 0U)) & CONFIRMATION_WINDOW;
     if (is_outlier && (firing_values_ > 0 || std::popcount(outliers_) >= confirming_values_))
         firing_values_ = recovery_values_;

@@ -25,7 +25,7 @@ struct PeriodValues {
 void Seasons::add(int64_t hour, const Hour& part) {
     if (ring_.empty() || hour - last_hour_ >= KEPT_HOURS) {
         ring_.assign(1, {});
-        first_hour_ = last_hour_ = hour;
+        first_hour_ = last_hour_ = valid_from_hour_ = hour;
     }
     while (last_hour_ < hour) {
         const auto index = static_cast<size_t>((++last_hour_ - first_hour_) % KEPT_HOURS);
@@ -36,11 +36,12 @@ void Seasons::add(int64_t hour, const Hour& part) {
     whole.extremes.include(part.extremes);
     whole.values = static_cast<uint16_t>(whole.values + part.values);
     whole.mean += (part.mean - whole.mean) * static_cast<float>(part.values) / static_cast<float>(whole.values);
-    whole.is_anomalous = whole.is_anomalous || part.is_anomalous;
+    whole.is_anomalous = whole.is_anomalous || part.is_anomalous || part.has_spike;
 }
 
 const Seasons::Hour* Seasons::find(int64_t hour) const {
-    if (ring_.empty() || hour < first_hour_ || hour > last_hour_ || last_hour_ - hour >= KEPT_HOURS) return nullptr;
+    if (ring_.empty() || hour < valid_from_hour_ || hour > last_hour_ || last_hour_ - hour >= KEPT_HOURS)
+        return nullptr;
     const Hour& found = ring_[static_cast<size_t>((hour - first_hour_) % KEPT_HOURS)];
     return found.values == 0 ? nullptr : &found;
 }

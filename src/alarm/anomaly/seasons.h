@@ -36,10 +36,12 @@ class Seasons {
         float mean = 0;
         uint16_t values = 0;
         bool is_anomalous = false;
+        bool has_spike = false;  // far outside the range, but too short for an anomaly
     };
 
     /// Merges a part of an hour. Hours do not decrease.
     void add(int64_t hour, const Hour& part);
+    void forget_before(int64_t hour) { valid_from_hour_ = hour; }
     /// The median of the same hour in earlier periods, if there are any. The extremes include the adjacent hours, which
     /// tolerates late jobs and daylight saving time.
     [[nodiscard]] std::optional<Hour> typical(int64_t hour, int64_t period_hours) const;
@@ -50,6 +52,7 @@ class Seasons {
     std::vector<Hour> ring_;  // grows to KEPT_HOURS
     int64_t first_hour_ = 0;  // the hour at which index 0 was first used
     int64_t last_hour_ = 0;
+    int64_t valid_from_hour_ = 0;
 };
 
 }  // namespace belfry::alarm

@@ -72,15 +72,26 @@ void SeriesModel::keep_for_forecast(model::Sample sample) {
     recent_.push_back(sample);
 }
 
+Choice SeriesModel::choice() const {
+    Choice out = choice_;
+    if (robust_) out.cycle = static_cast<size_t>(robust_->period_ms() / step_ms_);
+    return out;
+}
+
+Learning SeriesModel::learning() const {
+    if (last_.verdict.level == Level::warmup) return Learning::range;
+    return robust_ ? robust_->learning() : Learning::complete;
+}
+
 MonitoredSeries SeriesModel::describe(model::LabelsView labels) const {
     MonitoredSeries out;
     static_cast<EvaluatedValue&>(out) = last_;
     out.labels = model::Labels(labels);
-    out.detector = choice_.spec.type;
-    out.cycle = robust_ ? static_cast<size_t>(robust_->period_ms() / step_ms_) : choice_.cycle;
-    out.errors = choice_.errors;
-    if (robust_) out.learning = robust_->learning();
-    if (last_.verdict.level == Level::warmup) out.learning = Learning::range;
+    Choice chosen = choice();
+    out.detector = std::move(chosen.spec.type);
+    out.cycle = chosen.cycle;
+    out.errors = std::move(chosen.errors);
+    out.learning = learning();
     out.onset_ms = onset_ms_;
     out.outlier = outlier_;
     if (const auto& forecast = monitor_.forecast) {

@@ -41,6 +41,8 @@ class SeriesModel {
     /// Times ascend by whole steps. A configured detector is fitted to all training values at the first other value.
     void see(model::Sample sample, bool is_training);
     [[nodiscard]] const EvaluatedValue& last() const { return last_; }
+    [[nodiscard]] Choice choice() const;
+    [[nodiscard]] Learning learning() const;
     [[nodiscard]] MonitoredSeries describe(model::LabelsView labels) const;
 
   private:

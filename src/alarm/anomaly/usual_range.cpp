@@ -1,5 +1,6 @@
 #include "alarm/anomaly/usual_range.h"
 
+#include <span>
 #include <utility>
 
 namespace belfry::alarm {
@@ -11,7 +12,8 @@ constexpr int64_t BLOCKS_PER_AGE = 8;  // a young series has shorter blocks
 constexpr int64_t CALIBRATION_DAYS = 14;
 constexpr size_t RECURRENCES = 3;  // an anomaly that occurred in this many blocks is normal
 constexpr int64_t CALIBRATION_HOURS_MIN = 48;
-constexpr float SEASONAL_WIDTH_MAX = 0.9F;  // relative to the simpler model that it replaces
+constexpr int64_t LEVEL_SHIFT_HOURS = 4 * Seasons::DAY_HOURS;  // longer than a holiday weekend
+constexpr size_t TREND_BLOCKS = 8;
 constexpr std::array<int64_t, 3> MODEL_PERIOD_HOURS = {0, Seasons::DAY_HOURS, Seasons::WEEK_HOURS};
 
 float width_of_limits(const Extremes& limits) {
@@ -35,9 +37,10 @@ void UsualRange::move_to(int64_t hour) {
 
 void UsualRange::learn(const Seasons::Hour& segment, int64_t age_ms) {
     seasons_.add(hour_, segment);
-    if (pending_) commit(!pending_->is_anomalous && !segment.is_anomalous);
+    if (pending_) commit(!pending_->is_anomalous && !pending_->has_spike && !segment.is_anomalous);
+    if (shift_) follow_level_shift(segment.extremes);
     if (pending_ && !segment.is_anomalous) calibrate();
-    Pending next{.mean = segment.mean, .is_anomalous = segment.is_anomalous};
+    Pending next{.mean = segment.mean, .is_anomalous = segment.is_anomalous, .has_spike = segment.has_spike};
     next.excess[flat] = segment.extremes;
     for (const Model model : {daily, weekly}) {
         if (!typical_[model] || typical_[model]->is_anomalous) continue;
@@ -70,7 +73,25 @@ void UsualRange::accept_anomaly() {
     Block& block = blocks_.back();
     block.normal = block.all;
     block.has_accepted_anomaly = block.is_provisional = true;
+    shift_ = LevelShift{hour_, block.age_ms, center_, pending_->mean > center_};
     calibrate();
+}
+
+// The old level stays normal at first, so that the recovery from a long outage raises no alarm.
+void UsualRange::follow_level_shift(const Extremes& segment) {
+    const bool has_returned = shift_->is_upward ? -segment.of[Extremes::low] <= shift_->old_center
+                                                : segment.of[Extremes::high] >= shift_->old_center;
+    if (has_returned) shift_.reset();
+    if (!shift_ || hour_ - shift_->hour < LEVEL_SHIFT_HOURS || blocks_.back().age_ms == shift_->block_age_ms) return;
+    seasons_.forget_before(shift_->hour);
+    std::erase_if(blocks_, [&](const Block& block) { return block.age_ms <= shift_->block_age_ms; });
+    for (const Model model : {daily, weekly}) {
+        predicted_hours_[model] = 0;
+        typical_[model].reset();
+        for (Block& block : blocks_)
+            block.all[model] = block.normal[model] = {};
+    }
+    shift_.reset();
 }
 
 float UsualRange::usual_excess(size_t model, size_t index) const {
@@ -97,6 +118,8 @@ void UsualRange::calibrate() {
     for (const Block& block : blocks_)
         if (block.segments > 0) means.push_back(block.mean);
     if (means.empty()) return;
+    const auto last = std::span(means).last(std::min(means.size(), TREND_BLOCKS));
+    is_trending_ = std::ranges::is_sorted(last) || std::ranges::is_sorted(last, std::greater());
     const auto middle = means.begin() + std::ssize(means) / 2;
     std::nth_element(means.begin(), middle, means.end());
     center_ = *middle;
@@ -108,12 +131,14 @@ bool UsualRange::is_calibrated(Model model) const {
 
 UsualRange::Estimate UsualRange::estimate() const {
     Estimate out{.limits = usual_[flat], .center = center_};
+    // The daily median lags a trend by more each day, until it spans a week.
+    if (is_trending_ && predicted_hours_[weekly] == 0) return out;
     float narrowest = width_of_limits(out.limits);
     for (const Model model : {daily, weekly}) {
         const std::optional<Seasons::Hour>& typical = typical_[model];
         if (!typical || typical->is_anomalous || !is_calibrated(model)) continue;
         const float width = mean_width_[model] + width_of_limits(usual_[model]);
-        if (width >= SEASONAL_WIDTH_MAX * narrowest) continue;
+        if (width >= narrowest) continue;
         narrowest = width;
         out = {.limits = typical->extremes, .center = typical->mean, .period_hours = MODEL_PERIOD_HOURS[model]};
         for (size_t i = 0; i < Extremes::count; ++i)

@@ -47,9 +47,18 @@ class UsualRange {
         Excess excess = {};
         float mean = 0;
         bool is_anomalous = false;
+        bool has_spike = false;
+    };
+    /// An accepted anomaly from which the series has not returned.
+    struct LevelShift {
+        int64_t hour = 0;
+        int64_t block_age_ms = 0;
+        float old_center = 0;
+        bool is_upward = false;
     };
 
     void commit(bool is_normal);
+    void follow_level_shift(const Extremes& segment);
     void calibrate();
     [[nodiscard]] float usual_excess(size_t model, size_t index) const;
     [[nodiscard]] bool is_calibrated(Model model) const;
@@ -63,6 +72,8 @@ class UsualRange {
     std::vector<Block> blocks_;
     Excess usual_;
     float center_ = 0;
+    bool is_trending_ = false;
+    std::optional<LevelShift> shift_;
 };
 
 }  // namespace belfry::alarm

@@ -28,22 +28,29 @@ void write_labels(JsonWriter& json, model::LabelsView labels) {
     json.end_object();
 }
 
-void write_series_model(JsonWriter& json, const alarm::MonitoredSeries& series) {
-    static constexpr std::string_view LEARNING[] = {"range", "daily", "weekly"};
-    write_labels(json, series.labels.view());
-    json.field("detector", series.detector).field("cycle", series.cycle).key("errors").begin_object();
-    for (const auto& [name, error] : series.errors)
+void write_choice(JsonWriter& json,
+                  std::string_view detector,
+                  size_t cycle,
+                  const std::vector<std::pair<std::string, double>>& errors) {
+    json.field("detector", detector).field("cycle", cycle).key("errors").begin_object();
+    for (const auto& [name, error] : errors)
         json.field(name, error);
-    json.end_object().key("learning");
-    if (series.learning == alarm::Learning::complete)
-        json.null();
+    json.end_object();
+}
+
+void write_learning(JsonWriter& json, alarm::Learning learning) {
+    static constexpr std::string_view STAGES[] = {"range", "daily", "weekly"};
+    if (learning == alarm::Learning::complete)
+        json.key("learning").null();
     else
-        json.string(LEARNING[static_cast<size_t>(series.learning)]);
+        json.field("learning", STAGES[static_cast<size_t>(learning)]);
 }
 
 void write_series(JsonWriter& json, const alarm::MonitoredSeries& s) {
     json.begin_object();
-    write_series_model(json, s);
+    write_labels(json, s.labels.view());
+    write_choice(json, s.detector, s.cycle, s.errors);
+    write_learning(json, s.learning);
     json.field("at_ms", s.at_ms).field("value", s.value).field("expected", s.verdict.expected);
     json.field("lower", s.verdict.bands.lower_weak).field("upper", s.verdict.bands.upper_weak);
     json.field("level", alarm::to_string(s.verdict.level)).field("score", s.verdict.score).key("seconds_until");
@@ -155,27 +162,28 @@ Result<http::Response> remove(const AnomalyApi& api, const http::Request& reques
 }
 
 void write_previewed_series(JsonWriter& json, const alarm::MonitorPreview::Series& series) {
-    using Point = const alarm::EvaluatedValue&;
     json.begin_object();
-    write_series_model(json, series.last);
-    json.field("anomalies",
-               std::ranges::count_if(series.values, [](Point p) { return p.verdict.level == alarm::Level::strong; }));
+    write_labels(json, series.labels.view());
+    write_choice(json, series.choice.spec.type, series.choice.cycle, series.choice.errors);
+    write_learning(json, series.learning);
+    json.field("anomalies", std::ranges::count(series.verdicts, alarm::Level::strong, &alarm::Verdict::level));
     json.key("firing").begin_array();
     for (const model::TimeRange& range : series.firing)
         json.begin_object().field("from_ms", range.from_ms).field("to_ms", range.to_ms).end_object();
     json.end_array();
     const auto column = [&](std::string_view name, const auto& write) {
         json.key(name).begin_array();
-        std::ranges::for_each(series.values, write);
+        for (size_t i = 0; i < series.values.size(); ++i)
+            write(i);
         json.end_array();
     };
-    column("times_ms", [&](Point p) { json.integer(p.at_ms); });
-    column("values", [&](Point p) { json.number(p.value); });
-    column("expected", [&](Point p) { json.number(p.verdict.expected); });
-    column("lower", [&](Point p) { json.number(p.verdict.bands.lower_weak); });
-    column("upper", [&](Point p) { json.number(p.verdict.bands.upper_weak); });
-    column("scores", [&](Point p) { json.number(p.verdict.score); });
-    column("levels", [&](Point p) { json.string(alarm::to_string(p.verdict.level)); });
+    column("times_ms", [&](size_t i) { json.integer(series.times_ms[i]); });
+    column("values", [&](size_t i) { json.number(series.values[i]); });
+    column("expected", [&](size_t i) { json.number(series.verdicts[i].expected); });
+    column("lower", [&](size_t i) { json.number(series.verdicts[i].bands.lower_weak); });
+    column("upper", [&](size_t i) { json.number(series.verdicts[i].bands.upper_weak); });
+    column("scores", [&](size_t i) { json.number(series.verdicts[i].score); });
+    column("levels", [&](size_t i) { json.string(alarm::to_string(series.verdicts[i].level)); });
     json.end_object();
 }
 

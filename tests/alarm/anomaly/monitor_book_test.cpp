@@ -40,7 +40,7 @@ struct World {
             MonitorParts{.engine = engine,
                          .clock = clock,
                          .config = config,
-                         .limits = {},
+                         .limits = limits,
                          .write = [this](std::string_view, std::span<const RuleSample> samples) -> Result<SinkOutcome> {
                              for (const RuleSample& s : samples)
                                  written[s.labels.to_string()] = s.value;
@@ -62,6 +62,11 @@ struct World {
             schedule->run_due();
         }
     }
+    /// Adds a series `y` over minutes relative to the start.
+    void level(const char* host, int64_t from, int64_t to, double value, int64_t every = 1) {
+        for (int64_t m = from; m < to; m += every)
+            source.add(model::Labels{{"__name__", "y"}, {"host", host}}, START_MS + m * MINUTE, value);
+    }
     double value(std::string_view name, std::string_view host) {
         const auto found = written.find(fmt::format("{}{{host=\"{}\",monitor=\"load\"}}", name, host));
         return found == written.end() ? NAN : found->second;
@@ -72,6 +77,7 @@ struct World {
     query::Workers workers{0};
     promql::Engine engine{source, workers};
     AnomalyConfig config;
+    query::BudgetLimits limits;
     std::map<std::string, double> written;
     std::shared_ptr<const catalog::Documents> documents = std::make_shared<const catalog::Documents>();
     std::unique_ptr<Schedule> schedule;
@@ -82,7 +88,7 @@ struct World {
 
 TEST_CASE("a monitor learns from what is stored, writes bands, and finds what is odd") {
     World w;
-    w.define(monitor(R"({"query":"x","step_ms":60000,"training_ms":36000000})"));
+    w.define(monitor(R"({"query":"x","parameters":{"strong":4},"training_ms":36000000})"));
     w.open();
     w.minutes(3);
     const auto view = w.book->views().at("m1");
@@ -105,7 +111,7 @@ TEST_CASE("a monitor learns from what is stored, writes bands, and finds what is
 
 TEST_CASE("a restart and a gap lose nothing, for history is learned again") {
     World w;
-    w.define(monitor(R"({"query":"x","step_ms":60000,"training_ms":36000000})"));
+    w.define(monitor(R"({"query":"x","parameters":{"strong":4},"training_ms":36000000})"));
     w.open();
     w.minutes(2);
     w.open();
@@ -114,6 +120,89 @@ TEST_CASE("a restart and a gap lose nothing, for history is learned again") {
     w.minutes(1);
     CHECK(w.value("belfry_anomaly_level", "a") == 0);
     CHECK(w.book->views().at("m1")->series.at(0).cycle == 60);
+}
+
+TEST_CASE("an outage stays anomalous across a restart and an edit, as in its back-test") {
+    World w;
+    w.level("a", -90, 40, 10);
+    w.level("b", -90, 1, 10);
+    w.level("b", 1, 20, 200);
+    w.level("b", 20, 40, 10);
+    Monitor m = monitor(R"({"query":"y"})");
+    w.define(m);
+    w.open();
+    int64_t firing_ms = 0;
+    for (int minute = 0; minute < 30; ++minute) {
+        if (minute == 10) w.open();
+        if (minute == 15) {
+            m.description = "edited";
+            w.define(m);
+            CHECK(w.value("belfry_anomaly_level", "b") == 2);
+        }
+        w.minutes(1);
+        if (w.value("belfry_anomaly_level", "b") == 2) firing_ms += MINUTE;
+    }
+    CHECK(firing_ms == 21 * MINUTE);
+    const auto preview =
+        preview_monitor({.stores = {w.engine}, .clock = w.clock}, {m, {START_MS, w.clock.now_ms()}, 1});
+    REQUIRE(preview.ok());
+    CHECK(preview->alarms == 1);
+    CHECK(preview->firing_ms == firing_ms);
+    CHECK(preview->series.at(0).labels.get("host") == "b");
+    CHECK(preview->series.at(0).values.size() == 31);
+}
+
+TEST_CASE("a monitor takes its step from the data, and writes its level every minute") {
+    World w;
+    w.level("a", -3'000, 60, 10, 30);
+    w.define(monitor(R"({"query":"y * 2"})"));
+    w.open();
+    w.minutes(1);
+    CHECK(w.book->views().at("m1")->step_ms == 30 * MINUTE);
+    w.written.clear();
+    w.minutes(1);
+    CHECK(w.value("belfry_anomaly_level", "a") == 0);
+}
+
+TEST_CASE("a monitor trains on history that is imported later") {
+    World w;
+    w.define(monitor(R"({"query":"y"})"));
+    w.open();
+    w.minutes(1);
+    w.level("a", -100, 20, 10);
+    w.minutes(1);
+    CHECK(w.value("belfry_anomaly_level", "a") == -1);
+    w.minutes(10);
+    CHECK(w.value("belfry_anomaly_level", "a") == 0);
+}
+
+TEST_CASE("training fits its slices to the query limits") {
+    World w;
+    w.limits.samples_max = 300;
+    w.define(monitor(R"({"query":"x"})"));
+    w.open();
+    w.minutes(1);
+    CHECK(w.book->views().at("m1")->training_error.empty());
+    CHECK(w.value("belfry_anomaly_level", "a") == 0);
+}
+
+TEST_CASE("a failed training keeps the previous model, or else skips the unreadable history") {
+    World w;
+    w.config.series_max = 1;
+    w.config.choose_again_ms = MINUTE;
+    w.level("a", -200, 20, 10);
+    w.define(monitor(R"({"query":"y","detector":"ewma"})"));
+    w.open();
+    w.minutes(1);
+    w.level("b", -150, -149, 10);
+    for (const bool restarts : {false, true}) {
+        if (restarts) w.open();
+        w.minutes(restarts ? 1 : 11);
+        const auto view = w.book->views().at("m1");
+        CHECK(view->health == Health::good);
+        CHECK(view->training_error.ends_with("(anomaly.series_max)"));
+        CHECK(view->series.at(0).verdict.level == Level::normal);
+    }
 }
 
 TEST_CASE("a monitor tells when a limit will be reached") {
@@ -152,8 +241,9 @@ TEST_CASE("a preview gives bands over what is stored") {
     World w;
     w.source.add(model::Labels{{"__name__", "x"}, {"host", "a"}}, START_MS - 30 * MINUTE, 500);
     query::Context context("default", {}, w.clock);
-    auto preview = preview_monitor(w.engine, monitor(R"({"query":"x","step_ms":60000,"training_ms":30000000})"),
-                                   {.from_ms = START_MS - 60 * MINUTE, .to_ms = START_MS}, 1, context);
+    auto preview =
+        preview_monitor(w.engine, monitor(R"({"query":"x","parameters":{"strong":4},"training_ms":30000000})"),
+                        {.from_ms = START_MS - 60 * MINUTE, .to_ms = START_MS}, 1, context);
     REQUIRE(preview.ok());
     CHECK(preview->series_count == 2);
     REQUIRE(preview->series.size() == 1);
@@ -178,6 +268,8 @@ TEST_CASE("monitors are read back as written, and what is wrong is named") {
     CHECK(error(R"({"query":"x","step_ms":10})") == "step_ms must be a number from 1000 to 86400000");
     CHECK(error(R"({"query":"x","detector":"ewma","parameters":{"alpha":"x"}})") ==
           "parameters.alpha must be a number");
+    CHECK(error(R"({"query":"x","sensitivity":3})") == "sensitivity must be low, medium or high");
+    CHECK(error(R"({"query":"x","alarm":{"for":1}})").starts_with("alarm must be"));
     CHECK(error(R"({"query":"x","m":3,"n":2})") == "m must be a number from 1 to 2");
     CHECK(error(R"({"query":"x","hours":[8]})") == "hours must be [from, to], as hours of the day in UTC");
 }
