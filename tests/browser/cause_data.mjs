@@ -23,7 +23,7 @@ function request(nowMs, agoS) {
     failed = deployed && agoS % 3 === 0,
     traceId = randomBytes(16).toString('hex'),
     startMs = nowMs - agoS * 1000,
-    tookMs = 40 + ((agoS * 7) % 31) + (deployed ? 300 : 0),
+    tookMs = 40 + (Math.abs(agoS * 7) % 31) + (deployed ? 300 : 0),
     span = (name, kind, parent, marginMs) => ({
       traceId,
       spanId: randomBytes(8).toString('hex'),
@@ -43,7 +43,7 @@ function request(nowMs, agoS) {
       body: {
         stringValue: failed
           ? `connection pool "cards" exhausted after ${tookMs} ms`
-          : `charged order ${agoS}`,
+          : `charged order ${HISTORY_S - agoS}`,
       },
     };
   return {
@@ -66,9 +66,16 @@ function cpuSamples(nowMs) {
   return text;
 }
 
+/** Sends the history up to `nowMs`. Returns a function that sends the requests since its last call. */
 export async function sendBadDeployment(post, nowMs) {
-  const requests = Array.from({ length: HISTORY_S }, (_, i) => request(nowMs, HISTORY_S - i));
-  await post('/v1/traces', { resourceSpans: requests.flatMap((r) => r.spans) });
-  await post('/v1/logs', { resourceLogs: requests.map((r) => r.logs) });
+  let agoS = HISTORY_S;
+  const catchUp = async () => {
+    const requests = [];
+    while (nowMs - agoS * 1000 < Date.now()) requests.push(request(nowMs, agoS--));
+    await post('/v1/traces', { resourceSpans: requests.flatMap((r) => r.spans) });
+    await post('/v1/logs', { resourceLogs: requests.map((r) => r.logs) });
+  };
+  await catchUp();
   await post('/api/v1/import/prometheus', cpuSamples(nowMs));
+  return catchUp;
 }

@@ -43,12 +43,6 @@ async function whatChanged(page, base, nowMs) {
   const deployedMs = nowMs - DEPLOYED_S * 1000;
   // The filter would hide the evidence if its links kept it.
   await page.goto(`${base}/services/web?env=production&t=${deployedMs}..${nowMs}&f=service:web`);
-  await until('the call graph', async () => {
-    const web = await page.request.get(
-      `${base}/api/v1/belfry/entities/lookup?type=service&name=web`,
-    );
-    return (await web.json()).relations.some((r) => r.entity.name === 'payments');
-  });
   await link(page, 'What changed?').click();
   await shows(page, BLAMES_PAYMENTS, '.causes');
   await page.reload();
@@ -76,6 +70,7 @@ async function incident(page, base, post) {
   ])
     await post('/api/v1/belfry/alarm-definitions', {
       name,
+      severity: 'HIGH',
       indicator: 'error_rate',
       entity: { name: service, environment: 'production' },
       threshold: 0.05,
@@ -96,7 +91,7 @@ async function incident(page, base, post) {
   await link(page, 'web (production)').first().click();
   await shows(page, BLAMES_PAYMENTS, '.entity .causes');
   await link(page, /^Incident with \d alarms/).click();
-  await shows(page, /2\.1\.0[^]*Checkout errors/, '[aria-label=Timeline]');
+  await shows(page, /2\.1\.0[^]*Fired: web/, '[aria-label=Timeline]');
   await shows(page, BLAMES_PAYMENTS, '.causes');
   await guidePicture(page, 'incident');
   await checkLayout(page, 'incident');
@@ -125,15 +120,15 @@ async function earlierFiring(page, base, post) {
   await page.goto(`${base}/alarms?q=Backlog`);
   await page.locator('.arow .name').click();
   await page.goto(`${page.url()}&refresh=1s`);
-  await shows(page, BLAMES_PAYMENTS, '.causes');
+  await shows(page, /compared with/, '.causes');
   await setBacklog(0);
   await shows(page, /OK/, '.dhead');
-  await shows(page, BLAMES_PAYMENTS, '.causes');
+  await shows(page, /compared with/, '.causes');
   await setBacklog(7);
   await shows(page, /FIRING/, '.dhead');
-  await page.locator('.hist').getByRole('link', { name: 'Cause' }).last().click();
+  await page.locator('.hist').getByRole('link', { name: 'Cause' }).nth(1).click();
   await shows(page, /When it fired at/, '.alarm-lead');
-  await shows(page, BLAMES_PAYMENTS, '.causes');
+  await shows(page, /compared with/, '.causes');
 }
 
 async function groupByIncident(page, base, post) {
@@ -154,18 +149,23 @@ async function groupByIncident(page, base, post) {
 async function badDeployment({ browser }) {
   // The load of the test machine must not be a candidate.
   const server = await startServer(['--set', 'host.enabled=false']);
+  let traffic;
   try {
     const { page, done } = await watched(browser, server.base);
     await signIn(page, server);
     const post = await poster(page, server.base),
       nowMs = Date.now();
-    await sendBadDeployment(post, nowMs);
+    const catchUp = await sendBadDeployment(post, nowMs);
+    // Silence would be a change of its own.
+    traffic = setInterval(() => catchUp().catch(console.error), 2000);
     await incident(page, server.base, post);
     await earlierFiring(page, server.base, post);
+    clearInterval(traffic);
     await whatChanged(page, server.base, nowMs);
     await groupByIncident(page, server.base, post);
     await done();
   } finally {
+    clearInterval(traffic);
     await server.stop();
   }
 }
@@ -181,7 +181,7 @@ async function missingAnalysis({ browser }) {
       ['none', /No analysis is stored/],
     ]) {
       const json = { status, error: 'timeout', analyses: [], incident: null };
-      await page.route('**/alarms/*/insights', (route) => route.fulfill({ json }));
+      await page.route('**/alarms/*/insights?*', (route) => route.fulfill({ json }));
       await page.goto(`${mock.base}/services/checkout`);
       await shows(page, expected, '.causes');
     }

@@ -30,8 +30,13 @@ export async function findCauses(
   return (await ask<Insights>('/api/v1/insights', { method: 'POST', body, signal })).body;
 }
 
-export const getAlarmInsights = (id: string, signal?: AbortSignal): Promise<AlarmInsights> =>
-  get(`${BASE}/alarms/${encodeURIComponent(id)}/insights`, signal);
+/** The analyses of the last `limit` firings. */
+export const getAlarmInsights = (
+  id: string,
+  limit: number,
+  signal?: AbortSignal,
+): Promise<AlarmInsights> =>
+  get(`${BASE}/alarms/${encodeURIComponent(id)}/insights${qs({ limit })}`, signal);
 
 export const listIncidents = (
   filter: {

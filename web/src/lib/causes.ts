@@ -18,11 +18,15 @@ export const comparedRange = (report: Insights): Range => ({
   toMs: report.end * 1000,
 });
 
-/** The newest analysis of one firing that found a cause, or else its newest. `analyses` are newest first. */
-export function analysisOfFiring(
+/**
+ * The newest analysis of one firing; `analyses` are newest first. The history of an external alert has the time of receipt,
+ * which lies between its start and its analysis.
+ */
+export const analysisOfFiring = (
   analyses: readonly AlarmAnalysis[],
-  firedMs: number | null,
-): AlarmAnalysis | undefined {
-  const own = analyses.filter((analysis) => analysis.fired_ms === firedMs);
-  return own.find((analysis) => analysis.cause) ?? own[0];
-}
+  firedMs: number,
+  isExternal = false,
+): AlarmAnalysis | undefined =>
+  analyses.find(
+    (a) => a.fired_ms === firedMs || (isExternal && a.fired_ms < firedMs && firedMs <= a.at_ms),
+  );

@@ -35,7 +35,7 @@ export function AlarmCauses({
   /** Why `insights` could not be loaded. */
   error: string;
 }) {
-  const analysis = analysisOfFiring(insights?.analyses ?? [], firedMs),
+  const analysis = analysisOfFiring(insights?.analyses ?? [], firedMs, alarm.source === 'outside'),
     incident = !isEarlier && insights?.incident,
     actions = incident && (
       <a class="link" href={href(incidentPath(incident))}>
@@ -67,7 +67,7 @@ export function FiringCauses({ alarms }: { alarms: readonly Alarm[] }) {
         Promise.all(
           alarms.map(async (alarm) => ({
             alarm,
-            insights: await getAlarmInsights(alarm.id, signal),
+            insights: await getAlarmInsights(alarm.id, 1, signal),
           })),
         ),
       ANALYSIS_REFRESH_MS,

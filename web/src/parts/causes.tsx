@@ -95,8 +95,9 @@ const clockRange = (start: number, end: number): string =>
   rangeClock({ fromMs: start * 1000, toMs: end * 1000 }, serverNow());
 
 function whyNoCause(report: Insights): string {
-  if (likelyCause(report))
-    return 'Something changed at the same time, but it has no known connection to the alarm.';
+  const unrelated = likelyCause(report);
+  if (unrelated)
+    return `At the same time, with no known connection to the alarm: ${unrelated.summary}.`;
   if (report.causes.length) return 'Some signals changed, but the evidence is weak.';
   return 'The analysis found no significant change in the data that it could examine.';
 }

@@ -22,10 +22,11 @@ test('an incident gathers its firing alarms and is hidden if none is listed', ()
 
 test('a firing never shows the cause of another firing', () => {
   const analyses = [
-    { fired_ms: 20, cause: null },
-    { fired_ms: 10, cause: {} },
+    { fired_ms: 20, at_ms: 35 },
+    { fired_ms: 10, at_ms: 15 },
   ] as AlarmAnalysis[];
   assert.equal(analysisOfFiring(analyses, 30), undefined);
   assert.equal(analysisOfFiring(analyses, 20), analyses[0]);
   assert.equal(analysisOfFiring(analyses, 10), analyses[1]);
+  assert.equal(analysisOfFiring(analyses, 12, true), analyses[1]);
 });

@@ -11,7 +11,6 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
-import { getAlarmInsights } from '../../api/insights.ts';
 import { can } from '../../api/session.ts';
 import {
   forText,
@@ -23,7 +22,6 @@ import {
   unitWord,
 } from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
-import { ANALYSIS_REFRESH_MS } from '../../parts/alarm_causes.tsx';
 import { Ask } from '../../parts/ask.tsx';
 import { Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -72,10 +70,6 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
     most,
     turn,
     d?.notified.map((n) => n.method + n.status).join(),
-  ]).value;
-  const insights = usePoll((s) => getAlarmInsights(id, s), ANALYSIS_REFRESH_MS, true, [
-    id,
-    a?.since_ms,
   ]).value;
   const r = range.value,
     due = Math.floor(r.toMs / 15_000);
@@ -261,7 +255,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           {!narrow.value && back}
         </span>
       </div>
-      <Lead d={d} history={history.data?.entries ?? []} lastFiredMs={firedMs} insights={insights} />
+      <Lead d={d} history={history.data?.entries ?? []} lastFiredMs={firedMs} />
       <Sentence d={d} a={a} stale={l.error} />
       <ValueChart firedMs={firedMs} d={d} monitor={monitor} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
@@ -276,7 +270,6 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       <div class="cols2">
         <History
           l={history}
-          analyses={insights.data?.analyses ?? []}
           onMore={() => setMost(most * 4)}
           full={(history.data?.entries.length ?? 0) < most}
         />

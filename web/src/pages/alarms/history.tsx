@@ -1,8 +1,6 @@
 // What happened to an alarm, newest first, and who was told of it.
 import type { HistoryEntry, Told } from '../../api/alarms.ts';
-import type { AlarmInsights } from '../../api/insights.ts';
 import { shortOf, WORD } from '../../lib/alarm_words.ts';
-import { analysisOfFiring } from '../../lib/causes.ts';
 import { clock, fullTime } from '../../lib/timespec.ts';
 import { keep } from '../../parts/alarms_head.tsx';
 import { Empty, Panel } from '../../parts/empty.tsx';
@@ -39,12 +37,10 @@ const told = (list: readonly Told[]): string => {
 
 export const History = ({
   l,
-  analyses,
   onMore,
   full,
 }: {
   l: Loaded<{ entries: HistoryEntry[] }>;
-  analyses: AlarmInsights['analyses'];
   onMore: () => void;
   full: boolean;
 }) => (
@@ -67,7 +63,6 @@ export const History = ({
           <ul class="feed hist">
             {entries.map((e) => {
               const moved = e.new && (e.kind === 'transition' || e.old !== e.new),
-                analysis = moved && e.new === 'ALARM' && analysisOfFiring(analyses, e.at_ms),
                 failed = e.notified.some((n) => n.status === 'failed');
               return (
                 <li
@@ -106,14 +101,13 @@ export const History = ({
                       {[told(e.notified), e.summary ?? e.reason].filter(Boolean).join(' · ')}
                     </span>
                   </span>
-                  {analysis && (
+                  {moved && e.new === 'ALARM' && (
                     <a
                       class="link"
                       href={href(place.value.path, { ...keep(), fired: String(e.at_ms) })}
-                      title={analysis.cause?.summary}
                       onClick={(click) => click.currentTarget.closest('aside')?.scrollTo(0, 0)}
                     >
-                      {analysis.cause ? 'Cause' : 'Analysis'}
+                      Cause
                     </a>
                   )}
                   <span class="when">{clock(e.at_ms, now.value, true)}</span>

@@ -1,34 +1,41 @@
 // The top of an alarm's page: what fails, its likely cause, and where to look next. `fired=` selects an earlier firing.
-import type { AlarmDetail, HistoryEntry } from '../../api/alarms.ts';
-import type { AlarmInsights } from '../../api/insights.ts';
+import type { Alarm, AlarmDetail, HistoryEntry } from '../../api/alarms.ts';
+import { getAlarmInsights } from '../../api/insights.ts';
 import { causeText } from '../../lib/alarm_words.ts';
 import { displayName } from '../../lib/entity.ts';
 import { clock } from '../../lib/timespec.ts';
-import { AlarmCauses } from '../../parts/alarm_causes.tsx';
+import { AlarmCauses, ANALYSIS_REFRESH_MS } from '../../parts/alarm_causes.tsx';
 import { keep } from '../../parts/alarms_head.tsx';
 import { entityHref } from '../../state/entity_links.ts';
-import type { Loaded } from '../../state/live.ts';
+import { usePoll } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { href, param, place } from '../../state/url.ts';
 
 const BEFORE_MS = 1_800_000,
   AFTER_MS = 900_000,
+  // A pending alarm counts as its newest firing.
+  LATEST = { firings: 2, refreshMs: ANALYSIS_REFRESH_MS },
+  EARLIER = { firings: 200, refreshMs: 60_000 },
   TABS = { errors: 'Exceptions', traces: 'Traces', logs: 'Logs' };
 
 /** Begins well before the onset, so that a comparison has healthy requests. */
 export const incidentRange = (d: AlarmDetail, firedMs: number): string =>
   `${Math.round(firedMs - (d.definition?.for_ms ?? 0) - BEFORE_MS)}..${Math.round(firedMs + AFTER_MS)}`;
 
+function Analysis(p: { alarm: Alarm; firedMs: number; isEarlier: boolean }) {
+  const { firings, refreshMs } = p.isEarlier ? EARLIER : LATEST,
+    l = usePoll((signal) => getAlarmInsights(p.alarm.id, firings, signal), refreshMs, true).value;
+  return <AlarmCauses {...p} insights={l.data} error={l.error} />;
+}
+
 export function Lead({
   d,
   history,
   lastFiredMs,
-  insights,
 }: {
   d: AlarmDetail;
   history: readonly HistoryEntry[];
   lastFiredMs: number | null;
-  insights: Loaded<AlarmInsights>;
 }) {
   const a = d.alarm,
     e = a.entity,
@@ -55,13 +62,7 @@ export function Lead({
         </p>
       )}
       {firedMs !== null && (
-        <AlarmCauses
-          alarm={a}
-          firedMs={firedMs}
-          isEarlier={isEarlier}
-          insights={insights.data}
-          error={insights.error}
-        />
+        <Analysis key={firedMs} alarm={a} firedMs={firedMs} isEarlier={isEarlier} />
       )}
       {a.covered_by && (
         <p class="dnote">

@@ -100,7 +100,7 @@ function Summary({ incident }: Props) {
   return (
     <div class="alarm-offers">
       <IncidentBadge incident={incident} />
-      <Sev s={incident.severity} word />
+      <Sev s={incident.severity} />
       <IncidentFacts incident={incident} />
       <span class="grow" />
       <span class="alarm-offers">
@@ -193,6 +193,8 @@ const Timeline = ({ incident }: Props) => (
         </time>
         {TIMELINE_MARKS[kind]}
         <a class={path ? 'break hov' : 'break'} href={serverPathHref(path, contextRange(incident))}>
+          {kind === 'fired' && <b>Fired: </b>}
+          {kind === 'cause' && <b>Likely cause: </b>}
           {text}
         </a>
       </li>
