@@ -16,8 +16,10 @@ constexpr std::array<int64_t, 3> REFRESH_AFTER_MS = {60'000, 300'000, 900'000};
 constexpr int64_t EARLY_REFRESH_MS = 30'000;
 /// Alarms share an examination if their windows differ by at most this.
 constexpr int64_t SHARED_WINDOW_MS = 120'000;
-/// A condition holds some time after the failure began, which must stay out of the baseline.
+/// A condition holds some time after the failure began.
 constexpr int64_t DETECTION_LAG_MS = 60'000;
+/// With a rule over five minutes, it can be this much longer, so the baseline ends earlier.
+constexpr int64_t BASELINE_GAP_MS = 240'000;
 constexpr int64_t ANALYZED_WINDOW_MS_MAX = 3'600'000;
 /// Lets the alarms of a storm accumulate.
 constexpr int64_t EXAMINATION_PAUSE_MS = 2'000;
@@ -83,6 +85,21 @@ std::vector<FiringPtr> AnalysisScheduler::next_batch(int64_t now_ms) {
     return out;
 }
 
+std::optional<insight::Findings> AnalysisScheduler::examine(const Firing& lead, const insight::Windows& windows) const {
+    const auto explains_lead = [&lead](const insight::Findings& findings) {
+        return claimed_cause(insight::Ranking(findings).report(lead.subject(), lead.about.environment)).has_value();
+    };
+    insight::Windows with_gap = windows;
+    with_gap.baseline_start_ms -= BASELINE_GAP_MS;
+    with_gap.baseline_end_ms -= BASELINE_GAP_MS;
+    auto first = parts_.examine(lead.tenant, with_gap);
+    if (!first || explains_lead(*first)) return first;
+    // The gap can be all the history that a new service has.
+    auto second = parts_.examine(lead.tenant, windows);
+    if (!second || explains_lead(*second) || second->all.size() >= first->all.size()) return second;
+    return first;
+}
+
 void AnalysisScheduler::analyze(const std::vector<FiringPtr>& batch, int64_t now_ms) {
     model::TimeRange range = analyzed_range(*batch.front(), now_ms);
     std::map<std::pair<std::optional<model::EntityRef>, std::string>, std::vector<FiringPtr>> by_scope;
@@ -90,7 +107,7 @@ void AnalysisScheduler::analyze(const std::vector<FiringPtr>& batch, int64_t now
         range.from_ms = std::min(range.from_ms, analyzed_range(*firing, now_ms).from_ms);
         by_scope[{firing->subject(), firing->about.environment}].push_back(firing);
     }
-    const auto findings = parts_.examine(batch.front()->tenant, insight::windows_of(range.from_ms, range.to_ms));
+    const auto findings = examine(*batch.front(), insight::windows_of(range.from_ms, range.to_ms));
     if (!findings) return;
     examinations_total.add();
     const insight::Ranking ranking(*findings);

@@ -30,12 +30,13 @@ class AnalysisScheduler {
 
     /// Whether `step` may have work. It only compares numbers.
     [[nodiscard]] bool is_due() const;
-    /// Runs at most one examination.
+    /// Analyzes at most one batch of alarms.
     void step();
 
   private:
     /// The most urgent alarm, then those that can share its examination.
     [[nodiscard]] std::vector<FiringPtr> next_batch(int64_t now_ms);
+    [[nodiscard]] std::optional<insight::Findings> examine(const Firing& lead, const insight::Windows& windows) const;
     void analyze(const std::vector<FiringPtr>& batch, int64_t now_ms);
 
     const Parts parts_;

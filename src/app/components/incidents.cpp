@@ -128,7 +128,10 @@ void IncidentComponent::every_second() {
             });
     }
     if (!is_task_running(analyzing_) && scheduler_.is_due())
-        analyzing_ = std::async(std::launch::async, [this] { scheduler_.step(); });
+        analyzing_ = std::async(std::launch::async, [this] {
+            scheduler_.step();
+            (void)archive_.flush({}, shared_.clock.now_ms());  // `archive` retries and reports a failure
+        });
     if (is_task_running(archiving_) || now_ms < retry_archive_ms_) return;
     if (std::exchange(archived_version_, version) != version || archive_.has_unsaved() ||
         shared_.clock.now_ms() >= next_closing_ms_)

@@ -46,7 +46,7 @@ class IncidentComponent final : public Component {
     incident::Archive archive_;
 
     // Each group belongs to its task while that runs. They are separate so that neither a slow disk nor a long analysis
-    // holds up the others.
+    // holds up the correlation.
     uint64_t correlated_version_ = 0;
     int64_t next_pending_check_ms_ = 0;  // monotonic
     std::future<void> correlating_;
