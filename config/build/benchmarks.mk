@@ -102,6 +102,11 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA
 bench-events: release
 	@BELFRY=build/release/belfry python3 tests/bench/events.py $(ARGS)
 
+## bench-alarm-storm: notification and write latency while 1,000 alarms fire, with root-cause analysis on and off
+.PHONY: bench-alarm-storm
+bench-alarm-storm: release
+	@BELFRY=build/release/belfry python3 tests/bench/alarm_storm.py $(ARGS)
+
 ## bench-uptime: 5,000 uptime checks a minute on loopback, a fifth of which hang; about three minutes (ARGS="--hanging 1")
 .PHONY: bench-uptime
 bench-uptime: release

@@ -1,6 +1,7 @@
 """Events and exception counts when the leader is killed, with and without shards."""
 from cluster_test import Cluster
 from events_test import counts, expect, fail, now_ms, read, serve, titles
+from incidents_test import check_incident_failover
 from shards_rig import own_backends, wait_for_shards
 
 
@@ -31,3 +32,9 @@ def test_shards_report_to_the_leader():
     with own_backends() as backends, backends.cluster(count=3, checkpoint_interval="5m") as cluster:
         wait_for_shards(cluster.nodes[0])
         check_failover(cluster)
+
+
+def test_shards_keep_an_incident_through_a_failover():
+    with own_backends() as backends, backends.cluster(count=3, checkpoint_interval="5m") as cluster:
+        wait_for_shards(cluster.nodes[0])
+        check_incident_failover(cluster)

@@ -37,6 +37,7 @@ ONE_SERVER = {
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
     "events_test": "restarts servers",
+    "incidents_test": "restarts servers, and starts a cluster itself",
     "full_disk_test": "fills the disk of one process",
     "kubernetes_test": "counts the watches of one server",
     "fleet_test": "starts agents and clusters itself",

@@ -94,6 +94,7 @@ class NotifyFixture {
              .threads = false});
         REQUIRE(opened.ok());
         engine = *std::move(opened);
+        if (incidents != nullptr) engine->use_incidents(*incidents);
         engine->start();
     }
 
@@ -190,6 +191,7 @@ class NotifyFixture {
     std::function<Status(const notify::StoreBatch&)> write;
     std::function<bool()> may_send;
     std::map<std::string, std::shared_ptr<const model::Alarm>> alarms;
+    notify::IncidentSource* incidents = nullptr;
     std::unique_ptr<notify::Engine> engine;
     uint64_t offset = 0;
     int events = 0;
