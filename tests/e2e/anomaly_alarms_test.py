@@ -55,13 +55,18 @@ def test_a_monitor_and_its_alarm_are_saved_and_deleted_together():
             created = call(server, "POST", MONITORS, monitor, 201)
             call(server, "PUT", f"{MONITORS}/{created['id']}", {**created, "name": "renamed"})
             check(names(server) == [["renamed"], ["renamed"]], f"{names(server)}")
-            exported = cli(server, "export")[1]
+            exported = cli(server, "get", "all")[1]
             check("sensitivity: high" in exported and "belfry_anomaly_level" not in exported, exported)
             call(server, "DELETE", f"{path}/{created['id']}", want=204)
             check(names(server) == [[], []], f"deleting at {path} left {names(server)}")
 
         call(server, "POST", MONITORS, {**monitor, "receivers": ["nobody"]}, 400)
-        created = call(server, "POST", MONITORS, monitor, 201)
+        receiver = call(
+            server, "POST", METHODS, {"name": "chat", "type": "SLACK", "address": "http://127.0.0.1:9"}, 201
+        )
+        created = call(server, "POST", MONITORS, {**monitor, "receivers": [receiver["id"]]}, 201)
+        call(server, "DELETE", f"{METHODS}/{receiver['id']}", want=204)
+        check("receivers" not in call(server, "PUT", f"{MONITORS}/{created['id']}", created), "it drops the receiver")
         for change, definitions in (({"alarm": None}, []), ({}, ["load"]), ({"enabled": False}, [])):
             call(server, "PUT", f"{MONITORS}/{created['id']}", {**monitor, **change})
             check(names(server) == [["load"], definitions], f"{change}: {names(server)}")

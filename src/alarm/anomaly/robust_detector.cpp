@@ -28,6 +28,9 @@ constexpr double SUSTAINED_MARGIN = 0.25;
 constexpr double SUSTAINED_SPREAD_MAX = 3;  // times the limit
 constexpr double YOUTH_MARGIN = 6;          // divided by the root of the number of values
 constexpr double RELATIVE_MARGIN = 0.01;    // of the limit's root, so 2% of a constant series
+// Until it has seen a whole day, a series that varies at all may drift by about 30%.
+constexpr double FIRST_DAY_RELATIVE_MARGIN = 0.15;
+constexpr double FIRST_DAY_MARGIN_MAX = 5;
 constexpr std::array<double, 3> SENSITIVITY_FACTORS = {2, 1, 0.5};
 
 /// The model works on square roots, which makes the noise of counts and rates independent of their level.
@@ -116,7 +119,9 @@ void RobustDetector::update_bands() {
         // Tall spikes must not hide a lasting change. A median of 0 has no scale but theirs.
         if (is_sustained && size > 0)
             spread = std::min(spread, SUSTAINED_SPREAD_MAX * std::max(size, std::fabs(center)));
-        const double margin = ((is_sustained ? SUSTAINED_MARGIN : VALUE_MARGIN) + youth) * spread;
+        double margin = ((is_sustained ? SUSTAINED_MARGIN : VALUE_MARGIN) + youth) * spread;
+        if (age_ms() < Seasons::DAY_HOURS * SEGMENT_MS_MAX)
+            margin = std::max(margin, std::min(FIRST_DAY_RELATIVE_MARGIN * size, FIRST_DAY_MARGIN_MAX * spread));
         const double widened = from_root_scale(limits[index] + factor * std::max(margin, RELATIVE_MARGIN * size));
         if (is_upper) return widened;
         return has_negatives_ ? -widened : std::max(0.0, -widened);

@@ -224,7 +224,8 @@ resource::Kind anomaly_monitor_kind() {
                         .write = "alarms.write",
                         .fields = alarm::monitor_fields()};
     kind.build = [](resource::Draft& draft) -> Status {
-        const alarm::Monitor monitor = TRY(alarm::read_monitor(draft.spec));
+        alarm::Monitor monitor = TRY(alarm::read_monitor(draft.spec));
+        TRY(check_anomaly_receivers(monitor.receivers, draft));
         if (monitor.name.empty()) return make_error(Code::invalid, "a monitor needs a name");
         draft.document.json = alarm::to_document(monitor).json;
         return stage_anomaly_alarm(monitor, draft);

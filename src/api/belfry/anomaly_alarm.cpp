@@ -1,5 +1,6 @@
 #include "api/belfry/anomaly_alarm.h"
 
+#include "catalog/document_json.h"
 #include "model/entity.h"
 #include "notify/unit.h"
 
@@ -49,11 +50,22 @@ bool is_owned_by_monitor(const catalog::Document& definition) {
     return json.get("annotations").string_or(OWNING_MONITOR_ANNOTATION, "") == definition.id;
 }
 
+Status check_anomaly_receivers(std::vector<std::string>& receivers, const resource::Draft& draft) {
+    const auto is_missing = [&](const std::string& id) {
+        return draft.catalog.document(catalog::NOTIFICATION_METHOD, id, draft.document.tenant) == nullptr;
+    };
+    if (draft.before != nullptr) {
+        const JsonView before = resource::json_view(draft.before->json);
+        for (const std::string& id : catalog::read_texts(before.get("receivers")))
+            if (is_missing(id)) std::erase(receivers, id);
+    }
+    const auto unknown = std::ranges::find_if(receivers, is_missing);
+    if (unknown == receivers.end()) return {};
+    return make_error(Code::invalid, "receivers: notification receiver {:.100} not found", *unknown);
+}
+
 Status stage_anomaly_alarm(const alarm::Monitor& monitor, resource::Draft& draft) {
     const catalog::Document& owner = draft.document;
-    for (const std::string& id : monitor.receivers)
-        if (draft.catalog.document(catalog::NOTIFICATION_METHOD, id, owner.tenant) == nullptr)
-            return make_error(Code::invalid, "receivers: notification receiver {:.100} not found", id);
     if (!monitor.alarm_severity || !monitor.enabled) {
         draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::ALARM_DEFINITION), owner.id});
         return {};
@@ -84,7 +96,7 @@ void explain_anomaly(const alarm::MonitorBook& book, model::LabelsView series, m
     const alarm::MonitoredSeries& found = view->series[index->second];
     const std::string unit = anomaly_unit(*view->monitor);
     if (found.verdict.level == alarm::Level::warmup) {
-        subject.reason = "Still learning the expected range";
+        subject.reason = "A new series cannot fire until its expected range is learned";
         return;
     }
     if (subject.state != model::AlarmState::alarm || found.onset_ms == 0) {
