@@ -35,6 +35,7 @@ export async function checkLayouts(p, name) {
   assert.deepEqual(await unspoken(p), []);
   await picture(p, name);
   await p.setViewportSize({ width: 390, height: 844 });
+  await until('the page has loaded', async () => !(await p.locator('.waiting').count()));
   await until('no sideways scrolling', () => noSideways(p, name).then(() => true));
   await picture(p, `${name}-phone`);
   await p.setViewportSize({ width: 1440, height: 900 });
@@ -81,6 +82,14 @@ async function alarmForm(p, base, call) {
     const d = await create(language);
     assert.deepEqual([d.expression, d.indicator, d.no_data], [`${query} > 0`, undefined, 'ok']);
   }
+
+  const monasca = await call('POST', 'alarm-definitions', {
+    name: 'Monasca',
+    language: 'monasca',
+    expression: 'max(queue.size) > 7',
+  });
+  await p.goto(`${base}/alarms/definitions/${monasca.id}`);
+  await says(/queue\.size is above 7/);
 
   await call('POST', '/api/v2/alerts', [
     { labels: { alertname: 'Stuck', app: 'cart' }, annotations: { summary: 'Carts are stuck.' } },
@@ -200,7 +209,7 @@ px.display(df[df.message == 'panic'])`;
   assert.deepEqual((await call('GET', 'anomaly-monitors')).monitors, []);
   await field(p, 'Name').fill('Odd "orders"');
   await create('anomaly', /tab=anomalies/);
-  await p.getByRole('link', { name: 'Show alarms' }).waitFor();
+  await p.getByRole('group', { name: /Odd.*expected up to/ }).waitFor();
   await picture(p, 'anomaly-monitors');
 
   for (const q of ['monitor is down', 'found rows']) {

@@ -8,9 +8,9 @@ const MINUTE_MS = 60_000,
   DAY_MINUTES = 1440,
   LATENCY = 'shop_latency_seconds';
 
-/** Four days with a daily cycle. The EU was ten times slower for an hour yesterday, and is again now. */
+/** Ten days with a daily cycle. The EU was ten times slower for an hour yesterday, and is again now. */
 async function importLatency(call) {
-  const ages = Array.from({ length: 4 * DAY_MINUTES }, (_, i) => 4 * DAY_MINUTES - 1 - i),
+  const ages = Array.from({ length: 10 * DAY_MINUTES }, (_, i) => 10 * DAY_MINUTES - 1 - i),
     nowMs = Date.now(),
     usual = (age) =>
       0.2 + 0.08 * Math.sin((2 * Math.PI * age) / DAY_MINUTES) + 0.02 * Math.sin(age * age),
@@ -46,12 +46,12 @@ async function fromChartToAlarm(p, base, call) {
   await dialog(p)
     .getByText(/fired 2 times.*2 series/)
     .waitFor();
-  await p.getByRole('radio', { name: 'High', exact: true }).click();
+  await p.getByRole('radio', { name: 'Low', exact: true }).click();
   await checkLayouts(p, 'unusual-dialog');
   const made = await create(p, call);
   assert.deepEqual(
     [made.query, made.sensitivity, made.tail, made.receivers],
-    [LATENCY, 'high', 'right', [receiver.id]],
+    [LATENCY, 'low', 'right', [receiver.id]],
   );
 
   // A short interval saves the wait for the first evaluations.
@@ -63,7 +63,7 @@ async function fromChartToAlarm(p, base, call) {
   const edited = await call('GET', `anomaly-monitors/${made.id}`);
   assert.deepEqual(
     [edited.step_ms, edited.sensitivity, edited.receivers],
-    [10_000, 'high', [receiver.id]],
+    [10_000, 'low', [receiver.id]],
   );
 
   const firing = await until(
@@ -76,13 +76,15 @@ async function fromChartToAlarm(p, base, call) {
   );
   assert.equal(firing.labels.region, 'eu');
   await p.goto(`${base}/alarms/${firing.id}`);
+  await p.locator('.arow').getByText('unusual', { exact: true }).waitFor();
   await p
     .getByRole('group', { name: /1 series.* to 2[.\d]*\ss, expected up to \d+\sms/ })
     .waitFor();
+  await p.getByText('the range comes from a backtest').waitFor();
   await checkLayouts(p, 'unusual-alarm');
   await p.goto(base);
   await p
-    .locator('.feed', { hasText: `${LATENCY} is unusual` })
+    .locator('.feed', { hasText: `${LATENCY} anomaly` })
     .getByText(/expected/)
     .waitFor();
 }

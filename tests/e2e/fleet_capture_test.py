@@ -69,6 +69,9 @@ def test_three_agents_return_what_one_node_would_and_a_frozen_one_is_named():
                 )
         counts = [["edge1", 500], ["edge2", 1000], ["edge3", 1500]]
         until(counts, lambda: run_script(server, BY_NODE)["rows"] == counts, 60)
+        preset = next(one for one in call(server, "GET", "/api/v1/pxl/presets")["presets"] if one["alarm"])
+        draft = {"name": "errors", "script": preset["script"], "interval_ms": 3000, "delay_ms": 0}
+        wait("the backtest fires", lambda: call(server, "POST", SCHEDULES + "/backtest", draft)["runs"][0]["times"])
 
         raw = SERVED + "df = df[['time_', 'node', 'req_path', 'resp_status', 'latency']]"
         rows = []

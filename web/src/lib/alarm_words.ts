@@ -265,3 +265,7 @@ export const runText = (r: { times: number; total_ms: number }): string =>
   r.times === 0
     ? 'never fired'
     : `fired ${plural(r.times, 'time')}, ${lasted(r.total_ms)} in total`;
+
+/** The ID of the anomaly monitor that owns a definition or alarm, or ''. */
+export const owningMonitor = (x: { annotations?: Names } | null): string =>
+  x?.annotations?.__anomaly_monitor ?? '';

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { listDefinitions } from '../api/definitions.ts';
 import { getRules } from '../api/rules.ts';
 import type { Alarm } from '../lib/alarm_types.ts';
-import { unitWord } from '../lib/alarm_words.ts';
+import { unitWord, owningMonitor } from '../lib/alarm_words.ts';
 import { splitCondition } from '../lib/parse/condition.ts';
 import { unitFromQuery } from '../lib/query_unit.ts';
 import { fmt, unitFromName, unitFromWord, type Unit } from '../lib/units.ts';
@@ -49,4 +49,8 @@ export function wantAlarmUnits(): void {
 export const alarmValue = (a: Alarm): string =>
   a.value == null
     ? 'no data'
-    : fmt(a.value, unitFromWord(unitWord(a)) ?? units.value.get(a.definition_id) ?? 'count');
+    : owningMonitor(a)
+      ? a.value
+        ? 'unusual'
+        : 'normal'
+      : fmt(a.value, unitFromWord(unitWord(a)) ?? units.value.get(a.definition_id) ?? 'count');

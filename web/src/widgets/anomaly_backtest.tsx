@@ -7,8 +7,9 @@ import {
   type Monitor,
 } from '../api/definitions.ts';
 import { Chart } from '../draw/chart.tsx';
-import { forText, runText } from '../lib/alarm_words.ts';
+import { runText } from '../lib/alarm_words.ts';
 import { unitFromQuery } from '../lib/query_unit.ts';
+import { seriesNames } from '../lib/series.ts';
 import { lasted, type Range } from '../lib/timespec.ts';
 import { plural, type Unit } from '../lib/units.ts';
 import { Choose } from '../parts/choose.tsx';
@@ -29,6 +30,9 @@ const LEARNING = {
 
 export const monitorUnit = (m: Monitor): Unit =>
   unitNamed(m.unit) ?? unitFromQuery(m.query, unitOf);
+
+export const TrainingNote = ({ error }: { error?: string }) =>
+  error ? <p class="small c-warn break">Trained on less history: {error}</p> : null;
 
 export function AnomalyBacktest({ monitor }: { monitor: Monitor }) {
   const settings = {
@@ -68,15 +72,15 @@ const firstSampleMs = (s: BandSeries): number =>
 function Result({ result, unit }: { result: BandPreview; unit: Unit }) {
   const { series, series_count, alarms = 0, firing_ms = 0, step_ms, to_ms } = result,
     [chosen, setChosen] = useState(''),
-    names = series.map((s, i) => forText(s.labels) || `series ${i + 1}`),
+    names = seriesNames(series),
     index = Math.max(0, names.indexOf(chosen)),
     shown = series[index]!,
     fromMs = Math.min(to_ms - step_ms, ...series.map(firstSampleMs));
   return (
     <>
       <div class="prow small">
-        <b class="grow" role="status">
-          Last {lasted(to_ms - fromMs)}: {runText({ times: alarms, total_ms: firing_ms })}
+        <b role="status">
+          Last {lasted(to_ms - fromMs + step_ms)}: {runText({ times: alarms, total_ms: firing_ms })}
           {series_count > 1 && `, ${plural(series_count, 'series', 'series')}`}
         </b>
         {series.length > 1 && (
@@ -94,6 +98,7 @@ function Result({ result, unit }: { result: BandPreview; unit: Unit }) {
         {series_count > series.length &&
           ` The list has the ${series.length} series that fired longest.`}
       </p>
+      <TrainingNote error={result.training_error} />
     </>
   );
 }

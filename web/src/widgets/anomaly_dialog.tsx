@@ -35,7 +35,7 @@ export default function AnomalyDialog({ title, queries }: AnomalyRequest) {
     [monitors, definitions] = useAsk((s) => Promise.all([listMonitors(s), listDefinitions(s)]), [])
       .value.data ?? [[], []],
     name = unusedName(
-      `${title}${entity ? ` of ${displayName(entity)}` : ''} is unusual`,
+      `${title} anomaly${entity ? ` in ${displayName(entity)}` : ''}`,
       [...monitors, ...definitions].map((x) => x.name),
     ),
     editor = useAnomalyEditor(newMonitor(name, source)),

@@ -119,7 +119,7 @@ function QueryField({ m, set }: Editor) {
     if (query !== m.query) set({ query, unit: undefined });
   };
   return (
-    <div class="fld">
+    <div class="stack">
       <div class="prow">
         <span class="label grow">Query</span>
         <Choose

@@ -1,5 +1,5 @@
 // An anomaly monitor's defaults and its condition in words. Pure.
-import type { Definition, Monitor } from '../api/definitions.ts';
+import type { Monitor } from '../api/definitions.ts';
 import { label, type Labels } from '../lib/series.ts';
 import { onlyHighIsBad } from '../lib/threshold.ts';
 import { isUnit, unitFromWord, type Unit } from '../lib/units.ts';
@@ -44,15 +44,13 @@ export const anomalyCondition = (m: Monitor): string =>
     ? `A series stays ${DISTANCES[m.sensitivity ?? 'medium']}${SIDES[m.tail ?? 'two']} the range that its history predicts.`
     : `A series is far ${SIDES[m.tail ?? 'two']} the range that the ${m.detector} detector expects.`;
 
-/** The ID of the monitor that owns a definition; '' for other definitions. */
-export const owningMonitor = (d: Definition | null): string =>
-  label(d?.annotations ?? {}, '__anomaly_monitor');
-
 /** Whether a monitor's result, or an alarm on it, belongs to this series of its query. */
 export function isResultOf(series: Labels, result: Labels, m: Monitor): boolean {
-  const replaced = ['__name__', 'monitor', ...Object.keys(m.labels ?? {})];
+  const replaced = ['__name__', ...Object.keys(m.labels ?? {})];
   return Object.entries(series).every(
-    ([name, value]) => replaced.includes(name) || label(result, name) === value,
+    ([name, value]) =>
+      replaced.includes(name) ||
+      label(result, name === 'monitor' ? 'exported_monitor' : name) === value,
   );
 }
 

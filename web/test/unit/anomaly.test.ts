@@ -18,9 +18,10 @@ test('an anomaly alarm ignores a drop only for errors and latency', () => {
 
 test('an anomaly alarm finds its series despite the labels that its monitor replaces', () => {
   const monitor = { name: 'm', query: 'x', labels: { team: 'ops' } },
-    series = { __name__: 'x', monitor: 'website', team: 'web', region: 'eu' };
-  assert.ok(isResultOf(series, { monitor: 'm', team: 'ops', region: 'eu' }, monitor));
-  assert.ok(!isResultOf(series, { monitor: 'm', team: 'ops', region: 'us' }, monitor));
+    series = { __name__: 'x', monitor: 'website', team: 'web', region: 'eu' },
+    alarm = { monitor: 'm', exported_monitor: 'website', team: 'ops', region: 'eu' };
+  assert.ok(isResultOf(series, alarm, monitor));
+  assert.ok(!isResultOf(series, { ...alarm, region: 'us' }, monitor));
 });
 
 test('a suggested name is not taken', () => {

@@ -8,7 +8,7 @@ import {
 } from '../../api/definitions.ts';
 import { messageOf } from '../../api/http.ts';
 import { can } from '../../api/session.ts';
-import { severityLevel, shortOf, STATES, WORD } from '../../lib/alarm_words.ts';
+import { severityLevel, shortOf, STATES, WORD, owningMonitor } from '../../lib/alarm_words.ts';
 import { ago } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Ask } from '../../parts/ask.tsx';
@@ -199,8 +199,10 @@ function List() {
                 </td>
                 <td class="only-l">
                   <span class="blk" title={d.condition ?? d.expression}>
-                    {d.condition ? (
-                      <span class="cut dim blk">{d.condition}</span>
+                    {d.condition || owningMonitor(d) ? (
+                      <span class="cut dim blk">
+                        {d.condition || 'A series leaves its expected range.'}
+                      </span>
                     ) : d.language === 'monasca' ? (
                       <MonascaText text={d.expression} />
                     ) : (

@@ -20,6 +20,7 @@ import {
   stateWord,
   toldOfState,
   unitWord,
+  owningMonitor,
 } from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { Ask } from '../../parts/ask.tsx';
@@ -36,13 +37,12 @@ import { narrow } from '../../state/theme.ts';
 import { now, range, refreshMs, serverNow } from '../../state/time.ts';
 import { copy, toast } from '../../state/toast.ts';
 import { go, href } from '../../state/url.ts';
-import { owningMonitor } from '../../widgets/anomaly_settings.ts';
 import { AckDialog, MuteDialog } from './dialogs.tsx';
 import { History } from './history.tsx';
 import { Lead } from './lead.tsx';
 import { Moment } from './moment.tsx';
 import { fmt } from '../../lib/units.ts';
-import { useMonitorOf } from './monitor_chart.tsx';
+import { queryOfMonitor, useMonitorOf } from './monitor_chart.tsx';
 import { RingsWhen } from './rings_when.tsx';
 import { Tried } from './tried.tsx';
 import { chartUnit, nameOfValue, pageOf, ValueChart } from './value_chart.tsx';
@@ -259,7 +259,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
       <Sentence d={d} a={a} stale={l.error} />
       <ValueChart firedMs={firedMs} d={d} monitor={monitor} segs={segs} />
       {d.chart?.language === 'logql' && <MatchingLines query={d.chart.query} />}
-      <RingsWhen d={d} monitor={monitor} />
+      {monitor !== undefined && <RingsWhen d={d} monitor={monitor} />}
       {d.definition && !isServiceBuiltIn && !owningMonitor(d.definition) && (
         <Tried
           definition={d.definition}
@@ -273,7 +273,10 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
           onMore={() => setMost(most * 4)}
           full={(history.data?.entries.length ?? 0) < most}
         />
-        <Moment d={d} rang={firedMs} />
+        <Moment
+          d={monitor && d.chart ? { ...d, chart: { ...d.chart, ...queryOfMonitor(monitor) } } : d}
+          rang={firedMs}
+        />
       </div>
       {open === 'ack' && (
         <AckDialog

@@ -16,7 +16,7 @@ import { messageOf } from '../../api/http.ts';
 import { lineCurves } from '../../api/logs.ts';
 import { queryRange, type Reply, type RangeResult } from '../../api/prom.ts';
 import { can, deniedHint } from '../../api/session.ts';
-import { newPart, partsText } from '../../lib/alarm_words.ts';
+import { newPart, partsText, owningMonitor } from '../../lib/alarm_words.ts';
 import { joinCondition, splitCondition } from '../../lib/parse/condition.ts';
 import { metricsOf, selector } from '../../lib/parse/promql.ts';
 import { parseValue } from '../../lib/series.ts';
@@ -36,7 +36,6 @@ import { lasted } from '../../lib/timespec.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { go, href, param } from '../../state/url.ts';
-import { owningMonitor } from '../../widgets/anomaly_settings.ts';
 import { ConditionFields, ConditionPanel, type Mode } from './condition.tsx';
 import {
   ANY_ENTITY,
@@ -396,11 +395,17 @@ function Form({
                 source ? (
                   <p class="break">{source.words}</p>
                 ) : (
-                  d.language !== 'monasca' &&
                   c?.valid &&
                   !check.error &&
                   (indicator ? c.condition : d.expression) && (
-                    <Words d={{ ...late, parts: null, condition: c.condition }} />
+                    <Words
+                      d={{
+                        ...late,
+                        parts: null,
+                        condition: c.condition,
+                        ...(d.language === 'monasca' && { parts: c.parts ?? null, for_ms: 0 }),
+                      }}
+                    />
                   )
                 )
               }

@@ -1,12 +1,19 @@
 // A series of an anomaly monitor's query, with the expected range that the monitor recorded.
 import { useMemo, useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
-import { listMonitors, type Monitor } from '../../api/definitions.ts';
+import {
+  listMonitors,
+  previewMonitor,
+  type BandPreview,
+  type Monitor,
+} from '../../api/definitions.ts';
 import { RANGE_QUERY } from '../../api/languages.ts';
 import { queryRange } from '../../api/prom.ts';
 import { Chart, type Shade } from '../../draw/chart.tsx';
+import { nearest } from '../../draw/mini.tsx';
 import { metricsOf, quote } from '../../lib/parse/promql.ts';
-import { label, seriesNames, type Labels, type Matrix } from '../../lib/series.ts';
+import { keyOf, label, seriesNames, type Labels, type Matrix } from '../../lib/series.ts';
+import { clock, type Range } from '../../lib/timespec.ts';
 import { asksNumbers } from '../../lib/traceql.ts';
 import { Choose } from '../../parts/choose.tsx';
 import { Empty, Panel } from '../../parts/empty.tsx';
@@ -19,6 +26,8 @@ import { isResultOf } from '../../widgets/anomaly_settings.ts';
 
 const HEIGHT = 172,
   DEFAULT_STEP_MS = 60_000,
+  HOUR_MS = 3_600_000,
+  BACKTEST_MS_MAX = 7 * 24 * HOUR_MS,
   BOUNDS = ['belfry_anomaly_lower', 'belfry_anomaly_upper'] as const;
 
 export const queryOfMonitor = ({ query, language }: Monitor) =>
@@ -50,6 +59,47 @@ const withBounds =
     };
   };
 
+/** A backtest of the time before the monitor existed, for which it recorded no range. */
+function useEarlierBands(monitor: Monitor, shown: Range | null): BandPreview | null {
+  const toMs = Number(monitor.created_ms),
+    // Rounded, so that a refresh does not repeat it.
+    fromMs = Math.max(
+      toMs - BACKTEST_MS_MAX,
+      Math.floor((shown?.fromMs ?? toMs) / HOUR_MS) * HOUR_MS,
+    ),
+    isNeeded = !!shown && shown.fromMs < toMs;
+  return useAsk(isNeeded ? (s) => previewMonitor(monitor, { fromMs, toMs }, s) : null, [
+    monitor.id,
+    isNeeded,
+    fromMs,
+  ]).value.data;
+}
+
+function bandOf(labels: Labels, all: Matrix, monitor: Monitor, earlier: BandPreview | null) {
+  const tested = earlier?.series.find(
+    (s) =>
+      keyOf({ ...s.labels, __name__: '' }) === keyOf({ ...labels, __name__: '' }) ||
+      isResultOf(labels, s.labels, monitor),
+  );
+  const bound = (side: 'lower' | 'upper') => {
+    const recorded = all.series.find(
+      (s) =>
+        s.labels.__name__ === `belfry_anomaly_${side}` && isResultOf(labels, s.labels, monitor),
+    );
+    return all.timesMs.map(
+      (ms, i) =>
+        recorded?.values[i] ??
+        tested?.[side][nearest(tested.times_ms, ms, earlier!.step_ms)] ??
+        null,
+    );
+  };
+  return {
+    lower: bound('lower'),
+    upper: bound('upper'),
+    backtestUntilMs: tested && earlier?.to_ms,
+  };
+}
+
 function selectSeries(all: Matrix, monitor: Monitor, labels: Labels | undefined, chosen: string) {
   const candidates = all.series.filter(
       (s) =>
@@ -60,13 +110,7 @@ function selectSeries(all: Matrix, monitor: Monitor, labels: Labels | undefined,
     index = Math.max(0, names.indexOf(chosen)),
     series = candidates[index];
   if (!series) return null;
-  const [lower = [], upper = []] = BOUNDS.map(
-    (name) =>
-      all.series.find(
-        (s) => s.labels.__name__ === name && isResultOf(series.labels, s.labels, monitor),
-      )?.values,
-  );
-  return { names, name: names[index]!, m: { ...all, series: [series] }, band: { lower, upper } };
+  return { names, name: names[index]!, labels: series.labels, m: { ...all, series: [series] } };
 }
 
 export function MonitorChart({
@@ -87,12 +131,17 @@ export function MonitorChart({
     shown = useMemo(
       () => l.data && selectSeries(l.data.m, monitor, labels, chosen),
       [l.data, labels, chosen],
+    ),
+    earlier = useEarlierBands(monitor, l.data),
+    band = useMemo(
+      () => shown && bandOf(shown.labels, l.data!.m, monitor, earlier),
+      [shown, earlier],
     );
   return (
     <div ref={box} class="vchart">
       <Panel l={l} what="the values" rows={4} again={again}>
         {({ fromMs, toMs }) =>
-          shown ? (
+          shown && band ? (
             <>
               {shown.names.length > 1 && (
                 <Choose
@@ -104,7 +153,7 @@ export function MonitorChart({
               )}
               <Chart
                 m={shown.m}
-                band={shown.band}
+                band={band}
                 names={['value']}
                 colours={[1]}
                 unit={monitorUnit(monitor)}
@@ -118,8 +167,14 @@ export function MonitorChart({
                 onBack={() => setRange({ from: 'now-1d', to: 'now' })}
                 title={monitor.name}
               />
-              {!shown.band.lower.length && !shown.band.upper.length && (
-                <p class="note">The monitor recorded no expected range in this period.</p>
+              {[...band.lower, ...band.upper].every((v) => v === null) ? (
+                <p class="note">There is no expected range for this period.</p>
+              ) : (
+                band.backtestUntilMs && (
+                  <p class="note">
+                    Before {clock(band.backtestUntilMs, toMs)}, the range comes from a backtest.
+                  </p>
+                )
               )}
             </>
           ) : (

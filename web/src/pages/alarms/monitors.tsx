@@ -9,32 +9,19 @@ import { Ico } from '../../parts/icon.tsx';
 import { Painted } from '../../parts/promql_field.tsx';
 import { lasted } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
-import { Chip, Glyph } from '../../parts/state.tsx';
+import { Glyph } from '../../parts/state.tsx';
 import { ResourceSource } from '../../parts/resource_source.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { usePoll } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
 import { href, param } from '../../state/url.ts';
-import { AnomalyBacktest } from '../../widgets/anomaly_backtest.tsx';
+import { AnomalyBacktest, TrainingNote } from '../../widgets/anomaly_backtest.tsx';
 import { AnomalyFields, useAnomalyEditor } from '../../widgets/anomaly_fields.tsx';
-import { newMonitor } from '../../widgets/anomaly_settings.ts';
+import { anomalyCondition, newMonitor } from '../../widgets/anomaly_settings.ts';
 import { MonitorChart, queryOfMonitor } from './monitor_chart.tsx';
 import { pageOf } from './value_chart.tsx';
 
 const REFRESH_MS = 5000;
-const KNOWN = new Set([
-  'status',
-  'alarm',
-  'receivers',
-  'id',
-  'name',
-  'query',
-  'detector',
-  'tenant',
-  'created_ms',
-  'updated_ms',
-]);
-const text = (v: unknown): string => (typeof v === 'object' ? JSON.stringify(v) : String(v));
 
 export function Monitors() {
   const [turn, setTurn] = useState(0),
@@ -129,13 +116,8 @@ export function Monitors() {
                       <tr class="rule-d" key={id + 'd'}>
                         <td colSpan={4}>
                           <MonitorChart monitor={m} />
-                          <div class="tags">
-                            {Object.entries(m)
-                              .filter(([k, v]) => !KNOWN.has(k) && v != null && v !== '')
-                              .map(([k, v]) => (
-                                <Chip key={k} k={k + '='} v={text(v)} title={text(v)} />
-                              ))}
-                          </div>
+                          <TrainingNote error={m.status?.training_error} />
+                          <p class="small dim">Anomaly: {anomalyCondition(m)}</p>
                           <div class="prow">
                             <Links m={m} />
                             <ResourceSource kind="anomaly_monitor" name={m.id ?? m.name} />
@@ -230,6 +212,7 @@ function Links({ m }: { m: Monitor }) {
 
 function StatusOf({ m }: { m: Monitor }) {
   const s = m.status;
+  if (m.enabled === false) return <span class="faint">paused</span>;
   if (!s || s.health === 'unknown') return <span class="faint">not evaluated yet</span>;
   if (s.health === 'err')
     return (

@@ -2,7 +2,14 @@
 import { useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import type { Definition, Monitor, NoData, Part } from '../../api/definitions.ts';
-import { functionWord, isBurnRate, opWord, partsText, plainNumber } from '../../lib/alarm_words.ts';
+import {
+  functionWord,
+  isBurnRate,
+  opWord,
+  partsText,
+  plainNumber,
+  owningMonitor,
+} from '../../lib/alarm_words.ts';
 import { splitCondition } from '../../lib/parse/condition.ts';
 import { tokenizeMonasca } from '../../lib/parse/monasca.ts';
 import { lasted } from '../../lib/timespec.ts';
@@ -11,7 +18,7 @@ import { Painted } from '../../parts/promql_field.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip } from '../../parts/state.tsx';
 import { href } from '../../state/url.ts';
-import { anomalyCondition, owningMonitor } from '../../widgets/anomaly_settings.ts';
+import { anomalyCondition } from '../../widgets/anomaly_settings.ts';
 
 export const NO_DATA: readonly (readonly [NoData, string])[] = [
   ['undetermined', 'NO DATA'],

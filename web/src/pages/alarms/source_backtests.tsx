@@ -139,6 +139,15 @@ export function UptimeBacktest({ settings, isTargetFinal }: UptimeProps) {
   );
 }
 
+/** The settings that affect a single check. */
+const checkKey = ({
+  interval_ms,
+  retries,
+  retry_interval_ms,
+  locations,
+  ...rest
+}: MonitorSettings): string => JSON.stringify(rest);
+
 function SingleCheck({
   settings,
   isAutomatic,
@@ -162,8 +171,7 @@ function SingleCheck({
                 <b>{STATES[state][1]}</b>
               </span>{' '}
               One check from the server took {fmt(duration_ms, 'milliseconds')}. {sentence(reason)}
-              {JSON.stringify(checked) !== JSON.stringify(settings) &&
-                ' The settings have changed since then.'}
+              {checkKey(checked) !== checkKey(settings) && ' The settings have changed since then.'}
             </p>
           )}
         </Panel>

@@ -83,7 +83,7 @@ export function ValueChart({
     );
   return (
     <section class="panel" aria-labelledby="vl">
-      <header>
+      <header class="wrap-h">
         <h2 id="vl">
           {isBurn
             ? 'Error ratio while the condition is met'

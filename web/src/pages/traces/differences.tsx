@@ -417,7 +417,7 @@ function Times({ list }: { list: readonly OperationTimes[] }) {
                 <span class="cut">
                   <b>{x.service}</b> <span class="dim">{x.name}</span>
                   <span class="df-calls faint">
-                    {fmt(x.selected_calls)} vs. {fmt(x.others_calls)} calls per trace
+                    {fmt(x.selected_calls)} vs. {fmt(x.others_calls)} calls
                   </span>
                 </span>
                 <span class="df-p" aria-hidden="true">
