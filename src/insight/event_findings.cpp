@@ -69,9 +69,12 @@ struct EventHistory {
     }
 };
 
+/// In the server's time zone, like the rest of a notification: "08:21 UTC+2".
 std::string event_time_of_day(const events::Event& event) {
     const DateTime at = date_time_at(event.time_ms, {.machine = true});
-    return fmt::format("{:02}:{:02}", at.hour, at.minute);
+    const double offset_hours = static_cast<double>(to_ms(at) - event.time_ms) / 3'600'000;
+    return fmt::format("{:02}:{:02} UTC{}", at.hour, at.minute,
+                       offset_hours == 0 ? "" : fmt::format("{:+g}", offset_hours));
 }
 
 std::string describe_events(const model::EntityRef& subject, const EventHistory& history) {

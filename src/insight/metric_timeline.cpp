@@ -10,6 +10,16 @@ namespace {
 constexpr double NO_STEP_DATA = std::numeric_limits<double>::quiet_NaN();
 constexpr double BASELINE_HIGH_QUANTILE = 0.9;
 constexpr double INCIDENT_LEVEL_QUANTILE = 0.62;
+constexpr double HALF_STRENGTH_DOUBLINGS = 0.75;
+constexpr double GROWTH_STEEPNESS = 1.3;
+
+/// Late spans are counted in pulses of a millisecond (trend/late_spans.h), between which the rate is zero.
+bool is_pulse_series(const model::SampleColumns& samples) {
+    if (samples.size() == 2) return samples.times_ms[1] - samples.times_ms[0] == 1;
+    for (size_t i = 2; i < std::min<size_t>(samples.size(), 5); ++i)  // the range can begin or end within a pulse
+        if (samples.times_ms[i] - samples.times_ms[i - 2] == 2) return true;
+    return false;
+}
 
 void resample_window(const model::SampleColumns& samples,
                      bool is_counter,
@@ -44,6 +54,7 @@ void resample_window(const model::SampleColumns& samples,
             from = until;
         }
     }
+    if (is_counter && is_pulse_series(samples)) weights.fill(1);
     for (size_t step = 0; step < out.size(); ++step)
         if (weights[step] > 0) out[step] = sums[step] / weights[step];
 }
@@ -87,7 +98,7 @@ Timeline Timeline::divided_by(const Timeline& divisor) const {
 
 Timeline resample(const model::SampleColumns& samples, bool is_counter, const Windows& windows) {
     Timeline out;
-    out.interval_ms = sampling_interval_ms(samples.times_ms);
+    out.interval_ms = is_pulse_series(samples) ? 0 : sampling_interval_ms(samples.times_ms);
     resample_window(samples, is_counter, out.interval_ms, {windows.baseline_start_ms, windows.baseline_end_ms},
                     std::span(out.values).first(Timeline::BASELINE_STEPS));
     resample_window(samples, is_counter, out.interval_ms, {windows.start_ms, windows.end_ms},
@@ -156,9 +167,18 @@ int64_t shift_onset_ms(const Timeline& timeline, const LevelShift& shift, const 
     return 0;
 }
 
-double growth_strength(double from, double to, double floor) {
-    const double doublings = std::log2((to + floor) / (std::max(from, 0.0) + floor));
-    return doublings > 0 && std::isfinite(doublings) ? doublings / (doublings + 1) : 0;
+double chance_doublings(const Timeline& timeline, const Windows& windows) {
+    const auto per_sample = [&](int64_t duration_ms) {
+        return std::min(1.0, static_cast<double>(timeline.interval_ms) / static_cast<double>(duration_ms));
+    };
+    return per_sample(windows.end_ms - windows.start_ms) +
+           2 * per_sample(windows.baseline_end_ms - windows.baseline_start_ms);
+}
+
+double growth_strength(double from, double to, double floor, double chance) {
+    const double doublings = std::log2((to + floor) / (std::max(from, 0.0) + floor)) - chance;
+    if (doublings <= 0 || !std::isfinite(doublings)) return 0;
+    return 1 / (1 + std::pow(HALF_STRENGTH_DOUBLINGS / doublings, GROWTH_STEEPNESS));
 }
 
 }  // namespace belfry::insight

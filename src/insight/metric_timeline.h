@@ -69,7 +69,10 @@ struct LevelShift {
 
 /// When the incident first came halfway from the usual value to its level; 0 if never.
 [[nodiscard]] int64_t shift_onset_ms(const Timeline& timeline, const LevelShift& shift, const Windows& windows);
-/// From 0 to 1: 0.5 for a doubling, and 0.75 for eight times. Values far below `floor` do not matter. 0 for NaN.
-[[nodiscard]] double growth_strength(double from, double to, double floor);
+/// The growth that a noisy quantity shows by chance when the windows have few samples, in doublings.
+[[nodiscard]] double chance_doublings(const Timeline& timeline, const Windows& windows);
+/// From 0 to 1: 0.6 for a doubling beyond chance, and 0.85 for eight times.
+/// Values far below `floor` do not matter. 0 for NaN.
+[[nodiscard]] double growth_strength(double from, double to, double floor, double chance = 0);
 
 }  // namespace belfry::insight

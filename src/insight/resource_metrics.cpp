@@ -23,7 +23,7 @@ constexpr ResourceScale DESCRIPTOR_USAGE{"connections", "File descriptor usage",
 constexpr ResourceScale CONNECTION_USAGE{"connections", "Connection usage", ResourceUnit::ratio, 0.8, 0.97, 0.75};
 constexpr ResourceScale POOL_USAGE{"connections", "Pool usage", ResourceUnit::ratio, 0.8, 1, 0.65};
 constexpr ResourceScale QUEUE_LENGTH{"queue", "Queue length", ResourceUnit::items, 10, 0, 0.55};
-constexpr ResourceScale CPU_CORES{"cpu", "CPU usage", ResourceUnit::cores, 0.1};
+constexpr ResourceScale CPU_CORES{"cpu", "CPU usage", ResourceUnit::cores, 0.2};
 constexpr ResourceScale MEMORY_BYTES{"memory", "Memory usage", ResourceUnit::bytes, 128 << 20};
 constexpr ResourceScale IO_THROUGHPUT{"io", "Disk throughput", ResourceUnit::bytes_per_second, 10 << 20};
 constexpr ResourceScale NETWORK_THROUGHPUT{"network", "Network throughput", ResourceUnit::bytes_per_second, 10 << 20};

@@ -22,6 +22,7 @@ constexpr double SATURATION_STRENGTH = 0.93;
 constexpr double NEARLY_FULL_SEVERITY = 0.3;  // a disk works until its last block is used
 constexpr double CHRONIC_DISCOUNT = 0.85;     // for the severity that the baseline already had
 constexpr double NO_HISTORY_WEIGHT = 0.7;     // new containers and processes are busy while they start
+constexpr ptrdiff_t NEW_SERIES_DIVISOR = 4;   // a new series has at most a quarter of the longest history
 constexpr double NAMED_CONSUMER_STRENGTH = 0.3;
 
 /// These name a part of an entity, in order of precedence.
@@ -36,6 +37,10 @@ constexpr std::string_view REPLICA_LABELS =
 struct ResourceGroup {
     model::Labels labels;
     Timeline timeline;
+
+    [[nodiscard]] ptrdiff_t baseline_steps() const {
+        return std::ranges::count_if(timeline.baseline(), [](double value) { return !std::isnan(value); });
+    }
 };
 
 /// From 0, harmless, to 1, exhausted. 0 for NaN.
@@ -45,8 +50,9 @@ double saturation_severity(const ResourceScale& scale, double ratio) {
     return scale.resource == "disk" ? severity * NEARLY_FULL_SEVERITY : severity;
 }
 
-double resource_strength(const ResourceScale& scale, const LevelShift& shift) {
-    if (scale.unit != ResourceUnit::ratio) return scale.weight * growth_strength(shift.high, shift.level, scale.floor);
+double resource_strength(const ResourceScale& scale, const LevelShift& shift, double chance) {
+    if (scale.unit != ResourceUnit::ratio)
+        return scale.weight * growth_strength(shift.high, shift.level, scale.floor, chance);
     // A disk that filled up just before the incident is no chronic state.
     const double before = scale.resource == "disk" ? shift.usual : shift.high;
     return scale.weight * SATURATION_STRENGTH *
@@ -83,8 +89,10 @@ class ResourceComparison {
     Result<bool> run(query::Context& context) {
         groups_ = TRY(read_groups(context, metric_.value));
         if (!metric_.limit.name.empty()) divide_by(TRY(read_groups(context, metric_.limit)));
-        for (auto& [key, group] : groups_)
+        for (auto& [key, group] : groups_) {
             normalize(group);
+            baseline_steps_ = std::max(baseline_steps_, group.baseline_steps());
+        }
         for (const auto& [key, group] : groups_)
             compare(group);
         return !groups_.empty();
@@ -143,10 +151,15 @@ class ResourceComparison {
         return key;
     }
 
+    /// The few samples of a series that began just before the incident already show the problem.
+    [[nodiscard]] bool is_new(const ResourceGroup& group) const {
+        return group.baseline_steps() <= baseline_steps_ / NEW_SERIES_DIVISOR;
+    }
+
     void index_baselines() {
         if (std::exchange(has_baseline_index_, true)) return;
         for (const auto& [key, group] : groups_) {
-            if (std::isnan(last_step_value(group.timeline.baseline()))) continue;
+            if (is_new(group)) continue;
             if (!metric_.is_per_process) replicas_[workload_key(group.labels)].keep_larger(group.timeline);
             established_instances_.insert(group.labels.get("instance"));
         }
@@ -157,9 +170,10 @@ class ResourceComparison {
         if (std::none_of(incident.begin(), incident.end(), [&](double value) { return value > scale_.floor; })) return;
         LevelShift shift(group.timeline);
         if (scale_.resource == "disk") shift.level = step_quantile(incident, 1);  // once full, writes have failed
-        if (std::isnan(shift.usual)) return compare_new(group, shift);
-        const double strength = resource_strength(scale_, shift);
-        if (strength < METRIC_STRENGTH_MIN) return;
+        const bool has_baseline = !std::isnan(shift.usual);
+        if (is_new(group) && (scale_.unit != ResourceUnit::ratio || !has_baseline)) compare_new(group, shift);
+        const double strength = resource_strength(scale_, shift, chance_doublings(group.timeline, input_.windows));
+        if (!has_baseline || strength < METRIC_STRENGTH_MIN) return;
         const std::string usual = format_resource(scale_.unit, shift.usual);
         const bool has_risen = shift.level > shift.usual && usual != format_resource(scale_.unit, shift.level);
         report(group, shift, strength, has_risen ? ", up from " + usual : ", no higher than before");
@@ -180,7 +194,8 @@ class ResourceComparison {
                    !established_instances_.contains(group.labels.get("instance"))) {
             return;
         }
-        const double strength = NO_HISTORY_WEIGHT * resource_strength(scale_, shift);
+        const double strength =
+            NO_HISTORY_WEIGHT * resource_strength(scale_, shift, chance_doublings(group.timeline, input_.windows));
         if (strength >= METRIC_STRENGTH_MIN) report(group, shift, strength, comparison);
     }
 
@@ -203,7 +218,7 @@ class ResourceComparison {
             TopConsumer& top = consumers_[{owner->place.value_or(owner->entity), finding.resource}];
             if (finding.effect > top.added)
                 top = {finding.effect,
-                       fmt::format("; process {} uses {}", process_name_of(group.labels), level),
+                       fmt::format(", and process {} uses {}", process_name_of(group.labels), level),
                        {finding.summary, "promql", finding.evidence.front().query}};
         }
         // A busy process that is no known service matters only if it saturates its host.
@@ -242,6 +257,7 @@ class ResourceComparison {
     TopConsumers& consumers_;
     Findings& out_;
     Groups groups_;
+    ptrdiff_t baseline_steps_ = 0;  // of the longest history
     bool has_baseline_index_ = false;
     std::unordered_map<uint64_t, Timeline> replicas_;  // by workload_key
     std::set<std::string_view> established_instances_;

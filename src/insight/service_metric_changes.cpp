@@ -13,7 +13,7 @@ namespace {
 constexpr double MEAN_LATENCY_FLOOR_S = 0.005;
 constexpr double QUANTILE_LATENCY_FLOOR_S = 0.02;
 constexpr double ERROR_RATIO_FLOOR = 0.002;
-constexpr double TRAFFIC_FLOOR_REQUESTS = 20;  // in the shorter window
+constexpr double TRAFFIC_FLOOR_REQUESTS = 60;  // in the shorter window; one user makes many
 
 constexpr double HALF_TRUSTED_REQUESTS = 10;  // a mean of so few requests gets half the strength
 constexpr double BARE_QUANTILE_WEIGHT = 0.6;  // its number of requests is unknown
@@ -121,7 +121,8 @@ class RequestComparison {
         seconds.scale(family_.seconds_per_unit);
         const LevelShift shift(seconds);
         const double strength =
-            BARE_QUANTILE_WEIGHT * growth_strength(shift.high, shift.level, QUANTILE_LATENCY_FLOOR_S);
+            BARE_QUANTILE_WEIGHT *
+            growth_strength(shift.high, shift.level, QUANTILE_LATENCY_FLOOR_S, 2 * chance_doublings(seconds, windows_));
         if (strength < METRIC_STRENGTH_MIN) return;
         Finding& finding = add(FindingKind::latency, strength, seconds, shift);
         finding.summary = fmt::format("The p{:g} latency of {} is {}, up from {}", *quantile * 100, entity_.name,
@@ -162,9 +163,11 @@ class RequestComparison {
         const double floor = TRAFFIC_FLOOR_REQUESTS * 1000 / static_cast<double>(shorter_ms);
         LevelShift shift(rate);
         shift.level = step_quantile(rate.incident(), 0.5);
+        const double chance = chance_doublings(rate, windows_);
         const bool rises = shift.level > shift.usual;
-        const double strength = rises ? growth_strength(shift.high, shift.level, floor)
-                                      : growth_strength(shift.level, step_quantile(rate.baseline(), 0.1), floor);
+        const double strength = rises
+                                    ? growth_strength(shift.high, shift.level, floor, chance)
+                                    : growth_strength(shift.level, step_quantile(rate.baseline(), 0.1), floor, chance);
         if (strength < METRIC_STRENGTH_MIN) return;
         Finding& finding = add(rises ? FindingKind::traffic_rise : FindingKind::traffic_drop, strength, rate, shift);
         finding.summary = fmt::format("The request rate of {} is {}/s, {} from {}/s", entity_.name,

@@ -42,6 +42,9 @@ class RequestFamilyReader {
     /// Selects the callee by name, and excludes its namesakes in other namespaces and environments.
     [[nodiscard]] std::string matchers_of(const model::EntityRef& ref, const Callee& callee) const {
         std::set<std::string> matchers{promql_matcher(callee.label, "=", callee.senders.front().get(callee.label))};
+        for (const model::Label& label : callee.senders.front().view())
+            if (label.value == ref.environment && is_shared(label, callee.senders))
+                matchers.insert(promql_matcher(label.name, "=", label.value));
         for (auto other = callees_.lower_bound({ref.type, ref.name, "", ""});
              other != callees_.end() && other->first.name == ref.name; ++other) {
             if (other->first == ref) continue;
@@ -60,10 +63,13 @@ class RequestFamilyReader {
         WindowTotals* calls = nullptr;
     };
 
+    static bool is_shared(const model::Label& label, const std::vector<model::Labels>& own) {
+        return std::ranges::all_of(own, [&](const model::Labels& one) { return one.get(label.name) == label.value; });
+    }
+
     static std::string excluding_matcher(const std::vector<model::Labels>& own, const model::Labels& foreign) {
         for (const model::Label& label : own.front().view())
-            if (foreign.get(label.name) != label.value &&
-                std::ranges::all_of(own, [&](const model::Labels& one) { return one.get(label.name) == label.value; }))
+            if (foreign.get(label.name) != label.value && is_shared(label, own))
                 return promql_matcher(label.name, "=", label.value);
         for (const model::Label& label : foreign.view())
             if (std::ranges::none_of(own, [&](const model::Labels& one) { return one.get(label.name) == label.value; }))
@@ -117,10 +123,14 @@ class RequestFamilyReader {
                 sender.callee->rates.quantiles[quantile].keep_larger(resample(samples, false, input_.windows));
             return;
         }
-        add_duration(sender, labels, samples);  // the value of a histogram is its sum
-        for (size_t i = 0; i < samples.size(); ++i)
-            if (samples.histograms[i] && !model::is_stale(samples.values[i]))
-                samples.values[i] = samples.histograms[i]->count;
+        const auto extract = [&samples](double model::Histogram::*field) {
+            for (size_t i = 0; i < samples.size(); ++i)
+                if (samples.histograms[i] && !model::is_stale(samples.values[i]))
+                    samples.values[i] = (*samples.histograms[i]).*field;
+        };
+        extract(&model::Histogram::sum);
+        add_duration(sender, labels, samples);
+        extract(&model::Histogram::count);
         add_count(sender, labels, samples);
     }
 
