@@ -1,8 +1,8 @@
 #include "incident/scheduler.h"
 
+#include "incident/explainer.h"
 #include "incident/stats.h"
 #include "insight/analyzer.h"
-#include "insight/ranking.h"
 
 #include <algorithm>
 #include <array>
@@ -43,14 +43,6 @@ model::TimeRange analyzed_range(const Firing& firing, int64_t now_ms) {
     return {start_ms, std::min(end_ms, start_ms + ANALYZED_WINDOW_MS_MAX)};
 }
 
-/// Without a scope, any trouble in the tenant can be confident, whether or not it concerns the alarm.
-std::optional<insight::Cause> claimed_cause(const insight::Report& report) {
-    if (!report.scope || report.causes.empty()) return std::nullopt;
-    const insight::Cause& first = report.causes.front();
-    if (first.confidence < insight::CONFIDENT_CAUSE) return std::nullopt;
-    return insight::Cause{.entity = first.entity, .confidence = first.confidence, .summary = first.summary};
-}
-
 }  // namespace
 
 bool AnalysisScheduler::is_due() const {
@@ -87,7 +79,7 @@ std::vector<FiringPtr> AnalysisScheduler::next_batch(int64_t now_ms) {
 
 std::optional<insight::Findings> AnalysisScheduler::examine(const Firing& lead, const insight::Windows& windows) const {
     const auto explains_lead = [&lead](const insight::Findings& findings) {
-        return claimed_cause(insight::Ranking(findings).report(lead.subject(), lead.about.environment)).has_value();
+        return claimed_cause(lead, Explainer(findings).report(lead)).has_value();
     };
     insight::Windows with_gap = windows;
     with_gap.baseline_start_ms -= BASELINE_GAP_MS;
@@ -102,23 +94,23 @@ std::optional<insight::Findings> AnalysisScheduler::examine(const Firing& lead, 
 
 void AnalysisScheduler::analyze(const std::vector<FiringPtr>& batch, int64_t now_ms) {
     model::TimeRange range = analyzed_range(*batch.front(), now_ms);
-    std::map<std::pair<std::optional<model::EntityRef>, std::string>, std::vector<FiringPtr>> by_scope;
+    std::map<std::tuple<std::optional<model::EntityRef>, std::string, std::string>, std::vector<FiringPtr>> by_scope;
     for (const FiringPtr& firing : batch) {
         range.from_ms = std::min(range.from_ms, analyzed_range(*firing, now_ms).from_ms);
-        by_scope[{firing->subject(), firing->about.environment}].push_back(firing);
+        by_scope[{firing->subject(), firing->about.environment, firing->name}].push_back(firing);
     }
     const auto findings = examine(*batch.front(), insight::windows_of(range.from_ms, range.to_ms));
     if (!findings) return;
     examinations_total.add();
-    const insight::Ranking ranking(*findings);
+    Explainer explainer(*findings);
     Analysis analysis{.at_ms = now_ms, .start_ms = range.from_ms, .end_ms = range.to_ms};
     for (const auto& [scope, firings] : by_scope) {
-        const Firing& first = *firings.front();
-        insight::Report report = ranking.report(first.subject(), first.about.environment);
-        analysis.cause = claimed_cause(report);
-        analysis.report_id = parts_.store(first, now_ms, std::move(report));
-        for (const FiringPtr& firing : firings)
+        const insight::Report report = explainer.report(*firings.front());
+        analysis.report_id = parts_.store(*firings.front(), now_ms, report);
+        for (const FiringPtr& firing : firings) {
+            analysis.cause = claimed_cause(*firing, report);
             parts_.tracker.add_analysis(*firing, analysis);
+        }
     }
     analyzed_alarms_total.add(batch.size());
 }

@@ -1,0 +1,26 @@
+#include "incident/explainer.h"
+
+#include <doctest/doctest.h>
+
+namespace belfry::incident {
+
+TEST_CASE("a full disk does not explain a host's other resources or file systems") {
+    const model::EntityRef host{.type = model::EntityType::host, .name = "web-1"};
+    const insight::Findings findings{.all = {{.kind = insight::FindingKind::saturation,
+                                              .entity = host,
+                                              .strength = 1,
+                                              .resource = "disk",
+                                              .summary = "Disk space usage of /srv on web-1 is 100%"}}};
+    Explainer explainer(findings);
+    const auto explains = [&](const char* name, const char* summary) {
+        const Firing firing{.name = name, .about = {.summary = summary, .entities = {host}}};
+        return claimed_cause(firing, explainer.report(firing)).has_value();
+    };
+    CHECK(explains("Uploads fail", "POST /upload fails on web-1"));
+    CHECK(explains("NodeFilesystemFull", "NodeFilesystemFull on web-1, mountpoint=/srv: 1"));
+    CHECK_FALSE(explains("Disk nearly full", "/mnt on web-1 has 0% free space"));
+    CHECK_FALSE(explains("Memory low", ""));
+    CHECK_FALSE(explains("Clock is off", ""));
+}
+
+}  // namespace belfry::incident
