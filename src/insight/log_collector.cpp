@@ -1,4 +1,5 @@
-#include "entity/selectors.h"
+#include "insight/entity_selectors.h"
+#include "insight/log_operations.h"
 #include "insight/log_sample.h"
 #include "insight/log_statement.h"
 #include "insight/wording.h"
@@ -11,11 +12,12 @@ constexpr double LOG_STRENGTH_MIN = 0.05;
 constexpr size_t LOG_FINDINGS_PER_KIND = 2;
 constexpr double WARNING_RELEVANCE = 0.6;
 constexpr double NEW_PATTERN_RELEVANCE = 0.5;
-constexpr double NOTICEABLE_LOG_SHARE = 0.002;  // of the entity's lines
-constexpr size_t COMPANION_PATTERNS_MAX = 64;   // the most frequent ones
-constexpr double REGULAR_LOG_SHARE = 0.9;       // a statement that fewer requests log depends on their input
-constexpr double MISSING_LOG_RELEVANCE = 0.85;
-constexpr double UNTRACED_LOG_RELEVANCE = 0.35;  // without trace IDs, the traffic mix may have changed
+constexpr double NOTICEABLE_LOG_SHARE = 0.002;   // of the entity's lines
+constexpr size_t COMPANION_PATTERNS_MAX = 64;    // the most frequent ones
+constexpr double REGULAR_LOG_SHARE = 0.9;        // a statement that fewer requests log depends on their input
+constexpr double UNTRACED_LOG_RELEVANCE = 0.33;  // without trace IDs, the traffic mix may have changed
+constexpr double LOG_SHORTFALL = 0.6;            // of the usual lines: two statements can share a pattern
+constexpr double LOG_DROP_SCORE_MIN = 3;
 constexpr double REWORDED_LOG_RELEVANCE = 0.3;
 
 /// The lines of one pattern in one window.
@@ -31,6 +33,16 @@ struct PatternLines {
     int64_t first_ns = INT64_MAX;
     int64_t last_ns = INT64_MIN;
 
+    /// In the order of their requests.
+    void add(const EntityLogs::Line& line, PeriodNs window) {
+        if (requests.empty() || requests.back().id != line.request) requests.push_back({line.request});
+        ++requests.back().lines;
+        ++lines;
+        if (line.has_trace_id) ++traced_lines;
+        slots.set(window.slot_of(line.time_ns));
+        first_ns = std::min(first_ns, line.time_ns);
+        last_ns = std::max(last_ns, line.time_ns);
+    }
     [[nodiscard]] double request_count() const { return static_cast<double>(requests.size()); }
 };
 
@@ -42,6 +54,8 @@ struct ComparedPattern {
     [[nodiscard]] const PatternLines& before() const { return windows[LOG_BASELINE]; }
     [[nodiscard]] const PatternLines& during() const { return windows[LOG_INCIDENT]; }
     [[nodiscard]] bool is_problem() const { return is_error_log_level(level) || level == "warn"; }
+    /// Debug lines come and go with the log level.
+    [[nodiscard]] bool is_routine() const { return !is_problem() && level != "debug" && level != "trace"; }
 };
 
 /// The most frequent first.
@@ -57,16 +71,8 @@ std::vector<ComparedPattern> mine_log_patterns(EntityLogs& logs, const std::arra
     }
     for (const size_t window : {LOG_BASELINE, LOG_INCIDENT}) {
         std::ranges::sort(logs.windows[window].lines, {}, &EntityLogs::Line::request);
-        for (const EntityLogs::Line& line : logs.windows[window].lines) {
-            PatternLines& sum = out[pattern_of_kind[line.kind]].windows[window];
-            if (sum.requests.empty() || sum.requests.back().id != line.request) sum.requests.push_back({line.request});
-            ++sum.requests.back().lines;
-            ++sum.lines;
-            if (line.has_trace_id) ++sum.traced_lines;
-            sum.slots.set(periods[window].slot_of(line.time_ns));
-            sum.first_ns = std::min(sum.first_ns, line.time_ns);
-            sum.last_ns = std::max(sum.last_ns, line.time_ns);
-        }
+        for (const EntityLogs::Line& line : logs.windows[window].lines)
+            out[pattern_of_kind[line.kind]].windows[window].add(line, periods[window]);
     }
     return out;
 }
@@ -89,8 +95,13 @@ struct MissingLines {
     double strength = 0;
 };
 
-MissingLines find_missing_lines(const ComparedPattern& pattern, const ComparedPattern& companion) {
-    constexpr double SHORTFALL = 0.6;  // of the usual lines: two statements can share a pattern
+double shared_requests(const PatternLines& a, const PatternLines& b) {
+    return static_cast<double>(
+        std::ranges::count_if(lines_per_companion(a, b), [](double ratio) { return ratio > 0; }));
+}
+
+/// A request lacks the pattern if it has at most `shortfall` times the usual lines.
+MissingLines find_missing_lines(const ComparedPattern& pattern, const ComparedPattern& companion, double shortfall) {
     if (companion.before().requests.empty() || companion.during().requests.empty() ||
         pattern.before().request_count() < REGULAR_LOG_SHARE * companion.before().request_count())
         return {};
@@ -100,7 +111,7 @@ MissingLines find_missing_lines(const ComparedPattern& pattern, const ComparedPa
         usual.begin() + static_cast<ptrdiff_t>((1 - REGULAR_LOG_SHARE) * static_cast<double>(usual.size()));
     std::ranges::nth_element(usual, low);
     if (*low == 0) return {};
-    const double limit = is_traced ? SHORTFALL * *low : 0;
+    const double limit = is_traced ? shortfall * *low : 0;
     const auto lacking = [&](const std::vector<double>& ratios) {
         return Proportion{
             static_cast<double>(std::ranges::count_if(ratios, [&](double ratio) { return ratio <= limit; })),
@@ -109,8 +120,8 @@ MissingLines find_missing_lines(const ComparedPattern& pattern, const ComparedPa
     const Proportion before = lacking(usual);
     const Proportion during = lacking(lines_per_companion(pattern.during(), companion.during()));
     const double score = proportion_score(before, during) * independent_share(during.count, companion.during().slots);
-    return {during, certainty_of_score(score) * (during.value() - before.value()) *
-                        (is_traced ? MISSING_LOG_RELEVANCE : UNTRACED_LOG_RELEVANCE)};
+    return {during, certainty_of_score(score) * skipped_step_relevance(before, during) *
+                        (is_traced ? 1 : UNTRACED_LOG_RELEVANCE)};
 }
 
 /// Finds the changes in the logs of one entity. All arguments outlive it.
@@ -124,12 +135,41 @@ class LogComparison {
           patterns_(mine_log_patterns(logs, periods_)),
           traffic_growth_(find_traffic_growth()) {}
 
+    /// Whether a pattern dropped, and traces can tell if its requests did too.
+    [[nodiscard]] bool needs_operations() const {
+        return std::ranges::any_of(patterns_, [&](const ComparedPattern& pattern) {
+            const Proportion before{pattern.before().traced_lines, minutes_of(pattern, LOG_BASELINE)};
+            const Proportion during{pattern.during().lines, minutes_of(pattern, LOG_INCIDENT)};
+            return pattern.is_routine() &&
+                   std::min(coverage_of(pattern, LOG_BASELINE), coverage_of(pattern, LOG_INCIDENT)) >= 1 &&
+                   during.value() < before.value() / 2 && rate_score(during, before) > LOG_DROP_SCORE_MIN;
+        });
+    }
+
+    /// A statement that is the only one of its operation has no companion, so spans take that role.
+    void find_silent_operations(LoggedOperations& operations) {
+        ComparedPattern any_line;
+        for (const size_t window : {LOG_BASELINE, LOG_INCIDENT})
+            for (const EntityLogs::Line& line : logs_.windows[window].lines)
+                if (line.has_trace_id) any_line.windows[window].add(line, periods_[window]);
+        for (auto& [name, requests] : operations) {
+            ComparedPattern operation{.text = name};
+            for (const size_t window : {LOG_BASELINE, LOG_INCIDENT}) {
+                std::ranges::sort(requests[window], {}, &EntityLogs::Line::request);
+                for (const EntityLogs::Line& request : requests[window])
+                    if (request.time_ns <= any_line.during().last_ns)  // later lines may not have arrived
+                        operation.windows[window].add(request, periods_[window]);
+            }
+            add_silent_operation(operation, find_missing_lines(any_line, operation, 0));
+        }
+    }
+
     void run(Findings& out) {
         for (const ComparedPattern& pattern : patterns_)
             find_surge(pattern);
         const auto frequent = std::span(patterns_).first(std::min(patterns_.size(), COMPANION_PATTERNS_MAX));
         for (const ComparedPattern& pattern : frequent)
-            if (!pattern.is_problem()) find_stop(pattern, frequent);
+            if (pattern.is_routine()) find_stop(pattern, frequent);
         std::ranges::stable_sort(found_, std::greater<>(), [](const auto& one) { return one.first.strength; });
         std::map<FindingKind, size_t> counts;
         for (auto& [finding, pattern] : found_) {
@@ -164,11 +204,7 @@ class LogComparison {
     }
 
     [[nodiscard]] std::string query_of(const ComparedPattern& pattern) const {
-        const entity::Entity* known = entities_.graph.find(ref_);
-        const entity::Entity unknown{.ref = ref_};
-        std::string out =
-            selectors_of(entities_.graph, entities_.resource_keys, known != nullptr ? *known : unknown).logs +
-            log_pattern_filters(pattern.text);
+        std::string out = entity_selectors(entities_, ref_).logs + log_pattern_filters(pattern.text);
         if (pattern.is_problem())
             query::append_quoted(out.append(" | ").append(model::LEVEL_LABEL).append("="), pattern.level);
         return out;
@@ -204,9 +240,10 @@ class LogComparison {
                     .strength = strength,
                     .effect = added,
                     .onset_ms = is_onset_known ? lines.first_ns / 1'000'000 : 0,
-                    .summary = fmt::format("{} logs \"{}\" {} times per minute, up from {}", ref_.name,
-                                           log_pattern_excerpt(pattern.text), format_amount(during.value()),
-                                           format_amount(per_minute(pattern, LOG_BASELINE)))},
+                    .summary = fmt::format(
+                        "{} logs \"{}\" {}{} times per minute, up from {}", ref_.name,
+                        log_pattern_excerpt(pattern.text), coverage_of(pattern, LOG_INCIDENT) < 1 ? "about " : "",
+                        format_amount(during.value()), format_amount(per_minute(pattern, LOG_BASELINE)))},
             &pattern);
     }
 
@@ -216,19 +253,17 @@ class LogComparison {
         for (const ComparedPattern& pattern :
              std::span(patterns_).first(std::min(patterns_.size(), 2 * COMPANION_PATTERNS_MAX)))
             if (!pattern.is_problem() && pattern.before().lines == 0)
-                replaced += static_cast<double>(std::ranges::count_if(
-                    lines_per_companion(companion.during(), pattern.during()), [](double ratio) { return ratio > 0; }));
+                replaced += shared_requests(companion.during(), pattern.during());
         return replaced >= REGULAR_LOG_SHARE * missing_requests;
     }
 
     /// A companion that continues shows that the operation still runs, whatever the traffic mix.
     void find_stop(const ComparedPattern& pattern, std::span<const ComparedPattern> companions) {
-        if (pattern.level == "debug" || pattern.level == "trace") return;  // they stop when the log level changes
         MissingLines best;
         const ComparedPattern* best_companion = nullptr;
         for (const ComparedPattern& companion : companions) {
             if (&companion == &pattern || companion.is_problem()) continue;
-            const MissingLines missing = find_missing_lines(pattern, companion);
+            const MissingLines missing = find_missing_lines(pattern, companion, LOG_SHORTFALL);
             if (missing.strength <= best.strength) continue;
             best = missing;
             best_companion = &companion;
@@ -249,6 +284,22 @@ class LogComparison {
             &pattern);
     }
 
+    void add_silent_operation(const ComparedPattern& operation, const MissingLines& missing) {
+        if (missing.strength < LOG_STRENGTH_MIN) return;
+        const ComparedPattern& usual = *std::ranges::max_element(patterns_, {}, [&](const ComparedPattern& pattern) {
+            return shared_requests(operation.before(), pattern.before());
+        });
+        if (!usual.is_routine()) return;
+        found_.emplace_back(Finding{.kind = FindingKind::missing_logs,
+                                    .entity = ref_,
+                                    .strength = missing.strength,
+                                    .effect = missing.during.count,
+                                    .summary = fmt::format("{} no longer logs \"{}\" in {} of {} requests", ref_.name,
+                                                           log_pattern_excerpt(usual.text),
+                                                           format_percent(missing.during.value()), operation.text)},
+                            &usual);
+    }
+
     const entity::Snapshot& entities_;
     const model::EntityRef& ref_;
     const EntityLogs& logs_;
@@ -262,13 +313,20 @@ class LogComparison {
 
 Status collect_logs(const CollectorInput& input, query::Context& context, LogReadLimits limits, Findings& out) {
     auto sample = TRY(read_log_sample(input, context, limits, out.not_examined));
+    std::optional<std::map<model::EntityRef, LoggedOperations>> operations;
     for (auto& [ref, logs] : sample) {
         TRY(context.check());
-        if (logs.patterns.others() > 0)
+        if (logs.patterns.others() > 0) {
             out.not_examined.push_back(
                 {"logs", fmt::format("The logs of {} have too many patterns to compare", ref.name)});
-        else
-            LogComparison(input, ref, logs).run(out);
+            continue;
+        }
+        LogComparison comparison(input, ref, logs);
+        if (comparison.needs_operations()) {
+            if (!operations) operations = read_logged_operations(input, context, out.not_examined);
+            comparison.find_silent_operations((*operations)[ref]);
+        }
+        comparison.run(out);
     }
     return {};
 }

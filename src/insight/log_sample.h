@@ -41,7 +41,7 @@ struct EntityLogs {
 
 struct LogReadLimits {
     uint64_t whole_bytes = 24 << 20;  // the smallest services are read completely, up to this total
-    size_t error_blocks = 96;         // of the other services
+    size_t error_blocks = 160;        // of the other services
     size_t other_blocks = 64;
     size_t lines_per_block = 500;
 };

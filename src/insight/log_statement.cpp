@@ -1,5 +1,6 @@
 #include "insight/log_statement.h"
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 #include "query/literal.h"
 #include "query/logql/found_patterns.h"
@@ -8,8 +9,9 @@ namespace belfry::insight {
 namespace {
 
 constexpr std::string_view LOG_PLACEHOLDER = "<_>";
-constexpr size_t STATEMENT_WORDS_MAX = 32;  // what follows is mostly payload
-constexpr size_t EXCERPT_BYTES_MAX = 160;
+constexpr size_t STATEMENT_WORDS_MAX = 48;  // what follows is mostly payload
+constexpr size_t EXCERPT_HEAD_BYTES = 70;
+constexpr size_t EXCERPT_TAIL_BYTES = 90;  // wrapped errors end with their cause
 constexpr size_t FILTER_BYTES_MIN = 3;
 
 /// The first quoted value that follows one of `keys`, with its escapes, as a line filter sees it.
@@ -56,6 +58,14 @@ std::vector<std::string_view> constant_parts(std::string_view pattern) {
     return out;
 }
 
+/// A level, or the name of a trace or span ID.
+bool is_log_header_part(std::string_view part) {
+    constexpr std::string_view WORDS[] = {"debug", "info", "warn", "warning", "error", "fatal", "traceid", "spanid"};
+    std::string word = lower(part);
+    std::erase_if(word, [](char c) { return std::string_view(" _.-:=,|[]").find(c) != std::string_view::npos; });
+    return std::ranges::find(WORDS, word) != std::end(WORDS);
+}
+
 }  // namespace
 
 std::string_view log_statement_of(std::string_view line, std::string& buffer) {
@@ -77,11 +87,14 @@ std::string log_pattern_filters(std::string_view pattern) {
 std::string log_pattern_excerpt(std::string_view pattern) {
     std::string out;
     for (const std::string_view part : constant_parts(pattern))
-        out.append(out.empty() ? "" : " … ").append(part);
+        if (!is_log_header_part(part)) out.append(out.empty() ? "" : " … ").append(part);
     std::ranges::replace_if(
         out, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
-    if (out.size() <= EXCERPT_BYTES_MAX) return out;
-    return out.substr(0, utf8_prefix(std::string_view(out).substr(0, EXCERPT_BYTES_MAX))) + "…";
+    if (out.size() <= EXCERPT_HEAD_BYTES + EXCERPT_TAIL_BYTES) return out.empty() ? "…" : out;
+    const std::string_view head =
+        std::string_view(out).substr(0, std::min(EXCERPT_HEAD_BYTES, out.rfind(' ', EXCERPT_HEAD_BYTES)));
+    const size_t tail = std::min(out.size(), out.find(' ', out.size() - EXCERPT_TAIL_BYTES));
+    return out.substr(0, utf8_prefix(head)) + " …" + out.substr(tail);
 }
 
 }  // namespace belfry::insight

@@ -58,6 +58,12 @@ double independent_share(double count, const TimeSlots& slots) {
     return std::min(1.0, INDEPENDENT_EVENTS_PER_SLOT * static_cast<double>(slots.count()) / std::max(1.0, count));
 }
 
+double skipped_step_relevance(Proportion before, Proportion during) {
+    constexpr double ONE_USER_REQUESTS = 2;
+    constexpr double RELEVANCE_MAX = 0.9;  // a harmless release also removes steps
+    return RELEVANCE_MAX * (during.value() - before.value()) * during.count / (during.count + ONE_USER_REQUESTS);
+}
+
 double certainty_of_score(double score) {
     return score * score / (score * score + HALF_CERTAIN_SCORE * HALF_CERTAIN_SCORE);
 }

@@ -49,6 +49,8 @@ struct Proportion {
 [[nodiscard]] double rate_score(Proportion before, Proportion during);
 /// The factor for the score of `count` events that occupy `slots`.
 [[nodiscard]] double independent_share(double count, const TimeSlots& slots);
+/// The added share of requests that skip a step. A few count less, because they can all be one user's.
+[[nodiscard]] double skipped_step_relevance(Proportion before, Proportion during);
 /// From 0 to 1. The best of several hundred tests on noise reaches about 0.3.
 [[nodiscard]] double certainty_of_score(double score);
 

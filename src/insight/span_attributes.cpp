@@ -120,9 +120,10 @@ class AttributeComparison {
         } else {
             out.strength *= OTHER_ATTRIBUTE_RELEVANCE;
         }
-        out.summary = fmt::format("{} of the {} {} requests to {} {}, compared with {} of the others",
-                                  format_percent(bad.value()), is_about_errors() ? "failed" : "slow",
-                                  change_.operation->name->text, out.entity.name, what, format_percent(good.value()));
+        out.summary =
+            fmt::format("{} of the {} {} requests to {} {}, compared with {} of the others",
+                        format_percent(bad.value()), is_about_errors() ? "failed" : "slow",
+                        change_.operation->name->label(), out.entity.name, what, format_percent(good.value()));
         out.evidence = {{.language = "traceql",
                          .query = fmt::format("{{ {} && {} }}", change_.bad_requests, condition_of(key, value))}};
         return out;

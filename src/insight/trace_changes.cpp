@@ -1,6 +1,6 @@
 #include "insight/trace_changes.h"
 
-#include "entity/selectors.h"
+#include "insight/entity_selectors.h"
 #include "insight/wording.h"
 #include "query/literal.h"
 
@@ -15,8 +15,7 @@ using model::EntityType;
 constexpr double TRACE_STRENGTH_MIN = 0.05;
 constexpr double NOTICEABLE_SECONDS = 0.01;
 constexpr double NOTICEABLE_ERROR_SHARE = 0.01;
-constexpr double REGULAR_CALL_SHARE = 0.9;      // a call that fewer requests make depends on their input
-constexpr double CALL_PATTERN_RELEVANCE = 0.8;  // a harmless release also changes calls
+constexpr double REGULAR_CALL_SHARE = 0.9;  // a call that fewer requests make depends on their input
 constexpr double NOTICEABLE_EXTRA_CALLS = 3;
 constexpr double SELECTION_PENALTY = 2;  // the score that an operation reaches by chance
 
@@ -92,7 +91,7 @@ class OperationComparison {
           before_(before),
           during_(during),
           service_(during.service->ref),
-          name_(during.name->text),
+          name_(during.name->label()),
           out_(out) {}
 
     /// An operation without a baseline is compared with `service_outcomes`.
@@ -112,11 +111,7 @@ class OperationComparison {
   private:
     using Usages = std::map<std::optional<EntityRef>, CallProfile::Usage>;  // by target, which may be unknown
 
-    [[nodiscard]] std::string spans_of(const EntityRef& ref) const {
-        const entity::Entity* known = entities_.graph.find(ref);
-        const entity::Entity unknown{.ref = ref};
-        return selectors_of(entities_.graph, entities_.resource_keys, known != nullptr ? *known : unknown).traces;
-    }
+    [[nodiscard]] std::string spans_of(const EntityRef& ref) const { return entity_selectors(entities_, ref).traces; }
     [[nodiscard]] std::string requests() const {
         return spans_of(service_) + " && " + span_name_condition(*during_.name);
     }
@@ -211,7 +206,7 @@ class OperationComparison {
 
     void compare_network(const OperationProfile::Caller& before, const OperationProfile::Caller& during) {
         const auto shift = find_upward_shift(before.network_time, during.network_time);
-        if (!shift) return;
+        if (!shift || shift->score < SELECTION_PENALTY) return;
         const EntityRef& caller = during.service->ref;
         // TraceQL cannot subtract the durations of two spans, so this asks for slow clients of fast servers.
         const double server_s = during_.duration.quantile(0.5);
@@ -226,6 +221,7 @@ class OperationComparison {
     }
 
     void compare_call(const CallProfile& before, const CallProfile& during) {
+        if (during.outcomes.failed == 0 && during.unanswered_duration.values().empty()) return;
         const CallTarget target = target_of_call(entities_.graph, service_, during, before);
         const EntityRef& entity = target.entity ? *target.entity : service_;
         const auto rise =
@@ -235,7 +231,7 @@ class OperationComparison {
                                ? std::nullopt
                                : find_upward_shift(before.unanswered_duration, during.unanswered_duration);
         if (!rise && !shift) return;
-        const std::string calls = fmt::format("{} calls from {}{}", during.name->text, service_.name,
+        const std::string calls = fmt::format("{} calls from {}{}", during.name->label(), service_.name,
                                               target.entity ? " to " + entity.name : "");
         std::string spans = spans_of(service_) + " && " + span_name_condition(*during.name) + " && ";
         spans += entity.type == EntityType::dependency ? spans_of(entity) : "kind != server";
@@ -294,7 +290,7 @@ class OperationComparison {
                                 format_percent(calling.value()), name_, format_percent(1 - before.value())),
                     fmt::format("{{ {} }} !<< {{ {} }}", spans_of(*target), requests()));
             change.score = score;
-            change.relevance = CALL_PATTERN_RELEVANCE * (during.value() - before.value());
+            change.relevance = skipped_step_relevance(before, during);
             change.finding.peer = target;
             change.finding.effect = during.count;
         }
@@ -322,7 +318,7 @@ class OperationComparison {
     const OperationProfile& before_;
     const OperationProfile& during_;
     const EntityRef& service_;
-    const std::string& name_;
+    const std::string name_;
     std::vector<TraceChange>& out_;
 };
 
@@ -383,11 +379,13 @@ void add_traced_graph(const entity::Graph& graph, const TraceProfiles& profiles,
             if (are_comparable(caller.network_time, profile_or_empty(other.callers, id).network_time))
                 edge.has_network_time = true;
         }
-        for (const auto& [id, call] : operation.calls)
-            if (const CallTarget target = target_of_call(graph, service, call, profile_or_empty(other.calls, id));
-                target.entity)
+        for (const auto& [id, call] : operation.calls) {
+            if (!call.callees.contains(nullptr)) continue;
+            const CallTarget target = target_of_call(graph, service, call, profile_or_empty(other.calls, id));
+            if (target.entity)
                 edges[{service, *target.entity}].*count +=
                     target.sends_spans ? call.outcomes.failed : call.outcomes.total;
+        }
     };
     for (const auto& [id, operation] : profiles.baseline.operations())
         add(operation, profile_or_empty(profiles.incident.operations(), id), &Call::baseline_count);

@@ -1,6 +1,7 @@
 #include "insight/trace_requests.h"
 
 #include "base/hash.h"
+#include "base/utf8.h"
 #include "model/peer_attributes.h"
 #include "model/route.h"
 #include "model/span_meaning.h"
@@ -44,6 +45,12 @@ uint64_t port_hash_of(std::span<const model::Attribute> attributes) {
 }
 
 }  // namespace
+
+std::string SpanName::label() const {
+    constexpr size_t LABEL_BYTES_MAX = 80;
+    const size_t size = utf8_prefix(std::string_view(text).substr(0, std::min(LABEL_BYTES_MAX, text.find('\n'))));
+    return size == text.size() ? text : text.substr(0, size) + "…";
+}
 
 model::SpanNeeds TraceRequests::needs() {
     using Field = model::EntityField;

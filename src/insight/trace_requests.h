@@ -24,6 +24,9 @@ struct SpanName {
     std::string text;
     uint64_t id = 0;
     bool is_template = false;  // `*` stands for an ID
+
+    /// Shortened for a sentence: some names are whole SQL statements.
+    [[nodiscard]] std::string label() const;
 };
 
 /// A span by which a trace enters a service, with the service's spans beneath it.

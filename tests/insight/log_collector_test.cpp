@@ -9,6 +9,7 @@ namespace {
 
 struct LoggedRequest {
     test::MemoryLogs& logs;
+    test::MemoryTraces& traces;
     int64_t time_ms = 0;
     int64_t number = 0;
     bool is_incident = false;
@@ -17,14 +18,14 @@ struct LoggedRequest {
         logs.add({{{"service_name", service}},
                   ns_of_ms(time_ms),
                   fmt::format("12:00:{} {}", number, text),
-                  {{"detected_level", level}, {"trace_id", std::to_string(number)}}});
+                  {{"detected_level", level}, {"trace_id", fmt::format("{:032x}", number)}}});
     }
 };
 
 struct LoggingShop : test::SignalFixture {
     explicit LoggingShop(const std::function<void(const LoggedRequest&)>& handle, LogReadLimits limits = {}) {
         for (int64_t time_ms = BASELINE_MS; time_ms < END_MS; time_ms += 1'000)
-            handle({logs, time_ms, time_ms / 1'000, time_ms >= INCIDENT_MS});
+            handle({logs, traces, time_ms, time_ms / 1'000, time_ms >= INCIDENT_MS});
         REQUIRE(collect_logs(input, context, limits, found).ok());
     }
 
@@ -63,6 +64,23 @@ TEST_CASE("a log statement that stops while its operation continues is found") {
         if (!r.is_incident) r.log("info", "payment was accepted");
     });
     CHECK(shop.matches(shop.only(FindingKind::missing_logs)) == 60);
+}
+
+TEST_CASE("the only log statement of an operation has stopped if its spans continue") {
+    for (const bool still_runs : {true, false}) {
+        const LoggingShop shop([&](const LoggedRequest& r) {
+            if (r.number % 2 == 1) return r.log("info", "search");
+            if (!r.is_incident) r.log("info", "INFO 7 trace_id=1f order placed");
+            if (!r.is_incident || still_runs)
+                r.traces.add({.trace = static_cast<uint64_t>(r.number),
+                              .name = "Order",
+                              .service = "cart",
+                              .start_ms = r.time_ms});
+        });
+        REQUIRE(shop.notable().empty() != still_runs);
+        if (still_runs)
+            CHECK(shop.notable()[0].summary == R"(cart no longer logs "order placed" in 100% of Order requests)");
+    }
 }
 
 TEST_CASE("harmless changes in logs are not notable") {

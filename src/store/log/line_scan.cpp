@@ -102,11 +102,12 @@ Status LineScan::find_blocks(const LogFile& file, const LogFile::Tenant& tenant)
     for (uint32_t s = 0; s < tenant.streams.size(); ++s) {
         const LogFile::Stream& stream = tenant.streams[s];
         const model::LabelsView labels(stream.labels);
+        const auto is_wanted_block = [&](const LineBlockSummary& block) { return is_in_range(block); };
+        if (std::ranges::none_of(stream.blocks, is_wanted_block) || !matches(labels)) continue;
         std::vector<uint8_t> may_match;
+        may_match.reserve(stream.blocks.size());
         for (const LineBlockSummary& block : stream.blocks)
             may_match.push_back(is_in_range(block) ? 1 : 0);
-        const bool has_some = std::find(may_match.begin(), may_match.end(), 1) != may_match.end();
-        if (!has_some || !matches(labels)) continue;
         may_match = TRY(file.blocks_with(number, s, wanted_, std::move(may_match), context_));
         TRY(check_fields(file, {number, s, 0}, labels, may_match));
         for (uint32_t b = 0; b < stream.blocks.size(); ++b) {
