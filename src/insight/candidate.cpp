@@ -26,10 +26,23 @@ std::string as_clause(const Finding& finding) {
     return text;
 }
 
+/// Request metrics repeat what spans show, with slightly different numbers.
+bool repeats_spans(const Finding& finding, const Candidate& candidate) {
+    const auto is_from = [](const Finding& one, std::string_view language) {
+        return !one.evidence.empty() && one.evidence.front().language == language;
+    };
+    if (!KindSet{FindingKind::latency, FindingKind::errors}.contains(finding.kind) || !is_from(finding, "promql"))
+        return false;
+    const KindSet same = finding.kind == FindingKind::latency ? LATENCY_KINDS : FAILURE_KINDS;
+    return std::ranges::any_of(candidate.findings, [&](const WeightedFinding& item) {
+        return same.contains(item.finding->kind) && is_from(*item.finding, "traceql");
+    });
+}
+
 void cite_finding(const Finding& finding, Cause& cause) {
     for (const Evidence& evidence : finding.evidence)
         if (cause.evidence.size() < EVIDENCE_PER_CAUSE &&
-            std::ranges::count(cause.evidence, evidence.summary, &Evidence::summary) == 0)
+            std::ranges::count(cause.evidence, evidence.path, &Evidence::path) == 0)
             cause.evidence.push_back(evidence);
 }
 
@@ -73,7 +86,8 @@ Cause Candidate::describe(const model::EntityRef& entity) const {
         cite_finding(*lead.consequence, cause);
     }
     for (const WeightedFinding& item : sorted) {
-        if (item.finding->strength < EVIDENCE_SHARE_MIN * lead.finding->strength) continue;
+        if (item.finding->strength < EVIDENCE_SHARE_MIN * lead.finding->strength || repeats_spans(*item.finding, *this))
+            continue;
         cite_finding(*item.finding, cause);
         if (item.consequence != nullptr) cite_finding(*item.consequence, cause);
     }

@@ -1,6 +1,7 @@
 #include "insight/ranking.h"
 
 #include "insight/attribution.h"
+#include "model/demo_names.h"
 
 #include <algorithm>
 #include <cmath>
@@ -13,6 +14,7 @@ constexpr double LISTED_SCORE_MIN = 0.05;
 constexpr double UNRELATED_RELEVANCE = 0.4;  // the graph may lack an edge, but such a cause is never confident
 
 bool is_demo_node(const Topology::Node& node) {
+    if (node.environments.empty()) return model::is_demo_label("name", node.entity.name);
     return node.environments.size() == 1 && *node.environments.begin() == model::DEMO_ENVIRONMENT;
 }
 

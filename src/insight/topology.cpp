@@ -13,12 +13,17 @@ Topology::Topology(const Findings& findings) {
         (nodes_[from].*forward).insert(to);
         (nodes_[to].*backward).insert(from);
     };
+    std::map<std::pair<size_t, size_t>, double> counts;  // several collectors can report an edge
     for (const Call& call : findings.calls) {
         const size_t caller = add(call.caller);
         const size_t callee = add(call.callee);
         link(caller, &Node::callees, callee, &Node::callers);
         if (call.has_network_time) link(caller, &Node::network_peers, callee, &Node::network_peers);
+        double& count = counts[{caller, callee}];
+        count = std::max(count, call.incident_count);
     }
+    for (const auto& [edge, count] : counts)
+        nodes_[edge.second].requests += count;
     for (const Placement& placement : findings.placements) {
         const size_t resident = add(placement.entity);
         link(resident, &Node::places, add(placement.place), &Node::residents);

@@ -22,6 +22,7 @@ class Topology {
         std::set<size_t> residents;
         std::set<size_t> network_peers;  // the callers and callees with a measured network time
         std::set<std::string> environments;
+        double requests = 0;  // from its callers during the incident; 0 if unknown
         bool is_traced = false;
     };
     using Edges = std::set<size_t> Node::*;

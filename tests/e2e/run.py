@@ -38,6 +38,7 @@ ONE_SERVER = {
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
     "events_test": "restarts servers",
     "incidents_test": "restarts servers, and starts a cluster itself",
+    "insights_test": "starts a cluster itself",
     "full_disk_test": "fills the disk of one process",
     "kubernetes_test": "counts the watches of one server",
     "fleet_test": "starts agents and clusters itself",

@@ -1,0 +1,106 @@
+"""Root-cause analysis over ingested spans and logs. Evidence is tested by running its queries."""
+import json
+import os
+import time
+import urllib.parse
+
+from cluster_test import wait
+from harness import Server, check
+from shards_rig import own_backends
+
+SERVER, CLIENT = 2, 3
+QUERY_PATHS = {"promql": "/api/v1/query_range", "logql": "/loki/api/v1/query_range"}
+
+
+def post(server, path, body, **headers):
+    status, text, _ = server.request("POST", path, json.dumps(body), {"Content-Type": "application/json", **headers})
+    check(status == 200, f"{path}: {status} {text[:300]}")
+    return json.loads(text or "{}")
+
+
+def resource(service, environment):
+    pairs = {"service.name": service, "deployment.environment.name": environment}
+    return {"attributes": [{"key": key, "value": {"stringValue": value}} for key, value in pairs.items()]}
+
+
+def send_shop(server, start, environment, is_faulty):
+    """web calls cart once a second. From `start`, a faulty cart is slow and logs errors for a minute."""
+    spans, lines = {"web": [], "cart": []}, []
+    for second in range(start - 180, start + 60):
+        is_bad = is_faulty and second >= start
+        trace, parent, at_ns = os.urandom(16).hex(), "", second * 10**9
+        duration_ms = (600 if is_bad else 20) + second % 7
+        for depth, (service, kind) in enumerate([("web", SERVER), ("web", CLIENT), ("cart", SERVER)]):
+            span = {"traceId": trace, "spanId": os.urandom(8).hex(), "parentSpanId": parent, "name": "GET /cart"}
+            span.update(kind=kind, startTimeUnixNano=at_ns + depth * 10**6)
+            span.update(endTimeUnixNano=at_ns + (duration_ms - depth) * 10**6)
+            spans[service].append(span)
+            parent = span["spanId"]
+        for text in [f"INFO loaded cart {second}"] + ["ERROR connection pool is exhausted"] * is_bad:
+            lines.append({"timeUnixNano": at_ns, "body": {"stringValue": text}})
+    groups = [{"resource": resource(name, environment), "scopeSpans": [{"spans": own}]} for name, own in spans.items()]
+    post(server, "/v1/traces", {"resourceSpans": groups})
+    logs = {"resource": resource("cart", environment), "scopeLogs": [{"logRecords": lines}]}
+    post(server, "/v1/logs", {"resourceLogs": [logs]})
+
+
+def send_incident(server):
+    """Returns the request that asks for its cause."""
+    start = int(time.time()) - 90
+    send_shop(server, start, "production", is_faulty=True)
+    send_shop(server, start, "staging", is_faulty=False)
+    return {"start": start, "end": start + 60, "scope": {"service": "web", "environment": "production"}}
+
+
+def confident(server, request):
+    return [cause for cause in post(server, "/api/v1/insights", request)["causes"] if cause["confidence"] >= 0.5]
+
+
+def follow_link(server, evidence):
+    link = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(evidence["path"]).query))
+    start, end = (int(ms) // 1000 for ms in link["t"].split(".."))
+    trace_path = "/api/metrics/query_range" if "_over_time(" in link["q"] or "rate(" in link["q"] else "/api/search"
+    query = urllib.parse.urlencode({"query": link["q"], "q": link["q"], "start": start, "end": end, "step": "10s"})
+    status, text, _ = server.request("GET", f"{QUERY_PATHS.get(evidence['language'], trace_path)}?{query}")
+    check(status == 200, (evidence, text))
+    body = json.loads(text)
+    return body.get("traces") or body.get("series") or body.get("data", {}).get("result")
+
+
+def check_cause(server, request):
+    (cause,) = wait("a confident cause", lambda: confident(server, request))
+    check(cause["entity"]["display_name"] == "cart (production)" and "cart" in cause["summary"], cause)
+    check({"traceql", "logql"} <= {evidence["language"] for evidence in cause["evidence"]}, cause)
+    for evidence in cause["evidence"]:
+        check(follow_link(server, evidence), f"no data behind {evidence}")
+
+
+def test_a_slow_callee_is_the_cause_only_in_its_window_environment_and_tenant():
+    with Server("--set", "host.enabled=false") as server:
+        request = send_incident(server)
+        check_cause(server, request)
+        check(not confident(server, {**request, "start": request["start"] - 60, "end": request["start"]}), "before")
+        check(not confident(server, {**request, "scope": {"name": "web", "environment": "staging"}}), "staging")
+        empty = post(server, "/api/v1/insights", request, **{"X-Scope-OrgID": "other"})
+        check(not empty["causes"] and "scope" not in empty and "not found" in empty["warnings"][0], empty)
+        check({"traces", "logs", "metrics"} <= {omission["signal"] for omission in empty["not_examined"]}, empty)
+        guess = post(server, "/api/v1/insights", {**request, "scope": "WEB"})
+        check(guess["scope"]["environment"] == "production" and "web (staging)" in guess["warnings"][0], guess)
+        check(server.request("POST", "/api/v1/insights", '{"start": "soon"}')[0] == 400, "an invalid time")
+
+
+def test_a_collector_that_exceeds_a_query_limit_is_reported():
+    with Server("--set", "query.series_max=1") as server:
+        request = send_incident(server)
+        samples = [(request["start"] * 1000, 1), (request["end"] * 1000, 2)]
+        server.write([({"__name__": "http_requests_total", "service": name}, samples) for name in "ab"])
+        report = post(server, "/api/v1/insights", request)
+        check(any("more than 1 series" in omission["reason"] for omission in report["not_examined"]), report)
+        check(report["causes"][0]["entity"]["name"] == "cart", "the other collectors still find the cause")
+
+
+def test_every_node_of_a_sharded_cluster_finds_the_cause():
+    with own_backends() as backends, backends.cluster() as cluster:
+        request = send_incident(cluster.leader())
+        for node in cluster.alive():
+            check_cause(node, request)
