@@ -15,8 +15,11 @@ $(RSYSLOG): | build/deps.stamp
 JOURNAL := build/journal/lib/systemd/systemd-journal-remote
 $(JOURNAL): | build/deps.stamp
 	@$(call unpack,build/journal,systemd-journal-remote libmicrohttpd12)
+REDIS := build/redis/usr/bin/redis-server
+$(REDIS): | build/deps.stamp
+	@$(call unpack,build/redis,redis-server redis-tools libjemalloc2 liblzf1 libatomic1)
 
-NODE_CLIENTS := $(patsubst %,tests/clients/%/node_modules/.package-lock.json,otel-metrics otel-traces kafka logs mcp)
+NODE_CLIENTS := $(patsubst %,tests/clients/%/node_modules/.package-lock.json,otel-metrics otel-traces kafka logs mcp shop)
 tests/clients/otel-traces/node_modules/.package-lock.json: NPM_FLAGS := --omit=optional
 # tracers that Debian does not have
 PYTHON_TRACERS := build/python-tracers
@@ -24,7 +27,7 @@ $(PYTHON_TRACERS)/installed: tests/clients/otel-traces/requirements.txt | build/
 	@rm -rf $(@D) && /usr/bin/python3 -m pip install -q --root-user-action=ignore --target $(@D) -r $< && touch $@
 
 .PHONY: client-test
-CLIENT_INPUTS := $(PEERS) $(NODE_CLIENTS) $(PYTHON_TRACERS)/installed $(RSYSLOG) $(JOURNAL)
+CLIENT_INPUTS := $(PEERS) $(NODE_CLIENTS) $(PYTHON_TRACERS)/installed $(RSYSLOG) $(JOURNAL) $(REDIS)
 CLIENT_SECONDS ?= 20
 client-test: release test-deps $(CLIENT_INPUTS)
 	@PATH="$$PWD/build/peers/usr/bin:$$PWD/build/rsyslog/usr/sbin:$$PWD/build/journal/lib/systemd:$$PATH" BELFRY=build/release/belfry \

@@ -92,7 +92,7 @@ screenshots: web $(if $(BELFRY),,release test-deps)
 
 ## drills: inject failures and check the notifications, on an accelerated clock (as root); DRILL_VERBOSE=1 prints the messages
 .PHONY: drills
-drills: release test-deps $(NODE_CLIENTS)
+drills: release test-deps $(NODE_CLIENTS) $(REDIS)
 	@BELFRY=build/release/belfry TEST_JOBS=$${TEST_JOBS:-$$(($$(nproc) + 1))} python3 tests/e2e/run.py \
 	  $(basename $(notdir $(wildcard tests/e2e/drills_*_test.py))) $(call report,3-drills)
 

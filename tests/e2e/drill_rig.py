@@ -82,6 +82,7 @@ class Machine:
     def __init__(self, name, directory, clock):
         self.name, self.root, self.clock = name, f"{directory}/{name}", clock
         self.rates, self.totals = {"idle": 100}, collections.Counter()
+        self.programs = ["init"]  # `rates` has the CPU ticks of each
         self.available_kib, self.booted, self.updated = 4_000_000, clock.now() - 86400, clock.elapsed()
         self.disks = {"/var": "size=400m", "/srv": "size=4m,nr_inodes=200", "/mnt": "size=4m"}
         for path, options in self.disks.items():
@@ -108,6 +109,8 @@ class Machine:
             files["pressure/" + name] = "".join(
                 f"{kind} avg10=0.00 avg60=0.00 avg300=0.00 total={total[name]}\n" for kind in ("some", "full")
             )
+        for pid, name in enumerate(self.programs, 1):
+            files[f"{pid}/stat"] = f"{pid} ({name}) S{' 0' * 10} {total[name]}{' 0' * 38}\n"
         for name, text in files.items():
             write_file(f"{self.root}/proc/{name}", text)
 
