@@ -100,7 +100,7 @@ export const journeys = [
       await picture(p, 'alarms-editor-dark');
       await p.getByRole('button', { name: 'Create alarm' }).click();
       await until('the list', () => path(p).startsWith('/alarms?'));
-      const ringing = p.locator('.arow', { hasText: 'Load seen' });
+      const ringing = p.locator('.arow:not(.agrp)', { hasText: 'Load seen' });
       await until('it rings', async () => (await ringing.locator('.c-alarm').count()) > 0, RING_MS);
       await until(
         'the badge counts it',
@@ -251,7 +251,9 @@ export const journeys = [
     await p.goto(m.base + '/');
     await until('Home', () => p.locator('.tiles').count());
     await pressSequence(p, 'g a');
-    await until('the list', async () => (await p.locator('.abody .arow a').count()) > 10);
+    await p.locator('.incident-row').waitFor();
+    await p.keyboard.press('j');
+    assert.match(await p.evaluate(() => document.activeElement.innerText), /^Incident/);
     await p.keyboard.press('j');
     await p.keyboard.press('j');
     assert.match(await p.evaluate(() => document.activeElement.innerText), /Payment failures/);
@@ -275,7 +277,7 @@ export const journeys = [
     const w = await watched(browser, m.base),
       p = w.page;
     await p.goto(m.base + '/alarms');
-    await until('rows', async () => (await p.locator('.abody .arow a').count()) > 10);
+    await until('rows', async () => (await p.locator('.abody .name').count()) > 10);
     assert.ok(
       (await p.locator('.abody .arow').count()) < 80,
       'only what is on screen is in the page',
@@ -283,11 +285,11 @@ export const journeys = [
     await p.getByRole('button', { name: /^FIRING/ }).click();
     await until(
       'only those in ALARM',
-      async () => (await p.locator('.abody .arow a').count()) === 2 && /show=ALARM/.test(path(p)),
+      async () => (await p.locator('.abody .name').count()) === 2 && /show=ALARM/.test(path(p)),
     );
     await p.getByRole('button', { name: /^FIRING/ }).click();
     await p.getByLabel('Find an alarm').fill('edge-3');
-    await until('three are found', async () => (await p.locator('.abody .arow a').count()) === 3);
+    await until('three are found', async () => (await p.locator('.abody .name').count()) === 3);
     await p.getByLabel('Find an alarm').fill('nothing is called so');
     await until('said', async () =>
       /None of .* matches|No matching alarms/.test(await text(p, '.alist')),
@@ -304,7 +306,7 @@ export const journeys = [
   }),
 
   journey(
-    'definitions, methods, silences, routing, monitors, users: each can be changed',
+    'definitions, methods, silences, routing, users: each can be changed',
     async ({ browser }) => {
       const m = await startMock();
       const w = await watched(browser, m.base, { expect: [/400/] }),
@@ -376,7 +378,7 @@ export const journeys = [
     await until('cards', async () => (await p.locator('.acard').count()) > 3);
     await noSideways(p, 'the cards');
     await picture(p, 'alarms-dark-390');
-    await p.locator('.acard a').first().click();
+    await p.locator('.acard .card').first().click();
     await until('the page of one', async () => /Checkout slow/.test(await text(p, '.adetail .dt')));
     await until('its chart', () => p.locator('.adetail .uplot canvas').count());
     await noSideways(p, 'the page of one');

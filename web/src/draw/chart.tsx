@@ -30,7 +30,7 @@ import {
 } from './paint.ts';
 import { SELECTION_KEYS, useSelection } from './selection.tsx';
 import { Tip, type TipRow } from './tip.tsx';
-import { UnusualButton } from './unusual_button.tsx';
+import { UnusualButton } from '../parts/unusual_button.tsx';
 
 export type { Limit, Shade };
 /** How one series differs from the others of its chart. */

@@ -10,7 +10,7 @@ import { crossMs, momentMs, setAbsolute, setRange } from '../state/time.ts';
 import { page } from '../state/url.ts';
 import { fit, pieces, strokePieces, type Line } from './canvas.ts';
 import { SELECTION_KEYS, useSelection } from './selection.tsx';
-import { UnusualButton } from './unusual_button.tsx';
+import { UnusualButton } from '../parts/unusual_button.tsx';
 
 const LEAST_PART_MS = 5000;
 

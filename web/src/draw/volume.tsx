@@ -9,7 +9,7 @@ import { ALARM_WINDOW_S } from '../state/chart_actions.ts';
 import { dark, token } from '../state/theme.ts';
 import { fit } from './canvas.ts';
 import { SELECTION_KEYS, useSelection } from './selection.tsx';
-import { UnusualButton } from './unusual_button.tsx';
+import { UnusualButton } from '../parts/unusual_button.tsx';
 
 const LEFT = 48,
   RIGHT = 16,

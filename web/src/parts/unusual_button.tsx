@@ -1,6 +1,6 @@
 import { can } from '../api/session.ts';
 import type { Unit } from '../lib/units.ts';
-import { Ico } from '../parts/icon.tsx';
+import { Ico } from './icon.tsx';
 import { anomalyRequest, type ChartQuery } from '../state/chart_actions.ts';
 
 /** "Alert when unusual", in a corner of a chart. */
