@@ -82,6 +82,8 @@ std::string describe_events(const model::EntityRef& subject, const EventHistory&
     const std::string at = event_time_of_day(event);
     if (event.kind == events::EventKind::deployment && !event.version.empty())
         return fmt::format("Version {} of {} was deployed at {}", event.version, subject.name, at);
+    if (event.kind == events::EventKind::rollback && !event.version.empty())
+        return fmt::format("{} was rolled back to version {} at {}", subject.name, event.version, at);
     if (event.kind == events::EventKind::reboot && event.author.empty())
         return fmt::format("Host {} rebooted at {}", subject.name, at);
     const bool repeats = role_of_event(event.kind).kind == FindingKind::crash && history.incident_count > 1;

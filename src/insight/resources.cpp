@@ -190,8 +190,9 @@ class ResourceComparison {
             shift.high = theirs.high;
             comparison =
                 fmt::format(", compared with {} for earlier instances", format_resource(scale_.unit, shift.usual));
-        } else if (scale_.unit != ResourceUnit::ratio &&
-                   !established_instances_.contains(group.labels.get("instance"))) {
+        } else if (scale_.unit == ResourceUnit::ratio) {
+            comparison = ", with no earlier data";
+        } else if (!established_instances_.contains(group.labels.get("instance"))) {
             return;
         }
         const double strength =

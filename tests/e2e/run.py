@@ -17,6 +17,7 @@ BUILDS = ("package_test",)  # needs what `make package-test` builds
 # Slow, so they run only by name: `make drills`, `make runbook-test` and `make test-kubernetes`.
 BY_NAME = (
     "drills_belfry_test",
+    "drills_causes_test",
     "drills_deployments_test",
     "drills_events_test",
     "drills_hosts_test",
