@@ -11,6 +11,7 @@ namespace {
 constexpr double LOG_STRENGTH_MIN = 0.05;
 constexpr size_t LOG_FINDINGS_PER_KIND = 2;
 constexpr double WARNING_RELEVANCE = 0.6;
+constexpr double FIRST_LOGS_RELEVANCE = 0.3;
 constexpr double NEW_PATTERN_RELEVANCE = 0.5;
 constexpr double NOTICEABLE_LOG_SHARE = 0.002;   // of the entity's lines
 constexpr size_t COMPANION_PATTERNS_MAX = 64;    // the most frequent ones
@@ -133,7 +134,9 @@ class LogComparison {
           logs_(logs),
           periods_{baseline_period(input.windows), incident_period(input.windows)},
           patterns_(mine_log_patterns(logs, periods_)),
-          traffic_growth_(find_traffic_growth()) {}
+          traffic_growth_(find_traffic_growth()),
+          collection_began_(logs.is_new &&
+                            std::ranges::count(patterns_, std::string_view("info"), &ComparedPattern::level) > 0) {}
 
     /// Whether a pattern dropped, and traces can tell if its requests did too.
     [[nodiscard]] bool needs_operations() const {
@@ -231,6 +234,7 @@ class LogComparison {
         relevance *= persistence_of(pattern) * (1 + share / (share + NOTICEABLE_LOG_SHARE)) / 2;
         if (!is_error_log_level(pattern.level))
             relevance *= pattern.is_problem() ? WARNING_RELEVANCE : NEW_PATTERN_RELEVANCE;
+        if (collection_began_) relevance *= FIRST_LOGS_RELEVANCE;
         const double strength = certainty_of_score(score) * relevance;
         if (strength < LOG_STRENGTH_MIN) return;
         const bool is_onset_known = before.count == 0 && coverage_of(pattern, LOG_INCIDENT) >= 1;
@@ -306,6 +310,7 @@ class LogComparison {
     const std::array<PeriodNs, 2> periods_;
     const std::vector<ComparedPattern> patterns_;
     const double traffic_growth_;
+    const bool collection_began_;  // as opposed to a service that logs only when something is wrong
     std::vector<std::pair<Finding, const ComparedPattern*>> found_;
 };
 

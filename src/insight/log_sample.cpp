@@ -61,12 +61,13 @@ class LogSampler {
           periods_{baseline_period(input.windows), incident_period(input.windows)} {}
 
     [[nodiscard]] Result<std::map<model::EntityRef, EntityLogs>> run() {
-        for (const size_t window : {LOG_INCIDENT, LOG_BASELINE}) {
-            TRY(list_streams(window));
-            if (stored_lines_[window] > 0) continue;
-            omit(window == LOG_INCIDENT ? "There are no logs in the time range" : "There are no logs in the baseline");
-            if (window == LOG_INCIDENT || !TRY(has_earlier_logs())) return std::map<model::EntityRef, EntityLogs>();
+        TRY(list_streams(LOG_INCIDENT));
+        if (streams_.empty()) {
+            omit("There are no logs in the time range");
+            return std::map<model::EntityRef, EntityLogs>();
         }
+        TRY(list_streams(LOG_BASELINE));
+        TRY(find_new_senders());
         const std::vector<Sender*> large = TRY(read_small_senders());
         if (!large.empty()) TRY(sample(large));
         std::map<model::EntityRef, EntityLogs> out;
@@ -86,13 +87,24 @@ class LogSampler {
 
     void omit(std::string reason) { omissions_.push_back({"logs", std::move(reason)}); }
 
-    /// Without any, collection has just begun, and every pattern would look new.
-    [[nodiscard]] Result<bool> has_earlier_logs() {
+    [[nodiscard]] Status find_new_senders() {
         constexpr int64_t DAY_NS = 86'400'000'000'000;
+        const auto lacks_baseline = [](const auto& one) {
+            return one.second.logs.windows[LOG_BASELINE].stored_lines == 0;
+        };
+        if (std::ranges::none_of(senders_, lacks_baseline)) return {};
         const int64_t to_ns = periods_[LOG_BASELINE].from_ns;
-        return !TRY(input_.sources.logs.volumes(context_,
-                                                {.from_ns = std::max(to_ns, DAY_NS) - DAY_NS, .to_ns = to_ns}))
-                    .empty();
+        const auto earlier = TRY(input_.sources.logs.streams(context_, {std::max(to_ns, DAY_NS) - DAY_NS, to_ns}));
+        std::set<std::string_view> known;
+        for (const model::Labels& stream : earlier)
+            known.insert(stream.get(LOG_SERVICE_LABEL));
+        size_t count = 0;
+        for (auto& one : senders_) {
+            one.second.logs.is_new = lacks_baseline(one) && !known.contains(*one.second.names.begin());
+            if (one.second.logs.is_new) ++count;
+        }
+        if (count > 0) omit(fmt::format("There are no earlier logs to compare with for {}", plural(count, "service")));
+        return {};
     }
 
     [[nodiscard]] Status list_streams(size_t window) {

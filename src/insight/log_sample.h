@@ -37,6 +37,7 @@ struct EntityLogs {
     };
     logql::FoundPatterns patterns{INT64_MAX};  // of both windows
     std::array<Window, 2> windows;
+    bool is_new = false;  // it has no lines in the baseline or during the day before
 };
 
 struct LogReadLimits {

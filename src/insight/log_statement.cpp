@@ -58,12 +58,26 @@ std::vector<std::string_view> constant_parts(std::string_view pattern) {
     return out;
 }
 
-/// A level, or the name of a trace or span ID.
+/// A level, the name of a trace or span ID, or punctuation.
 bool is_log_header_part(std::string_view part) {
     constexpr std::string_view WORDS[] = {"debug", "info", "warn", "warning", "error", "fatal", "traceid", "spanid"};
     std::string word = lower(part);
     std::erase_if(word, [](char c) { return std::string_view(" _.-:=,|[]").find(c) != std::string_view::npos; });
-    return std::ranges::find(WORDS, word) != std::end(WORDS);
+    return word.empty() || std::ranges::find(WORDS, word) != std::end(WORDS);
+}
+
+/// Skips header words, and a qualified logger name that a separator follows.
+std::string_view without_log_header(std::string_view text) {
+    for (size_t end = text.find(' '); end != text.npos; end = text.find(' ')) {
+        const std::string_view word = text.substr(0, end);
+        const std::string_view rest = text.substr(std::min(text.size(), text.find_first_not_of(' ', end)));
+        const bool is_logger = std::ranges::count(word, '.') >= 2 && !word.ends_with(':') &&
+                               (rest.starts_with("- ") || rest.starts_with(": ") || rest.starts_with("… "));
+        const bool is_prose = word == "error" || word == "Error";
+        if (is_prose || (!is_logger && !is_log_header_part(word) && word != "…")) break;
+        text = rest;
+    }
+    return text;
 }
 
 }  // namespace
@@ -90,6 +104,7 @@ std::string log_pattern_excerpt(std::string_view pattern) {
         if (!is_log_header_part(part)) out.append(out.empty() ? "" : " … ").append(part);
     std::ranges::replace_if(
         out, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+    out = std::string(without_log_header(out));
     if (out.size() <= EXCERPT_HEAD_BYTES + EXCERPT_TAIL_BYTES) return out.empty() ? "…" : out;
     const std::string_view head =
         std::string_view(out).substr(0, std::min(EXCERPT_HEAD_BYTES, out.rfind(' ', EXCERPT_HEAD_BYTES)));

@@ -116,6 +116,12 @@ class OperationComparison {
         return spans_of(service_) + " && " + span_name_condition(*during_.name);
     }
 
+    [[nodiscard]] std::string direct_calls_to(const EntityRef& target) const {
+        if (target.type == EntityType::dependency)
+            return fmt::format("{{ {} && {} }}", spans_of(service_), spans_of(target));
+        return fmt::format("({{ {} }} > {{ {} }})", spans_of(service_), spans_of(target));
+    }
+
     /// Valid until the next call.
     TraceChange& add(FindingKind kind, const EntityRef& entity, std::string summary, std::string query) {
         return out_.emplace_back(
@@ -288,7 +294,7 @@ class OperationComparison {
                 add(FindingKind::missing_calls, service_,
                     fmt::format("{} calls {} in {} of {} requests, down from {}", service_.name, target->name,
                                 format_percent(calling.value()), name_, format_percent(1 - before.value())),
-                    fmt::format("{{ {} }} !<< {{ {} }}", spans_of(*target), requests()));
+                    fmt::format("{} !<< {{ {} }}", direct_calls_to(*target), requests()));
             change.score = score;
             change.relevance = skipped_step_relevance(before, during);
             change.finding.peer = target;

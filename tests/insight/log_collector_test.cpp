@@ -106,7 +106,9 @@ TEST_CASE("harmless changes in logs are not notable") {
          }},
         {"collection begins",
          [](const LoggedRequest& r) {
-             if (r.is_incident) r.log("error", "timeout");
+             if (!r.is_incident) return;
+             r.log("info", "search");
+             r.log("error", "timeout");
          }},
     };
     for (const auto& change : changes)
@@ -135,6 +137,19 @@ TEST_CASE("a log sample keeps small services and rare errors, and is reported") 
     CHECK(shop.only(FindingKind::missing_logs).entity.name == "audit");
     REQUIRE(shop.found.not_examined.size() == 1);
     CHECK(shop.found.not_examined[0].reason == "The logs of 1 high-volume service were sampled");
+}
+
+TEST_CASE("the first errors of a service that logs nothing else are found") {
+    const LoggingShop shop([](const LoggedRequest& r) {
+        if (r.is_incident) r.log("error", "disk full");
+    });
+    CHECK(shop.only(FindingKind::error_logs).strength > 0.9);
+}
+
+TEST_CASE("an excerpt omits the header of a log line and keeps the end of a long one") {
+    CHECK(log_pattern_excerpt("<_> ERROR [<_>] shop.cart.Orders - order <_> not placed") == "order … not placed");
+    CHECK(log_pattern_excerpt("error reading a.b.c") == "error reading a.b.c");
+    CHECK(log_pattern_excerpt("failed " + std::string(300, 'x') + " disk full") == "failed … disk full");
 }
 
 TEST_CASE("a log statement is the message and the error") {
