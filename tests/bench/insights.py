@@ -154,6 +154,14 @@ def load_logs(server, start_s, is_incident):
     return sum(len(text) for stream in streams for _, text in stream["values"])
 
 
+def register_services(server):
+    """Only current spans write belfry_service_info. Without it, the entity index has to search the stored spans."""
+    for _ in range(3):
+        load_spans(server, int(time.time()) - BATCH_S, False)
+    while b"service-0" not in server.request("GET", "/api/v1/query?query=belfry_service_info")[1]:
+        time.sleep(1)
+
+
 def load(server):
     """Returns the time of the first data."""
     random.seed(1)
@@ -162,6 +170,7 @@ def load(server):
     for offset in range(0, TOTAL_S, BATCH_S):
         load_spans(server, begin_s + offset, offset >= BASELINE_S)
         log_bytes += load_logs(server, begin_s + offset, offset >= BASELINE_S)
+    register_services(server)
     print(f"loaded {SERIES:,} series, {SPANS:,} spans and {log_bytes / 1e9:.2f} GB of logs")
     return begin_s
 
