@@ -38,3 +38,6 @@ export const LOADERS: Record<PageId | 'entity', () => Promise<{ default: Compone
   status: () => import('./pages/status/status.tsx'),
   settings: () => import('./pages/settings/settings.tsx'),
 };
+
+/** "Alert when unusual" opens above any page. */
+export const loadAnomalyDialog = () => import('./pages/alarms/anomaly_dialog.tsx');

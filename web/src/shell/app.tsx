@@ -8,7 +8,7 @@ import { later } from '../parts/later.tsx';
 import { Glyph } from '../parts/state.tsx';
 import { Toasts } from '../parts/toasts.tsx';
 import { Waiting } from '../parts/waiting.tsx';
-import { LOADERS } from '../pages.ts';
+import { loadAnomalyDialog, LOADERS } from '../pages.ts';
 import { PAGES } from '../routes.ts';
 import { anomalyRequest, chartSelection } from '../state/chart_actions.ts';
 import { entityInUrl } from '../state/entity_links.ts';
@@ -127,7 +127,7 @@ effect(() => {
 });
 
 const SelectionBar = later(() => import('./selection_bar.tsx')),
-  AnomalyDialog = later(() => import('../widgets/anomaly_dialog.tsx'));
+  AnomalyDialog = later(loadAnomalyDialog);
 const ChartActions = () =>
   anomalyRequest.value ? (
     <AnomalyDialog {...anomalyRequest.value} />

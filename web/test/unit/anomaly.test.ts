@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isResultOf, newMonitor, unusedName } from '../../src/widgets/anomaly_settings.ts';
+import { isResultOf, newMonitor, unusedName } from '../../src/pages/alarms/anomaly_settings.ts';
 
 test('an anomaly alarm ignores a drop only for errors and latency', () => {
   for (const [query, tail] of [

@@ -21,8 +21,8 @@ import { useWidth } from '../../parts/strip.tsx';
 import { useAsk } from '../../state/live.ts';
 import { useRange } from '../../state/query.ts';
 import { setAbsolute, setRange } from '../../state/time.ts';
-import { monitorUnit } from '../../widgets/anomaly_backtest.tsx';
-import { isResultOf } from '../../widgets/anomaly_settings.ts';
+import { monitorUnit } from './anomaly_backtest.tsx';
+import { isResultOf } from './anomaly_settings.ts';
 
 const HEIGHT = 172,
   DEFAULT_STEP_MS = 60_000,

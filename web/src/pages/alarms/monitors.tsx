@@ -15,9 +15,9 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { usePoll } from '../../state/live.ts';
 import { toast } from '../../state/toast.ts';
 import { href, param } from '../../state/url.ts';
-import { AnomalyBacktest, TrainingNote } from '../../widgets/anomaly_backtest.tsx';
-import { AnomalyFields, useAnomalyEditor } from '../../widgets/anomaly_fields.tsx';
-import { anomalyCondition, newMonitor } from '../../widgets/anomaly_settings.ts';
+import { AnomalyBacktest, TrainingNote } from './anomaly_backtest.tsx';
+import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
+import { anomalyCondition, newMonitor } from './anomaly_settings.ts';
 import { MonitorChart, queryOfMonitor } from './monitor_chart.tsx';
 import { pageOf } from './value_chart.tsx';
 

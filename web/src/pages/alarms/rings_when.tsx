@@ -18,7 +18,7 @@ import { Painted } from '../../parts/promql_field.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Chip } from '../../parts/state.tsx';
 import { href } from '../../state/url.ts';
-import { anomalyCondition } from '../../widgets/anomaly_settings.ts';
+import { anomalyCondition } from './anomaly_settings.ts';
 
 export const NO_DATA: readonly (readonly [NoData, string])[] = [
   ['undetermined', 'NO DATA'],

@@ -15,9 +15,9 @@ import {
 import { Panel } from '../../parts/empty.tsx';
 import { useAsk } from '../../state/live.ts';
 import { href, param, type go } from '../../state/url.ts';
-import { AnomalyBacktest } from '../../widgets/anomaly_backtest.tsx';
-import { AnomalyFields, useAnomalyEditor } from '../../widgets/anomaly_fields.tsx';
-import { anomalyCondition, newMonitor, pageOfMonitor } from '../../widgets/anomaly_settings.ts';
+import { AnomalyBacktest } from './anomaly_backtest.tsx';
+import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
+import { anomalyCondition, newMonitor, pageOfMonitor } from './anomaly_settings.ts';
 import {
   loadSchedule,
   NEW_SCHEDULE,

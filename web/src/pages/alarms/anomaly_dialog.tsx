@@ -1,16 +1,16 @@
 // "Alert when unusual": creates an anomaly alarm without leaving the chart.
 import { useState } from 'preact/hooks';
-import { listDefinitions, listMonitors } from '../api/definitions.ts';
-import { displayName } from '../lib/entity.ts';
-import { Ask, Fld } from '../parts/ask.tsx';
-import { Choose } from '../parts/choose.tsx';
-import { FormFields, useForm } from '../parts/field.tsx';
-import { anomalyRequest, chartSelection, type AnomalyRequest } from '../state/chart_actions.ts';
-import { entityInUrl } from '../state/entity_links.ts';
-import { useAsk } from '../state/live.ts';
-import { useQueryEntity } from '../state/markers.tsx';
-import { toast } from '../state/toast.ts';
-import { go, href } from '../state/url.ts';
+import { listDefinitions, listMonitors } from '../../api/definitions.ts';
+import { displayName } from '../../lib/entity.ts';
+import { Ask, Fld } from '../../parts/ask.tsx';
+import { Choose } from '../../parts/choose.tsx';
+import { FormFields, useForm } from '../../parts/field.tsx';
+import { anomalyRequest, chartSelection, type AnomalyRequest } from '../../state/chart_actions.ts';
+import { entityInUrl } from '../../state/entity_links.ts';
+import { useAsk } from '../../state/live.ts';
+import { useQueryEntity } from '../../state/markers.tsx';
+import { toast } from '../../state/toast.ts';
+import { go, href } from '../../state/url.ts';
 import { AnomalyBacktest } from './anomaly_backtest.tsx';
 import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
 import {

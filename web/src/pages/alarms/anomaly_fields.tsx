@@ -1,17 +1,17 @@
 // The fields of an anomaly alarm, for the alarm form and for "Alert when unusual".
 import { useState } from 'preact/hooks';
-import { saveMonitor, type Monitor } from '../api/definitions.ts';
-import { getRouting, listMethods } from '../api/notify.ts';
-import { SEVERITIES, severityWord } from '../lib/alarm_words.ts';
-import { preselectedReceivers } from '../lib/default_route.ts';
-import { Fld } from '../parts/ask.tsx';
-import { Check } from '../parts/check.tsx';
-import { Choose } from '../parts/choose.tsx';
-import { Duration, NumberInput } from '../parts/field.tsx';
-import { PromqlField } from '../parts/promql_field.tsx';
-import { Seg } from '../parts/seg.tsx';
-import { useAsk } from '../state/live.ts';
-import { href } from '../state/url.ts';
+import { saveMonitor, type Monitor } from '../../api/definitions.ts';
+import { getRouting, listMethods } from '../../api/notify.ts';
+import { SEVERITIES, severityWord } from '../../lib/alarm_words.ts';
+import { preselectedReceivers } from '../../lib/default_route.ts';
+import { Fld } from '../../parts/ask.tsx';
+import { Check } from '../../parts/check.tsx';
+import { Choose } from '../../parts/choose.tsx';
+import { Duration, NumberInput } from '../../parts/field.tsx';
+import { PromqlField } from '../../parts/promql_field.tsx';
+import { Seg } from '../../parts/seg.tsx';
+import { useAsk } from '../../state/live.ts';
+import { href } from '../../state/url.ts';
 import { hasDefaultDetector, SIDES } from './anomaly_settings.ts';
 
 const DETECTORS: readonly (readonly [string, string])[] = [

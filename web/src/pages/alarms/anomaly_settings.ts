@@ -1,9 +1,9 @@
 // An anomaly monitor's defaults and its condition in words. Pure.
-import type { Monitor } from '../api/definitions.ts';
-import { label, type Labels } from '../lib/series.ts';
-import { onlyHighIsBad } from '../lib/threshold.ts';
-import { isUnit, unitFromWord, type Unit } from '../lib/units.ts';
-import type { ChartQuery } from '../state/chart_actions.ts';
+import type { Monitor } from '../../api/definitions.ts';
+import { label, type Labels } from '../../lib/series.ts';
+import { onlyHighIsBad } from '../../lib/threshold.ts';
+import { isUnit, unitFromWord, type Unit } from '../../lib/units.ts';
+import type { ChartQuery } from '../../state/chart_actions.ts';
 
 export const SIDES = { two: 'above or below', right: 'above', left: 'below' } as const;
 const DISTANCES = { low: 'far ', medium: 'clearly ', high: '' } as const;

@@ -5,19 +5,19 @@ import {
   type BandPreview,
   type BandSeries,
   type Monitor,
-} from '../api/definitions.ts';
-import { Chart } from '../draw/chart.tsx';
-import { runText } from '../lib/alarm_words.ts';
-import { unitFromQuery } from '../lib/query_unit.ts';
-import { seriesNames } from '../lib/series.ts';
-import { lasted, type Range } from '../lib/timespec.ts';
-import { plural, type Unit } from '../lib/units.ts';
-import { Choose } from '../parts/choose.tsx';
-import { Empty, Panel } from '../parts/empty.tsx';
-import { unitOf } from '../state/catalog.ts';
-import { useLate } from '../state/late.ts';
-import { useAsk } from '../state/live.ts';
-import { serverNow } from '../state/time.ts';
+} from '../../api/definitions.ts';
+import { Chart } from '../../draw/chart.tsx';
+import { runText } from '../../lib/alarm_words.ts';
+import { unitFromQuery } from '../../lib/query_unit.ts';
+import { seriesNames } from '../../lib/series.ts';
+import { lasted, type Range } from '../../lib/timespec.ts';
+import { plural, type Unit } from '../../lib/units.ts';
+import { Choose } from '../../parts/choose.tsx';
+import { Empty, Panel } from '../../parts/empty.tsx';
+import { unitOf } from '../../state/catalog.ts';
+import { useLate } from '../../state/late.ts';
+import { useAsk } from '../../state/live.ts';
+import { serverNow } from '../../state/time.ts';
 import { unitNamed } from './anomaly_settings.ts';
 
 const HEIGHT = 180,
