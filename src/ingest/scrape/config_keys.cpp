@@ -25,9 +25,10 @@ Keys<ScraperConfig> scrape_keys() {
                   "Maximum total size of the scrape responses in memory. A scrape that would exceed it fails."),
         switch_key("scrape.kubernetes_monitors", &ScraperConfig::kubernetes_monitors,
                    "Scrape the targets of Kubernetes ServiceMonitors and PodMonitors."),
-        text_key("scrape.kubeconfig", "path", Shown::yes, &ScraperConfig::kubeconfig,
-                 "The kubeconfig file for ServiceMonitors and PodMonitors. Without it, Belfry uses the service account "
-                 "of its pod."),
+        text_key(
+            "scrape.kubeconfig", "path", Shown::yes, &ScraperConfig::kubeconfig,
+            "The kubeconfig file for monitors, object state and events. Without it, Belfry uses the service account "
+            "of its pod."),
         list_key("scrape.monitor_namespaces", "namespace", &ScraperConfig::monitor_namespaces,
                  "The namespaces of the monitors and their targets. Empty means all namespaces."),
         text_key("scrape.monitor_selector", "label selector", Shown::yes, &ScraperConfig::monitor_selector,
@@ -36,6 +37,14 @@ Keys<ScraperConfig> scrape_keys() {
             "scrape.monitor_file_access", &ScraperConfig::monitor_file_access,
             "Allow bearerTokenFile, caFile, certFile and keyFile in monitors. Anyone who can create a monitor can then "
             "obtain this server's service account token."),
+        switch_key(
+            "scrape.kubernetes_state", &ScraperConfig::kubernetes_state,
+            "Collect the state of Kubernetes objects every scrape.interval, as the metrics of kube-state-metrics."),
+        switch_key("scrape.kubernetes_events", &ScraperConfig::kubernetes_events,
+                   "Store Kubernetes events and detect rollouts."),
+        list_key("scrape.kubernetes_namespaces", "namespace", &ScraperConfig::kubernetes_namespaces,
+                 "Limit object state and events to these namespaces, without nodes and other cluster-scoped objects. "
+                 "Empty means the whole cluster."),
     };
 }
 

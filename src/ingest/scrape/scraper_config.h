@@ -22,6 +22,11 @@ struct ScraperConfig {
     std::vector<std::string> monitor_namespaces;  // empty for all
     std::string monitor_selector;
     bool monitor_file_access = false;
+
+    // Kubernetes object state and events
+    bool kubernetes_state = false;
+    bool kubernetes_events = false;
+    std::vector<std::string> kubernetes_namespaces;  // empty for all
 };
 
 }  // namespace belfry::ingest::scrape
