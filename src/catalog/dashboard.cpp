@@ -16,8 +16,8 @@ constexpr size_t QUERIES_MAX = 26;  // A to Z
 constexpr size_t QUERY_BYTES_MAX = 64 * 1024;
 constexpr int64_t ROWS_MAX = 100'000;  // grid rows a dashboard may be high
 
-constexpr std::string_view PANEL_TYPES[] = {"timeseries", "stat", "gauge", "bargauge", "table",
-                                            "heatmap",    "logs", "pxl",   "text",     "row"};
+constexpr std::string_view PANEL_TYPES[] = {"timeseries", "stat", "gauge", "bargauge", "table",   "heatmap",
+                                            "logs",       "pxl",  "text",  "row",      "timeline"};
 constexpr std::string_view VARIABLE_TYPES[] = {"query", "custom", "interval", "textbox", "constant"};
 
 template <size_t N>
@@ -82,6 +82,24 @@ Status check_panel(const JsonView& panel, std::set<int64_t>& ids) {
     return check_queries(panel.get("queries"));
 }
 
+/// Grafana's JSON model is stored unchanged. The page converts it when it opens the dashboard.
+bool is_grafana_model(const JsonView& json) {
+    return json.get("format").is_null() && json.get("schemaVersion").as_int() &&
+           (json.get("panels").is_array() || json.get("rows").is_array());
+}
+
+/// Includes rows and the panels nested in them.
+size_t count_grafana_panels(const JsonView& json) {
+    size_t count = 0;
+    for (const char* name : {"panels", "rows"}) {
+        const JsonView list = json.get(name);
+        if (!list.is_array()) continue;
+        for (size_t i = 0; i < list.size(); ++i)
+            count += 1 + list.at(i).get("panels").size();
+    }
+    return count;
+}
+
 }  // namespace
 
 bool is_dashboard_id(std::string_view id) {
@@ -102,8 +120,9 @@ Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& con
     const JsonView parsed = wrapped->at(0);
     if (wrapped->size() != 1 || !parsed.is_object())
         return make_error(Code::invalid, "a dashboard must be a JSON object");
-    if (parsed.int_or("format", 0) != DASHBOARD_FORMAT) {
-        return make_error(Code::invalid, "\"format\" must be {}; import Grafana dashboards on the Dashboards page",
+    const bool grafana = is_grafana_model(parsed);
+    if (!grafana && parsed.int_or("format", 0) != DASHBOARD_FORMAT) {
+        return make_error(Code::invalid, "\"format\" must be {}; a Grafana dashboard needs schemaVersion and panels",
                           DASHBOARD_FORMAT);
     }
     Dashboard made;
@@ -129,16 +148,17 @@ Result<Dashboard> read_dashboard(std::string_view body, const CatalogConfig& con
             return Error(done.error()).context("variables[{}]", i);
     }
     const JsonView panels = parsed.get("panels");
-    if (!panels.is_array()) return make_error(Code::invalid, "panels is not an array");
-    if (panels.size() > config.dashboard_panels_max) {
-        return make_error(Code::exhausted, "{} panels, the limit is {} (catalog.dashboard_panels_max)", panels.size(),
+    if (!grafana && !panels.is_array()) return make_error(Code::invalid, "panels is not an array");
+    const size_t panel_count = grafana ? count_grafana_panels(parsed) : panels.size();
+    if (panel_count > config.dashboard_panels_max) {
+        return make_error(Code::exhausted, "{} panels, the limit is {} (catalog.dashboard_panels_max)", panel_count,
                           config.dashboard_panels_max);
     }
     std::set<int64_t> ids;
-    for (size_t i = 0; i < panels.size(); ++i) {
+    for (size_t i = 0; !grafana && i < panel_count; ++i) {
         if (auto done = check_panel(panels.at(i), ids); !done.ok()) return Error(done.error()).context("panels[{}]", i);
     }
-    made.head.panels = static_cast<int64_t>(panels.size());
+    made.head.panels = static_cast<int64_t>(panel_count);
     made.body = parsed.dump();
     return made;
 }

@@ -59,3 +59,16 @@ def test_dashboards_survive_kill_9_with_their_versions():
         s.start()
         check(s.request("GET", one)[0] == 404, "and stays deleted")
         check(len(json.loads(s.request("GET", ALL)[1])["dashboards"]) == 1, "the copy is there")
+
+
+def test_a_grafana_model_is_stored_unchanged() -> None:
+    model = {"title": "Pods", "schemaVersion": 39, "panels": [{"type": "row", "panels": [{"type": "piechart"}]}]}
+    with Server() as s:
+        key = admin_key(s)
+        status, answer, _ = s.request("POST", ALL + "?id=pods", json.dumps(model), key)
+        check(status == 200, answer)
+        read = json.loads(s.request("GET", ALL + "/pods")[1])
+        check((read["title"], read["panels"], read["dashboard"]) == ("Pods", 2, model), read)
+        model["panels"][0]["panels"] *= 1000
+        answer = s.request("POST", ALL, json.dumps(model), key)[1]
+        check("dashboard_panels_max" in str(answer), answer)

@@ -10,7 +10,7 @@ resource::Kind dashboard_kind() {
                         .naming = resource::Naming::id};
     kind.fields = {{.name = "dashboard",
                     .type = resource::Type::object,
-                    .help = "The dashboard, as its page exports it.",
+                    .help = "The dashboard, as its page exports it, or a Grafana JSON model.",
                     .required = true}};
     kind.build = [](resource::Draft& draft) -> Status {
         if (!catalog::is_dashboard_id(draft.document.id))
