@@ -92,6 +92,11 @@ async function fromChartToAlarm(p, base, call) {
 async function everyChart(p, base, call) {
   await sendShop(p, base);
   await importLatency(call);
+  await call(
+    'POST',
+    '/api/v1/import/prometheus',
+    ['1', '+Inf'].map((le) => `size_bucket{le="${le}"} 3 ${Date.now() - 2 * MINUTE_MS}\n`).join(''),
+  );
   const expr = `max_over_time(${LATENCY}[$__interval])`,
     { id } = await call('POST', 'dashboards', {
       format: 1,
@@ -105,6 +110,12 @@ async function everyChart(p, base, call) {
     ['/logs', {}, /^sum\(count_over_time/, 'logql'],
     ['/logs', { q: 'sum(rate({service_name="checkout"}[5m]))' }, /^sum\(rate/, 'logql'],
     ['/traces', { q: '{} | rate()' }, /\| rate\(\)/],
+    ['/traces', {}, /^\{\} \| quantile_over_time\(duration, 0.95\)/],
+    [
+      '/metrics',
+      { q: 'sum by (le) (size_bucket)', view: 'heatmap' },
+      /^histogram_quantile\(0.95, sum/,
+    ],
     ['/services/checkout', { env: 'production' }, /"production".*\[300s\]/],
   ]) {
     await p.goto(`${base}${path}?${new URLSearchParams(params)}`);

@@ -2,7 +2,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { timeLabel, timeTicks } from '../lib/ticks.ts';
 import { clock } from '../lib/timespec.ts';
+import { p95OfSpans } from '../lib/percentile_query.ts';
 import { fmt, plural } from '../lib/units.ts';
+import { UnusualButton } from '../parts/unusual_button.tsx';
 import { dark, token } from '../state/theme.ts';
 import { fit } from './canvas.ts';
 import { fade } from './paint.ts';
@@ -35,6 +37,7 @@ export const rowMs = (row: number, perDecade: number): number => 10 ** (row / pe
 
 export function Durations({
   grid,
+  query,
   height,
   what,
   marked,
@@ -42,6 +45,8 @@ export function Durations({
   onOpen,
 }: {
   grid: Grid;
+  /** The TraceQL search. */
+  query: string;
   height: number;
   what: string;
   /** A box that stays drawn. */
@@ -196,6 +201,7 @@ export function Durations({
     const cell = near(e);
     setTip(cell && { x: Math.min(x + 14, w - 250), y: y + 14, cell });
   };
+  const queries = [{ query: p95OfSpans(query), language: 'traceql' }] as const;
   // The pointer selects durations as well, so it has its own handlers.
   const selection = useSelection({
     fromMs: grid.fromMs,
@@ -203,6 +209,7 @@ export function Durations({
     stepMs: grid.columnMs,
     plot: () => canvas.current,
     margins: [LEFT, RIGHT],
+    queries,
     onSelect: (r) => onBrush({ ...r, shortestMs: 0, longestMs: Infinity }),
   });
   const up = (e: PointerEvent): void => {
@@ -249,6 +256,7 @@ export function Durations({
         onPointerLeave={() => setTip(null)}
       />
       {selection.overlay}
+      <UnusualButton title="Span duration p95" unit="seconds" queries={queries} />
       {tip && !drag && (
         <div class="tip" style={{ left: `${tip.x}px`, top: `${tip.y}px` }}>
           <div class="t">{clock(grid.fromMs + tip.cell[0] * grid.columnMs, toMs, true)}</div>

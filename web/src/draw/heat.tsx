@@ -3,9 +3,12 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { heatOf, type Heat } from '../lib/heat.ts';
 import type { Matrix } from '../lib/series.ts';
 import { timeLabel, timeTicks } from '../lib/ticks.ts';
+import { p95OfHistogram } from '../lib/percentile_query.ts';
 import { clock } from '../lib/timespec.ts';
 import { fmt, type Unit } from '../lib/units.ts';
 import { Empty } from '../parts/empty.tsx';
+import { UnusualButton } from '../parts/unusual_button.tsx';
+import type { ChartQuery } from '../state/chart_actions.ts';
 import { dark, token } from '../state/theme.ts';
 import { setAbsolute } from '../state/time.ts';
 import { fit } from './canvas.ts';
@@ -17,6 +20,9 @@ const LEFT = 64,
   TOP = 8,
   RIGHT = 12;
 
+const percentileOf = ({ query, language = 'promql' }: ChartQuery): ChartQuery[] =>
+  language === 'promql' ? [{ query: p95OfHistogram(query) }] : [];
+
 export function HeatMap({
   m,
   unit,
@@ -26,6 +32,7 @@ export function HeatMap({
   height,
   title,
   native,
+  queries,
 }: {
   m: Matrix;
   /** Rows made of native histograms; else `m` has buckets or values. */ native?: Heat | null;
@@ -35,6 +42,7 @@ export function HeatMap({
   toMs: number;
   height: number;
   title: string;
+  queries?: readonly ChartQuery[];
 }) {
   const canvas = useRef<HTMLCanvasElement>(null),
     [tip, setTip] = useState<{ x: number; y: number; text: string } | null>(null);
@@ -92,6 +100,7 @@ export function HeatMap({
     stepMs: m.stepMs,
     plot: () => canvas.current,
     margins: [LEFT, RIGHT],
+    queries,
     onSelect: (r) => setAbsolute(r.fromMs, r.toMs),
   });
   if (!heat || !heat.max)
@@ -132,6 +141,11 @@ export function HeatMap({
         onPointerLeave={() => setTip(null)}
       />
       {selection.overlay}
+      <UnusualButton
+        title={buckets ? `${title} p95` : title}
+        unit={axis}
+        queries={buckets ? queries?.flatMap(percentileOf) : queries}
+      />
       {tip && (
         <div
           class="tip"

@@ -239,6 +239,7 @@ export function HeatBody({ p, data, height }: { p: Panel; data: PanelData; heigh
     <HeatMap
       m={data.m}
       native={data.heat}
+      queries={data.alarmQueries}
       unit={data.unit}
       bucketUnit={p.unit || unitOf(metric.replace(/_bucket$/, ''))}
       fromMs={data.fromMs}

@@ -64,6 +64,7 @@ export default function Heat({ q }: { q: string }) {
                   rowsPerDecade: o.rows_per_decade,
                   cells: o.cells,
                 }}
+                query={q}
                 height={HEIGHT}
                 what="span"
                 onBrush={open}

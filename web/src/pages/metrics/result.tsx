@@ -341,6 +341,7 @@ export function Result({
                 <HeatMap
                   m={answer.m}
                   native={native}
+                  queries={[{ query: answer.query }]}
                   unit={unit}
                   bucketUnit={unitOf(title.replace(/_bucket$/, ''))}
                   fromMs={answer.fromMs}

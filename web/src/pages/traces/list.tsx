@@ -105,6 +105,7 @@ export function TraceList() {
               {overview.data && overview.data.count > 0 ? (
                 <Picture
                   o={overview.data}
+                  query={q}
                   columns={grid.columns}
                   of={of}
                   comparing={view === 'compare'}

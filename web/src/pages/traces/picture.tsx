@@ -26,12 +26,14 @@ function narrowTo(b: Brushed, of: Counted): void {
 
 export function Picture({
   o,
+  query,
   columns,
   of,
   comparing,
   selection,
 }: {
   o: Overview;
+  query: string;
   columns: number;
   of: Counted;
   /** The brush chooses the selection. */
@@ -49,6 +51,7 @@ export function Picture({
   return (
     <Durations
       grid={grid}
+      query={query}
       height={HEIGHT}
       what={of === 'spans' ? 'span' : 'trace'}
       marked={boxOf(selection, of, {
