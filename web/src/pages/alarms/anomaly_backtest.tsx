@@ -13,12 +13,11 @@ import { seriesNames } from '../../lib/series.ts';
 import { lasted, type Range } from '../../lib/timespec.ts';
 import { plural, type Unit } from '../../lib/units.ts';
 import { Choose } from '../../parts/choose.tsx';
-import { Empty, Panel } from '../../parts/empty.tsx';
+import { Empty } from '../../parts/empty.tsx';
 import { unitOf } from '../../state/catalog.ts';
-import { useLate } from '../../state/late.ts';
-import { useAsk } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { unitNamed } from './anomaly_settings.ts';
+import { DebouncedBacktest } from './debounced_backtest.tsx';
 
 const HEIGHT = 180,
   WEEK_MS = 7 * 86_400_000;
@@ -34,35 +33,30 @@ export const monitorUnit = (m: Monitor): Unit =>
 export const TrainingNote = ({ error }: { error?: string }) =>
   error ? <p class="small c-warn break">Trained on less history: {error}</p> : null;
 
+const backtestLastWeek = (monitor: Monitor, signal: AbortSignal): Promise<BandPreview> =>
+  previewMonitor(monitor, { fromMs: serverNow() - WEEK_MS, toMs: serverNow() }, signal);
+
 export function AnomalyBacktest({ monitor }: { monitor: Monitor }) {
   const settings = {
-      ...monitor,
-      name: 'backtest',
-      alarm: null,
-      receivers: undefined,
-      forecast: null,
-      status: null,
-    },
-    late = useLate(settings, JSON.stringify(settings)),
-    key = JSON.stringify(late),
-    [turn, setTurn] = useState(0),
-    load = (s: AbortSignal) =>
-      previewMonitor(late, { fromMs: serverNow() - WEEK_MS, toMs: serverNow() }, s),
-    l = useAsk(late.query.trim() ? load : null, [key, turn], key).value;
-  if (!late.query.trim())
+    ...monitor,
+    name: 'backtest',
+    alarm: null,
+    receivers: undefined,
+    forecast: null,
+    status: null,
+  };
+  if (!monitor.query.trim())
     return <p class="small dim">Enter a query to see when the alarm would have fired.</p>;
   return (
-    <div class={'stack backtest' + (l.loading && l.data ? ' stale' : '')}>
-      <Panel l={l} what="the backtest" rows={6} again={() => setTurn(turn + 1)}>
-        {(result) =>
-          result.series.length ? (
-            <Result result={result} unit={unitNamed(result.unit) ?? monitorUnit(late)} />
-          ) : (
-            <Empty icon="clock" title="The query returned no series in the last 7 days" />
-          )
-        }
-      </Panel>
-    </div>
+    <DebouncedBacktest settings={settings} run={backtestLastWeek}>
+      {(result) =>
+        result.series.length ? (
+          <Result result={result} unit={unitNamed(result.unit) ?? monitorUnit(monitor)} />
+        ) : (
+          <Empty icon="clock" title="The query returned no series in the last 7 days" />
+        )
+      }
+    </DebouncedBacktest>
   );
 }
 

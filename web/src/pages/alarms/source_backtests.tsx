@@ -1,5 +1,4 @@
 // The backtests of the alarm form's PxL and uptime modes.
-import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Backtest } from '../../api/definitions.ts';
 import { backtestSchedule } from '../../api/schedules.ts';
@@ -12,36 +11,13 @@ import { fmt } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Strip } from '../../parts/strip.tsx';
-import { useLate } from '../../state/late.ts';
 import { useAsk } from '../../state/live.ts';
 import type { useScheduleEditor } from '../../widgets/schedule_editor.tsx';
 import { SERVER_LOCATION, STATES } from '../../widgets/uptime_settings.ts';
+import { DebouncedBacktest } from './debounced_backtest.tsx';
 
 const sentence = (text?: string | null): string =>
   text ? `${text[0]!.toUpperCase()}${inert(text.slice(1))}.` : '';
-
-/** Runs a backtest whenever the settings have stopped changing. */
-function Debounced<S, R>({
-  settings,
-  run,
-  children,
-}: {
-  settings: S;
-  run: (settings: S, signal: AbortSignal) => Promise<R>;
-  children: (result: R) => ComponentChildren;
-}) {
-  const late = useLate(settings, JSON.stringify(settings)),
-    key = JSON.stringify(late),
-    [turn, setTurn] = useState(0),
-    l = useAsk((s) => run(late, s), [key, turn], key).value;
-  return (
-    <div class={'stack backtest' + (l.loading && l.data ? ' stale' : '')}>
-      <Panel l={l} what="the backtest" again={() => setTurn(turn + 1)}>
-        {children}
-      </Panel>
-    </div>
-  );
-}
 
 function States({
   result: { runs, from_ms, to_ms, why },
@@ -75,7 +51,7 @@ export function ScriptBacktest({ editor }: { editor: ReturnType<typeof useSchedu
   if (!script.trim())
     return <p class="small dim">Enter a script to see when the alarm would have fired.</p>;
   return (
-    <Debounced
+    <DebouncedBacktest
       settings={{ name: 'backtest', script, interval_ms, delay_ms }}
       run={(settings, signal) => backtestSchedule(settings, signal).catch(editor.rethrow)}
     >
@@ -91,7 +67,7 @@ export function ScriptBacktest({ editor }: { editor: ReturnType<typeof useSchedu
           </Empty>
         )
       }
-    </Debounced>
+    </DebouncedBacktest>
   );
 }
 
@@ -111,7 +87,7 @@ export function UptimeBacktest({ settings, isTargetFinal }: UptimeProps) {
   if (!settings.target) return <p class="small dim">Enter a target to test it.</p>;
   const unnamed = { ...settings, name: 'backtest' };
   return (
-    <Debounced settings={unnamed} run={backtestMonitor}>
+    <DebouncedBacktest settings={unnamed} run={backtestMonitor}>
       {(result) => (
         <>
           {result.series ? (
@@ -135,7 +111,7 @@ export function UptimeBacktest({ settings, isTargetFinal }: UptimeProps) {
           )}
         </>
       )}
-    </Debounced>
+    </DebouncedBacktest>
   );
 }
 
