@@ -96,7 +96,7 @@ async function alarmForm(p, base, call) {
   ]);
   await p.setViewportSize({ width: 1300, height: 800 });
   await p.goto(`${base}/alarms`);
-  await p.locator('.arow a', { hasText: 'Stuck' }).click();
+  await p.locator('.arow .name', { hasText: 'Stuck' }).click();
   await p.getByRole('link', { name: 'Exceptions for cart' }).waitFor();
   assert.equal(await text(p, '.alarm-lead'), 'Carts are stuck.');
   assert.ok(

@@ -5,7 +5,7 @@ import type { ListRow } from '../../lib/alarm_words.ts';
 import { alarmCountText, incidentPath, nestIncidents } from '../../lib/incidents.ts';
 import { lasted } from '../../lib/timespec.ts';
 import { Ico } from '../../parts/icon.tsx';
-import { StateBadge } from '../../parts/state.tsx';
+import { Glyph, StateBadge } from '../../parts/state.tsx';
 import { useOpenIncidents } from '../../state/incidents.ts';
 import { serverNow } from '../../state/time.ts';
 import { href, param } from '../../state/url.ts';
@@ -59,7 +59,8 @@ const causeLine = ({ cause }: Incident): string => (cause ? `Likely cause: ${cau
 export const IncidentRow = (p: Props & { index: number }) => (
   <div class="arow agrp incident-row" role="row" aria-rowindex={p.index}>
     <span role="cell">
-      <a class="cut hov" href={href(incidentPath(p.incident))} title={causeLine(p.incident)}>
+      <Glyph s="alarm" />
+      <a class="cut hov grow" href={href(incidentPath(p.incident))} title={causeLine(p.incident)}>
         <b>Incident: {p.incident.title}</b> {causeLine(p.incident)}
       </a>
       <Toggle {...p} />
