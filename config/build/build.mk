@@ -65,7 +65,7 @@ MOLD := $(shell command -v mold >/dev/null && echo -fuse-ld=mold)
 LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
 # everything with an archive is linked statically; libc and libm stay dynamic
 LDLIBS := $(RDKAFKA) -Wl,-Bstatic -lbpf -lelf -lyaml -lraft -lsqlite3 -llmdb -luv_a -lre2 -lsnappy -llz4 -lzstd -lz -llzma -lbz2 -lssl -lcrypto \
-  -lnghttp2 -Wl,-Bdynamic -lm -ldl
+  -lnghttp2 -lcares -Wl,-Bdynamic -lm -ldl
 
 # $(call build,TYPE,GOALS): builds in parallel, after a dry run that counts the steps for the progress display
 build = $(MAKE) -j$(JOBS) BUILD=$(1) STEPS=$$($(MAKE) -n BUILD=$(1) $(2) | grep -c '^echo "\[') $(2)

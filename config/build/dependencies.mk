@@ -3,7 +3,7 @@ TP := build/third_party
 
 PACKAGES := g++ make git python3 ca-certificates libsqlite3-dev liblmdb-dev libuv1-dev nlohmann-json3-dev libcli11-dev doctest-dev \
   libtomlplusplus-dev libnghttp2-dev libssl-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev libsnappy-dev liblz4-dev libre2-dev \
-  libfmt-dev libyaml-dev libraft-dev libbpf-dev libelf-dev clang-19 ccache mold dpkg-dev curl zstd
+  libfmt-dev libyaml-dev libraft-dev libbpf-dev libelf-dev libc-ares-dev clang-19 ccache mold dpkg-dev curl zstd
 DEV_PACKAGES := libclang-rt-19-dev llvm-19
 TEST_PACKAGES := chromium netcat-openbsd python3-monascaclient python3-monasca-statsd python3-py-zipkin kcat python3-kafka python3-pip \
   ruby-jaeger-client librdkafka-dev iproute2 nftables wget bind9-dnsutils openssl

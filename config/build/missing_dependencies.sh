@@ -24,6 +24,7 @@ libraft raft.h raft
 libbpf bpf/libbpf.h bpf
 libelf libelf.h elf
 OpenSSL openssl/ssl.h ssl
+c-ares ares.h cares
 nghttp2 nghttp2/nghttp2.h nghttp2
 RE2 re2/re2.h re2
 libyaml yaml.h yaml

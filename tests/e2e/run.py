@@ -37,6 +37,7 @@ ONE_SERVER = {
     "cluster_restore_test": "starts clusters itself",
     "data_directory_test": "replaces files of one server, and starts a cluster itself",
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
+    "dns_discovery_test": "runs in its own network namespace",
     "events_test": "restarts servers",
     "incidents_test": "restarts servers, and starts a cluster itself",
     "insights_test": "starts a cluster itself",

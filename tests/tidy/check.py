@@ -65,6 +65,7 @@ CONFIG_HEADER = re.compile(r"(_config|/segment_log|/queue|/writer|/listener|/bud
 # header (prefix) -> rooms or files
 THIRD_PARTY = {
     "uv.h": ["net"],
+    "ares.h": ["http/dns_lookup.cpp"],
     "httplib.h": ["http"],
     "lmdb.h": ["store/kv"],
     "sqlite3.h": ["catalog", "tests/catalog"],

@@ -1,13 +1,16 @@
 #include "ingest/scrape/config.h"
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "base/hide_passwords.h"
 #include "base/text.h"
 #include "base/yaml_fields.h"
 #include "codec/relabel_config.h"
 #include "ingest/scrape/access_config.h"
+#include "ingest/scrape/dns_discovery.h"
 #include "ingest/scrape/kubernetes_config.h"
 
+#include <fmt/format.h>
 #include <glob.h>
 
 #include <cstdlib>
@@ -33,6 +36,7 @@ struct Defaults {
     JobLimits limits;
     bool native_histograms = false;
     bool classic_histograms = false;
+    std::string name_escaping{NO_NAME_ESCAPING};
 };
 
 struct Reader {
@@ -48,7 +52,10 @@ struct Reader {
     [[nodiscard]] Status read_job(const YamlNode& node);
     [[nodiscard]] Status read_more_files();
     void read_discoveries(const YamlNode& node, YamlFields& fields, JobConfig& job);
-    void read_kubernetes(const YamlNode& list, JobConfig& job);
+    void read_sources(YamlFields& fields,
+                      std::string_view key,
+                      JobConfig& job,
+                      const std::function<Status(const YamlNode&)>& read);
     void read_common(YamlFields& fields, Defaults& values);
     void warn_unused(YamlFields& fields, std::string_view key, std::string_view why) {
         if (const YamlNode* node = fields.take(key))
@@ -77,6 +84,23 @@ void read_protocols(YamlFields& fields, std::vector<Protocol>& out, std::vector<
         }
     }
     if (names.empty()) fields.fail(fields.line(), "scrape_protocols must not be empty");
+}
+
+// A validation scheme implies an escaping scheme, unless the same section sets one.
+void read_name_escaping(YamlFields& fields, std::string& escaping, std::vector<std::string>& warnings) {
+    const auto choice = [&](std::string_view key, std::initializer_list<std::string_view> known) {
+        std::string text;
+        fields.text(key, text);
+        if (text.empty() || std::ranges::count(known, lower(text)) > 0) return lower(text);
+        warnings.push_back(
+            fmt::format("line {}: {} {} is ignored: use one of {}", fields.line(), key, text, fmt::join(known, ", ")));
+        return std::string();
+    };
+    const std::string validation = choice("metric_name_validation_scheme", {"utf8", "legacy"});
+    if (!validation.empty()) escaping = validation == "legacy" ? "underscores" : NO_NAME_ESCAPING;
+    const std::string scheme =
+        choice("metric_name_escaping_scheme", {NO_NAME_ESCAPING, "underscores", "dots", "values"});
+    if (!scheme.empty()) escaping = scheme;
 }
 
 void read_steps(YamlFields& fields, std::string_view key, model::RelabelSteps& out) {
@@ -139,14 +163,7 @@ void Reader::read_common(YamlFields& fields, Defaults& values) {
     bool extra = true;
     if (fields.flag("extra_scrape_metrics", extra) && !extra)
         out.warnings.push_back(fmt::format("line {}: extra_scrape_metrics cannot be disabled", fields.line()));
-    std::string scheme;
-    if (fields.text("metric_name_validation_scheme", scheme) && scheme != "utf8")
-        out.warnings.push_back(
-            fmt::format("line {}: metric_name_validation_scheme {} is not supported: names may be any UTF-8",
-                        fields.line(), scheme));
-    if (fields.text("metric_name_escaping_scheme", scheme) && scheme != "allow-utf-8")
-        out.warnings.push_back(fmt::format(
-            "line {}: metric_name_escaping_scheme {} is not supported: names are not escaped", fields.line(), scheme));
+    read_name_escaping(fields, values.name_escaping, out.warnings);
     bool custom = false;
     if (fields.flag("convert_classic_histograms_to_nhcb", custom) && custom)
         out.warnings.push_back(
@@ -178,20 +195,20 @@ Status Reader::read_global(const YamlNode& node) {
 }
 
 // An invalid entry does not fail the file, which earlier releases accepted with any content here.
-void Reader::read_kubernetes(const YamlNode& list, JobConfig& job) {
+void Reader::read_sources(YamlFields& fields,
+                          std::string_view key,
+                          JobConfig& job,
+                          const std::function<Status(const YamlNode&)>& read) {
+    const YamlNode* list = fields.take(key);
+    if (list == nullptr) return;
     const auto reject = [&](const std::string& message) {
         job.error = message;
         out.warnings.push_back(
             fmt::format("{}; job {} gets no targets from this service discovery", message, job.name));
     };
-    if (!list.is_sequence()) return reject(fmt::format("line {}: kubernetes_sd_configs must be a list", list.line()));
-    for (size_t i = 0; i < list.size(); i++) {
-        Result<KubernetesSource> source = read_kubernetes_source(list.at(i), directory, out.warnings);
-        if (source.ok())
-            job.kubernetes.push_back(std::make_shared<const KubernetesSource>(std::move(source).value()));
-        else
-            reject(source.error().message);
-    }
+    if (!list->is_sequence()) return reject(fmt::format("line {}: {} must be a list", list->line(), key));
+    for (size_t i = 0; i < list->size(); i++)
+        if (const Status status = read(list->at(i)); !status.ok()) reject(status.error().message);
 }
 
 void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfig& job) {
@@ -228,12 +245,20 @@ void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfi
             job.urls.push_back(std::move(found));
         }
     }
-    if (const YamlNode* list = fields.take("kubernetes_sd_configs")) read_kubernetes(*list, job);
+    read_sources(fields, "kubernetes_sd_configs", job, [&](const YamlNode& entry) -> Status {
+        KubernetesSource source = TRY(read_kubernetes_source(entry, directory, out.warnings));
+        job.kubernetes.push_back(std::make_shared<const KubernetesSource>(std::move(source)));
+        return {};
+    });
+    read_sources(fields, "dns_sd_configs", job, [&](const YamlNode& entry) -> Status {
+        job.dns.push_back(TRY(read_dns_source(entry, out.warnings)));
+        return {};
+    });
     // Prometheus knows some thirty others, and each year one more.
     for (const YamlNode::Item& item : node.items()) {
         const std::string& key = item.first.text();
         if (key.ends_with("_sd_configs") && key != "file_sd_configs" && key != "http_sd_configs" &&
-            key != "kubernetes_sd_configs")
+            key != "kubernetes_sd_configs" && key != "dns_sd_configs")
             warn_unused(fields, key, fmt::format(": job {} gets no targets from this service discovery", job.name));
     }
 }
@@ -258,6 +283,7 @@ Status Reader::read_job(const YamlNode& node) {
     job->limits = values.limits;
     job->native_histograms = values.native_histograms;
     job->classic_histograms = values.classic_histograms;
+    job->name_escaping = values.name_escaping;
     job->protocols = values.protocols;
     if (job->protocols.empty()) {
         if (job->native_histograms) job->protocols.push_back(Protocol::protobuf);
@@ -301,6 +327,7 @@ Status Reader::read_job(const YamlNode& node) {
                                    job->native_histograms, job->classic_histograms);
     for (const Protocol p : job->protocols)
         job->fingerprint += fmt::format(" {}", to_string(p));
+    job->fingerprint += " " + job->name_escaping;
     out.jobs.push_back(std::move(job));
     return {};
 }
@@ -420,18 +447,16 @@ std::string accept_header(const JobConfig& job) {
     std::string out;
     size_t weight = job.protocols.size() + 1;
     for (const Protocol protocol : job.protocols) {
-        std::string_view type;
+        const std::string escaping = ";escaping=" + job.name_escaping;
+        std::string type;
         switch (protocol) {
             case Protocol::protobuf:
-                type =
-                    "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited;"
-                    "escaping=allow-utf-8";
+                type = "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited" +
+                       escaping;
                 break;
-            case Protocol::open_metrics_1_0:
-                type = "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8";
-                break;
+            case Protocol::open_metrics_1_0: type = "application/openmetrics-text;version=1.0.0" + escaping; break;
             case Protocol::open_metrics_0_0_1: type = "application/openmetrics-text;version=0.0.1"; break;
-            case Protocol::text_1_0: type = "text/plain;version=1.0.0;escaping=allow-utf-8"; break;
+            case Protocol::text_1_0: type = "text/plain;version=1.0.0" + escaping; break;
             case Protocol::text_0_0_4: type = "text/plain;version=0.0.4"; break;
         }
         out += fmt::format("{};q=0.{},", type, weight--);

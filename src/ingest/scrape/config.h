@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "base/yaml.h"
+#include "http/dns_lookup.h"
 #include "http/fetch.h"
 #include "ingest/scrape/scraper_config.h"
 #include "model/relabel.h"
@@ -57,6 +58,14 @@ struct HttpDiscovery {
     int64_t refresh_ms = 60'000;
     HttpAccess access;
 };
+struct DnsSource {
+    std::vector<std::string> names;
+    http::DnsType type = http::DnsType::srv;
+    uint16_t port = 0;  // SRV records have their own
+    int64_t refresh_ms = 30'000;
+};
+
+inline constexpr std::string_view NO_NAME_ESCAPING = "allow-utf-8";
 
 enum class Protocol { protobuf, open_metrics_1_0, open_metrics_0_0_1, text_1_0, text_0_0_4 };
 
@@ -98,6 +107,8 @@ struct JobConfig {
     std::vector<std::shared_ptr<const KubernetesSource>> kubernetes;
     std::string error;        // why a source of targets was rejected
     std::string fingerprint;  // equal texts: equal jobs
+    std::vector<DnsSource> dns = {};
+    std::string name_escaping{NO_NAME_ESCAPING};  // requested from the exporter
 };
 
 /// A scrape file that was read and checked.

@@ -42,6 +42,8 @@ std::vector<Discovery> discoveries_of(const JobConfig& job, kubernetes::Informer
         out.emplace_back(files);
     for (const HttpDiscovery& url : job.urls)
         out.emplace_back(url);
+    for (const DnsSource& source : job.dns)
+        out.emplace_back(DnsDiscovery(source));
     for (const auto& source : job.kubernetes)
         out.emplace_back(KubernetesDiscovery(source, informers));
     return out;
@@ -49,8 +51,7 @@ std::vector<Discovery> discoveries_of(const JobConfig& job, kubernetes::Informer
 
 // Files are looked at each time: a look costs a few stats, and a change counts at once.
 bool Discovery::is_due(const Clock& clock) const {
-    if (std::holds_alternative<FileDiscovery>(source_) || watches_server()) return true;
-    return std::holds_alternative<HttpDiscovery>(source_) && clock.monotonic_ms() >= next_ms_;
+    return asks_server() ? clock.monotonic_ms() >= next_ms_ : !std::holds_alternative<std::monostate>(source_);
 }
 
 bool Discovery::refresh(Clock& clock, const std::string& job, int cancel_fd) {
@@ -58,6 +59,10 @@ bool Discovery::refresh(Clock& clock, const std::string& job, int cancel_fd) {
     if (const auto* url = std::get_if<HttpDiscovery>(&source_)) {
         next_ms_ = clock.monotonic_ms() + url->refresh_ms;
         return ask(clock, *url, job, cancel_fd);
+    }
+    if (auto* names = std::get_if<DnsDiscovery>(&source_); names != nullptr && names->refresh(clock)) {
+        error_ = names->error();
+        return true;
     }
     if (auto* cluster = std::get_if<KubernetesDiscovery>(&source_); cluster != nullptr && cluster->refresh(clock)) {
         error_ = cluster->error();
@@ -67,6 +72,7 @@ bool Discovery::refresh(Clock& clock, const std::string& job, int cancel_fd) {
 }
 
 void Discovery::visit_groups(const GroupVisitor& visit) const {
+    if (const auto* names = std::get_if<DnsDiscovery>(&source_)) return names->visit_groups(visit);
     if (const auto* cluster = std::get_if<KubernetesDiscovery>(&source_)) return cluster->visit_groups(visit);
     for (const TargetGroup& group : groups_)
         visit(group);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "ingest/scrape/config.h"
+#include "ingest/scrape/dns_discovery.h"
 #include "ingest/scrape/kubernetes_discovery.h"
 #include "ingest/scrape/scraper.h"
 
@@ -14,12 +15,13 @@
 namespace belfry::ingest::scrape {
 
 /// One source of target groups of a job: what stands in the configuration, files of lists, a server that gives a
-/// list, or Kubernetes. What cannot be read leaves the groups as they were. One thread at a time.
+/// list, DNS, or Kubernetes. What cannot be read leaves the groups as they were. One thread at a time.
 class Discovery {
   public:
     explicit Discovery(std::vector<TargetGroup> groups) : groups_(std::move(groups)) {}
     explicit Discovery(FileDiscovery files) : source_(std::move(files)) {}
     explicit Discovery(HttpDiscovery url) : source_(std::move(url)) {}
+    explicit Discovery(DnsDiscovery names) : source_(std::move(names)) {}
     explicit Discovery(KubernetesDiscovery cluster) : source_(std::move(cluster)) {}
 
     [[nodiscard]] bool is_due(const Clock& clock) const;
@@ -37,7 +39,7 @@ class Discovery {
     [[nodiscard]] bool read_files(const FileDiscovery& files);
     [[nodiscard]] bool ask(Clock& clock, const HttpDiscovery& from, const std::string& job, int cancel_fd);
 
-    std::variant<std::monostate, FileDiscovery, HttpDiscovery, KubernetesDiscovery> source_;
+    std::variant<std::monostate, FileDiscovery, HttpDiscovery, DnsDiscovery, KubernetesDiscovery> source_;
     std::vector<TargetGroup> groups_;
     std::string error_;
     struct ReadFile {

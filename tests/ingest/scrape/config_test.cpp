@@ -230,3 +230,28 @@ scrape_configs:
     CHECK_FALSE(plan->dropped);
     CHECK(plan->labels.to_string() == R"({instance="a:1",job="shop",team="core"})");
 }
+
+TEST_CASE("a job's name escaping overrides its validation scheme, which overrides the global settings") {
+    const auto job = [](std::string_view global, std::string_view own) {
+        return *read(fmt::format("global: {{{}}}\nscrape_configs: [{{job_name: a, {}}}]", global, own)).jobs.at(0);
+    };
+    const std::string_view legacy = "metric_name_validation_scheme: legacy";
+    CHECK(job("", "").name_escaping == "allow-utf-8");
+    CHECK(job(legacy, "").name_escaping == "underscores");
+    CHECK(job(legacy, "metric_name_validation_scheme: UTF8").name_escaping == "allow-utf-8");
+    CHECK(job("metric_name_escaping_scheme: dots", legacy).name_escaping == "underscores");
+    CHECK(accept_header(job(legacy, "metric_name_escaping_scheme: values"))
+              .starts_with("application/openmetrics-text;version=1.0.0;escaping=values;"));
+    CHECK(job(legacy, "").fingerprint != job("", "").fingerprint);
+    CHECK(read("global: {metric_name_escaping_scheme: dashes}").warnings.size() == 1);
+}
+
+TEST_CASE("an invalid DNS source is reported and leaves the job's other sources") {
+    for (const char* entry : {"{names: []}", "{names: [a], type: A}", "{names: [a], type: TXT, port: 1}", "a"}) {
+        const ScrapeFile file =
+            read(fmt::format("scrape_configs: [{{job_name: a, dns_sd_configs: [{}, {{names: [b]}}]}}]", entry));
+        CHECK(file.warnings.size() == 1);
+        CHECK_FALSE(file.jobs.at(0)->error.empty());
+        CHECK(file.jobs.at(0)->dns.size() == 1);
+    }
+}
