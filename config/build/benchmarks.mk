@@ -102,6 +102,11 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA
 bench-events: release
 	@BELFRY=build/release/belfry python3 tests/bench/events.py $(ARGS)
 
+## bench-anomaly-accuracy: the default detector on labelled series (ARGS=--help); bench-anomaly-load: its cost for 10,000 series
+.PHONY: bench-anomaly-accuracy bench-anomaly-load
+bench-anomaly-accuracy bench-anomaly-load: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/$(subst -,_,$(@:bench-%=%)).py $(ARGS)
+
 ## bench-alarm-storm: notification and write latency while 1,000 alarms fire, with root-cause analysis on and off
 .PHONY: bench-alarm-storm
 bench-alarm-storm: release

@@ -1,11 +1,12 @@
 """Root-cause analysis over ingested spans and logs. Evidence is tested by running its queries."""
 import json
 import os
+import subprocess
 import time
 import urllib.parse
 
 from cluster_test import wait
-from harness import Server, check
+from harness import BINARY, Server, check
 from shards_rig import own_backends
 
 SERVER, CLIENT = 2, 3
@@ -104,3 +105,21 @@ def test_every_node_of_a_sharded_cluster_finds_the_cause():
         request = send_incident(cluster.leader())
         for node in cluster.alive():
             check_cause(node, request)
+
+
+def test_belfry_why_prints_the_cause_with_links():
+    with Server("--set", "host.enabled=false") as server:
+        request = send_incident(server)
+        wait("a confident cause", lambda: confident(server, request))
+
+        def why(*words):
+            return subprocess.run([BINARY, "why", *words, "--data", server.data], capture_output=True, text=True)
+
+        window = ["--start", str(request["start"]), "--end", str(request["end"])]
+        text = why("web", "--environment", "production", *window).stdout
+        check("Likely cause" in text and "cart" in text and f":{server.port}/" in text, text)
+        check("Likely cause" not in why("web", "--environment", "staging", *window).stdout, "staging is healthy")
+        report = json.loads(why("web", "--since", "2m", "--json").stdout)
+        check(report["causes"][0]["entity"]["name"] == "cart", report)
+        unknown = why("nobody")
+        check(unknown.returncode != 0 and "nobody" in unknown.stderr, unknown)
