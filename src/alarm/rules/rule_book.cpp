@@ -49,8 +49,9 @@ std::vector<std::string> rule_paths(const std::vector<std::string>& patterns) {
 }
 
 Result<std::string> RuleBook::read(const std::string& path) const {
-    Result<std::string> text = path.starts_with(LOKI_PATH) ? make_error(Code::not_found, "{} is not a file", path)
-                                                           : read_text_file(path, parts_.config.file_bytes_max);
+    const bool is_virtual = path.starts_with(LOKI_PATH) || path.starts_with(KUBERNETES_PATH);
+    Result<std::string> text = is_virtual ? make_error(Code::not_found, "{} is not a file", path)
+                                          : read_text_file(path, parts_.config.file_bytes_max);
     if (!text.ok() && read_elsewhere_)
         if (Result<std::string> theirs = read_elsewhere_(path); theirs.ok()) return theirs;
     return text;
@@ -122,7 +123,7 @@ Status RuleBook::load() {
         log_warn("alarm", "suspicious rule", {{"what", warning}});
     for (const std::string& error : view.errors)
         log_error("alarm", "invalid rule file", {{"error", error}});
-    const bool take = view.ok || !loaded_;
+    const bool take = view.ok || !loaded_ || (is_incomplete_ && restores_);  // the first load is still in progress
     loaded_ = true;
     view.keeps_previous = !take;
     if (!view.ok) reload_failures.add();
@@ -161,7 +162,8 @@ void RuleBook::replace(std::vector<RuleGroup> groups) {
             before.erase(known);
             continue;
         }
-        auto run = std::make_shared<GroupRun>(parts_, std::make_shared<const RuleGroup>(std::move(group)), restores_);
+        auto run = std::make_shared<GroupRun>(parts_, std::make_shared<const RuleGroup>(std::move(group)),
+                                              restores_ || is_incomplete_);
         if (known != before.end()) {
             schedule_.remove(*known->second);
             const std::lock_guard turn(known->second->turn);

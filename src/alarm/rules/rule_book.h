@@ -5,6 +5,7 @@
 #include "alarm/rules/schedule.h"
 #include "model/alarm.h"
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -26,6 +27,8 @@ struct LoadView {
 
 /// What paths begin with that are no files: groups in LogQL, which Loki's API keeps.
 inline constexpr std::string_view LOKI_PATH = "loki:";
+/// Likewise for PrometheusRule objects.
+inline constexpr std::string_view KUBERNETES_PATH = "kubernetes:";
 
 /// The files that the patterns name, sorted and unique.
 [[nodiscard]] std::vector<std::string> rule_paths(const std::vector<std::string>& patterns);
@@ -55,6 +58,9 @@ class RuleBook {
     /// Reads the files. Groups that did not change go on untouched, changed ones keep what they can. With an error
     /// anywhere the rules before stay; at the first load the files without errors are taken.
     [[nodiscard]] Status load();
+    /// While true, files from before the restart are still to come, and new groups restore their alert state.
+    void set_incomplete(bool value) { is_incomplete_ = value; }
+    [[nodiscard]] bool is_incomplete() const { return is_incomplete_; }
     /// `load` when a file came, went or was written since the last time.
     void load_if_changed();
     [[nodiscard]] LoadView last_load() const;
@@ -81,6 +87,7 @@ class RuleBook {
     std::string signature_;
     RuleDefaults defaults_;
     bool loaded_ = false;
+    std::atomic<bool> is_incomplete_ = false;
     bool restores_ = true;  // until all files were valid once, a new group may have alerts from before the restart
 
     mutable std::mutex mutex_;                               // guards what follows

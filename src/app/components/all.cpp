@@ -26,6 +26,7 @@
 #include "app/components/integrity.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
+#include "app/components/kubernetes_dashboards.h"
 #include "app/components/log_ports.h"
 #include "app/components/log_sources.h"
 #include "app/components/monasca.h"
@@ -152,6 +153,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // the status page and housekeeping of all
     TRY(all.open_at_leader<ResourceDirectoryComponent>(shared, catalog));
+    TRY(all.open_at_leader<KubernetesDashboardComponent>(shared, catalog));
     TRY(all.open<ConfigurationComponent>(shared));
     TRY(all.open<IntegrityComponent>(shared));
     TRY(all.open<HealthComponent>(shared, all, HealthComponent::Uses{catalog, alarms, queries}));

@@ -16,7 +16,7 @@ constexpr int64_t SWEEP_TURNS = 30;  // between two looks for alarms that are to
 
 /// Ids of all alerting rules; nothing when files could not be read, for then nobody knows.
 std::optional<std::set<std::string>> rule_definitions(const alarm::RuleBook& rules) {
-    if (!rules.last_load().ok) return std::nullopt;
+    if (rules.is_incomplete() || !rules.last_load().ok) return std::nullopt;
     std::set<std::string> out;
     for (const auto& view : rules.groups())
         for (const auto& rule : view->group->rules)
@@ -64,9 +64,12 @@ Status RuleComponent::open() {
                     more.push_back(std::move(path));
             for (std::string& path : loki_->paths())
                 more.push_back(std::move(path));
+            for (std::string& path : kubernetes_rules_.paths())
+                more.push_back(std::move(path));
             return more;
         },
         [this](const std::string& path) {
+            if (path.starts_with(alarm::KUBERNETES_PATH)) return kubernetes_rules_.read(path);
             Result<std::string> text = loki_->read(path);
             return text.ok() || !files_ ? text : files_->read(path);
         },
@@ -74,6 +77,7 @@ Status RuleComponent::open() {
             const ingest::scrape::ScrapeFile file = prometheus_->current();
             return alarm::RuleDefaults{file.evaluation_interval_ms, file.rule_query_offset_ms, file.external_labels};
         });
+    book_->set_incomplete(shared_.config.scrape.kubernetes_rules);
     (void)book_->load();  // what is wrong is logged and shown on the page; the rest runs
     notifications_.take_texts_from(model::AlarmSource::rule,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });
@@ -150,6 +154,23 @@ void RuleComponent::add_routes(http::Router& router) {
 // What was saved just before the last stop is known only now.
 void RuleComponent::start() {
     if (!loki_->paths().empty()) (void)book_->load();
+    if (shared_.config.scrape.kubernetes_rules) watch_kubernetes();
+}
+
+void RuleComponent::watch_kubernetes() {
+    const auto& config = shared_.config.scrape;
+    const auto objects = std::make_shared<ObjectWatch>(
+        shared_.clock, ObjectWatch::Options{.kubeconfig = config.kubeconfig,
+                                            .kind = ingest::kubernetes::Kind::prometheus_rule,
+                                            .namespaces = config.monitor_namespaces,
+                                            .label_selectors = {config.monitor_selector}});
+    kubernetes_poller_.emplace("kube-rules", ObjectWatch::POLL_MS, [this, objects] {
+        if (!objects->poll()) return;
+        const ObjectWatch::Snapshot snapshot = objects->snapshot();
+        kubernetes_rules_.update(snapshot, shared_.config.rules);
+        (void)book_->load();  // reported by `add_status`
+        book_->set_incomplete(!snapshot.is_complete);
+    });
 }
 
 Status RuleComponent::listen() {
@@ -169,6 +190,8 @@ void RuleComponent::add_status(api::StatusFacts& out) const {
                      .subject = "rules",
                      .tenant = group->tenant,
                      .alerts = true});
+    for (const FileFinding& finding : kubernetes_rules_.findings())
+        add_file_problem(finding, out.problems);
     if (book_->is_valid()) return;
     const alarm::LoadView load = book_->last_load();
     for (const auto& [path, error] : load.rejections)

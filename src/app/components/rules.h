@@ -10,6 +10,7 @@
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
 #include "app/configuration/prometheus_file.h"
+#include "app/kubernetes/prometheus_rules.h"
 #include "app/periodic.h"
 #include "app/shared_files.h"
 #include "datapath/metrics.h"
@@ -53,10 +54,14 @@ class RuleComponent final : public Component {
     void start() override;
     [[nodiscard]] Status reload() override { return book_->load(); }
     void add_status(api::StatusFacts& out) const override;
-    void stop() override { watch_.reset(); }
+    void stop() override {
+        kubernetes_poller_.reset();
+        watch_.reset();
+    }
 
   private:
     void share_files();
+    void watch_kubernetes();
 
     Shared& shared_;
     datapath::Metrics& metrics_;
@@ -68,9 +73,11 @@ class RuleComponent final : public Component {
     std::optional<PrometheusFile> prometheus_;
     std::unique_ptr<SharedFiles> files_;  // of a cluster
     std::unique_ptr<api::LokiRules> loki_;
+    PrometheusRules kubernetes_rules_;
     std::unique_ptr<alarm::RuleAlarms> alarms_;
     std::unique_ptr<alarm::RuleBook> book_;
     std::optional<Periodic> watch_;
+    std::optional<Periodic> kubernetes_poller_;
 };
 
 }  // namespace belfry::app

@@ -13,6 +13,9 @@ Keys<HostConfig> host_keys() {
                  "Directory that contains the host's proc and sys, for a server in a container. Empty uses /."),
         text_key("host.instance", "name", Shown::yes, &HostConfig::instance,
                  "Value of the instance label on host metrics. Empty uses the host name."),
+        text_key("host.job", "name", Shown::yes, &HostConfig::job,
+                 "Value of the job label on the host metrics of an agent with --listen. A server's home page needs the "
+                 "default."),
         duration_key("host.store_interval", {SECOND, HOUR}, &HostConfig::store_interval_ms,
                      "Interval between stored host samples. The live page shows one sample per second from memory."),
         count_key("host.processes_top", "processes", {0, 100}, &HostConfig::processes_top,

@@ -22,7 +22,7 @@ HostCollector::HostCollector(
       received_total_(std::move(received_total)),
       reader_(config_.root),
       identity_(reader_.identity()),
-      mapper_(identity_, config_.instance.empty() ? identity_.node_name : config_.instance),
+      mapper_(identity_, config_.instance.empty() ? identity_.node_name : config_.instance, config_.job),
       processes_(config_.root + "/proc", config_.processes_top),
       live_(under_instance_name(identity_, config_.instance)) {}
 

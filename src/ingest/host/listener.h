@@ -23,6 +23,7 @@ struct HostConfig {
     int64_t store_interval_ms = 10'000;  // between two stored samples; the live page has one a second
     uint64_t processes_top = 10;         // processes shown and stored, by CPU and by memory each
     std::string kubernetes_node;         // empty outside Kubernetes
+    std::string job = "host";
 };
 
 /// Reads this host once a second on a thread of its own: into memory for the live page, and every `store_interval_ms`

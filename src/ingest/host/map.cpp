@@ -101,15 +101,15 @@ std::string memory_name(const MemoryField& field) {
 
 }  // namespace
 
-HostMapper::HostMapper(HostIdentity identity, std::string instance)
-    : identity_(std::move(identity)), instance_(std::move(instance)) {}
+HostMapper::HostMapper(HostIdentity identity, std::string instance, std::string job)
+    : identity_(std::move(identity)), instance_(std::move(instance)), job_(std::move(job)) {}
 
 void HostMapper::add(model::MetricType type,
                      std::string_view name,
                      std::string_view help,
                      double value,
                      std::initializer_list<Pair> labels) {
-    std::vector<model::Label> all{{model::METRIC_NAME, name}, {"job", "host"}, {"instance", instance_}};
+    std::vector<model::Label> all{{model::METRIC_NAME, name}, {"job", job_}, {"instance", instance_}};
     for (const Pair& p : labels)
         all.push_back({p.name, p.value});
     batch_->add_series(wires_.emplace_back(model::Labels::from(std::move(all)).bytes()));

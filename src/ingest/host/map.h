@@ -13,10 +13,10 @@
 namespace belfry::ingest::host {
 
 /// Host readings -> samples under node_exporter's names and labels (so that its dashboards fit), plus belfry_process_*.
-/// Every series carries job="host" and instance=<host name>. One thread; the batch is valid until the next `map`.
+/// Every series carries the labels job and instance. One thread; the batch is valid until the next `map`.
 class HostMapper {
   public:
-    HostMapper(HostIdentity identity, std::string instance);
+    HostMapper(HostIdentity identity, std::string instance, std::string job = "host");
 
     /// Replaces what is in `batch`. With `with_metadata` help and types, too.
     void map(const HostSnapshot& snapshot,
@@ -63,6 +63,7 @@ class HostMapper {
 
     const HostIdentity identity_;
     const std::string instance_;
+    const std::string job_;
     WireBatch* batch_ = nullptr;  // while in map()
     int64_t time_ms_ = 0;
     bool with_metadata_ = false;

@@ -141,8 +141,8 @@ Error ListWatch::rejection(const http::FetchResponse& response) {
     retry_after_ms_ = std::clamp<int64_t>(seconds, 0, RETRY_AFTER_S_MAX) * 1000;
     const Result<JsonView> status = JsonView::parse(response.body);
     std::string message = status.ok() ? message_of(*status) : "";
-    if (response.status == 404 && (query_.kind == Kind::service_monitor || query_.kind == Kind::pod_monitor))
-        message = "the CustomResourceDefinition is not installed";
+    if (response.status == 404 && resource_of(query_.kind).api == resource_of(Kind::service_monitor).api)
+        message = CRD_MISSING;
     return make_error(Code::unavailable, "HTTP {}{}{}", response.status, message.empty() ? "" : ": ", message);
 }
 

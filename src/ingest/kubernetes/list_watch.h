@@ -25,6 +25,9 @@ struct Query {
 
 using Objects = std::map<std::string, std::shared_ptr<const Object>>;  // by object_key
 
+/// Ends the error for a custom resource that the cluster does not define.
+inline constexpr std::string_view CRD_MISSING = "the CustomResourceDefinition is not installed";
+
 /// Sends one authenticated request to the API server.
 using Transport = std::function<Result<http::FetchResponse>(http::FetchRequest)>;
 

@@ -68,7 +68,8 @@ Service read_service(const JsonView& spec, const JsonView& status) {
                     .cluster_ip = text_at(spec, "clusterIP"),
                     .external_name = text_at(spec, "externalName"),
                     .ports = read_ports(spec.get("ports"), "port"),
-                    .selector = pairs_of(spec.get("selector"))};
+                    .selector = pairs_of(spec.get("selector")),
+                    .primary_family = spec.get("ipFamilies").at(0).as_string().value_or("")};
     if (service.type != "LoadBalancer") return service;
     for (const JsonView& ingress : elements_of(status.get("loadBalancer").get("ingress")))
         if (const std::string ip = text_at(ingress, "ip"); !ip.empty())
@@ -173,6 +174,7 @@ Resource resource_of(Kind kind) {
         case Kind::config_map: return {"/api/v1", "configmaps"};
         case Kind::service_monitor: return {"/apis/monitoring.coreos.com/v1", "servicemonitors"};
         case Kind::pod_monitor: return {"/apis/monitoring.coreos.com/v1", "podmonitors"};
+        case Kind::prometheus_rule: return {"/apis/monitoring.coreos.com/v1", "prometheusrules"};
         case Kind::volume_claim: return {"/api/v1", "persistentvolumeclaims"};
         case Kind::belfry_cluster: return {"/apis/belfry.internal/v1alpha1", "belfryclusters"};
     }
@@ -231,6 +233,7 @@ Object read_object(Kind kind, const JsonView& json) {
         case Kind::config_map: object.detail = Data{.entries = pairs_of(json.get("data"))}; break;
         case Kind::volume_claim: object.detail = Spec{.json = status.dump()}; break;
         case Kind::belfry_cluster:
+        case Kind::prometheus_rule:
         case Kind::service_monitor:
         case Kind::pod_monitor: object.detail = Spec{.json = spec.dump()}; break;
         case Kind::replica_set:

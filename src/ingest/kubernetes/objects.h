@@ -25,6 +25,7 @@ enum class Kind {
     config_map,
     service_monitor,
     pod_monitor,
+    prometheus_rule,
     volume_claim,
     belfry_cluster,
 };
@@ -73,6 +74,7 @@ struct Service {
     std::string type, cluster_ip, external_name, load_balancer_ip;
     std::vector<Port> ports;
     Pairs selector;
+    std::string primary_family;  // "IPv4" or "IPv6"
     bool operator==(const Service&) const = default;
 };
 

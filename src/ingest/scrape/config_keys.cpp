@@ -37,6 +37,15 @@ Keys<ScraperConfig> scrape_keys() {
             "scrape.monitor_file_access", &ScraperConfig::monitor_file_access,
             "Allow bearerTokenFile, caFile, certFile and keyFile in monitors. Anyone who can create a monitor can then "
             "obtain this server's service account token."),
+        list_key("scrape.monitor_file_namespaces", "namespace", &ScraperConfig::monitor_file_namespaces,
+                 "Like scrape.monitor_file_access, but only for the monitors in these namespaces."),
+        text_key("scrape.monitor_drop_metrics", "regular expression", Shown::yes, &ScraperConfig::monitor_drop_metrics,
+                 "Monitors drop the series whose JOB/METRIC matches, such as node-exporter/node_load.*."),
+        switch_key("scrape.kubernetes_rules", &ScraperConfig::kubernetes_rules,
+                   "Evaluate the PrometheusRules that scrape.monitor_namespaces and scrape.monitor_selector select."),
+        list_key("scrape.dashboard_namespaces", "namespace", &ScraperConfig::dashboard_namespaces,
+                 "Load dashboards from the ConfigMaps in these namespaces (* for all) that have the label "
+                 "grafana_dashboard or app.kubernetes.io/name=grafana."),
         switch_key(
             "scrape.kubernetes_state", &ScraperConfig::kubernetes_state,
             "Collect the state of Kubernetes objects every scrape.interval, as the metrics of kube-state-metrics."),

@@ -24,7 +24,9 @@ std::string address_with(const std::string& host, const Port& port) {
 class TargetWalk {
   public:
     TargetWalk(const KubernetesSource& source, const ObjectsByKind& objects, const GroupVisitor& visit)
-        : source_(source), objects_(objects), visit_(visit) {}
+        : source_(source), objects_(objects), visit_(visit) {
+        if (source.filter && source.role == Kind::endpoint_slice) index_primary_backends();
+    }
 
     void visit_object(const std::string& key, const Object& object) {
         group_.source = fmt::format("{}/{}", kubernetes::resource_of(source_.role).name, key);
@@ -254,6 +256,29 @@ class TargetWalk {
         return name == nullptr ? nullptr : find(Kind::service, endpoints.name_space, *name);
     }
 
+    static bool is_primary_family(const Object& service, const kubernetes::Endpoints& slice) {
+        return slice.address_type == std::get<kubernetes::Service>(service.detail).primary_family;
+    }
+
+    void index_primary_backends() {
+        for (const auto& [key, object] : objects_.at(Kind::endpoint_slice)) {
+            const auto& slice = std::get<kubernetes::Endpoints>(object->detail);
+            const Object* service = service_of(*object);
+            if (service == nullptr || !selected(service) || !is_primary_family(*service, slice)) continue;
+            for (const kubernetes::Endpoints::Subset& subset : slice.subsets)
+                for (const Endpoint& endpoint : subset.endpoints)
+                    if (!endpoint.target_name.empty()) primary_backends_.emplace(service, endpoint.target_name);
+        }
+    }
+
+    // A dual-stack Service lists each pod once per address family. A monitor scrapes it once.
+    bool is_secondary_address(const Object* service,
+                              const kubernetes::Endpoints& slice,
+                              const Endpoint& endpoint) const {
+        return service != nullptr && !is_primary_family(*service, slice) &&
+               primary_backends_.contains({service, endpoint.target_name});
+    }
+
     void endpoint_targets(const Object& object) {
         const auto& endpoints = std::get<kubernetes::Endpoints>(object.detail);
         const Object* service = service_of(object);
@@ -265,6 +290,7 @@ class TargetWalk {
         std::map<std::string, std::pair<const Object*, std::set<int64_t>>> covered;  // ports by pod name
         for (const kubernetes::Endpoints::Subset& subset : endpoints.subsets) {
             for (const Endpoint& endpoint : subset.endpoints) {
+                if (is_secondary_address(service, endpoints, endpoint)) continue;
                 const Object* pod = endpoint.target_kind == "Pod"
                                         ? find(Kind::pod, endpoint.target_namespace, endpoint.target_name)
                                         : nullptr;
@@ -289,6 +315,7 @@ class TargetWalk {
     const ObjectsByKind& objects_;
     const GroupVisitor& visit_;
     TargetGroup group_;
+    std::set<std::pair<const Object*, std::string_view>> primary_backends_;  // a Service, and a pod or node
 };
 
 }  // namespace

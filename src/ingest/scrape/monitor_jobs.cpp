@@ -50,6 +50,7 @@ class ScrapeConfigWriter {
         write_relabelings(endpoint_.get("relabelings"));
         json_.end_array().key("metric_relabel_configs").begin_array();
         write_relabelings(endpoint_.get("metricRelabelings"));
+        write_dropped_metrics();
         json_.end_array().end_object().end_array().end_object();
         return json_.take();
     }
@@ -108,10 +109,12 @@ class ScrapeConfigWriter {
     Status copy_file(std::string_view field, const JsonView& from, std::string_view key) {
         const std::string path = from.string_or(key, "");
         if (path.empty()) return {};
-        if (!config_.monitor_file_access)
+        if (!config_.monitor_file_access &&
+            std::ranges::count(config_.monitor_file_namespaces, monitor_.name_space) == 0)
             return make_error(Code::invalid,
-                              "{} reads a file of the Belfry server; use a Secret, or set scrape.monitor_file_access",
-                              key);
+                              "{} reads a file of the Belfry server; use a Secret, or add {} to "
+                              "scrape.monitor_file_namespaces (Helm: scrape.monitorFileNamespaces)",
+                              key, monitor_.name_space);
         json_.field(field, path);
         return {};
     }
@@ -243,6 +246,12 @@ class ScrapeConfigWriter {
                 json_.field("action", lower(action));
             json_.end_object();
         }
+    }
+
+    void write_dropped_metrics() {
+        if (config_.monitor_drop_metrics.empty()) return;
+        json_.begin_object().key("source_labels").raw(R"(["job","__name__"])").field("separator", "/");
+        json_.field("regex", config_.monitor_drop_metrics).field("action", "drop").end_object();
     }
 
     const bool of_services_;

@@ -16,6 +16,7 @@ struct ScrapeManager::PoolPlan {
     std::vector<DroppedTarget> dropped;
     uint64_t dropped_count = 0;
     std::string error;
+    bool has_fallbacks = false;
 };
 
 struct ScrapeManager::Pool {
@@ -25,6 +26,7 @@ struct ScrapeManager::Pool {
     std::vector<DroppedTarget> dropped;
     uint64_t dropped_count = 0;
     std::string error;
+    bool has_fallbacks = false;
     bool over_limit = false;   // of scrape.targets_max, which depends on the other pools
     int64_t next_look_ms = 0;  // monotonic
 };
@@ -159,7 +161,7 @@ bool ScrapeManager::refresh(Discovery& discovery, const Pool& pool) {
 
 // The targets that the discoveries of a pool come to now; known ones go on. Under reload_mutex_ only: relabeling
 // thousands of targets must not delay scrapes.
-ScrapeManager::PoolPlan ScrapeManager::plan_pool(const Pool& pool) {
+ScrapeManager::PoolPlan ScrapeManager::plan_pool(const Pool& pool) const {
     const JobConfig& job = *pool.job;
     PoolPlan out{.error = job.error};
     const size_t kept_max = job.limits.kept_dropped_targets == 0
@@ -168,6 +170,10 @@ ScrapeManager::PoolPlan ScrapeManager::plan_pool(const Pool& pool) {
     const auto plan_group = [&](const TargetGroup& group) {
         for (const std::string& address : group.targets) {
             Result<TargetPlan> plan = plan_target(job, group, address);
+            if (plan.ok() && plan->is_fallback) {
+                out.has_fallbacks = true;
+                plan->dropped = fallbacks_held_until_ms_.has_value() || coverage_.covers(plan->url());
+            }
             if (!plan.ok()) {
                 out.error = fmt::format("{}: {}", group.source, plan.error().message);
             } else if (plan->dropped) {
@@ -224,6 +230,7 @@ void ScrapeManager::sync(Pool& pool, PoolPlan plan) {
         log_warn("scrape", "targets", {{"job", job.name}, {"error", plan.error}});
     pool.targets = std::move(next);
     pool.dropped = std::move(plan.dropped);
+    pool.has_fallbacks = plan.has_fallbacks;
     pool.dropped_count = plan.dropped_count;
     pool.error = std::move(plan.error);
     targets_now.set(static_cast<double>(target_count()));
@@ -388,7 +395,10 @@ void ScrapeManager::look() {
     }
     const std::lock_guard one(reload_mutex_);
     if (parts_.config.kubernetes_monitors) {
-        if (!monitors_) monitors_ = std::make_unique<MonitorWatch>(parts_.clock, parts_.config, *informers_);
+        if (!monitors_) {
+            monitors_ = std::make_unique<MonitorWatch>(parts_.clock, parts_.config, *informers_);
+            fallbacks_held_until_ms_ = parts_.clock.monotonic_ms() + FALLBACK_HOLD_MS;
+        }
         if (monitors_->refresh()) set_pools(Markers::yes);
     }
     // Pools change under reload_mutex_ alone, so they may be walked without the other; files and servers are slow.
@@ -399,15 +409,33 @@ void ScrapeManager::look() {
             if (!discovery.is_due(parts_.clock)) continue;
             fresh = refresh(discovery, *pool) || fresh;
         }
-        if (!fresh) continue;
-        const int64_t start_ms = parts_.clock.monotonic_ms();
-        PoolPlan plan = plan_pool(*pool);
-        const int64_t end_ms = parts_.clock.monotonic_ms();
-        pool->next_look_ms = end_ms + std::min((end_ms - start_ms) * REPLAN_PAUSE_FACTOR, REPLAN_PAUSE_MS_MAX);
-        const std::lock_guard lock(mutex_);
-        sync(*pool, std::move(plan));
-        turn_wake_.notify_all();
+        if (fresh) replan(*pool);
     }
+    if (monitors_) update_fallbacks();
+}
+
+// Under reload_mutex_.
+void ScrapeManager::replan(Pool& pool) {
+    const int64_t start_ms = parts_.clock.monotonic_ms();
+    PoolPlan plan = plan_pool(pool);
+    const int64_t end_ms = parts_.clock.monotonic_ms();
+    pool.next_look_ms = end_ms + std::min((end_ms - start_ms) * REPLAN_PAUSE_FACTOR, REPLAN_PAUSE_MS_MAX);
+    const std::lock_guard lock(mutex_);
+    sync(pool, std::move(plan));
+    turn_wake_.notify_all();
+}
+
+// Under reload_mutex_.
+void ScrapeManager::update_fallbacks() {
+    if (fallbacks_held_until_ms_ && parts_.clock.monotonic_ms() < *fallbacks_held_until_ms_) return;
+    const bool were_held = std::exchange(fallbacks_held_until_ms_, std::nullopt).has_value();
+    std::vector<const Target*> monitored;
+    for (size_t i = pools_.size() - monitors_->jobs().size(); i < pools_.size(); i++)  // `set_pools` puts them last
+        for (const auto& [key, target] : pools_[i]->targets)
+            if (!target->plan.is_fallback) monitored.push_back(target.get());
+    if (!coverage_.update(monitored) && !were_held) return;
+    for (const auto& pool : pools_)
+        if (pool->has_fallbacks) replan(*pool);
 }
 
 std::vector<PoolView> ScrapeManager::pools() const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "ingest/scrape/monitor_coverage.h"
 #include "ingest/scrape/scraper.h"
 
 #include <condition_variable>
@@ -86,6 +87,9 @@ class ScrapeManager {
     static constexpr int64_t REPLAN_PAUSE_FACTOR = 20;
     static constexpr int64_t REPLAN_PAUSE_MS_MAX = 10'000;
 
+    /// After the start, fallback targets wait this long for the monitors' targets to be discovered.
+    static constexpr int64_t FALLBACK_HOLD_MS = 4'000;
+
     /// When a target's turn is at or after `now_ms`: the same place in each interval.
     [[nodiscard]] static int64_t next_turn_ms(int64_t now_ms, int64_t interval_ms, uint64_t spread);
 
@@ -110,7 +114,9 @@ class ScrapeManager {
     void look();
     [[nodiscard]] bool refresh(Discovery& discovery, const Pool& pool);
     void set_pools(Markers markers);
-    [[nodiscard]] static PoolPlan plan_pool(const Pool& pool);
+    [[nodiscard]] PoolPlan plan_pool(const Pool& pool) const;
+    void replan(Pool& pool);
+    void update_fallbacks();
     void sync(Pool& pool, PoolPlan plan);
     [[nodiscard]] uint64_t target_count() const;
     void retire(const std::shared_ptr<Target>& target);
@@ -124,11 +130,13 @@ class ScrapeManager {
     int cancel_fd_ = -1;
     std::unique_ptr<Scraper> scraper_;
 
-    std::mutex reload_mutex_;  // one reload or look at a time; taken before mutex_; guards the three below
+    std::mutex reload_mutex_;  // one reload or look at a time; taken before mutex_; guards the members up to mutex_
     std::vector<std::shared_ptr<const JobConfig>> more_jobs_;
     std::unique_ptr<kubernetes::Informers> informers_;
     std::unique_ptr<MonitorWatch> monitors_;
-    mutable std::mutex mutex_;  // guards all below
+    MonitorCoverage coverage_;
+    std::optional<int64_t> fallbacks_held_until_ms_;  // monotonic
+    mutable std::mutex mutex_;                        // guards all below
     std::condition_variable turn_wake_;
     std::condition_variable work_wake_;
     std::condition_variable look_wake_;

@@ -22,6 +22,10 @@ struct ScraperConfig {
     std::vector<std::string> monitor_namespaces;  // empty for all
     std::string monitor_selector;
     bool monitor_file_access = false;
+    std::vector<std::string> monitor_file_namespaces;
+    std::string monitor_drop_metrics;  // a regular expression for JOB/METRIC
+    bool kubernetes_rules = false;
+    std::vector<std::string> dashboard_namespaces;  // empty for none
 
     // Kubernetes object state and events
     bool kubernetes_state = false;

@@ -90,6 +90,7 @@ Result<TargetPlan> plan_target(const JobConfig& job, const TargetGroup& group, c
     plan.timeout_ms = TRY(duration_label(builder, "__scrape_timeout__"));
     if (plan.timeout_ms > plan.interval_ms)
         return make_error(Code::invalid, "{}: the timeout is longer than the interval", host_port);
+    plan.is_fallback = builder.get("__fallback__") == "true";
     const auto all = builder.labels();
     for (const auto& label : all)
         if (label.first.starts_with("__")) builder.erase(label.first);

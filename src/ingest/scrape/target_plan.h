@@ -19,6 +19,7 @@ struct TargetPlan {
     std::string path_and_query;
     int64_t interval_ms = 0;
     int64_t timeout_ms = 0;
+    bool is_fallback = false;  // `__fallback__="true"`: dropped while a monitor scrapes the same URL
 
     [[nodiscard]] std::string url() const { return server.scheme + "://" + server.authority() + path_and_query; }
     /// Equal for targets that are the same.
