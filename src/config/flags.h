@@ -113,6 +113,11 @@ struct CommandLine {
     std::string format;                  // import: the columns of a CSV file
     std::vector<std::pair<std::string, std::string>> csv_options;  // import: separator, decimal, dates, zone
     std::string charset;                                           // import: "" = as the bytes tell
+    std::string directory;                                         // export
+    std::vector<std::string> signals;                              // of a directory; empty = all
+    std::string checkpoint_file;                                   // import: "" = in the working directory
+    std::string http_config_file;                                  // import from Prometheus
+    bool keep_external_labels = false;                             // import from Prometheus
 
     // backup, backups, restore and verify, when `file` is an s3:// URL
     BucketFlags bucket;

@@ -16,6 +16,10 @@ inline constexpr uint32_t SPAN_SAMPLED_OUT = 1U << 30;
 /// A third one: the sender gave no end time, so it will probably report the span again. The trace store does not keep it.
 inline constexpr uint32_t SPAN_UNFINISHED = 1U << 29;
 
+/// The span comes from an export that also has its span metrics, so it is neither counted nor sampled again. The trace store does
+/// not keep this bit.
+inline constexpr uint32_t SPAN_IMPORTED = 1U << 28;
+
 /// A root is usually reported last, and an early report of it has no duration. For model::Span and the store's rows.
 template <typename Span>
 [[nodiscard]] bool is_finished_root(const Span& span) {
