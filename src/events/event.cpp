@@ -9,8 +9,9 @@
 namespace belfry::events {
 namespace {
 
-constexpr std::string_view EVENT_KIND_NAMES[] = {"deployment", "rollback", "config",    "custom",    "reboot",
-                                                 "oom_kill",   "restart",  "exception", "regression"};
+constexpr std::string_view EVENT_KIND_NAMES[] = {"deployment", "rollback", "config",    "custom",
+                                                 "reboot",     "oom_kill", "restart",   "exception",
+                                                 "regression", "warning",  "kubernetes"};
 
 }  // namespace
 
@@ -57,8 +58,12 @@ bool EntityFilter::excludes_versioned(const model::EntityRef& service) const {
 }
 
 bool EntityFilter::matches(const Event& event) const {
-    if (event.entities.empty()) return true;
-    if (event.author.empty() && !event.version.empty() && excludes_versioned(event.entities.front())) return false;
+    if (event.kubernetes && event.kind == EventKind::kubernetes && name.empty())
+        return !name_space || *name_space == event.kubernetes->name_space;
+    if (event.entities.empty()) return !event.kubernetes;
+    if (event.author.empty() && !event.version.empty() && event.entities.front().type == model::EntityType::service &&
+        excludes_versioned(event.entities.front()))
+        return false;
     if (name.empty()) return matches(event.entities.front());
     return std::any_of(event.entities.begin(), event.entities.end(),
                        [&](const model::EntityRef& one) { return matches(one); });
@@ -78,6 +83,11 @@ void write_event_fields(JsonWriter& json, const Event& event) {
     json.field("id", event.id).field("time_ms", event.time_ms).field("kind", to_string(event.kind));
     json.field("title", event.title).field("description", event.description).field("url", event.url);
     json.field("version", event.version).field("group", event.group).field("author", event.author);
+    if (const auto& detail = event.kubernetes) {
+        json.key("kubernetes").begin_object().field("severity", detail->is_warning ? "warning" : "normal");
+        json.field("reason", detail->reason).field("kind", detail->kind).field("namespace", detail->name_space);
+        json.field("name", detail->name).field("count", detail->count).end_object();
+    }
     json.key("entities").begin_array();
     for (const model::EntityRef& entity : event.entities)
         write_entity_ref(json, entity);
@@ -95,6 +105,10 @@ Event read_event(const JsonView& json) {
               .version = json.string_or("version", ""),
               .group = json.string_or("group", ""),
               .author = json.string_or("author", "")};
+    if (const JsonView detail = json.get("kubernetes"); detail.is_object())
+        out.kubernetes = std::make_shared<const KubernetesDetail>(KubernetesDetail{
+            detail.string_or("severity", "") == "warning", detail.string_or("reason", ""), detail.string_or("kind", ""),
+            detail.string_or("namespace", ""), detail.string_or("name", ""), detail.int_or("count", 1)});
     const JsonView entities = json.get("entities");
     for (size_t i = 0; i < entities.size(); ++i)
         out.entities.push_back(read_entity_ref(entities.at(i)));

@@ -4,6 +4,7 @@
 #include "model/entity.h"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,12 +22,21 @@ enum class EventKind : uint8_t {
     oom_kill,
     restart,
     exception,
-    regression
+    regression,
+    warning,     // summarizes Kubernetes events that indicate a fault
+    kubernetes,  // any Kubernetes event; listed only on request
 };
 
 [[nodiscard]] std::string_view to_string(EventKind kind);
 /// Ignores letter case.
 [[nodiscard]] Result<EventKind> parse_event_kind(std::string_view text);
+
+struct KubernetesDetail {
+    bool is_warning = false;
+    std::string reason;
+    std::string kind, name_space, name;  // of the involved object, which may not be an entity
+    int64_t count = 0;                   // occurrences so far
+};
 
 /// A change to an entity.
 struct Event {
@@ -39,8 +49,9 @@ struct Event {
     std::string description;
     std::string url;
     std::string version;
-    std::string group;   // the error group's ID
-    std::string author;  // empty if Belfry detected it
+    std::string group;                                   // the error group's ID
+    std::string author;                                  // empty if Belfry detected it
+    std::shared_ptr<const KubernetesDetail> kubernetes;  // null for other sources
 
     /// "Version 1.5.0 was deployed at 08:21.", in the server's time zone.
     [[nodiscard]] std::string sentence() const;

@@ -14,6 +14,11 @@ namespace {
 
 constexpr int64_t LINE_TIME_MS_MAX = INT64_MAX / 2'000'000;
 
+/// Kubernetes events far outnumber changes, so they have their own stream.
+const char* event_record_kind(bool is_kubernetes) {
+    return is_kubernetes ? "kubernetes_event" : "event";
+}
+
 }  // namespace
 
 Result<model::LogScan> internal_scan(const char* kind, const EventLogQuery& query) {
@@ -40,8 +45,9 @@ void EventLogBatch::add_line(std::string_view kind,
 void EventLogBatch::add(const Event& event) {
     JsonWriter json;
     write_event_fields(json.begin_object(), event);
-    add_line("event", event.tenant, event.entities.empty() ? model::EntityRef() : event.entities.front(),
-             ns_of_ms(event.time_ms), json.end_object().take());
+    add_line(event_record_kind(event.kind == EventKind::kubernetes), event.tenant,
+             event.entities.empty() ? model::EntityRef() : event.entities.front(), ns_of_ms(event.time_ms),
+             json.end_object().take());
 }
 
 // The nanoseconds tell equal counts of different checkpoints apart.
@@ -86,7 +92,7 @@ Status scan_events(const query::LogSource& logs,
     std::string name;
     if (!query.entity.name.empty()) append_json_string(name, query.entity.name);
     std::set<std::string> seen;
-    const model::LogScan scan = TRY(internal_scan("event", query));
+    const model::LogScan scan = TRY(internal_scan(event_record_kind(query.kubernetes), query));
     return logs.scan(context, scan, model::LogOrder::newest_first, [&](const model::LogLine& line) {
         const bool has_entities = !line.text.ends_with("[]}");
         if (has_entities && line.text.find(name) == std::string_view::npos) return true;  // saves the parsing

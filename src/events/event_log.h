@@ -55,6 +55,7 @@ struct EventLogQuery {
     std::string tenant;  // empty: all
     EntityFilter entity;
     model::TimeRange range;
+    bool kubernetes = false;  // selects the events of that kind instead of all others
 };
 
 /// Selects the lines of one kind, by the tenant and the range of `query`.

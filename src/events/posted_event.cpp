@@ -89,6 +89,8 @@ Result<Event> read_posted_event(const http::Request& request, int64_t now_ms) {
     if (out.entities.empty() && (!identity.environment().empty() || !identity.service_namespace().empty()))
         return make_error(Code::invalid, "an environment or a namespace needs a service or another entity");
     if (!fields["kind"].empty()) out.kind = TRY(parse_event_kind(fields["kind"]));
+    if (out.kind == EventKind::kubernetes)
+        return make_error(Code::invalid, "the kind kubernetes is reserved; use custom or warning");
     if (out.title.empty() && out.kind <= EventKind::rollback && !out.version.empty())
         out.title = deployment_title(out.kind, out.version);
     if (out.title.empty()) return make_error(Code::invalid, "an event needs a title, or the version of a deployment");

@@ -1,5 +1,6 @@
 #include "events/routes.h"
 
+#include "base/ascii.h"
 #include "base/number.h"
 #include "base/time.h"
 #include "events/posted_event.h"
@@ -56,15 +57,38 @@ JsonWriter& write_listed_event(JsonWriter& json, const Event& event) {
     return json.field("sentence", event.sentence()).end_object();
 }
 
+/// `words` are in lower case and separated by spaces.
+bool event_has_words(const Event& event, std::string_view words) {
+    std::string text = event.title + " " + event.description;
+    for (const model::EntityRef& entity : event.entities)
+        text += " " + entity.display_name();
+    if (const auto& object = event.kubernetes)
+        text += fmt::format(" {0}/{2} {1}/{2}", object->kind, object->name_space, object->name);
+    text = lower(text);
+    for (size_t begin = 0, end = 0; begin < words.size(); begin = end + 1) {
+        end = std::min(words.find(' ', begin), words.size());
+        if (text.find(words.substr(begin, end - begin)) == std::string::npos) return false;
+    }
+    return true;
+}
+
 Result<http::Response> list_events(const EventApi& api, const http::Request& request) {
-    const EventLogQuery selection = TRY(read_log_query(request, api.parts.clock.now_ms()));
+    EventLogQuery selection = TRY(read_log_query(request, api.parts.clock.now_ms()));
     const uint64_t limit = TRY(read_row_limit(request));
     std::optional<EventKind> kind;
     if (const auto text = request.query.get("kind")) kind = TRY(parse_event_kind(*text));
+    selection.kubernetes = kind == EventKind::kubernetes;
+    const std::string words = lower(plain_blanks(request.query.get("q").value_or("")));
+    const std::string severity = lower(request.query.get("severity").value_or(""));
+    if (!severity.empty() && severity != "warning" && severity != "normal")
+        return make_error(Code::invalid, "the parameter severity must be warning or normal");
     std::vector<Event> found;
     bool is_truncated = false;
     const auto visit = [&](Event event) {
         if (kind && event.kind != *kind) return true;
+        const bool is_warning = event.kind == EventKind::warning || (event.kubernetes && event.kubernetes->is_warning);
+        if (!severity.empty() && is_warning != (severity == "warning")) return true;
+        if (!words.empty() && !event_has_words(event, words)) return true;
         is_truncated = found.size() == limit;
         if (!is_truncated) found.push_back(std::move(event));
         return !is_truncated;

@@ -120,7 +120,10 @@ std::optional<Event> Tracker::find_duplicate(const Event& event) const {
     bool is_superseded = false;
     for (const Event& other : parts_.recent.find(event.tenant, filter, 0, INT64_MAX)) {
         if (other.id == event.id) return other;
-        if (other.entities.empty() || other.entities.front().name != filter.name) continue;
+        if (other.entities.empty()) continue;
+        // A workload's rollout is also the deployment of its services.
+        const model::EntityRef& subject = other.entities.front();
+        if (subject.name != filter.name && subject.type != model::EntityType::workload) continue;
         const int64_t distance_ms = std::abs(other.time_ms - event.time_ms);
         // Spans and metrics report the same restart, and a deployment implies one.
         if (event.kind == EventKind::restart && event.author.empty() && distance_ms < RESTART_WAVE_MS &&

@@ -33,6 +33,8 @@ EventRole role_of_event(events::EventKind kind) {
         case reboot:
         case oom_kill: return {FindingKind::crash, 0.85};
         case restart: return {FindingKind::crash, 0.4};
+        case kubernetes:
+        case warning:
         case exception:
         case regression: return {FindingKind::error_logs, 0.3};  // it may have occurred only once
     }

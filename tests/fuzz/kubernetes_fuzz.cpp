@@ -1,9 +1,29 @@
 // Input: a Kubernetes object, read as every kind, or a kubeconfig. Its targets and monitor jobs can be made.
+#include "ingest/kubernetes/event_map.h"
+#include "ingest/kubernetes/object_state.h"
 #include "ingest/scrape/kubernetes_access.h"
 #include "ingest/scrape/kubernetes_targets.h"
 #include "ingest/scrape/monitor_jobs.h"
 
 using namespace belfry;
+
+namespace {
+
+void map_state_and_events(const JsonView& json) {
+    using namespace ingest::kubernetes;
+    for (const StateKind& kind : state_kinds())
+        visit_series(kind, read_state(kind.kind, json), [](model::LabelsView labels, double) {
+            if (!model::Labels::is_canonical(labels.bytes())) __builtin_trap();
+        });
+    const auto find = [&](Kind kind, const std::string&) {
+        return std::make_shared<const Object>(read_state(kind, json));
+    };
+    const Objects none;
+    const Objects listed{{"event", find(Kind::event, "")}};
+    if (map_events({none, listed}, find).empty()) __builtin_trap();
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
     namespace kubernetes = ingest::kubernetes;
@@ -13,6 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
     static_cast<void>(ingest::scrape::read_kubeconfig(text, "/nonexistent"));
     const Result<JsonView> json = JsonView::parse(text);
     if (!json.ok()) return 0;
+    map_state_and_events(*json);
     ingest::scrape::ObjectsByKind objects;
     for (const Kind kind :
          {Kind::node, Kind::pod, Kind::service, Kind::endpoints, Kind::endpoint_slice, Kind::ingress}) {

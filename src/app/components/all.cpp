@@ -26,6 +26,7 @@
 #include "app/components/integrity.h"
 #include "app/components/kafka.h"
 #include "app/components/known_time.h"
+#include "app/components/kubernetes.h"
 #include "app/components/kubernetes_dashboards.h"
 #include "app/components/log_ports.h"
 #include "app/components/log_sources.h"
@@ -111,6 +112,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& capture = *TRY(all.open<CaptureComponent>(shared, metrics, traces));
     auto& sources = *TRY(all.open<LogSourceComponent>(shared, wal, logs));
     auto& scraping = *TRY(all.open_at_leader<ScrapeComponent>(shared, metrics, catalog, files));
+    TRY(all.open_at_leader<KubernetesComponent>(shared, KubernetesComponent::Uses{data_path, queries, event_log}));
     TRY(all.open<CheckComponent>(shared, metrics, CheckComponent::Looks::at_itself, nullptr));
     TRY(all.open_at_leader<CheckComponent>(shared, metrics, CheckComponent::Looks::at_others, &files));
     TRY(all.open_at_leader<DemoComponent>(

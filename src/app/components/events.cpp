@@ -25,6 +25,19 @@ constexpr int64_t EXCEPTION_GAUGE_MS = 15'000;
 /// The kind and ID of the document that says that the backfill is done.
 constexpr const char* EVENT_BACKFILL = "event_backfill";
 
+/// Adds the services and workloads that are related to the entities other than hosts.
+void add_hosted_entities(const entity::Graph& graph, std::vector<model::EntityRef>& out) {
+    using model::EntityType;
+    for (size_t i = 0, places = out.size(); i < places; ++i) {
+        const entity::Entity* place = out[i].type == EntityType::host ? nullptr : graph.find(out[i]);
+        if (place == nullptr) continue;
+        for (const auto& [relation, other] : place->relations)
+            if ((other->ref.type == EntityType::service || other->ref.type == EntityType::workload) &&
+                std::find(out.begin(), out.end(), other->ref) == out.end())
+                out.push_back(other->ref);
+    }
+}
+
 /// What happens to a container also concerns the services that it runs.
 std::vector<model::EntityRef> affected_entities(entity::Index& index,
                                                 const std::string& tenant,
@@ -33,14 +46,7 @@ std::vector<model::EntityRef> affected_entities(entity::Index& index,
     const auto snapshot = index.current(tenant);
     std::vector<model::EntityRef> out = snapshot->graph.resolve(identity);
     if (out.empty() || out.front().type != EntityType::container) return out;
-    for (size_t i = 0, places = out.size(); i < places; ++i) {
-        const entity::Entity* place = out[i].type == EntityType::host ? nullptr : snapshot->graph.find(out[i]);
-        if (place == nullptr) continue;
-        for (const auto& [relation, other] : place->relations)
-            if ((other->ref.type == EntityType::service || other->ref.type == EntityType::workload) &&
-                std::find(out.begin(), out.end(), other->ref) == out.end())
-                out.push_back(other->ref);
-    }
+    add_hosted_entities(snapshot->graph, out);
     return out;
 }
 
@@ -161,6 +167,10 @@ Status EventComponent::write(const events::EventLogBatch& batch) {
         TRY(ticket.wait());
     }
     return {};
+}
+
+void EventComponent::add_services(events::Event& event) const {
+    add_hosted_entities(uses_.entities.index().current(event.tenant)->graph, event.entities);
 }
 
 void EventComponent::every_second() {

@@ -51,6 +51,8 @@ class EventComponent final : public Component {
 
     /// Returns when the lines are durable. Any thread.
     [[nodiscard]] Status write(const events::EventLogBatch& batch);
+    /// Adds the services that run in the event's pod or workload to its entities. Any thread.
+    void add_services(events::Event& event) const;
 
     void add_routes(http::Router& router) override;
     void start() override;

@@ -31,6 +31,7 @@ class Informer {
     [[nodiscard]] Kind kind() const { return kind_; }
     [[nodiscard]] ListWatch::State state() const;
     void copy_to(Objects& out) const { cache_.copy_to(out); }
+    [[nodiscard]] std::shared_ptr<const Object> find(const std::string& key) const { return cache_.find(key); }
 
     /// A quiet watch cannot be told from a dead connection, so watches are renewed after a random time in this range.
     static constexpr int64_t WATCH_S_MIN = 90;

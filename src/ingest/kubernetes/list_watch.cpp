@@ -49,7 +49,8 @@ Status ListWatch::list(const Transport& transport) {
     std::string token;
     std::string version;
     do {
-        std::string target = fmt::format("{}limit={}", query_.target(), PAGE_OBJECTS);
+        std::string target =
+            fmt::format("{}limit={}", query_.target(), query_.page_objects > 0 ? query_.page_objects : PAGE_OBJECTS);
         if (!token.empty()) target += "&continue=" + http::percent_encode(token);
         http::FetchRequest request{
             .target = std::move(target), .timeout_ms = LIST_TIMEOUT_MS, .body_bytes_max = PAGE_BYTES_MAX};
@@ -60,7 +61,7 @@ Status ListWatch::list(const Transport& transport) {
         if (version.empty() || !page.has("items"))
             return make_error(Code::corrupt, "the response is not a Kubernetes list");
         for (const JsonView& item : elements_of(page.get("items"))) {
-            Object object = read_object(query_.kind, item);
+            Object object = query_.read(query_.kind, item);
             std::string key = object_key(object.name_space, object.name);
             const auto known = objects_.find(key);
             const bool unchanged = known != objects_.end() && *known->second == object;
@@ -122,7 +123,7 @@ Status ListWatch::apply_event(std::string_view line) {
     if (version.empty()) return make_error(Code::corrupt, "an event has no resource version");
     resource_version_ = std::move(version);
     if (type != "ADDED" && type != "MODIFIED" && type != "DELETED") return {};
-    Object object = read_object(query_.kind, json);
+    Object object = query_.read(query_.kind, json);
     const std::string key = object_key(object.name_space, object.name);
     const std::lock_guard lock(mutex_);
     if (type == "DELETED") {
@@ -154,6 +155,12 @@ void ListWatch::set_error(std::string error) {
 ListWatch::State ListWatch::state() const {
     const std::lock_guard lock(mutex_);
     return state_;
+}
+
+std::shared_ptr<const Object> ListWatch::find(const std::string& key) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = objects_.find(key);
+    return found == objects_.end() ? nullptr : found->second;
 }
 
 void ListWatch::copy_to(Objects& out) const {

@@ -18,6 +18,9 @@ struct Query {
     Kind kind = Kind::pod;
     std::string name_space;  // "" for all
     std::string label_selector, field_selector;
+    /// Selects the fields to cache. `Informers` shares only queries with the default.
+    Object (*read)(Kind, const JsonView&) = read_object;
+    int page_objects = 0;  // 0 for ListWatch::PAGE_OBJECTS
 
     /// The path and query of the collection, ready for a further parameter.
     [[nodiscard]] std::string target() const;
@@ -50,6 +53,8 @@ class ListWatch {
     [[nodiscard]] State state() const;
     /// Adds the current objects to `out`.
     void copy_to(Objects& out) const;
+    /// By object_key; nullptr if there is no such object.
+    [[nodiscard]] std::shared_ptr<const Object> find(const std::string& key) const;
 
     static constexpr int PAGE_OBJECTS = 500;
     static constexpr uint64_t PAGE_BYTES_MAX = 256ULL << 20;

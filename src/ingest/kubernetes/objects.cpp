@@ -177,6 +177,16 @@ Resource resource_of(Kind kind) {
         case Kind::prometheus_rule: return {"/apis/monitoring.coreos.com/v1", "prometheusrules"};
         case Kind::volume_claim: return {"/api/v1", "persistentvolumeclaims"};
         case Kind::belfry_cluster: return {"/apis/belfry.internal/v1alpha1", "belfryclusters"};
+        case Kind::deployment: return {"/apis/apps/v1", "deployments"};
+        case Kind::stateful_set: return {"/apis/apps/v1", "statefulsets"};
+        case Kind::daemon_set: return {"/apis/apps/v1", "daemonsets"};
+        case Kind::controller_revision: return {"/apis/apps/v1", "controllerrevisions"};
+        case Kind::cron_job: return {"/apis/batch/v1", "cronjobs"};
+        case Kind::volume: return {"/api/v1", "persistentvolumes", false};
+        case Kind::autoscaler: return {"/apis/autoscaling/v2", "horizontalpodautoscalers"};
+        case Kind::disruption_budget: return {"/apis/policy/v1", "poddisruptionbudgets"};
+        case Kind::quota: return {"/api/v1", "resourcequotas"};
+        case Kind::event: return {"/api/v1", "events"};
     }
     return {};
 }
@@ -241,7 +251,7 @@ Object read_object(Kind kind, const JsonView& json) {
             object.labels = Pairs();
             object.annotations = Pairs();
             break;
-        case Kind::name_space: break;
+        default: break;
     }
     return object;
 }

@@ -28,6 +28,16 @@ enum class Kind {
     prometheus_rule,
     volume_claim,
     belfry_cluster,
+    deployment,
+    stateful_set,
+    daemon_set,
+    controller_revision,
+    cron_job,
+    volume,
+    autoscaler,
+    disruption_budget,
+    quota,
+    event,
 };
 
 /// Where the API server serves a kind.
@@ -121,13 +131,38 @@ struct Spec {
     bool operator==(const Spec&) const = default;
 };
 
+/// An object's samples, without the labels that all of them share, and what events need to know about it.
+struct ObjectState {
+    struct Sample {
+        uint32_t row = 0;         // in StateKind::metrics
+        uint32_t labels_end = 0;  // in sample_labels
+        double value = 0;
+        bool operator==(const Sample&) const = default;
+    };
+    int64_t created_ms = 0;
+    std::string node;      // of a pod
+    int64_t revision = 0;  // this and the next: of a ReplicaSet or ControllerRevision
+    std::vector<std::string> images;
+    std::vector<Sample> samples;
+    std::string sample_labels;  // a canonical label set per sample
+    bool operator==(const ObjectState&) const = default;
+};
+
+struct ClusterEvent {
+    std::string kind, name_space, name;  // of the involved object
+    std::string reason, message;
+    bool is_warning = false;
+    int64_t count = 0, first_ms = 0, last_ms = 0;
+    bool operator==(const ClusterEvent&) const = default;
+};
+
 /// The fields of an API object that Belfry uses. Updates of other fields, such as heartbeats, compare equal.
 struct Object {
     std::string name, name_space, uid;
     std::string controller_kind, controller_name;
     Pairs labels, annotations;
     bool deleting = false;
-    std::variant<std::monostate, Node, Pod, Service, Endpoints, Ingress, Data, Spec> detail;
+    std::variant<std::monostate, Node, Pod, Service, Endpoints, Ingress, Data, Spec, ObjectState, ClusterEvent> detail;
     bool operator==(const Object&) const = default;
 };
 
