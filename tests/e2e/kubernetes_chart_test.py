@@ -31,12 +31,12 @@ class Release:
     def __init__(self, kubelet):
         self.kubelet, self.api, self.values, self.scheme = kubelet, kubelet.api, {}, "http"
 
-    def try_upgrade(self, values):
+    def try_upgrade(self, values, *options):
         flags = [f"--set={key}={value}" for key, value in {**self.values, **values}.items()]
-        return self.kubelet.helm("upgrade", "--install", "--namespace=watch", "belfry", CHART, *flags)
+        return self.kubelet.helm("upgrade", "--install", "--namespace=watch", "belfry", CHART, *flags, *options)
 
-    def upgrade(self, values):
-        done = self.try_upgrade(values)
+    def upgrade(self, values, *options):
+        done = self.try_upgrade(values, *options)
         check(done.returncode == 0, done.stderr)
         self.values.update(values)
         self.keys = {

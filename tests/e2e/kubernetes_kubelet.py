@@ -276,13 +276,16 @@ class Kubelet:
         mounts = [(volumes[m["name"]], m["mountPath"], m.get("readOnly", False)) for m in spec["volumeMounts"]]
         mounts += [(self.account_volume(pod), ACCOUNT, True), (f"{self.directory}/hosts", "/etc/hosts", True)]
         mounts += [(device, device, False) for device in ("/dev/null", "/dev/urandom")]
-        env = {"KUBERNETES_SERVICE_HOST": GATEWAY, "KUBERNETES_SERVICE_PORT": "6443"}
+        env = container.env = {"KUBERNETES_SERVICE_HOST": GATEWAY, "KUBERNETES_SERVICE_PORT": "6443"}
 
         def expand(text):
             return re.sub(r"\$\((\w+)\)", lambda found: env.get(found[1], found[0]), text)
 
         for variable in spec.get("env", []):
-            if "valueFrom" in variable:
+            if entry := variable.get("valueFrom", {}).get("secretKeyRef"):
+                path = f"/api/v1/namespaces/{pod['metadata']['namespace']}/secrets/{entry['name']}"
+                env[variable["name"]] = base64.b64decode(self.api.call("GET", path)["data"][entry["key"]]).decode()
+            elif "valueFrom" in variable:
                 section, field = variable["valueFrom"]["fieldRef"]["fieldPath"].split(".")
                 env[variable["name"]] = pod[section][field]
             else:

@@ -21,7 +21,7 @@ QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
 class Exporter:
     """Answers each path with what `pages` says: text, bytes, or a function of the request that answers itself."""
 
-    def __init__(self, pages, context=None):
+    def __init__(self, pages, context=None, host="127.0.0.1"):
         self.pages, self.connections, self.requests = pages, 0, 0
         outer = self
 
@@ -61,7 +61,7 @@ class Exporter:
             def handle_error(self, *_):
                 pass  # clients that leave are part of the tests
 
-        self.server = Listener(("127.0.0.1", 0), Handler)
+        self.server = Listener((host, 0), Handler)
         if context:
             self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         self.port = self.server.server_address[1]

@@ -19,16 +19,40 @@ existingSecret: ""
 # A Secret with tls.crt, tls.key and ca.crt. The certificate must be valid for NAME.NAMESPACE.svc. If empty, TLS is off.
 tlsSecret: ""
 
-# Additional host names under which clients reach Belfry, such as that of an Ingress.
+# Additional host names under which clients reach Belfry. Those of `ingress` are added.
 hosts: []
 
 service:
   type: ClusterIP
   annotations: {}
 
+# The UI and the HTTP APIs, at the path /. The first host is the default of server.public_url.
+ingress:
+  enabled: false
+  className: ""
+  # With tlsSecret, tell the controller here that the backend uses HTTPS.
+  annotations: {}
+  hosts: [] # [belfry.example.org]
+  tls: [] # [{secretName: ..., hosts: [...]}]
+
+# Belfry resources, as for `belfry apply`: [{kind: receiver, name: ops, type: SLACK, address: {env: SLACK_URL}}].
+# Removing an entry deletes its resource, unless the list becomes empty.
+apply: []
+
+# Namespaces ("*" for all) with dashboard ConfigMaps. The server may read all their ConfigMaps.
+dashboardNamespaces: []
+
+# Additional Kubernetes objects. They are not rendered as templates.
+extraObjects: []
+
 server:
-  # Keys of belfry.toml by section, such as {server: {retention: 30d}}.
+  # Keys of belfry.toml by section, such as {server: {retention: 30d}}. Passwords and tokens are stored in a Secret.
   config: {}
+  extraEnv: [] # [{name: ..., value: ...}]
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraClusterRoleRules: []
   resources:
     requests: {cpu: 100m, memory: 512Mi}
   podAnnotations: {}
@@ -52,6 +76,15 @@ shards:
 
 scrape:
   interval: 30s
+  # The state of nodes, workloads and pods, under kube-state-metrics' names.
+  objectState: true
+  # Kubernetes events.
+  events: true
+  # The API server's /metrics. Default: true, but false with legacy job labels.
+  apiServer: null
+  # kube-prometheus (job="kubelet" for cAdvisor, job="node-exporter" for the agents) or legacy (job="cadvisor", job="host").
+  # Default: kube-prometheus, but `helm upgrade` keeps the installed labels.
+  jobLabels: ""
   # Pods with the annotation prometheus.io/scrape: "true".
   annotatedPods: true
   # The kubelets' /metrics and /metrics/cadvisor.
@@ -62,6 +95,10 @@ scrape:
   monitors: false
   # Namespaces in which monitors may read Secrets and ConfigMaps.
   monitorSecretNamespaces: []
+  # Namespaces in which monitors may read the server's files, including its service account token and its keys.
+  monitorFileNamespaces: []
+  # PrometheusRules. Default: the value of `monitors`, but false with legacy job labels.
+  rules: null
   # Additional Prometheus scrape_configs.
   extraJobs: []
 
@@ -72,6 +109,10 @@ agent:
   # The directory on each node for the agent's buffer and read positions. Default: /var/lib/belfry-agent/NAMESPACE/NAME.
   dataPath: ""
   config: {}
+  extraEnv: [] # [{name: ..., value: ...}]
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
   resources:
     requests: {cpu: 20m, memory: 64Mi}
   podAnnotations: {}

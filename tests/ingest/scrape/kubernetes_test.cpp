@@ -135,3 +135,26 @@ clusters: [{name: k, cluster: {server: "https://api.test:6443", certificate-auth
     CHECK_FALSE(read_kubeconfig(start + "users: [{name: u, user: {exec: {command: login}}}]", "").ok());
     CHECK_FALSE(read_kubeconfig(start, "").ok());
 }
+
+TEST_CASE("file access is granted by the monitor's namespace") {
+    const char* spec =
+        R"({"selector":{},"namespaceSelector":{"matchNames":["bank"]},"endpoints":[{"bearerTokenFile":"/t"}]})";
+    CHECK(monitor_job(Kind::service_monitor, spec, {.monitor_file_namespaces = {"shop"}})->access.credentials_file ==
+          "/t");
+    CHECK_FALSE(monitor_job(Kind::service_monitor, spec, {.monitor_file_namespaces = {"bank"}})->error.empty());
+}
+
+TEST_CASE("a monitor scrapes each pod of a dual-stack Service once") {
+    const ObjectsByKind objects = {{Kind::service, tests::kubernetes_objects(Kind::service, R"([
+        {"metadata":{"name":"cart"},"spec":{"ipFamilies":["IPv6","IPv4"]}}])")},
+                                   {Kind::endpoint_slice, tests::kubernetes_objects(Kind::endpoint_slice, R"([
+        {"metadata":{"name":"a","labels":{"kubernetes.io/service-name":"cart"}},"addressType":"IPv4","ports":[{"port":80}],
+         "endpoints":[{"addresses":["10.0.0.1"],"targetRef":{"name":"both"}},{"addresses":["10.0.0.2"],"targetRef":{"name":"one"}}]},
+        {"metadata":{"name":"b","labels":{"kubernetes.io/service-name":"cart"}},"addressType":"IPv6","ports":[{"port":80}],
+         "endpoints":[{"addresses":["fd00::1"],"targetRef":{"name":"both"}}]}])")}};
+    const auto job = monitor_job(Kind::service_monitor, R"({"selector":{},"endpoints":[{}]})");
+    Texts addresses;
+    visit_kubernetes_targets(*job->kubernetes.at(0), objects,
+                             [&](const TargetGroup& group) { addresses.push_back(group.targets.at(0)); });
+    CHECK(addresses == Texts{"10.0.0.2:80", "[fd00::1]:80"});
+}

@@ -26,19 +26,15 @@ app.kubernetes.io/instance: {{ include "belfry.name" (first .) }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
-{{/* Turns {section: {key: value}} into {"section.key": "value"}. */}}
-{{- define "belfry.settings" -}}
-{{- $settings := dict }}
-{{- range $section, $keys := . }}
-{{- range $key, $value := $keys }}
-{{- $_ := set $settings (printf "%s.%s" $section $key) (ternary $value (toJson $value) (kindIs "string" $value)) }}
+{{/* A JSON array, which is empty without an Ingress. */}}
+{{- define "belfry.ingressHosts" -}}
+{{- $hosts := list }}
+{{- if (.Values.ingress).enabled }}
+{{- range .Values.ingress.hosts }}
+{{- $hosts = append $hosts (lower (ternary . (dict "host" .) (kindIs "map" .)).host) }}
+{{- else }}
+{{- fail "ingress.enabled requires ingress.hosts" }}
 {{- end }}
 {{- end }}
-{{- toJson $settings }}
-{{- end }}
-
-{{- define "belfry.setFlags" -}}
-{{- range $key, $value := include "belfry.settings" . | fromJson }}
-- {{ printf "--set=%s=%s" $key $value | quote }}
-{{- end }}
+{{- toJson $hosts }}
 {{- end }}

@@ -4,7 +4,12 @@
 {{- $own := get $root.Values (last .) -}}
 metadata:
   labels: {{- include "belfry.labels" . | nindent 4 }}
-  {{- with $own.podAnnotations }}
+  {{- $annotations := deepCopy ($own.podAnnotations | default dict) }}
+  {{- with (include "belfry.settings" $own.config | fromJson).secret }}
+  {{- /* Restarts the pods after a change. */}}
+  {{- $_ := set $annotations "checksum/config" (toJson . | sha256sum | trunc 8) }}
+  {{- end }}
+  {{- with $annotations }}
   annotations: {{ toJson . }}
   {{- end }}
 spec:
@@ -47,13 +52,39 @@ projected:
     {{- end }}
 {{- end }}
 
-{{- define "belfry.serverPod" -}}
+{{- define "belfry.serverEnv" -}}
 {{- $name := include "belfry.name" . }}
 {{- $host := include "belfry.host" . }}
-{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecret) }}
 {{- $hosts := list $name (printf "%s.%s" $name .Release.Namespace) $host (printf "%s.cluster.local" $host) }}
 {{- $hosts = append $hosts (printf "$(POD_NAME).%s" (include "belfry.nodesDomain" .)) }}
-{{- $secrets := dict "tls" .Values.tlsSecret }}
+{{- $ingressHosts := include "belfry.ingressHosts" . | fromJsonArray }}
+- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: BELFRY_CLUSTER__ADDRESS, value: "$(POD_NAME).{{ include "belfry.nodesDomain" . }}:2353"}
+- {name: BELFRY_HTTP__HOSTS, value: {{ concat $hosts .Values.hosts $ingressHosts | join "," | quote }}}
+- {name: BELFRY_SERVER__DEFAULT_ALIASES, value: "0.0.0.0:4317,0.0.0.0:4318"}
+- {name: BELFRY_KAFKA__LISTEN, value: "0.0.0.0:9092"}
+- {name: BELFRY_AUTH__ADMIN_KEY_FILE, value: /etc/belfry/secrets/admin-key}
+- {name: BELFRY_AUTH__INGEST_KEY_FILE, value: /etc/belfry/secrets/agent-key}
+{{- /* Sidecars and `kubectl port-forward` connect through loopback. */}}
+- {name: BELFRY_AUTH__LOOPBACK_READS, value: "false"}
+- {name: BELFRY_AUTH__LOOPBACK_INGESTS, value: "false"}
+- {name: BELFRY_HOST__ENABLED, value: "false"}
+{{ include "belfry.monitoringEnv" . }}
+{{- with $ingressHosts }}
+- {name: BELFRY_SERVER__PUBLIC_URL, value: "{{ ternary "http" "https" (empty $.Values.ingress.tls) }}://{{ first . }}"}
+{{- end }}
+{{- if .Values.apply }}
+- {name: BELFRY_SERVER__RESOURCES_DIR, value: /etc/belfry/resources}
+{{- end }}
+{{- if .Values.shards.enabled }}
+{{- include "belfry.shardEnv" .Values.shards | nindent 0 }}
+{{- end }}
+{{- end }}
+
+{{- define "belfry.serverPod" -}}
+{{- $name := include "belfry.name" . }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecret) }}
+{{- $secrets := dict "tls" .Values.tlsSecret "resources" (and .Values.apply (printf "%s-resources" $name)) }}
 {{- if .Values.shards.enabled }}
 {{- $secrets = merge $secrets (dict "s3" .Values.shards.s3Secret "kafka" .Values.shards.kafkaSecret) }}
 {{- end }}
@@ -87,24 +118,7 @@ projected:
         - --join={{ join "," $seeds }}
         {{- include "belfry.setFlags" .Values.server.config | indent 8 }}
         {{- end }}
-      env:
-        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        - {name: BELFRY_CLUSTER__ADDRESS, value: "$(POD_NAME).{{ include "belfry.nodesDomain" . }}:2353"}
-        - {name: BELFRY_HTTP__HOSTS, value: {{ concat $hosts .Values.hosts | join "," | quote }}}
-        - {name: BELFRY_SERVER__DEFAULT_ALIASES, value: "0.0.0.0:4317,0.0.0.0:4318"}
-        - {name: BELFRY_KAFKA__LISTEN, value: "0.0.0.0:9092"}
-        - {name: BELFRY_AUTH__ADMIN_KEY_FILE, value: /etc/belfry/secrets/admin-key}
-        - {name: BELFRY_AUTH__INGEST_KEY_FILE, value: /etc/belfry/secrets/agent-key}
-        {{- /* Sidecars and `kubectl port-forward` connect through loopback. */}}
-        - {name: BELFRY_AUTH__LOOPBACK_READS, value: "false"}
-        - {name: BELFRY_AUTH__LOOPBACK_INGESTS, value: "false"}
-        - {name: BELFRY_HOST__ENABLED, value: "false"}
-        - {name: BELFRY_SCRAPE__CONFIG_FILE, value: /etc/belfry/scrape/prometheus.yml}
-        - {name: BELFRY_SCRAPE__INTERVAL, value: {{ .Values.scrape.interval | quote }}}
-        - {name: BELFRY_SCRAPE__KUBERNETES_MONITORS, value: {{ .Values.scrape.monitors | quote }}}
-        {{- if .Values.shards.enabled }}
-        {{- include "belfry.shardEnv" .Values.shards | nindent 8 }}
-        {{- end }}
+      {{- include "belfry.env" (list . "server") | nindent 6 }}
       ports:
         - {name: http, containerPort: 2353}
         - {name: otlp-grpc, containerPort: 4317}
@@ -135,6 +149,9 @@ projected:
         - {name: {{ $volume }}, mountPath: /etc/belfry/{{ $volume }}, readOnly: true}
         {{- end }}
         {{- end }}
+        {{- range .Values.server.extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
   volumes:
     - {name: secrets, secret: {secretName: {{ include "belfry.secret" . }}, defaultMode: 0440}}
     - {name: scrape, configMap: {name: {{ $name }}-scrape}}
@@ -143,6 +160,21 @@ projected:
     - {name: {{ $volume }}, secret: {secretName: {{ $secret | quote }}, defaultMode: 0440}}
     {{- end }}
     {{- end }}
+    {{- range .Values.server.extraVolumes }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}
+
+{{- define "belfry.agentEnv" -}}
+- {name: BELFRY_HOST__KUBERNETES_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+- {name: BELFRY_HOST__INSTANCE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+- {name: BELFRY_HOST__ROOT, value: /host}
+- {name: BELFRY_AUTH__LOOPBACK_READS, value: "false"}
+- {name: BELFRY_AUTH__LOOPBACK_INGESTS, value: "false"}
+- {name: BELFRY_FILES__PATHS, value: {{ ternary "/var/log/pods/*/*/*.log" "" .Values.agent.podLogs | quote }}}
+{{- if ne (include "belfry.jobLabels" .) "legacy" }}
+- {name: BELFRY_HOST__JOB, value: node-exporter}
+{{- end }}
 {{- end }}
 
 {{- define "belfry.agentPod" -}}
@@ -177,13 +209,7 @@ projected:
         {{- end }}
         {{- end }}
         {{- include "belfry.setFlags" .Values.agent.config | indent 8 }}
-      env:
-        - {name: BELFRY_HOST__KUBERNETES_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-        - {name: BELFRY_HOST__INSTANCE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-        - {name: BELFRY_HOST__ROOT, value: /host}
-        - {name: BELFRY_AUTH__LOOPBACK_READS, value: "false"}
-        - {name: BELFRY_AUTH__LOOPBACK_INGESTS, value: "false"}
-        - {name: BELFRY_FILES__PATHS, value: {{ ternary "/var/log/pods/*/*/*.log" "" .Values.agent.podLogs | quote }}}
+      {{- include "belfry.env" (list . "agent") | nindent 6 }}
       resources: {{ toJson .Values.agent.resources }}
       securityContext:
         {{- if $capture.enabled }}
@@ -205,6 +231,9 @@ projected:
         {{- if $capture.enabled }}
         - {name: sys, mountPath: /sys, readOnly: true}
         {{- end }}
+        {{- range .Values.agent.extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
   volumes:
     - name: data
       hostPath:
@@ -217,5 +246,8 @@ projected:
     {{- end }}
     {{- if $capture.enabled }}
     - {name: sys, hostPath: {path: /sys}}
+    {{- end }}
+    {{- range .Values.agent.extraVolumes }}
+    - {{ toJson . }}
     {{- end }}
 {{- end }}

@@ -13,8 +13,8 @@ spec:
     {{- if kindIs "string" .Values.storage.storageClassName }}
     storageClassName: {{ .Values.storage.storageClassName | quote }}
     {{- end }}
-  {{- with .Values.server.config }}
-  config: {{ include "belfry.settings" . }}
+  {{- with (include "belfry.settings" .Values.server.config | fromJson).plain }}
+  config: {{ toJson . }}
   {{- end }}
   server: {{- include "belfry.serverPod" . | nindent 4 }}
   {{- if .Values.agent.enabled }}

@@ -26,12 +26,38 @@ subjects:
 - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [replicasets], verbs: [list, watch]}
 - {apiGroups: [batch], resources: [jobs], verbs: [list, watch]}
-{{- if .Values.scrape.kubelet }}
+{{- if or .Values.scrape.objectState .Values.scrape.events }}
+- {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes, resourcequotas], verbs: [list, watch]}
+- {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets, controllerrevisions], verbs: [list, watch]}
+- {apiGroups: [batch], resources: [cronjobs], verbs: [list, watch]}
+- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
+- {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, watch]}
+{{- end }}
+{{- if .Values.scrape.events }}
+- {apiGroups: [""], resources: [events], verbs: [list, watch]}
+{{- end }}
+{{- if or (include "belfry.scrapesApiServer" .) .Values.scrape.monitors }}
+- {nonResourceURLs: [/metrics, /metrics/slis], verbs: [get]}
+{{- end }}
+{{- if or .Values.scrape.kubelet .Values.scrape.monitors }}
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 {{- end }}
 {{- if .Values.scrape.monitors }}
 - {apiGroups: [monitoring.coreos.com], resources: [servicemonitors, podmonitors], verbs: [list, watch]}
 {{- end }}
+{{- if include "belfry.readsRules" . }}
+- {apiGroups: [monitoring.coreos.com], resources: [prometheusrules], verbs: [list, watch]}
+{{- end }}
+{{- if has "*" (.Values.dashboardNamespaces | default list) }}
+{{ include "belfry.dashboardRules" . }}
+{{- end }}
+{{- range .Values.server.extraClusterRoleRules }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "belfry.dashboardRules" -}}
+- {apiGroups: [""], resources: [configmaps], verbs: [list, watch]}
 {{- end }}
 
 {{- define "belfry.monitorSecretRules" -}}
@@ -74,4 +100,9 @@ metadata:
 {{- end }}
 {{- range $namespace := .Values.scrape.monitorSecretNamespaces }}
 {{- include "belfry.grant" (list $ "server" (required "empty namespace in monitorSecretNamespaces" $namespace) (include "belfry.monitorSecretRules" $)) }}
+{{- end }}
+{{- range $namespace := without (.Values.dashboardNamespaces | default list) "*" | uniq }}
+{{- if not (has $namespace ($.Values.scrape.monitorSecretNamespaces | default list)) }}
+{{- include "belfry.grant" (list $ "server" (required "empty namespace in dashboardNamespaces" $namespace) (include "belfry.dashboardRules" $)) }}
+{{- end }}
 {{- end }}

@@ -1,9 +1,12 @@
 {{- $scrape := .Values.scrape }}
+{{- $jobLabels := include "belfry.jobLabels" . }}
+{{- $account := "/var/run/secrets/kubernetes.io/serviceaccount" }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "belfry.name" . }}-scrape
   labels: {{- include "belfry.labels" (list . "server") | nindent 4 }}
+  annotations: {belfry.internal/job-labels: {{ $jobLabels }}}
 data:
   prometheus.yml: |
     global:
@@ -23,6 +26,7 @@ data:
             target_label: __address__
           - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
           - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
+          - {target_label: __fallback__, replacement: "true"}
       {{- end }}
       {{- if $scrape.kubelet }}
       {{- range $job, $path := dict "kubelet" "/metrics" "cadvisor" "/metrics/cadvisor" }}
@@ -30,11 +34,40 @@ data:
         kubernetes_sd_configs: [{role: node}]
         scheme: https
         metrics_path: {{ $path }}
-        authorization: {credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token}
+        authorization: {credentials_file: {{ $account }}/token}
         tls_config:
-          ca_file: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
+          ca_file: {{ $account }}/ca.crt
           insecure_skip_verify: {{ $scrape.kubeletInsecureSkipVerify }}
+        {{- /* cAdvisor sets timestamps, so the series of a restarted container would otherwise last five more minutes. */}}
+        track_timestamps_staleness: true
+        honor_labels: {{ ne $jobLabels "legacy" }}
+        relabel_configs:
+          - {target_label: __fallback__, replacement: "true"}
+          {{- if ne $jobLabels "legacy" }}
+          - {target_label: job, replacement: kubelet}
+          - {source_labels: [__metrics_path__], target_label: metrics_path}
+          - {source_labels: [__meta_kubernetes_node_name], target_label: node}
+          {{- end }}
       {{- end }}
+      {{- end }}
+      {{- if include "belfry.scrapesApiServer" . }}
+      {{- /* The name must differ from those in extraJobs. */}}
+      - job_name: belfry/apiserver
+        kubernetes_sd_configs:
+          - role: endpointslice
+            namespaces: {names: [default]}
+            selectors: [{role: endpointslice, label: kubernetes.io/service-name=kubernetes}]
+        scheme: https
+        authorization: {credentials_file: {{ $account }}/token}
+        tls_config: {ca_file: {{ $account }}/ca.crt, server_name: kubernetes.default.svc}
+        relabel_configs:
+          - {target_label: __fallback__, replacement: "true"}
+          - {target_label: job, replacement: apiserver}
+        {{- /* Most of the API server's series are in these histograms, which no stock rule or dashboard reads. */}}
+        metric_relabel_configs:
+          - source_labels: [__name__]
+            regex: (apiserver_(request_(duration|slo|body|filter)|response|watch|admission|flowcontrol)|etcd_request)_.*bucket
+            action: drop
       {{- end }}
       {{- range $scrape.extraJobs }}
       - {{ toJson . }}
