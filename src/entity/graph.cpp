@@ -80,6 +80,21 @@ void Graph::add_host_aliases() {
     }
     for (const auto& [name, all] : addresses)
         if (all.size() == 1) host_by_address_[*all.begin()] = name;
+    // A Kubernetes node's name wins over its host name. Addresses are reused, so the newest node has the address.
+    std::map<std::string_view, std::tuple<int64_t, std::string_view>> nodes;
+    std::set<std::string_view> node_names;
+    for (const auto& [observation, seen_ms] : observations_.all()) {
+        const std::string_view address = observation.labels().get("internal_ip");
+        if (observation.origin != Origin::infrastructure || address.empty()) continue;
+        const std::string_view name = observation.labels().get("k8s_node_name");
+        node_names.insert(name);
+        nodes[address] = std::max(nodes[address], std::make_tuple(seen_ms, name));
+    }
+    for (const auto& [address, newest] : nodes) {
+        const std::string_view name = std::get<std::string_view>(newest);
+        const std::string_view host_name = std::exchange(host_by_address_[address], name);
+        if (!host_name.empty() && !node_names.contains(host_name)) host_by_address_[host_name] = name;
+    }
 }
 
 Entity& Graph::attach(const EntityRef& ref, const Observation& observation, int64_t seen_ms) {
@@ -108,6 +123,8 @@ void Graph::add(const Observation& observation, int64_t seen_ms) {
     const bool names_host = observation.origin == Origin::infrastructure || !identity.get(Field::host).empty();
     Entity* host = names_host || exactly(host_ref) != nullptr ? attach_if(host_ref) : nullptr;
     if (host != nullptr && identity.host() != host->ref.name) host->aliases.insert(identity.host());
+    const std::string_view kind = observation.labels().get("kind");
+    if (Entity* object = kind == "Node" ? host : workload; object != nullptr && !kind.empty()) object->kind = kind;
 
     for (Entity* place : {container, pod, workload, host})
         relate(service, Relation::runs_on, place);
@@ -289,8 +306,15 @@ std::vector<EntityRef> Graph::resolve(const EntityIdentity& identity) const {
             out.push_back(std::move(*claimed));
     }
     if (auto dependency = identity.entity(EntityType::dependency)) out.push_back(std::move(*dependency));
-    for (const EntityType type : PLACE_TYPES)
-        if (auto place = place_of(identity, type)) out.push_back(std::move(*place));
+    const Entity* pod = exactly(place_of(identity, EntityType::pod));
+    for (const EntityType type : PLACE_TYPES) {
+        if (auto place = place_of(identity, type)) {
+            out.push_back(std::move(*place));
+        } else if (type == EntityType::workload && pod != nullptr) {
+            for (const auto& [relation, other] : pod->relations)
+                if (other->ref.type == type) out.push_back(other->ref);
+        }
+    }
     return out;
 }
 

@@ -25,6 +25,7 @@ struct Entity {
     std::set<std::pair<Relation, const Entity*>> relations;
     std::set<std::string_view> aliases;       // its other names in the data
     std::set<std::string_view> environments;  // its own, or those of what it runs
+    std::string_view kind = {};               // of a Kubernetes node or workload
 
     [[nodiscard]] bool has(Origin origin) const { return (origins & (1U << static_cast<unsigned>(origin))) != 0; }
 };

@@ -18,6 +18,7 @@ Observation summary_of(Observation observation) {
     if (is_contained)
         for (const Field field : {Field::pod, Field::container, Field::host})
             erase(field);
+    if (observation.labels().get("kind") == "Job") erase(Field::workload);  // as short-lived as its pods
     if (is_contained || observation.origin != Origin::infrastructure) erase(Field::instance);
     const model::Labels labels = kept.build();
     return {observation.origin, labels.bytes() != observation.encoded, labels.bytes()};

@@ -1,6 +1,7 @@
 #include "entity/query_matchers.h"
 
 #include "base/ascii.h"
+#include "model/kubernetes_identity.h"
 
 namespace belfry::entity {
 
@@ -23,6 +24,30 @@ void add_query_matchers(std::string_view query, model::EntityIdentity& identity)
         if (const auto field = model::entity_field_of(name); field && labeled.get(*field).empty())
             identity.add(name, value);
     }
+}
+
+model::EntityIdentity identify_result(std::span<const std::pair<std::string, std::string>> labels,
+                                      std::string_view query) {
+    using Field = model::EntityField;
+    model::EntityIdentity identity = model::identify_pairs(labels);
+    add_query_matchers(query, identity);
+    // A query can also join object state to another sender's series, whose labels then apply.
+    const auto names_exporter = [&](Field field) {
+        return identity.get(field).find("kube-state-metrics") != query.npos;
+    };
+    std::string_view metric;
+    if (const size_t at = query.find("kube_");
+        at == 0 || (at != query.npos && (names_exporter(Field::job) || names_exporter(Field::service))))
+        metric = query.substr(at, query.find_first_not_of("abcdefghijklmnopqrstuvwxyz_", at) - at);
+    std::vector<model::Label> all;
+    for (const auto& [name, value] : labels) {
+        if (name == model::METRIC_NAME) metric = value;
+        all.push_back({name, value});
+    }
+    if (!model::is_object_state_metric(metric)) return identity;
+    for (size_t i = 0; i < model::ENTITY_FIELD_COUNT; ++i)
+        all.push_back(identity.source(static_cast<Field>(i)));
+    return model::identify_object(metric, all);
 }
 
 }  // namespace belfry::entity

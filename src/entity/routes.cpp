@@ -28,6 +28,7 @@ JsonWriter& begin_entity(JsonWriter& json, const Entity& entity) {
     json.begin_object().field("type", model::to_string(ref.type)).field("name", ref.name);
     json.field("namespace", ref.name_space).field("environment", ref.environment);
     json.field("display_name", ref.display_name()).field("path", ref.page_path());
+    if (!entity.kind.empty()) json.field("kind", entity.kind);
     json.key("signals").begin_array();
     if (entity.has(Origin::otlp_metrics) || entity.has(Origin::target) || entity.has(Origin::job) ||
         entity.has(Origin::infrastructure))
@@ -161,12 +162,11 @@ Result<http::Response> resolve_entities(const EntityApi& api, const http::Reques
     for (size_t i = 0; i < items.size(); ++i) {
         const JsonView sent = items.at(i).get("labels");
         if (!sent.is_object()) return make_error(Code::invalid, "items[{}].labels must be an object", i);
-        std::map<std::string, std::string> labels;
+        std::vector<std::pair<std::string, std::string>> labels;
         for (const std::string& name : sent.keys())
-            labels[name] = sent.string_or(name, "");
+            labels.emplace_back(name, sent.string_or(name, ""));
         const std::string query = items.at(i).string_or("query", "");
-        model::EntityIdentity identity = model::identify_pairs(labels);
-        add_query_matchers(query, identity);
+        const model::EntityIdentity identity = identify_result(labels, query);
         json.begin_array();
         for (const model::EntityRef& ref : snapshot->graph.resolve(identity)) {
             const Entity unknown{.ref = ref};

@@ -1,6 +1,7 @@
 #include "entity/scanner.h"
 
 #include "model/entity.h"
+#include "model/kubernetes_identity.h"
 
 #include <algorithm>
 #include <utility>
@@ -31,6 +32,7 @@ constexpr IdentityMetric IDENTITY_METRICS[] = {
     {"traces_service_graph_request_total", Origin::call},
     {"target_info", Origin::otlp_metrics},
     {"up", Origin::target},
+    {"kube_node_info", Origin::infrastructure},
     {"kube_pod_info", Origin::infrastructure},
     {"container_last_seen", Origin::infrastructure, "image"},  // cAdvisor
 };
@@ -55,13 +57,17 @@ model::Labels infrastructure_labels(model::LabelsView series) {
             out.set(identity.source(field).name, identity.get(field));
     };
     keep({Field::environment});
-    if (series.metric_name() == "kube_pod_info") {
-        keep({Field::pod, Field::k8s_namespace});
-        const std::string_view kind = series.get("created_by_kind");
-        const std::string_view owner = series.get("created_by_name");
-        if (kind == "ReplicaSet") out.set("workload", owner.substr(0, owner.rfind('-')));
-        if (kind == "StatefulSet" || kind == "DaemonSet") out.set("workload", owner);
-        out.set("k8s_node_name", series.get("node"));
+    if (series.metric_name() == "kube_node_info") {
+        keep({Field::host});
+        out.set("kind", "Node").set("internal_ip", series.get("internal_ip"));
+    } else if (model::is_object_state_metric(series.metric_name())) {
+        keep({Field::pod, Field::k8s_namespace, Field::workload, Field::host});
+        // A ReplicaSet, or a Job of a CronJob, is not the workload itself.
+        const std::string_view workload = identity.get(Field::workload);
+        if (!workload.empty() && series.get("created_by_name") == workload)
+            out.set("kind", series.get("created_by_kind"));
+        for (const model::WorkloadKind& kind : model::WORKLOAD_KINDS)
+            if (series.metric_name() == kind.metric && series.get(kind.label) == workload) out.set("kind", kind.name);
     } else if (series.metric_name() != "container_last_seen") {
         keep({series.metric_name().starts_with("node_") ? Field::instance : Field::host});
         out.set("nodename", series.get("nodename"));
@@ -81,7 +87,10 @@ class RangeScan {
 
     Status scan_metrics() {
         using Op = model::Matcher::Op;
-        for (const IdentityMetric& metric : IDENTITY_METRICS) {
+        std::vector<IdentityMetric> metrics(std::begin(IDENTITY_METRICS), std::end(IDENTITY_METRICS));
+        for (const model::WorkloadKind& kind : model::WORKLOAD_KINDS)
+            metrics.push_back({kind.metric, Origin::infrastructure});
+        for (const IdentityMetric& metric : metrics) {
             model::Matchers matchers;
             matchers.push_back(
                 TRY(model::Matcher::make(Op::equal, std::string(model::METRIC_NAME), std::string(metric.name))));

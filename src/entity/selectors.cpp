@@ -1,5 +1,6 @@
 #include "entity/selectors.h"
 
+#include "model/kubernetes_identity.h"
 #include "model/peer_attributes.h"
 #include "query/literal.h"
 
@@ -142,7 +143,8 @@ class SelectorBuilder {
             for (const model::LabelsView labels : own(origin))
                 if (const model::Label host = model::identify(labels).source(Field::host);
                     !host.value.empty() && labels.get("pod").empty())
-                    add_once(out.metrics, in_braces({term(host.name, "=", host.value)}));
+                    add_once(out.metrics,
+                             in_braces({term(labels.get("kind") == "Node" ? "node" : host.name, "=", host.value)}));
         out.logs = place_logs({Field::host});
         Terms spans;
         for (const std::string_view name : names_)
@@ -180,6 +182,10 @@ class SelectorBuilder {
             out.capture["pod"] = std::string(labels.get("namespace")).append("/").append(labels.get("pod"));
         }
         out.metrics = {in_braces(matchers)};
+        for (const model::WorkloadKind& kind : model::WORKLOAD_KINDS)
+            if (kind.name == entity_.kind)
+                out.metrics.push_back(
+                    in_braces({term("namespace", "=", ref_.name_space), term(kind.label, "=", ref_.name)}));
         out.logs = place_logs(fields);
         return out;
     }

@@ -1,6 +1,7 @@
 #include "model/entity.h"
 
 #include "base/ascii.h"
+#include "model/kubernetes_identity.h"
 
 #include <algorithm>
 #include <unordered_map>
@@ -230,7 +231,12 @@ std::optional<EntityRef> EntityIdentity::subject() const {
 }
 
 EntityIdentity identify(LabelsView labels) {
-    return identify_pairs(labels);
+    const std::string_view metric = labels.metric_name();
+    if (!is_object_state_metric(metric)) return identify_pairs(labels);
+    std::vector<Label> all;
+    for (const Label& label : labels)
+        all.push_back(label);
+    return identify_object(metric, all);
 }
 
 EntityIdentity identify(std::span<const Attribute> resource) {

@@ -27,8 +27,7 @@ bool AlarmEntities::has_indicator(const model::Alarm& alarm) const {
 }
 
 AlarmEntities::Found AlarmEntities::of(const model::Alarm& alarm) {
-    model::EntityIdentity identity = model::identify_pairs(alarm.labels);
-    entity::add_query_matchers(query_of(alarm), identity);
+    const model::EntityIdentity identity = entity::identify_result(alarm.labels, query_of(alarm));
     Found out{.entities = parts_.resolve ? parts_.resolve(alarm.tenant, identity) : identity.entities(),
               .environment = std::string(identity.environment())};
     if (out.environment.empty() && !out.entities.empty()) out.environment = out.entities.front().environment;

@@ -560,6 +560,7 @@ export type ChangeEvent = {
   /** The ID of the error group, if it is about one. */
   group: string;
   author: string;
+  kubernetes?: KubernetesEventDetail;
   /** Its subject, then related entities. Empty if it concerns the whole tenant. */
   entities: EntityRef[];
 };
@@ -684,6 +685,8 @@ export type Entity = EntityRef & {
   display_name: string;
   /** Its page. */
   path: string;
+  /** Of a Kubernetes node or workload, such as `Node` or `Deployment`. */
+  kind?: string;
   /** Empty for an entity that labels name but the index does not know. */
   signals: EntitySignal[];
   /** Approximate, and not a health signal. For logs, it is the end of the newest scanned interval with data. */
@@ -783,7 +786,7 @@ export type ErrorResponse = {
 
 export type ErrorStatus = "unresolved" | "resolved" | "ignored";
 
-export type EventKind = "deployment" | "rollback" | "config" | "custom" | "reboot" | "oom_kill" | "restart" | "exception" | "regression";
+export type EventKind = "deployment" | "rollback" | "config" | "custom" | "reboot" | "oom_kill" | "restart" | "exception" | "regression" | "warning" | "kubernetes";
 
 export type EventList = {
   /** Newest first. */
@@ -1028,6 +1031,16 @@ export type Invitation = {
 };
 
 export type KeyScope = "ingest" | "read" | "admin";
+
+/** `kind`, `namespace` and `name` identify the involved object. */
+export type KubernetesEventDetail = {
+  severity: "warning" | "normal";
+  reason: string;
+  kind: string;
+  namespace: string;
+  name: string;
+  count: number;
+};
 
 export type LabelCount = {
   name: string;
