@@ -13,10 +13,6 @@ namespace {
 constexpr size_t WRITES_PER_MAINTENANCE_MAX = 50;  // each waits for a commit, and shutdown waits for all
 constexpr std::string_view REGISTRY_AUTHOR = "belfry";
 
-std::string agent_document_id(std::string_view tenant, std::string_view id) {
-    return fmt::format("{}/{}", tenant, id);
-}
-
 std::vector<uint64_t> version_numbers(std::string_view version) {
     std::vector<uint64_t> numbers;
     for (const char *at = version.data(), *end = at + version.size(); at < end; ++at) {
@@ -46,6 +42,10 @@ bool is_invalid_key(std::string_view credential, const Registry::Parts& parts) {
 }
 
 }  // namespace
+
+std::string agent_document_id(std::string_view tenant, std::string_view id) {
+    return fmt::format("{}/{}", tenant, id);
+}
 
 bool is_older_version(std::string_view version, std::string_view than) {
     return version_numbers(version) < version_numbers(than);

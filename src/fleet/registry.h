@@ -32,6 +32,8 @@ struct RegisteredAgent {
     [[nodiscard]] static Result<RegisteredAgent> from_document(const catalog::Document& document);
 };
 
+[[nodiscard]] std::string agent_document_id(std::string_view tenant, std::string_view id);
+
 enum class AgentState : uint8_t { healthy, silent, unknown };  // unknown: this node has only just become the leader
 
 struct AgentView {

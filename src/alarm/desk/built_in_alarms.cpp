@@ -1,4 +1,5 @@
 #include "alarm/desk/health_checks.h"
+#include "alarm/desk/kubernetes_alarms.h"
 #include "alarm/desk/ready_made.h"
 #include "alarm/rules/indicators.h"
 
@@ -75,7 +76,8 @@ constexpr ReadyMade TABLE[] = {
      .expression = "increase(node_vmstat_oom_kill[10m]) > 0",
      .severity = Severity::high,
      .summary = "The OOM killer terminated a process on {{ $labels.instance }}",
-     .what_to_do = "`journalctl -k` shows which process was killed. Restart it, then limit its memory or add more."},
+     .what_to_do = "`journalctl -k` shows which process was killed. Restart it, then limit its memory or add more.",
+     .covered_by = "kube_oom"},
     {.key = "host_io_pressure",
      .name = "Disks too slow",
      .expression = "rate(node_pressure_io_stalled_seconds_total[5m]) > 0.5",
@@ -246,7 +248,7 @@ constexpr ReadyMade TABLE[] = {
      .summary = "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped",
      .what_to_do = "The Targets page shows the scrape error.",
      .interval_ms = FAST,
-     .covered_by = "host_down",
+     .covered_by = "host_down kube_node kube_crash_loop kube_oom",
      .page = "/targets"},
     {.key = "exporter_service_down",
      .watches = Watches::anything,
@@ -346,6 +348,8 @@ struct BuiltInAlarms {
             entry.expression = expressions.emplace_back(std::move(derived.expression));
             entry.for_ms = find_indicator(entry.indicator)->for_ms;
         }
+        for (const ReadyMade& entry : kubernetes_alarms())
+            all.push_back(entry);
         for (const HealthCheckSpec& check : health_checks())
             all.push_back({.key = check.alarm_key,
                            .watches = watches_of(check.scope),

@@ -21,6 +21,10 @@ constexpr int64_t BURN_RECOVERY_MS = 1'920'000;   // a failure stays in a fast b
 constexpr std::string_view SERVICE_ERRORS = "service_errors";
 constexpr std::string_view SERVICE_LATENCY = "service_latency";
 constexpr std::string_view SERVICE_SILENT = "service_silent";
+constexpr std::string_view KUBE_PREFIX = "kube_";
+constexpr std::string_view KUBE_NODE = "kube_node";
+constexpr int64_t POD_VERDICT_MS = 360'000;  // by then, the alarm of a crash loop or an unready node has fired
+constexpr int64_t OOM_VERDICT_MS = 90'000;   // by then, a pod's status shows its OOM kill
 constexpr int64_t EVIDENCE_MS = 1'000;
 constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
 // Two alarms concern different things if they have different values of one of these.
@@ -261,6 +265,54 @@ class Causes::Index {
         return cause_for(key, effect) != nullptr;
     }
 
+    [[nodiscard]] const KubernetesEvidence& kubernetes() const {
+        std::call_once(kubernetes_once_, [this] {
+            if (evidence_.kubernetes) kubernetes_ = evidence_.kubernetes();
+        });
+        return kubernetes_;
+    }
+
+    /// An alarm of the effect's workload or node reports the cause, or is about to.
+    [[nodiscard]] bool is_covered_in_kubernetes(const ReviewedAlarm& effect, const ReadyMade& entry) const {
+        const std::vector<std::string_view> keys = causes_of(entry);
+        const bool is_own = entry.watches == Watches::kubernetes;
+        const auto applies = [&](std::string_view key) {
+            return (is_own || key.starts_with(KUBE_PREFIX)) && may_cover(key, effect);
+        };
+        if (std::ranges::none_of(keys, applies)) return false;
+        const KubernetesEvidence& state = kubernetes();
+        const std::string node = state.node_of(effect.labels);
+        const int64_t pending_ms = now_ms_ - effect.since_ms;
+        // The kernel also counts the kills at a container's limit.
+        if (entry.key == "host_oom")
+            return !node.empty() && (pending_ms < OOM_VERDICT_MS || state.nodes_with_oom_kills.contains(node));
+        if (entry.key == KUBE_NODE) return is_covered(effect, resolve(node), HOST_DOWN);
+        // The pods that a failed node evicts may fit nowhere else.
+        const bool is_unplaced = entry.key == "kube_unschedulable";
+        const std::set<std::string> nodes = is_unplaced ? state.unready_nodes : state.unready_nodes_of(effect.labels);
+        const model::Labels owner = state.owner_of(effect.labels);
+        const auto is_related = [&](std::string_view key, const std::string& host, const model::Alarm& cause) {
+            if (key == HOST_DOWN)
+                return std::ranges::any_of(nodes, [&](const std::string& one) { return resolve(one) == host; });
+            if (dimension(cause.labels, "cluster") != effect.labels.get("cluster")) return false;
+            const std::string failed_node(dimension(cause.labels, "node"));
+            if (key == KUBE_NODE) return failed_node == node || nodes.contains(failed_node);
+            const auto matches = [&](std::string_view name) {
+                return dimension(cause.labels, name) == owner.get(name);
+            };
+            return matches("namespace") && matches("workload") && matches("pod");
+        };
+        for (const std::string_view key : keys) {
+            if (!may_cover(key, effect)) continue;
+            for (const auto& [host, cause] : built_in_.at(key).alarms)
+                if (is_related(key, host, *cause) && explains(*cause, effect, is_unplaced ? COINCIDENCE_MS : INT64_MAX))
+                    return true;
+        }
+        if (is_own || node.empty()) return false;
+        return is_covered(effect, resolve(node), HOST_DOWN) ||
+               (pending_ms < POD_VERDICT_MS && state.is_unready(effect.labels));
+    }
+
   private:
     struct BuiltIn {
         const catalog::AlarmDefinition* definition = nullptr;
@@ -302,7 +354,8 @@ class Causes::Index {
             return false;
         // A restart forgets when the effect began.
         const bool is_onset_known = effect.since_ms - started_ms_ > RECOVERY_MS;
-        if (effect.since_ms - cause.started_ms > (is_onset_known ? window_ms : UNKNOWN_ONSET_MS)) return false;
+        if (effect.since_ms - cause.started_ms > (is_onset_known ? window_ms : std::max(window_ms, UNKNOWN_ONSET_MS)))
+            return false;
         const bool is_related = std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
             const std::string_view of_cause = dimension(cause.labels, name);
             const std::string_view of_effect = effect.labels.get(name);
@@ -320,6 +373,8 @@ class Causes::Index {
     std::map<std::string, bool> agent_is_up_;
     std::map<std::string, std::string> by_address_;
     std::map<std::string, int64_t> last_sample_ms_;
+    mutable std::once_flag kubernetes_once_;
+    mutable KubernetesEvidence kubernetes_;
     mutable std::once_flag services_once_;
     mutable std::map<ServiceKey, TenantEvidence::Service> services_;
 };
@@ -397,6 +452,13 @@ Review Causes::review(const ReviewedAlarm& alarm) {
         return is_covered ? Review::hold : Review::proceed;
     }
     const auto index = index_of(tenant);
+    if (entry->watches == Watches::kubernetes) {
+        if (!alarm.was_firing) return index->is_covered_in_kubernetes(alarm, *entry) ? Review::hold : Review::proceed;
+        // Neither an outage of the API server nor cordoning a failed node is a recovery.
+        const KubernetesEvidence& state = index->kubernetes();
+        return !state.has_state || (entry->key == KUBE_NODE && state.is_unready(alarm.labels)) ? Review::hold
+                                                                                               : Review::proceed;
+    }
     const std::string host =
         index->resolve(host_in([&](std::string_view name) { return alarm.labels.get(name); }, alarm.annotations));
     if (!alarm.has_data && !index->has_agent(host) && is_retired(tenant, host)) return Review::remove;
@@ -407,8 +469,8 @@ Review Causes::review(const ReviewedAlarm& alarm) {
     if (entry->key == HOST_DOWN && index->is_alive(alarm, host)) return Review::hold;
     if (index->is_other_mount(alarm, host, entry->key)) return Review::hold;
     for (const std::string_view key : causes_of(*entry))
-        if (index->is_covered(alarm, host, key)) return Review::hold;
-    return Review::proceed;
+        if (!key.starts_with(KUBE_PREFIX) && index->is_covered(alarm, host, key)) return Review::hold;
+    return index->is_covered_in_kubernetes(alarm, *entry) ? Review::hold : Review::proceed;
 }
 
 }  // namespace belfry::alarm

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "alarm/desk/kubernetes_evidence.h"
 #include "alarm/desk/ready_made.h"
 #include "alarm/rules/state_review.h"
 #include "base/clock.h"
@@ -48,6 +49,8 @@ struct TenantEvidence {
     std::function<std::map<ServiceKey, Service>()> services = {};
     /// The effect has receivers, by its actions and routes, and the cause notifies all of them.
     std::function<bool(const model::Alarm& cause, const model::Alarm& effect)> notifies_receivers_of = {};
+    /// Collected only if a Kubernetes alarm is involved.
+    std::function<KubernetesEvidence()> kubernetes = {};
 };
 
 /// The service of a series or an alarm. In the service graph, `side` is "client" or "server".

@@ -58,8 +58,11 @@ catalog::AlarmDefinition to_definition(const ReadyMade& entry) {
         out.threshold = indicator->threshold;
         unit = indicator->unit;
     }
-    for (const auto& [name, text] :
-         {std::pair("page", entry.page), {"summary", entry.summary}, {"unit", unit}, {"what_to_do", entry.what_to_do}})
+    for (const auto& [name, text] : {std::pair("description", entry.details),
+                                     {"page", entry.page},
+                                     {"summary", entry.summary},
+                                     {"unit", unit},
+                                     {"what_to_do", entry.what_to_do}})
         if (!text.empty()) out.annotations.emplace_back(name, text);
     out.ready_made = true;
     return out;

@@ -26,7 +26,8 @@ enum class Watches : uint8_t {
     health,
     tenant_health,
     cluster,
-    services
+    services,
+    kubernetes
 };
 
 struct ReadyMade {
@@ -45,6 +46,7 @@ struct ReadyMade {
         {};                      // keys of the alarms that report its possible causes, separated by spaces; see Causes
     std::string_view page = {};  // annotation: the link's path, if not the alarm's page
     std::string_view indicator = {};  // supplies the expression, `for_ms` and the summary
+    std::string_view details = {};    // annotation `description`, a template
 };
 [[nodiscard]] std::span<const ReadyMade> ready_made();
 [[nodiscard]] catalog::AlarmDefinition to_definition(const ReadyMade& entry);

@@ -22,23 +22,28 @@ constexpr std::pair<std::string_view, Watches> WATCHED_METRICS[] = {
     {"node_load1|node_filesystem_avail_bytes|node_memory_MemAvailable_bytes", Watches::host},
     {"node_load1|up", Watches::anything},
     {"belfry_service_requests_total", Watches::services},
+    {"kube_pod_info|kube_node_info", Watches::kubernetes},
     {"kafka_consumergroup_lag_sum", Watches::consumer_groups},
     {"probe_success|probe_ssl_earliest_cert_expiry|http_status|host_alive_status|https[.]cert_expire_days",
      Watches::checks}};
 
 LogLimiter install_log;
 
-// After a failed query, the services look unrelated, and their alarms fire.
-std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> service_relations(QueryComponent& queries,
-                                                                              const std::string& tenant) {
-    std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> out;
-    const auto rows = [&](const std::string& query) {
+alarm::LabelQuery label_query(QueryComponent& queries, const std::string& tenant) {
+    return [&queries, tenant](const std::string& query) {
         std::vector<model::Labels> found;
         if (const auto result = queries.run_own(tenant, query); result.ok())
             for (const promql::ResultSeries& series : result->series)
                 found.push_back(series.labels);
         return found;
     };
+}
+
+// After a failed query, the services look unrelated, and their alarms fire.
+std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> service_relations(QueryComponent& queries,
+                                                                              const std::string& tenant) {
+    std::map<alarm::ServiceKey, alarm::TenantEvidence::Service> out;
+    const alarm::LabelQuery rows = label_query(queries, tenant);
     for (const model::Labels& row :
          rows("group by (client, client_service_namespace, client_environment, server, server_service_namespace, "
               "server_environment) (last_over_time(traces_service_graph_request_total[1d]))")) {
@@ -80,6 +85,7 @@ void AlarmKeeperComponent::ready() {
 void AlarmKeeperComponent::tick(int64_t turn) {
     follow_retirements();
     if (!shared_.config.alarm_desk.ready_made) return;
+    if (turn % METRIC_TURNS == 0) retire_deleted_nodes();
     for (const Status& step :
          {install_defaults(), follow_resources(), turn % METRIC_TURNS == 0 ? follow_metrics() : Status()})
         if (uint64_t more = 0; !step.ok() && install_log.allow(&more))
@@ -96,6 +102,24 @@ void AlarmKeeperComponent::follow_retirements() {
         if (!names.contains({agent.tenant, agent.facts.name})) causes_.retire(agent.tenant, agent.facts.name);
 }
 
+// A node that was scaled down has not failed.
+void AlarmKeeperComponent::retire_deleted_nodes() {
+    for (const auto& [tenant, what] : installed_) {
+        if (what != Watches::kubernetes) continue;
+        const std::set<std::string> nodes = alarm::deleted_nodes(label_query(queries_, tenant));
+        for (const std::string& node : nodes)
+            causes_.retire(tenant, node);
+        for (const auto agents = agents_.all(); const fleet::RegisteredAgent& agent : *agents) {
+            if (agent.tenant != tenant || !agent.is_silent || !nodes.contains(agent.facts.name)) continue;
+            const auto done = catalog_.changes().remove_document(
+                fleet::RegisteredAgent::KIND, fleet::agent_document_id(tenant, agent.facts.id), tenant, "belfry");
+            if (!done.ok())
+                log_warn("app", "cannot retire the agent of a deleted node; retrying",
+                         {{"node", agent.facts.name}, {"error", done.error().message}});
+        }
+    }
+}
+
 Status AlarmKeeperComponent::install_defaults() {
     if (has_defaults_) return {};
     const auto wanted = [this](Watches what) {
@@ -104,6 +128,7 @@ Status AlarmKeeperComponent::install_defaults() {
             case Watches::shards: return shared_.config.shards.is_enabled();
             case Watches::cluster: return shared_.cluster != nullptr;
             case Watches::services:
+            case Watches::kubernetes:
             case Watches::agents:
             case Watches::monitors:
             case Watches::schedules: return false;
@@ -159,6 +184,7 @@ alarm::TenantEvidence AlarmKeeperComponent::evidence_of(const std::string& tenan
     alarm::TenantEvidence out{.definitions = alarms_.definitions().list(tenant),
                               .alarms = alarms_.store().alarms(tenant)};
     out.services = [this, tenant] { return service_relations(queries_, tenant); };
+    out.kubernetes = [this, tenant] { return alarm::collect_kubernetes_evidence(label_query(queries_, tenant)); };
     out.notifies_receivers_of = [this](const model::Alarm& cause, const model::Alarm& effect) {
         return notifications_ != nullptr && notifications_->engine().notifies_receivers_of(cause, effect);
     };

@@ -31,6 +31,7 @@ class AlarmKeeperComponent final : public Component {
   private:
     void tick(int64_t turn);
     void follow_retirements();
+    void retire_deleted_nodes();
     [[nodiscard]] Status install_defaults();
     [[nodiscard]] Status follow_resources();
     [[nodiscard]] Status follow_metrics();

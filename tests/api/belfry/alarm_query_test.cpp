@@ -27,6 +27,7 @@ TEST_CASE("the query of a disk alarm has label matchers") {
 TEST_CASE("no built-in alarm needs label_replace to select an instance") {
     for (const alarm::ReadyMade& entry : alarm::ready_made()) {
         if (entry.watches == alarm::Watches::belfry || entry.key == "agent_no_data") continue;  // no instance label
+        if (entry.watches == alarm::Watches::kubernetes) continue;                              // likewise
         CAPTURE(entry.key);
         const char* const label = entry.watches == alarm::Watches::services ? "service" : "instance";
         const std::string query =
