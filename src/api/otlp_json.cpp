@@ -146,7 +146,12 @@ void write_any_value(JsonWriter& json, const model::AttributeValue& value) {
         case model::ValueKind::text: json.field("stringValue", value.text); break;
         case model::ValueKind::boolean: json.field("boolValue", value.boolean); break;
         case model::ValueKind::integer: json.field("intValue", std::to_string(value.integer)); break;
-        case model::ValueKind::real: json.field("doubleValue", value.real); break;
+        case model::ValueKind::real:
+            if (std::isfinite(value.real))
+                json.field("doubleValue", value.real);
+            else
+                json.field("doubleValue", std::isnan(value.real) ? "NaN" : value.real > 0 ? "Infinity" : "-Infinity");
+            break;
         case model::ValueKind::bytes: json.field("bytesValue", encode_base64(value.text)); break;
         case model::ValueKind::array:
         case model::ValueKind::map: {

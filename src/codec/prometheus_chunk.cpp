@@ -202,8 +202,7 @@ void append_histograms(const model::SampleColumns& samples,
             bits.put_varbit(time_ms);
         } else {
             const int64_t step = time_ms - samples.times_ms[begin + at - 1];
-            const int64_t change = step - std::exchange(delta, step);
-            at == 1 ? bits.put_varbit_unsigned(static_cast<uint64_t>(step)) : bits.put_varbit(change);
+            bits.put_varbit(step - std::exchange(delta, step));
         }
         if (plan.type == Type::histogram) {
             whole.start(at);

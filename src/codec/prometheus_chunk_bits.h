@@ -50,10 +50,10 @@ class ChunkBits {
         if (pending_bits_ > 0) out_.push_back(static_cast<char>(pending_ << (8 - pending_bits_)));
     }
 
-  private:
     static constexpr unsigned VARBIT_RANGES = 7;
     static constexpr unsigned VARBIT_WIDTHS[VARBIT_RANGES] = {3, 6, 9, 12, 18, 25, 56};
 
+  private:
     void put_ranged(uint64_t value, unsigned range) {
         put((uint64_t{1} << (range + 2)) - 2, range + 2);  // range + 1 ones and a zero
         put(value, VARBIT_WIDTHS[range]);

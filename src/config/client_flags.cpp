@@ -49,10 +49,18 @@ void FlagTree::add_open() {
     add_client_flags(command(app, "open", Command::open, "Print a new login link for a running server"));
 }
 
+static void add_transfer_flags(CLI::App* sub, CommandLine& line) {
+    sub->add_option("--signals", line.signals, "Signals of an export directory, separated by commas; default: all")
+        ->delimiter(',')
+        ->allow_extra_args(false)
+        ->transform(CLI::IsMember({"metrics", "logs", "traces"}, CLI::ignore_case));
+    sub->add_option("--tenant", line.tenant, "Tenant; default: the key's")->type_name("NAME");
+}
+
 void FlagTree::add_import() {
     CLI::App* sub = command(app, "import", Command::import_file,
-                            "Import metrics from a file: Prometheus text format, CSV or JSON lines");
-    sub->add_option("FILE", line.file, "Input file; - reads standard input")->required();
+                            "Import a file of metrics, an export directory, or the history of a running Prometheus");
+    sub->add_option("FILE", line.file, "File, export directory or Prometheus URL; - reads standard input")->required();
     sub->add_flag("--dry-run", line.dry_run,
                   "Show what would be imported and suggest a --format, without storing anything");
     sub->add_option("--as", line.kind, "File type: text, csv or json; default: from the file extension, otherwise text")
@@ -73,18 +81,39 @@ void FlagTree::add_import() {
                "Time zone for timestamps without one: UTC (default), local (the server's), +01:00 or Europe/Berlin");
     sub->add_option("--charset", line.charset, "Character encoding: windows-1252, utf-16, ...; default: auto-detect")
         ->type_name("NAME");
+    sub->add_option("--match", line.selectors, "Prometheus: series selector; may be repeated")
+        ->type_name("SELECTOR")
+        ->allow_extra_args(false);
+    sub->add_option("--start", line.start, "Prometheus: start time; default: the oldest sample")->type_name("TIME");
+    sub->add_option("--end", line.end, "Prometheus: end time")->type_name("TIME");
+    sub->add_flag("--keep-external-labels", line.keep_external_labels,
+                  "Prometheus: add its external labels, as remote write does");
+    sub->add_option("--http-config-file", line.http_config_file,
+                    "Prometheus: YAML file with basic_auth, authorization, tls_config, http_headers or proxy_url")
+        ->type_name("FILE");
+    sub->add_option("--checkpoint", line.checkpoint_file,
+                    "Where to save progress for resuming; default: a file in the working directory")
+        ->type_name("FILE");
+    add_transfer_flags(sub, line);
     add_client_flags(sub);
 }
 
 void FlagTree::add_export() {
-    CLI::App* sub =
-        command(app, "export", Command::export_file, "Export the selected series as OpenMetrics with timestamps");
+    CLI::App* sub = command(app, "export", Command::export_file,
+                            "Export series to a file, or metrics, logs and traces to a directory");
     sub->add_option("SELECTOR", line.selectors,
-                    "Series selector, such as '{job=\"node\"}'; multiple selectors export their union")
-        ->required();
+                    "Series or log stream selector, such as '{job=\"node\"}'; multiple selectors export their union");
+    sub->add_option("--dir", line.directory, "Output directory for metrics, logs and traces; needs no selector")
+        ->type_name("DIR");
+    sub->add_option("--as", line.kind,
+                    "File type: text (OpenMetrics, the default) or json (with native histograms and staleness markers)")
+        ->check(CLI::IsMember({"text", "json"}))
+        ->excludes("--dir");
+    add_transfer_flags(sub, line);
     sub->add_option("--output", line.file, "Output file; - writes to standard output")
         ->type_name("FILE")
-        ->default_str("-");
+        ->default_str("-")
+        ->excludes("--dir");
     sub->add_option("--start", line.start, "Start time: 2026-12-18 14:00, now-1h, Unix seconds, ...")
         ->type_name("TIME");
     sub->add_option("--end", line.end, "End time")->type_name("TIME");

@@ -3,6 +3,7 @@
 #include "base/checksummed_file.h"
 #include "base/corruption.h"
 #include "base/log.h"
+#include "model/span_parts.h"
 #include "trend/stats.h"
 
 #include <pthread.h>
@@ -26,6 +27,11 @@ bool is_demo(const model::SpanBatch& batch) {
     return std::any_of(attributes.begin(), attributes.end(), [](const model::Attribute& attribute) {
         return attribute.key == "demo" && attribute.value.text == "true";
     });
+}
+
+/// An import flags all spans of a request.
+bool is_imported(const model::SpanBatch& batch) {
+    return !batch.spans.empty() && (batch.spans.front().flags & model::SPAN_IMPORTED) != 0;
 }
 
 LogLimiter read_log;
@@ -198,7 +204,7 @@ void TrendRunner::take(const queue::Record& record) {
     const auto* spans = static_cast<const codec::DecodedSpans*>(record.decoded.get());
     if (spans == nullptr && codec::decode_span_record(record.payload, decoded_).ok()) spans = &decoded_;
     check_caught_up();
-    if (spans != nullptr && is_demo(spans->batch)) spans = nullptr;
+    if (spans != nullptr && (is_demo(spans->batch) || is_imported(spans->batch))) spans = nullptr;
     // what does not decode was counted and logged by the store's consumer
     if (spans != nullptr && caught_up_)
         engine_.apply(spans->tenant, spans->batch, record.time_ms, spans->span_bytes);

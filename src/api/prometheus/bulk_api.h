@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "http/router.h"
 #include "query/context.h"
+#include "query/exemplar_source.h"
 #include "query/metric_source.h"
 
 #include <cstdint>
@@ -25,6 +26,7 @@ class BulkApi {
         int64_t lookback_ms = 300'000;  // of federation
         /// Replaces `external_labels` in federation and remote read. May be empty.
         std::function<model::Labels()> prometheus_labels = {};
+        const query::ExemplarSource* exemplars = nullptr;  // outlives this
     };
 
     /// All outlive this; `router` must not outlive it, nor answers under way.

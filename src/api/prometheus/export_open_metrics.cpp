@@ -5,6 +5,7 @@
 #include "api/prometheus/exposition_writer.h"
 #include "api/prometheus/params.h"
 #include "api/prometheus/selected_rows.h"
+#include "base/plural.h"
 #include "model/external_labels.h"
 
 #include <unordered_map>
@@ -21,13 +22,15 @@ class Export {
            model::Labels external,
            model::TimeRange range,
            std::shared_ptr<query::Budget> budget,
-           std::shared_ptr<Warnings> trailing)
+           std::shared_ptr<Warnings> trailing,
+           bool reports_omitted)
         : rows_(std::move(rows)),
           metadata_(std::move(metadata)),
           external_(std::move(external)),
           range_(range),
           budget_(std::move(budget)),
-          trailing_(std::move(trailing)) {}
+          trailing_(std::move(trailing)),
+          reports_omitted_(reports_omitted) {}
 
     /// http::BodyParts
     Result<bool> operator()(std::string& out) {
@@ -36,6 +39,9 @@ class Export {
             if (sample_ < samples_.size()) {
                 append_sample(out);
             } else if (next_ == rows_.rows().size()) {
+                if (reports_omitted_ && histograms_ + stale_markers_ > 0)
+                    out += fmt::format("# OMITTED {} and {}\n", plural(histograms_, "native histogram sample"),
+                                       plural(stale_markers_, "staleness marker"));
                 if (trailing_)
                     for (const std::string& warning : trailing_->finish())
                         out += fmt::format("# WARNING {}\n", warning);
@@ -89,8 +95,14 @@ class Export {
 
     void append_sample(std::string& out) {
         const size_t i = sample_++;
-        if (!samples_.histograms.empty() && samples_.histograms[i]) return omitted_.add();
-        if (model::is_stale(samples_.values[i])) return;  // the format has no word for it
+        if (!samples_.histograms.empty() && samples_.histograms[i]) {
+            ++histograms_;
+            return omitted_.add();
+        }
+        if (model::is_stale(samples_.values[i])) {  // the format has no word for it
+            ++stale_markers_;
+            return;
+        }
         out += series_;
         append_exposition_sample(out, codec::ExpositionFormat::open_metrics, samples_.values[i], samples_.times_ms[i]);
         sent_.add();
@@ -102,6 +114,9 @@ class Export {
     const model::TimeRange range_;
     const std::shared_ptr<query::Budget> budget_;
     const std::shared_ptr<Warnings> trailing_;  // may be null
+    const bool reports_omitted_;                // in a comment, which the client must remove
+    uint64_t histograms_ = 0;
+    uint64_t stale_markers_ = 0;
     size_t next_ = 0;
     std::string_view name_;  // of the row before
     std::string series_;
@@ -124,7 +139,7 @@ BulkApi::Answer BulkApi::export_open_metrics(const http::Request& request) const
     for (auto& row : TRY(admin_.metadata_for(*context, "")))
         metadata.try_emplace(row.name, row);
     auto answer = std::make_shared<Export>(std::move(rows), std::move(metadata), options_.external_labels, range,
-                                           context, trailing);
+                                           context, trailing, request.param("report_omitted") == "true");
     return http::long_response("application/openmetrics-text; version=1.0.0; charset=utf-8",
                                [answer](std::string& out) { return (*answer)(out); });
 }

@@ -1,5 +1,6 @@
 #include "api/prometheus/json_line.h"
 
+#include "api/prometheus/render.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "model/sample.h"
@@ -69,6 +70,28 @@ void append_json_histogram(std::string& out, const model::Histogram& h) {
         case model::Histogram::ResetHint::gauge: out += R"(,"reset_hint":"gauge")"; break;
     }
     out += '}';
+}
+
+void append_json_exemplars(std::string& out, model::LabelsView series, std::span<const model::Exemplar> exemplars) {
+    append_json_metric(out, series);
+    out += R"(,"values":[],"timestamps":[],"exemplars":[)";
+    for (const model::Exemplar& exemplar : exemplars) {
+        if (out.back() != '[') out += ',';
+        out += R"({"labels":)";
+        append_labels(out, exemplar.labels);
+        out += R"(,"value":)";
+        append_json_value(out, exemplar.value);
+        out += fmt::format(R"(,"timestamp":{}}})", exemplar.time_ms);
+    }
+    out += "]}\n";
+}
+
+void append_json_warnings(std::string& out, Warnings& warnings) {
+    for (const std::string& warning : warnings.finish()) {
+        out += R"({"warning":)";
+        append_json_string(out, warning);
+        out += "}\n";
+    }
 }
 
 }  // namespace belfry::api

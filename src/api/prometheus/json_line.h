@@ -1,8 +1,11 @@
 #pragma once
 
+#include "base/warnings.h"
+#include "model/exemplar.h"
 #include "model/histogram.h"
 #include "model/labels.h"
 
+#include <span>
 #include <string>
 
 namespace belfry::api {
@@ -13,5 +16,9 @@ namespace belfry::api {
 void append_json_metric(std::string& out, model::LabelsView labels);
 void append_json_value(std::string& out, double value);
 void append_json_histogram(std::string& out, const model::Histogram& histogram);
+/// A whole line without samples.
+void append_json_exemplars(std::string& out, model::LabelsView series, std::span<const model::Exemplar> exemplars);
+/// Ends the collection, and appends a line `{"warning":"..."}` for each.
+void append_json_warnings(std::string& out, Warnings& warnings);
 
 }  // namespace belfry::api

@@ -1,10 +1,16 @@
-// `belfry import`: a file of metrics, sent in parts that end with a line.
+// `belfry import`: a file of metrics, sent in parts that end with a line. Other sources are in history/.
 #include "app/cli/commands.h"
+#include "app/cli/history/directory.h"
+#include "app/cli/history/prometheus_import.h"
+#include "app/cli/history/retry.h"
 #include "app/cli/table.h"
 #include "base/ascii.h"
 #include "base/plural.h"
 #include "base/text.h"
 #include "http/url.h"
+
+#include <sys/stat.h>
+#include <csignal>
 
 namespace belfry::app {
 namespace {
@@ -200,16 +206,47 @@ Status import_stream(PartSender& sender, std::FILE* input, const config::Command
     return sender.flush();
 }
 
+enum class ImportSource { file, directory, prometheus };
+
+/// Rejects the options of other sources.
+Result<ImportSource> import_source(const config::CommandLine& line) {
+    struct stat status {};
+    const bool is_url = lower(line.file).starts_with("http://") || lower(line.file).starts_with("https://");
+    const bool is_directory =
+        !is_url && line.file != "-" && ::stat(line.file.c_str(), &status) == 0 && S_ISDIR(status.st_mode);
+    if (!is_url && (!line.selectors.empty() || !(line.start + line.end + line.http_config_file).empty() ||
+                    line.keep_external_labels))
+        return make_error(Code::invalid,
+                          "--match, --start, --end, --keep-external-labels and --http-config-file need a Prometheus "
+                          "URL, such as http://localhost:9090");
+    if (!is_directory && !line.signals.empty()) return make_error(Code::invalid, "--signals needs an export directory");
+    if (!is_url && !is_directory) {
+        if (line.checkpoint_file.empty()) return ImportSource::file;
+        return make_error(Code::invalid, "--checkpoint needs a Prometheus URL or an export directory");
+    }
+    if (line.dry_run || !(line.kind + line.format + line.charset).empty() || !line.csv_options.empty())
+        return make_error(Code::invalid, "--dry-run, --as, --charset and the CSV options apply only to files");
+    return is_url ? ImportSource::prometheus : ImportSource::directory;
+}
+
 }  // namespace
 
 Outcome import_command(const config::CommandLine& line, const Remote& remote, std::FILE* input) {
+    const Result<ImportSource> source = import_source(line);
+    if (!source.ok()) return failed(source.error());
+    std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL
+    Progress progress;
+    const Remote tenant = remote.for_tenant(line.tenant);
+    const Remote server = with_retries(tenant, progress);
+    if (*source == ImportSource::prometheus) return import_prometheus(line, server, progress);
+    if (*source == ImportSource::directory) return import_directory(line, server, progress);
     std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(nullptr, &std::fclose);
     if (line.file != "-") {
         file.reset(std::fopen(line.file.c_str(), "rbe"));
         if (file == nullptr) return failed(errno_error(fmt::format("open {}", line.file), errno));
         input = file.get();
     }
-    PartSender sender(line, remote);
+    PartSender sender(line, server);
     if (Status sent = import_stream(sender, input, line); !sent.ok())
         return failed(std::move(sent).error().context("import {}", line.file));
     if (line.dry_run) return {.out = line.json ? sender.report_json() : sender.report()};

@@ -46,6 +46,14 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
     return Remote(url, std::move(send));
 }
 
+Remote Remote::for_tenant(const std::string& tenant) const {
+    if (tenant.empty()) return *this;
+    return {url_, [inner = send_, tenant](http::ClientRequest request) {
+                request.headers.emplace_back("X-Scope-OrgID", tenant);
+                return inner(request);
+            }};
+}
+
 Error answer_error(const http::ClientResponse& response) {
     std::string sentence;
     if (auto json = JsonView::parse(response.body); json.ok()) sentence = json->string_or("error", "");

@@ -21,6 +21,8 @@ class Remote {
     Remote(std::string url, Send send) : url_(std::move(url)), send_(std::move(send)) {}
 
     [[nodiscard]] const std::string& url() const { return url_; }
+    /// The same server for requests of a tenant; "" is the key's own.
+    [[nodiscard]] Remote for_tenant(const std::string& tenant) const;
     /// Any status.
     [[nodiscard]] Result<http::ClientResponse> send(const http::ClientRequest& request) const { return send_(request); }
     /// A 2xx answer, parsed (null without a body). The server's own sentence is the error.

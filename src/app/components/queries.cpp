@@ -70,7 +70,8 @@ Status QueryComponent::open() {
                                            api::BulkApi::Options{.limits = config.query,
                                                                  .config = config.bulk,
                                                                  .external_labels = std::move(external),
-                                                                 .prometheus_labels = with_global});
+                                                                 .prometheus_labels = with_global,
+                                                                 .exemplars = exemplars_});
     return {};
 }
 

@@ -86,6 +86,16 @@ Result<std::shared_ptr<const model::Histogram>> histogram_of(const JsonView& vie
     return std::shared_ptr<const model::Histogram>(std::move(out));
 }
 
+Result<model::Exemplar> exemplar_of(const JsonView& view) {
+    const std::optional<int64_t> time_ms = view.get("timestamp").as_int();
+    const std::optional<double> value = number_of(view.get("value"));
+    if (!time_ms || !value || !view.has("value") || !view.get("labels").is_object())
+        return make_error(Code::invalid, "an exemplar must be an object with labels, value and timestamp");
+    model::Exemplar out{.time_ms = *time_ms, .value = *value};
+    if (view.get("labels").size() > 0) out.labels = TRY(labels_of(view.get("labels"), {}).context("exemplar"));
+    return out;
+}
+
 /// Reads the top level of a line itself: values and timestamps, which are nearly all of it, never become a document in
 /// memory, and bare words among them (NaN, +Inf), which JSON does not have, are read as vmctl means them.
 class LineReader {
@@ -101,7 +111,12 @@ class LineReader {
             if (name == "\"values\"")
                 TRY(read_list(has_values, [this](std::string_view item) { return add_value(item); }));
             else if (name == "\"timestamps\"")
-                TRY(read_list(has_times, [this](std::string_view item) { return add_time(item); }));
+                TRY(read_list(has_times, [this](std::string_view item) { return add_time(item, times_ms); }));
+            else if (name == "\"start_timestamps\"")
+                TRY(read_list(has_start_times,
+                              [this](std::string_view item) { return add_time(item, start_times_ms); }));
+            else if (name == "\"exemplars\"")
+                exemplars = TRY(JsonView::parse(TRY(value())));
             else if (name == "\"metric\"")
                 metric = TRY(JsonView::parse(TRY(value())));
             else if (name == "\"histograms\"")
@@ -115,10 +130,13 @@ class LineReader {
 
     std::optional<JsonView> metric;
     std::optional<JsonView> histograms;
+    JsonView exemplars;
+    bool has_start_times = false;
     bool has_values = false;
     bool has_times = false;
     std::vector<double> values;
     std::vector<int64_t> times_ms;
+    std::vector<int64_t> start_times_ms;
 
   private:
     void skip_blanks() { rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size())); }
@@ -200,11 +218,10 @@ class LineReader {
         values.push_back(*value);
         return {};
     }
-    Status add_time(std::string_view item) {
+    static Status add_time(std::string_view item, std::vector<int64_t>& out) {
         const std::optional<int64_t> time_ms = parse_int(item);
-        if (!time_ms)
-            return make_error(Code::invalid, "timestamp {} is not a number of milliseconds", times_ms.size() + 1);
-        times_ms.push_back(*time_ms);
+        if (!time_ms) return make_error(Code::invalid, "timestamp {} is not a number of milliseconds", out.size() + 1);
+        out.push_back(*time_ms);
         return {};
     }
 
@@ -234,6 +251,11 @@ Result<Row> decode_row(std::string_view line, const ExtraLabels& extra_labels) {
     const size_t count = is_histogram ? reader.histograms->size() : reader.values.size();
     if (count != reader.times_ms.size())
         return make_error(Code::invalid, "{} values and {} timestamps", count, reader.times_ms.size());
+    if (reader.has_start_times && count != reader.start_times_ms.size())
+        return make_error(Code::invalid, "{} values and {} start timestamps", count, reader.start_times_ms.size());
+    row.start_times_ms = std::move(reader.start_times_ms);
+    for (size_t i = 0; i < reader.exemplars.size(); i++)
+        row.exemplars.push_back(TRY(exemplar_of(reader.exemplars.at(i))));
     row.samples.reserve(count);
     for (size_t i = 0; i < count; i++) {
         if (is_histogram) row.histograms.push_back(TRY(histogram_of(reader.histograms->at(i))));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "model/exemplar.h"
 #include "model/labels.h"
 #include "model/sample.h"
 
@@ -23,12 +24,15 @@ namespace belfry::ingest::json_lines {
 //   {"schema":3,"count":4,"sum":7.5,"zero_threshold":1e-128,"zero_count":1,"positive_spans":[[0,2]],
 //    "positive_buckets":[1,2],"negative_spans":[],"negative_buckets":[],"custom_bounds":[],"reset_hint":"gauge"}
 //
-// where all but schema, count and sum may be missing.
+// where all but schema, count and sum may be missing. A line may also have "start_timestamps", one for each sample, and
+// "exemplars":[{"labels":{"trace_id":"ab"},"value":0.5,"timestamp":1549891472010}].
 
 struct Row {
     model::Labels labels;
     std::vector<model::Sample> samples;
     std::vector<std::shared_ptr<const model::Histogram>> histograms;  // of each sample; empty when all are floats
+    std::vector<int64_t> start_times_ms;                              // of each sample, or empty
+    std::vector<model::Exemplar> exemplars;
 };
 
 using ExtraLabels = std::vector<std::pair<std::string, std::string>>;

@@ -26,7 +26,7 @@ std::vector<RootSpan> ordinary_roots(std::string_view tenant, model::SpanBatch& 
     std::vector<RootSpan> out;
     for (model::Span& span : batch.spans) {
         if (!model::is_finished_root(span) || span.status == model::SpanStatus::error) continue;
-        if (span.end_ns / 1'000'000 < from_ms) continue;
+        if (span.end_ns / 1'000'000 < from_ms || (span.flags & model::SPAN_IMPORTED) != 0) continue;
         const uint64_t id = hash64({reinterpret_cast<const char*>(span.trace_id.data()), span.trace_id.size()});
         const auto duration_ns = static_cast<double>(model::duration_ns_of(span));
         out.push_back({.span = &span,

@@ -97,7 +97,8 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
     size_t kept = 0;
     for (size_t i = 0; i < batch.spans.size(); ++i) {
         model::Span& span = batch.spans[i];
-        if (has(i, ServiceLimits::Verdict::leave_out)) {
+        const bool is_left_out = has(i, ServiceLimits::Verdict::leave_out);
+        if (is_left_out && (span.flags & model::SPAN_IMPORTED) == 0) {  // an import must report what it loses
             ++outcome.left_out;
             continue;
         }
@@ -106,7 +107,7 @@ SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, 
             reason.reset();
             changed = true;
         }
-        if (!reason && has(i, ServiceLimits::Verdict::refuse)) reason = SpanRefusal::over_limit;
+        if (!reason && (is_left_out || has(i, ServiceLimits::Verdict::refuse))) reason = SpanRefusal::over_limit;
         if (reason) {
             ++outcome.by_reason[static_cast<size_t>(*reason)];
             ++outcome.refused;

@@ -210,7 +210,7 @@ void SpanRows::add_span(const model::SpanBatch& batch, const model::Span& span, 
     s.name = texts_.add(span.name);
     s.status_message = texts_.add(span.status_message);
     s.trace_state = texts_.add(span.trace_state);
-    s.flags = span.flags & ~model::SPAN_UNFINISHED;
+    s.flags = span.flags & ~(model::SPAN_UNFINISHED | model::SPAN_IMPORTED);
     s.dropped_attributes = span.dropped_attributes;
     s.dropped_events = span.dropped_events;
     s.dropped_links = span.dropped_links;
