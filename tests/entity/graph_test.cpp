@@ -60,6 +60,35 @@ TEST_CASE("a generated instance ID, a probed URL and a NUMA node are not hosts")
     CHECK(resolved(graph, {{"instance", "web-1:9100"}, {"node", "0"}}) == "/hosts/web-1;");
 }
 
+TEST_CASE("object state is about the object, not about its exporter") {
+    std::vector<std::pair<std::string, std::string>> labels = {{"container", "main"},
+                                                               {"instance", "10.0.0.9:8080"},
+                                                               {"namespace", "monitoring"},
+                                                               {"pod", "exporter-1"},
+                                                               {"service", "kube-state-metrics"}};
+    const auto pages = [&](std::string_view query) {
+        std::string out;
+        for (const model::EntityRef& ref : identify_result(labels, query).entities())
+            out += ref.page_path() + ";";
+        return out;
+    };
+    CHECK(pages("up == 0").starts_with("/services/kube-state-metrics"));
+    CHECK(pages("max_over_time(kube_node_spec_unschedulable{node='n1'}[5m])") == "/hosts/n1;");
+    labels.emplace_back("exported_namespace", "shop");
+    CHECK(pages("kube_deployment_spec_replicas{deployment='cart'}") == "/workloads/cart?ns=shop;");
+    labels.emplace_back("exported_pod", "cart-1");
+    CHECK(pages("kube_pod_status_ready == 0") == "/pods/cart-1?ns=shop;");
+}
+
+TEST_CASE("a Kubernetes node and the host at its address are one entity") {
+    const Graph graph = graph_of({
+        {Origin::infrastructure, {{"instance", "10.0.0.5:9100"}, {"nodename", "ip-5"}}},
+        {Origin::infrastructure, {{"k8s_node_name", "ip-5.internal"}, {"internal_ip", "10.0.0.5"}, {"kind", "Node"}}},
+        {Origin::logs, {{"service_name", "sshd"}, {"host", "ip-5"}}},
+    });
+    CHECK(names_in(graph, EntityType::host) == "ip-5.internal;");
+}
+
 TEST_CASE("pod logs join the service of their Kubernetes namespace") {
     const Graph graph = graph_of({
         {Origin::spans, {{"service", "api"}, {"service_namespace", "shop"}, {"k8s_namespace", "blue"}}},

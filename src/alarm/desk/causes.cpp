@@ -23,8 +23,9 @@ constexpr std::string_view SERVICE_LATENCY = "service_latency";
 constexpr std::string_view SERVICE_SILENT = "service_silent";
 constexpr std::string_view KUBE_PREFIX = "kube_";
 constexpr std::string_view KUBE_NODE = "kube_node";
-constexpr int64_t POD_VERDICT_MS = 360'000;  // by then, the alarm of a crash loop or an unready node has fired
-constexpr int64_t OOM_VERDICT_MS = 90'000;   // by then, a pod's status shows its OOM kill
+constexpr int64_t POD_VERDICT_MS = 360'000;    // by then, the alarm of a crash loop or an unready node has fired
+constexpr int64_t OOM_VERDICT_MS = 90'000;     // by then, a pod's status shows its OOM kill
+constexpr int64_t DRAIN_VERDICT_MS = 600'000;  // by then, a drained node has been deleted or has rebooted
 constexpr int64_t EVIDENCE_MS = 1'000;
 constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
 // Two alarms concern different things if they have different values of one of these.
@@ -272,6 +273,14 @@ class Causes::Index {
         return kubernetes_;
     }
 
+    /// The alarm reports the silence of a node that was shut down on purpose, a short time ago.
+    [[nodiscard]] bool is_drained(const ReviewedAlarm& alarm, const std::string& host, std::string_view key) const {
+        if (key != HOST_DOWN && key != "agent_silent" && key != "scrape_target_down") return false;
+        if (!built_in_.contains(KUBE_NODE) || now_ms_ - alarm.since_ms >= DRAIN_VERDICT_MS) return false;
+        const std::set<std::string>& nodes = kubernetes().draining_nodes;
+        return nodes.contains(host) || nodes.contains(kubernetes().node_of(alarm.labels));
+    }
+
     /// An alarm of the effect's workload or node reports the cause, or is about to.
     [[nodiscard]] bool is_covered_in_kubernetes(const ReviewedAlarm& effect, const ReadyMade& entry) const {
         const std::vector<std::string_view> keys = causes_of(entry);
@@ -467,6 +476,7 @@ Review Causes::review(const ReviewedAlarm& alarm) {
         return entry->watches == Watches::host && index->is_silent(host, alarm.since_ms) ? Review::hold
                                                                                          : Review::proceed;
     if (entry->key == HOST_DOWN && index->is_alive(alarm, host)) return Review::hold;
+    if (index->is_drained(alarm, host, entry->key)) return Review::hold;
     if (index->is_other_mount(alarm, host, entry->key)) return Review::hold;
     for (const std::string_view key : causes_of(*entry))
         if (!key.starts_with(KUBE_PREFIX) && index->is_covered(alarm, host, key)) return Review::hold;

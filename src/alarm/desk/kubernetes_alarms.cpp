@@ -1,5 +1,6 @@
 #include "alarm/desk/kubernetes_alarms.h"
 
+#include "alarm/desk/kubernetes_evidence.h"
 #include "model/kubernetes_identity.h"
 
 #include <deque>
@@ -269,27 +270,25 @@ class KubernetesAlarms {
 
     ReadyMade node() {
         const std::string ready = "kube_node_status_condition{condition='Ready',status='true'}";
-        return {
-            .key = "kube_node",
-            .name = "Node is not ready",
-            // Except for nodes that are cordoned, being scaled down, or joining.
-            .expression = keep("max by (cluster, node) (" + ready +
-                               " unless on (cluster, node) (kube_node_spec_unschedulable > 0 or "
-                               "kube_node_spec_taint{key=~'ToBeDeletedByClusterAutoscaler|karpenter.sh/disrupt.*'} or "
-                               "time() - kube_node_created < 600 and on (cluster, node) max_over_time(" +
-                               ready + "[10m]) == 0)) < 1"),
-            .severity = model::Severity::critical,
-            .for_ms = 2 * KUBE_MINUTE_MS,
-            .summary =
-                keep("{{ $one := printf `cluster=%q,node=%q` $labels.cluster $labels.node }}"
-                     "Node {{ $labels.node }} is not ready" +
-                     with_sample("belfry_kube_status_message{<one>}", ": {{ or .Labels.message .Labels.reason }}")),
-            .what_to_do =
-                "Check the machine, its network, the kubelet (`journalctl -u kubelet`) and the container "
-                "runtime. If the machine is gone, delete the Node.",
-            .keep_firing_for_ms = KUBE_MINUTE_MS,
-            .covered_by = "host_down",
-            .page = "/hosts/{{ $labels.node }}"};
+        return {.key = "kube_node",
+                .name = "Node is not ready",
+                // Except for nodes that are cordoned, being scaled down, or joining.
+                .expression =
+                    keep("max by (cluster, node) (" + ready + " unless on (cluster, node) (" + DRAINING_NODES_QUERY +
+                         " or time() - kube_node_created < 600 and on (cluster, node) max_over_time(" + ready +
+                         "[10m]) == 0)) < 1"),
+                .severity = model::Severity::critical,
+                .for_ms = 2 * KUBE_MINUTE_MS,
+                .summary =
+                    keep("{{ $one := printf `cluster=%q,node=%q` $labels.cluster $labels.node }}"
+                         "Node {{ $labels.node }} is not ready" +
+                         with_sample("belfry_kube_status_message{<one>}", ": {{ or .Labels.message .Labels.reason }}")),
+                .what_to_do =
+                    "Check the machine, its network, the kubelet (`journalctl -u kubelet`) and the container "
+                    "runtime. If the machine is gone, delete the Node.",
+                .keep_firing_for_ms = KUBE_MINUTE_MS,
+                .covered_by = "host_down",
+                .page = "/hosts/{{ $labels.node }}"};
     }
 
     ReadyMade volume() {

@@ -66,6 +66,8 @@ KubernetesEvidence collect_kubernetes_evidence(const LabelQuery& query) {
     out.has_state = !out.pods.empty() || !query("belfry_kubernetes_state_up{resource='pods'} == 1").empty();
     out.nodes = node_names_in(query("kube_node_info"));
     out.unready_nodes = node_names_in(query("kube_node_status_condition{condition='Ready',status='true'} == 0"));
+    out.draining_nodes = node_names_in(query(DRAINING_NODES_QUERY));
+    out.draining_nodes.merge(deleted_nodes(query));
     // The windows exceed that of the host's OOM alarm, and include pods that were deleted since.
     const std::string killed =
         "last_over_time({__name__=~'kube_pod_(init_)?container_status_(last_)?terminated_reason',reason='OOMKilled'}["

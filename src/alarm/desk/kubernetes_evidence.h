@@ -13,6 +13,11 @@
 
 namespace belfry::alarm {
 
+/// The nodes that are cordoned, or that an autoscaler is removing.
+inline constexpr const char* DRAINING_NODES_QUERY =
+    "kube_node_spec_unschedulable > 0 or "
+    "kube_node_spec_taint{key=~'ToBeDeletedByClusterAutoscaler|karpenter.sh/disrupt.*'}";
+
 /// Returns the labels of an instant query's series; none if it fails.
 using LabelQuery = std::function<std::vector<model::Labels>(const std::string& promql)>;
 
@@ -27,6 +32,7 @@ struct KubernetesEvidence {
     std::map<std::pair<std::string, std::string>, Pod> pods;  // by namespace and name
     std::set<std::string> nodes;
     std::set<std::string> unready_nodes;
+    std::set<std::string> draining_nodes;        // also those that were just deleted
     std::set<std::string> nodes_with_oom_kills;  // recent ones, of containers
 
     /// The node that an alarm or its pod is on; "" if it is on none.

@@ -270,3 +270,23 @@ TEST_CASE("a fast burn and its service's error alarm cover each other") {
         CHECK(burn_review() == Review::proceed);
     }
 }
+
+TEST_CASE("a crash loop covers only the rollout and the targets of its workload") {
+    Fleet fleet;
+    KubernetesEvidence state{.has_state = true};
+    state.pods[{"shop", "cart-1"}] = {"n1", "cart", false};
+    fleet.evidence.kubernetes = [&] { return state; };
+    const model::Labels cart = {{"namespace", "shop"}, {"workload", "cart"}};
+    const model::Labels target = {{"instance", "10.0.0.9:80"}, {"namespace", "shop"}, {"pod", "cart-1"}};
+    const int64_t since_ms = fleet.wait(1);
+    CHECK(fleet.review("scrape_target_down", target, since_ms) == Review::hold);
+    fleet.wait(7);
+    CHECK(fleet.review("scrape_target_down", target, since_ms) == Review::proceed);
+    fleet.set(*fleet.add("kube_crash_loop", {{"namespace", "shop"}, {"workload", "cart"}}), model::AlarmState::alarm);
+    CHECK(fleet.review("scrape_target_down", target, since_ms) == Review::hold);
+    CHECK(fleet.review("kube_rollout", cart, fleet.wait(30)) == Review::hold);
+    CHECK(fleet.review("kube_rollout", {{"namespace", "test"}, {"workload", "cart"}}, since_ms) == Review::proceed);
+    CHECK(fleet.review("kube_crash_loop", cart, since_ms, true) == Review::proceed);
+    state.has_state = false;  // the API server is unreachable, which is no recovery
+    CHECK(fleet.review("kube_crash_loop", cart, since_ms, true) == Review::hold);
+}
