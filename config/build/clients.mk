@@ -121,7 +121,7 @@ KUBERNETES := build/kubernetes
 $(KUBERNETES)/bin/helm:
 	@micromamba create -q -y -p $(KUBERNETES) -c conda-forge kubernetes-server=1.34 kubernetes-helm=4 etcd prometheus=2.34 >/dev/null
 test-kubernetes: release test-deps $(KUBERNETES)/bin/helm
-	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) TEST_JOBS=1 python3 tests/e2e/run.py kubernetes_cluster_test kubernetes_chart_test kubernetes_monitoring_test
+	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) TEST_JOBS=1 python3 tests/e2e/run.py kubernetes_cluster_test kubernetes_chart_test kubernetes_drills_test kubernetes_monitoring_test
 
 ## test-s3: the S3 client, backups and archives against SeaweedFS, in a network namespace (as root); BUILD=release tests the release
 .PHONY: test-s3

@@ -15,7 +15,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 def test_every_built_in_alarm_has_a_drill():
-    drills = "".join(open(path).read() for path in glob.glob(HERE + "/drills_*_test.py"))
+    drills = "".join(open(path).read() for path in glob.glob(HERE + "/*drills_*test.py"))
     with open(HERE + "/../../docs/reference/generated/alarms.md") as page:
         names = re.findall(r"^\| (.*?) \| (?:low|medium|high|critical) \|", page.read(), re.M)
     missing = [name for name in names if f'"{name}": ' not in drills]

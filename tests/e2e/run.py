@@ -28,6 +28,7 @@ BY_NAME = (
     "cluster_outage_test",
     "kubernetes_cluster_test",
     "kubernetes_chart_test",
+    "kubernetes_drills_test",
     "kubernetes_monitoring_test",
 )
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
