@@ -2,6 +2,7 @@
 #include "codec/prometheus_chunk.h"
 
 #include "base/bytes.h"
+#include "codec/prometheus_chunk_reader.h"
 
 #include <doctest/doctest.h>
 
@@ -139,7 +140,7 @@ model::SampleColumns decode_histograms(std::string_view bytes, PrometheusChunkTy
         if (i == 0)
             time = bits.varbit();
         else
-            step = i == 1 ? static_cast<int64_t>(bits.varbit_unsigned()) : step + bits.varbit();
+            step += bits.varbit();
         time += step;
         const auto whole = [&](size_t c) {
             if (i == 0)
@@ -166,6 +167,27 @@ model::SampleColumns decode_histograms(std::string_view bytes, PrometheusChunkTy
     return out;
 }
 
+/// The product's reader agrees with the decoder above, and rejects a truncated chunk.
+void check_reader(PrometheusChunkType type, std::string_view bytes, const model::SampleColumns& want) {
+    size_t i = 0;
+    const auto compare = [&](model::Sample sample, const Histogram* histogram) {
+        CHECK(sample.time_ms == want.times_ms.at(i));
+        CHECK(std::bit_cast<uint64_t>(sample.value) == std::bit_cast<uint64_t>(want.values[i]));
+        REQUIRE((histogram == nullptr) == (want.histograms.empty() || model::is_stale(sample.value)));
+        if (histogram != nullptr) {
+            Histogram expected = *want.histograms[i];
+            if (static_cast<uint8_t>(bytes[2]) == 0xc0) expected.reset_hint = Histogram::ResetHint::gauge;
+            CHECK(*histogram == expected);
+        }
+        ++i;
+        return Status();
+    };
+    CHECK(read_prometheus_chunk(static_cast<uint64_t>(type), bytes, compare).ok());
+    CHECK(i == want.size());
+    i = 0;
+    CHECK_FALSE(read_prometheus_chunk(static_cast<uint64_t>(type), bytes.substr(0, bytes.size() - 1), compare).ok());
+}
+
 void check_floats(const std::vector<int64_t>& times, const std::vector<double>& values) {
     model::SampleColumns samples;
     samples.times_ms = times;
@@ -177,6 +199,7 @@ void check_floats(const std::vector<int64_t>& times, const std::vector<double>& 
         std::string bytes;
         append_prometheus_chunk(samples, begin, plan, bytes);
         const auto got = decode_xor(bytes);
+        check_reader(plan.type, bytes, got);
         REQUIRE(got.size() == plan.count);
         for (size_t i = 0; i < plan.count; ++i) {
             REQUIRE(got.times_ms[i] == times[begin + i]);
@@ -220,6 +243,7 @@ std::vector<size_t> check_histograms(const model::SampleColumns& samples) {
         append_prometheus_chunk(samples, begin, plan, bytes);
         unsigned flags = 0;
         const auto got = decode_histograms(bytes, plan.type, &flags);
+        check_reader(plan.type, bytes, got);
         REQUIRE(got.size() == plan.count);
         for (size_t i = 0; i < plan.count; ++i) {
             Histogram want = *samples.histograms[begin + i];
@@ -306,6 +330,12 @@ TEST_CASE("a chunk of histograms ends where the layout, the kind or the counter 
     mixed.histograms[1] = nullptr;
     CHECK(plan_prometheus_chunk(mixed, 0).count == 1);
     CHECK(plan_prometheus_chunk(mixed, 1).type == PrometheusChunkType::float_xor);
+}
+
+TEST_CASE("histograms three seconds apart do not go back in time") {
+    auto samples = columns({example(1), example(2)});
+    samples.times_ms = {1'000, 4'000};
+    CHECK(check_histograms(samples) == std::vector<size_t>{2});
 }
 
 TEST_CASE("custom bounds and thresholds come back, written by hand or not") {
