@@ -53,6 +53,11 @@ bench-alarms: release $(GO_PEERS)/prometheus $(GO_PEERS)/alertmanager
 	@mkdir -p build/bench && g++ -O2 -std=c++20 tests/bench/alarms/sink.cpp -o build/bench/alarm-sink
 	@PATH="$$PWD/$(GO_PEERS):$$PATH" BELFRY=build/release/belfry python3 tests/bench/alarms/storm.py $(ARGS)
 
+## bench-history: time and peak memory of export and import at two sizes (ARGS="--scales 1 10")
+.PHONY: bench-history
+bench-history: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/history.py $(ARGS)
+
 ## bench-pxl: PxL filters and group-bys on one core beside single-threaded DuckDB
 .PHONY: bench-pxl
 $(SDKS)/duckdb/.installed:
@@ -101,6 +106,11 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA
 .PHONY: bench-events
 bench-events: release
 	@BELFRY=build/release/belfry python3 tests/bench/events.py $(ARGS)
+
+## bench-kubernetes: the memory and CPU time of object state and events for 5,000 pods (ARGS=--help)
+.PHONY: bench-kubernetes
+bench-kubernetes: release
+	@BELFRY=build/release/belfry python3 tests/bench/kubernetes_state.py $(ARGS)
 
 ## bench-anomaly-accuracy: the default detector on labelled series (ARGS=--help); bench-anomaly-load: its cost for 10,000 series
 .PHONY: bench-anomaly-accuracy bench-anomaly-load

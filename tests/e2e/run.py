@@ -44,6 +44,7 @@ ONE_SERVER = {
     "incidents_test": "restarts servers, and starts a cluster itself",
     "insights_test": "starts a cluster itself",
     "full_disk_test": "fills the disk of one process",
+    "kubernetes_state_test": "starts a cluster itself",
     "kubernetes_test": "counts the watches of one server",
     "fleet_test": "starts agents and clusters itself",
     "fleet_capture_test": "starts agents and clusters itself",
