@@ -129,12 +129,23 @@ void HeadEpoch::append_side(Series& s, const SideOf& side) {
 
 void HeadEpoch::append(Slot slot, Series& s, int64_t time_ms, double value, const SideOf& side, Meeting& meeting) {
     place(s, time_ms, meeting);
-    if (s.raw_count == s.raw_room) grow_raw(slot, s);
-    if (side.any() || s.has_side) append_side(s, side);
-    s.raw[s.raw_count++] = value;
+    // Info, state and limit metrics rarely change, so a series gets its buffer only with the first change.
+    if (s.raw != nullptr) {
+        append_value(slot, s, value, side);
+    } else if (side.any() || (s.count > 0 && std::bit_cast<uint64_t>(value) != std::bit_cast<uint64_t>(s.last_value))) {
+        for (uint32_t i = 0; i < s.count; i++)
+            append_value(slot, s, s.last_value, {});
+        append_value(slot, s, value, side);
+    }
     s.count++;
     s.last_ms = time_ms;
     s.last_value = value;
+}
+
+inline void HeadEpoch::append_value(Slot slot, Series& s, double value, const SideOf& side) {
+    if (s.raw_count == s.raw_room) grow_raw(slot, s);
+    if (side.any() || s.has_side) append_side(s, side);
+    s.raw[s.raw_count++] = value;
     const size_t full = s.has_chunks ? RAW_MAX : first_chunk_samples(slot);
     if (s.raw_count >= full) flush_raw(s);
 }
@@ -343,7 +354,9 @@ Status HeadEpoch::read(Slot slot,
                     first += chunk.count;
                 }
             }
-            if (first < high) {
+            if (s->raw == nullptr) {
+                std::fill(out.values.begin(), out.values.end(), s->last_value);
+            } else if (first < high) {
                 const size_t skip = low > first ? low - first : 0;
                 std::copy(s->raw + skip, s->raw + (high - first),
                           out.values.begin() + static_cast<ptrdiff_t>(first + skip - low));
@@ -452,6 +465,7 @@ Result<bool> HeadEpoch::read_newest(Slot slot,
         if (number == 0 || begin[static_cast<ptrdiff_t>(number) - 1] < range.from_ms) return false;
         place = number - 1;
         time_ms = begin[static_cast<ptrdiff_t>(place)];
+        if (s->raw == nullptr) return found(time_ms, s->last_value);
         if (!side) {
             const size_t encoded = s->count - s->raw_count;
             if (place >= encoded) return found(time_ms, s->raw[place - encoded]);

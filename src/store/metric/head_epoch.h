@@ -107,7 +107,7 @@ class HeadEpoch {
         int64_t late_max_ms = std::numeric_limits<int64_t>::min();
     };
     struct Series {
-        double* raw = nullptr;
+        double* raw = nullptr;  // null while all samples are plain floats equal to last_value
         std::unique_ptr<Extra> extra;
         int64_t last_ms = 0;
         double last_value = 0;
@@ -127,6 +127,7 @@ class HeadEpoch {
     };
 
     void append(Slot slot, Series& s, int64_t time_ms, double value, const SideOf& side, Meeting& meeting);
+    void append_value(Slot slot, Series& s, double value, const SideOf& side);
     /// Stores the histogram and start time of the sample that is appended to the raw buffer next.
     void append_side(Series& s, const SideOf& side);
     [[nodiscard]] static bool same_side(const Series& s, const SideOf& side);
