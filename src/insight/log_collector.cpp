@@ -316,7 +316,7 @@ class LogComparison {
 
 }  // namespace
 
-Status collect_logs(const CollectorInput& input, query::Context& context, LogReadLimits limits, Findings& out) {
+Status collect_logs_within(const CollectorInput& input, query::Context& context, LogReadLimits limits, Findings& out) {
     auto sample = TRY(read_log_sample(input, context, limits, out.not_examined));
     std::optional<std::map<model::EntityRef, LoggedOperations>> operations;
     for (auto& [ref, logs] : sample) {
@@ -337,7 +337,7 @@ Status collect_logs(const CollectorInput& input, query::Context& context, LogRea
 }
 
 Status collect_logs(const CollectorInput& input, query::Context& context, Findings& out) {
-    return collect_logs(input, context, {}, out);
+    return collect_logs_within(input, context, {}, out);
 }
 
 }  // namespace belfry::insight

@@ -54,9 +54,9 @@ struct LogReadLimits {
                                                                              std::vector<Omission>& omissions);
 
 /// `collect_logs` with other limits.
-[[nodiscard]] Status collect_logs(const CollectorInput& input,
-                                  query::Context& context,
-                                  LogReadLimits limits,
-                                  Findings& out);
+[[nodiscard]] Status collect_logs_within(const CollectorInput& input,
+                                         query::Context& context,
+                                         LogReadLimits limits,
+                                         Findings& out);
 
 }  // namespace belfry::insight

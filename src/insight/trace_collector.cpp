@@ -136,7 +136,10 @@ Status add_attribute_findings(const CollectorInput& input,
 
 }  // namespace
 
-Status collect_traces(const CollectorInput& input, query::Context& context, TraceReadLimits limits, Findings& out) {
+Status collect_traces_within(const CollectorInput& input,
+                             query::Context& context,
+                             TraceReadLimits limits,
+                             Findings& out) {
     const entity::Graph& graph = input.entities.graph;
     TraceProfiles profiles{{graph, baseline_period(input.windows)}, {graph, incident_period(input.windows)}};
     TraceWindowReader baseline(input.sources.traces, context, profiles.baseline, limits.baseline_spans);
@@ -166,7 +169,7 @@ Status collect_traces(const CollectorInput& input, query::Context& context, Trac
 }
 
 Status collect_traces(const CollectorInput& input, query::Context& context, Findings& out) {
-    return collect_traces(input, context, {}, out);
+    return collect_traces_within(input, context, {}, out);
 }
 
 }  // namespace belfry::insight

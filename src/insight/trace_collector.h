@@ -12,9 +12,9 @@ struct TraceReadLimits {
     uint64_t baseline_spans = 300'000;
 };
 
-[[nodiscard]] Status collect_traces(const CollectorInput& input,
-                                    query::Context& context,
-                                    TraceReadLimits limits,
-                                    Findings& out);
+[[nodiscard]] Status collect_traces_within(const CollectorInput& input,
+                                           query::Context& context,
+                                           TraceReadLimits limits,
+                                           Findings& out);
 
 }  // namespace belfry::insight

@@ -26,7 +26,7 @@ struct LoggingShop : test::SignalFixture {
     explicit LoggingShop(const std::function<void(const LoggedRequest&)>& handle, LogReadLimits limits = {}) {
         for (int64_t time_ms = BASELINE_MS; time_ms < END_MS; time_ms += 1'000)
             handle({logs, traces, time_ms, time_ms / 1'000, time_ms >= INCIDENT_MS});
-        REQUIRE(collect_logs(input, context, limits, found).ok());
+        REQUIRE(collect_logs_within(input, context, limits, found).ok());
     }
 
     size_t matches(const Finding& finding) {

@@ -34,7 +34,7 @@ struct TracedShop : test::SignalFixture {
             change(request);
             add(request, time_ms);
         }
-        REQUIRE(collect_traces(input, context, limits, found).ok());
+        REQUIRE(collect_traces_within(input, context, limits, found).ok());
     }
 
     void add(const ShopRequest& request, int64_t time_ms) {
