@@ -17,6 +17,7 @@ export const LOADERS: Record<PageId | 'entity', () => Promise<{ default: Compone
   services: () => import('./pages/services/services.tsx'),
   hosts: () => import('./pages/hosts/hosts.tsx'),
   dependencies: entities,
+  kubernetes: () => import('./pages/kubernetes/kubernetes.tsx'),
   containers: entities,
   pods: entities,
   workloads: entities,

@@ -172,6 +172,16 @@ const TABLE = [
     path: '/hosts',
   },
   {
+    id: 'kubernetes',
+    environment: 'remounts',
+    help: 'reference/kubernetes',
+    title: 'Kubernetes',
+    icon: 'layers',
+    range: HOUR,
+    refreshMs: 10_000,
+    path: '/kubernetes',
+  },
+  {
     id: 'containers',
     environment: 'remounts',
     help: 'guide/investigate#open-a-service-or-host',
@@ -406,7 +416,7 @@ export const SECTIONS: readonly Section[] = [
   {
     group: 'monitor',
     title: 'Infrastructure',
-    pages: ['hosts', 'containers', 'pods', 'workloads', 'agents', 'targets'],
+    pages: ['hosts', 'kubernetes', 'workloads', 'pods', 'containers', 'agents', 'targets'],
   },
   { group: 'monitor', pages: ['alarms'], linked: ['incidents', 'causes', 'rules'] },
   { group: 'explore', pages: ['metrics'] },

@@ -35,3 +35,16 @@ export const listEvents = (
   period: Period,
   signal?: AbortSignal,
 ): Promise<EventList> => get(`/api/v1/belfry/events${filterQuery(filter, period)}`, signal);
+
+export const listKubernetesEvents = (
+  filter: EntityFilter & { search?: string; warningsOnly: boolean },
+  period: Period,
+  signal?: AbortSignal,
+): Promise<EventList> => {
+  const more = qs({
+    kind: 'kubernetes',
+    q: filter.search,
+    severity: filter.warningsOnly ? 'warning' : undefined,
+  });
+  return get(`/api/v1/belfry/events${filterQuery(filter, period)}&${more.slice(1)}`, signal);
+};

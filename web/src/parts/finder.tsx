@@ -181,6 +181,7 @@ const PAGE_WORDS: Partial<Record<PageId, string>> = {
   traces: 'traceql tracing spans jaeger tempo zipkin flame graph',
   services: 'service map graph apm latency error rate',
   errors: 'exceptions stack traces error tracking',
+  kubernetes: 'k8s cluster namespaces nodes events',
   pods: 'kubernetes k8s',
   workloads: 'kubernetes deployments statefulsets daemonsets',
   calls: 'database sql slow queries external calls',

@@ -51,6 +51,7 @@ export function useEvents(
 function labelOf({ kind, version, title }: ChangeEvent): string {
   if (version && kind === 'deployment') return version;
   if (version && kind === 'rollback') return `Rollback to ${version}`;
+  if (kind === 'warning') title = title.split(':')[0]!;
   return LABELS[kind] ?? (title.length > 32 ? `${title.slice(0, 31)}…` : title);
 }
 

@@ -1,12 +1,23 @@
 // The list of dependencies, containers, pods or workloads.
-import type { EntityType } from '../../lib/entity.ts';
+import type { EntityList, EntityType } from '../../api/entities.ts';
+import type { Listed } from '../../lib/kubernetes/cluster.ts';
+import { clock } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { EntityTable } from '../../parts/entity_table.tsx';
-import { Ico } from '../../parts/icon.tsx';
+import {
+  ClusterFilters,
+  ClusterWarnings,
+  ObjectPanel,
+  podColumns,
+  WORKLOAD_COLUMNS,
+} from '../../parts/kubernetes_tables.tsx';
+import { ListSearch } from '../../parts/list_search.tsx';
 import { useEntities } from '../../state/entities.ts';
 import { entityTypeInUrl } from '../../state/entity_links.ts';
-import { href, page, param, setParams } from '../../state/url.ts';
+import { matching, useCluster } from '../../state/kubernetes.ts';
+import { serverNow } from '../../state/time.ts';
+import { href, page, param } from '../../state/url.ts';
 
 const SOURCES: Partial<Record<EntityType, string>> = {
   dependency:
@@ -16,63 +27,113 @@ const SOURCES: Partial<Record<EntityType, string>> = {
   workload: 'Deployments, StatefulSets, DaemonSets and CronJobs appear when telemetry names them.',
 };
 
+const STATE_ROWS = 50;
+
 export default function EntitiesPage() {
   const type = entityTypeInUrl()!,
-    { title, icon } = page.value!,
-    many = title.toLowerCase(),
-    search = param('q'),
-    l = useEntities(type, search);
+    { title } = page.value!,
+    l = useEntities(type, param('q')),
+    state = useCluster(type === 'pod' || type === 'workload' ? {} : null),
+    objects = (type === 'pod' ? state.data?.pods : state.data?.workloads) ?? [],
+    cluster = objects.length ? state.data : null;
   return (
-    <div class="page">
+    <div class="page kube-list">
       <div class="head">
         <h1>{title}</h1>
         <span class="sub" role="status">
-          {l.data && plural(l.data.total, type, many)}
+          {cluster
+            ? `state at ${clock(cluster.atMs, serverNow(), true)}`
+            : l.data && plural(l.data.total, type, title.toLowerCase())}
         </span>
         <span class="grow" />
-        <label class="field dash-q">
-          <Ico n="search" s />
-          <input
-            value={search}
-            placeholder={`Find a ${type}`}
-            aria-label={`Find a ${type}`}
-            autocomplete="off"
-            spellcheck={false}
-            onInput={(e) => setParams({ q: e.currentTarget.value }, true)}
-          />
-        </label>
+        {cluster && <ClusterFilters cluster={cluster} />}
+        <ListSearch label={`Find a ${type}`} />
       </div>
-      <section class="panel oh" aria-label={title}>
-        <Panel l={l} what={`the ${many}`} rows={6}>
-          {({ entities, total }) =>
-            entities.length ? (
-              <>
-                <EntityTable entities={entities} />
-                {total > entities.length && (
-                  <p class="note">
-                    The list is limited to {whole(entities.length)}. Search by name to find the
-                    others.
-                  </p>
-                )}
-              </>
-            ) : search ? (
-              <Empty icon="filter" title={`No ${many} match this name`} />
-            ) : (
-              <Empty
-                icon={icon}
-                title={`No ${many} in this time range`}
-                actions={
-                  <a class="ctl sm" href={href('/add')}>
-                    Add data
-                  </a>
-                }
-              >
-                {SOURCES[type]}
-              </Empty>
-            )
-          }
-        </Panel>
-      </section>
+      <ClusterWarnings cluster={state.data} error={state.error} />
+      {cluster ? (
+        <>
+          {type === 'pod' ? (
+            <ObjectPanel
+              title={title}
+              rows={matching(cluster.pods)}
+              columns={podColumns(cluster.atMs)}
+              first={STATE_ROWS}
+            />
+          ) : (
+            <ObjectPanel
+              title={title}
+              rows={matching(cluster.workloads)}
+              columns={WORKLOAD_COLUMNS}
+              first={STATE_ROWS}
+            />
+          )}
+          {l.data && !param('show') && <WithoutState list={l.data} objects={objects} />}
+        </>
+      ) : (
+        <section class="panel oh" aria-label={title}>
+          <Panel
+            l={state.loading && !state.data && !state.error ? { ...state, data: null } : l}
+            what={`the ${title.toLowerCase()}`}
+            rows={6}
+          >
+            {(list) =>
+              list.entities.length ? (
+                <>
+                  <EntityTable entities={list.entities} />
+                  <LimitNote list={list} />
+                </>
+              ) : (
+                <NoEntities type={type} />
+              )
+            }
+          </Panel>
+        </section>
+      )}
     </div>
+  );
+}
+
+const LimitNote = ({ list: { entities, total } }: { list: EntityList }) =>
+  total > entities.length ? (
+    <p class="note">
+      This list covers the first {whole(entities.length)} names. Search by name to find the others.
+    </p>
+  ) : null;
+
+function WithoutState({ list, objects }: { list: EntityList; objects: readonly Listed[] }) {
+  const current = new Set(objects.map((o) => `${o.namespace}/${o.name}`)),
+    others = list.entities.filter(
+      (e) =>
+        !current.has(`${e.namespace}/${e.name}`) && (!param('ns') || e.namespace === param('ns')),
+    );
+  if (!others.length && list.total <= Math.max(list.entities.length, objects.length)) return null;
+  return (
+    <section class="panel oh" aria-labelledby="without-state">
+      <header>
+        <h2 id="without-state">Deleted, or known only from telemetry</h2>
+      </header>
+      {others.length > 0 && <EntityTable entities={others} />}
+      <LimitNote list={list} />
+    </section>
+  );
+}
+
+function NoEntities({ type }: { type: EntityType }) {
+  const { title, icon } = page.value!,
+    many = title.toLowerCase();
+  return param('q') ? (
+    <Empty icon="filter" title={`No ${many} match this name`} />
+  ) : (
+    <Empty
+      icon={icon}
+      title={`No ${many} in this time range`}
+      actions={
+        <a class="ctl sm" href={href('/add')}>
+          Add data
+        </a>
+      }
+    >
+      {SOURCES[type]}
+    </Empty>
   );
 }

@@ -22,11 +22,12 @@ import { pageTitle } from '../../state/title.ts';
 import { href, page, param } from '../../state/url.ts';
 import { HostStatus } from './host.tsx';
 import { Incident } from './incident.tsx';
+import { KubernetesState } from './kubernetes.tsx';
 import { LogsTab } from './logs.tsx';
 import { Overview } from './overview.tsx';
 import { Requests } from './requests.tsx';
 import { Resources } from './resources.tsx';
-import { Captured, tabHref, type TabProps } from './tab.ts';
+import { Captured, isKubernetesObject, tabHref, type TabProps } from './tab.ts';
 import { Traces } from './traces.tsx';
 
 const REFRESH_MS = 10_000,
@@ -133,6 +134,9 @@ function Content({ entity }: { entity: EntityDetail }) {
           ),
         }))}
       />
+      {current.id === 'overview' && isKubernetesObject(entity) && (
+        <KubernetesState entity={entity} />
+      )}
       {!!firing?.alarms.length && current.id === 'overview' && (
         <FiringCauses alarms={firing.alarms} />
       )}

@@ -1,8 +1,9 @@
 // The first tab: the entity's main charts, what it is connected to, what changed, and what it logged last.
 import { useState } from 'preact/hooks';
-import type { Entity } from '../../api/entities.ts';
+import type { Entity, EntityDetail } from '../../api/entities.ts';
 import { entityKey } from '../../lib/entity.ts';
 import { Empty } from '../../parts/empty.tsx';
+import EntityAlarms from '../../parts/entity_alarms.tsx';
 import { ENTITY_ICONS } from '../../parts/entity_table.tsx';
 import Changes from '../../parts/changes.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -12,7 +13,7 @@ import { LatestLogs } from './logs.tsx';
 import { servesRequests } from './queries.ts';
 import { RequestCharts } from './requests.tsx';
 import { UsageCharts } from './resources.tsx';
-import type { TabProps } from './tab.ts';
+import { isKubernetesObject, type TabProps } from './tab.ts';
 
 const RELATIONS = [
     ['called_by', 'Called by'],
@@ -22,9 +23,19 @@ const RELATIONS = [
   ] as const,
   RELATED_SHOWN = 12;
 
+/** The built-in alarms for a pod belong to its workload. */
+const alarmSubject = (e: EntityDetail): Entity =>
+  (e.type === 'pod' && e.relations.find((r) => r.entity.type === 'workload')?.entity) || e;
+
 export const Overview = ({ entity }: TabProps) => (
   <>
     {servesRequests(entity) ? <RequestCharts entity={entity} /> : <UsageCharts entity={entity} />}
+    {isKubernetesObject(entity) && (
+      <>
+        <LatestLogs entity={entity} />
+        <EntityAlarms entity={alarmSubject(entity)} />
+      </>
+    )}
     <div class="entity-columns">
       <section class="panel" aria-labelledby="related">
         <header>
@@ -52,7 +63,7 @@ export const Overview = ({ entity }: TabProps) => (
         }}
       />
     )}
-    <LatestLogs entity={entity} />
+    {!isKubernetesObject(entity) && <LatestLogs entity={entity} />}
   </>
 );
 

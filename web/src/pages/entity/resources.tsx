@@ -10,12 +10,16 @@ import { HostCharts, Processes } from './host.tsx';
 import { windowSeconds } from './queries.ts';
 import { Captured, type TabProps } from './tab.ts';
 import { TrendChart } from './trend_chart.tsx';
-import { narrowed, usageCharts } from './usage.ts';
+import { narrowed, usageCharts, withAllocation } from './usage.ts';
 
 const NAMES_MAX = 2000,
   REFRESH_MS = 60_000,
   /** SDKs export metrics once a minute, and a rate needs two samples. */
-  WINDOW_MIN_S = 180;
+  WINDOW_MIN_S = 180,
+  ALLOCATION_COLOURS = new Map([
+    ['Request', 3],
+    ['Limit', 2],
+  ]);
 
 const useMetricNames = (selectors: string[]): Loaded<string[]> =>
   useAsk(
@@ -54,6 +58,9 @@ export const UsageCharts = (p: TabProps) =>
 function ProcessCharts({ entity }: TabProps) {
   const selectors = usageSelectors({ entity }),
     l = useMetricNames(selectors),
+    allocated =
+      entity.type !== 'service' &&
+      l.data?.some((name) => name.startsWith('kube_pod_container_resource_')),
     fixed = usageCharts(l.data ?? [], selectors, ALARM_WINDOW_S),
     charts = usageCharts(
       l.data ?? [],
@@ -67,7 +74,11 @@ function ProcessCharts({ entity }: TabProps) {
           key={c.title}
           title={c.title}
           unit={c.unit}
-          queries={[c.query]}
+          queries={[
+            allocated && c.resource ? withAllocation(c.query, c.resource, selectors[0]!) : c.query,
+          ]}
+          name="line"
+          references={ALLOCATION_COLOURS}
           alarmQuery={fixed[i]!.query}
           colours={[c.colour]}
         />

@@ -8,6 +8,9 @@ export interface TabProps {
   entity: EntityDetail;
 }
 
+export const isKubernetesObject = (e: EntityDetail): boolean =>
+  e.type === 'pod' || e.type === 'workload' || e.kind === 'Node';
+
 export const tabHref = (tab: string, params: Record<string, string> = {}): string =>
   href(place.value.path, {
     ns: param('ns'),

@@ -51,6 +51,7 @@ export function TrendChart({
   alarm,
   name,
   colours,
+  references,
 }: {
   title: string;
   unit: Unit;
@@ -63,6 +64,8 @@ export function TrendChart({
   /** What its lines are called by; the title when it has one. */
   name?: string;
   colours: readonly number[];
+  /** The colours of dashed reference lines, by name. */
+  references?: ReadonlyMap<string, number>;
 }) {
   const [box, width] = useWidth<HTMLDivElement>(),
     { l, again } = useRange(query, width || 400, 0, withHistory(older)),
@@ -72,7 +75,8 @@ export function TrendChart({
       return value && name === 'quantile'
         ? `p${Number((Number(value) * 100).toFixed(1))}`
         : value || title;
-    });
+    }),
+    lineColours = names.map((n, i) => references?.get(n) ?? colours[i % colours.length]!);
   const latest = (i: number): string =>
     fmt(d?.m.series[i]?.values.slice(-LATEST_STEPS).findLast(Number.isFinite) ?? null, unit);
   const zoom = (fromMs: number, toMs: number): void => {
@@ -103,10 +107,10 @@ export function TrendChart({
       </header>
       <div class="trend-l" title="Latest value">
         {names.map((n, i) => (
-          <span key={n}>
-            {names.length > 1 && (
+          <span key={n} class={references?.has(n) ? 'reference' : undefined}>
+            {(names.length > 1 || references?.has(n)) && (
               <>
-                <span class={`sw s${colours[i % colours.length]}`} /> {n}{' '}
+                <span class={`sw s${lineColours[i]}`} /> {n}{' '}
               </>
             )}
             <b>{latest(i)}</b>
@@ -124,7 +128,13 @@ export function TrendChart({
           <Chart
             m={d.m}
             names={names}
-            colours={d.m.series.map((_, i) => colours[i % colours.length]!)}
+            colours={lineColours}
+            looks={
+              references &&
+              names.map((n) =>
+                references.has(n) ? { dashed: true, draw: 'lines' } : { draw: 'area' },
+              )
+            }
             unit={unit}
             fromMs={d.fromMs}
             toMs={d.toMs}

@@ -1,13 +1,21 @@
 // Chooses resource usage charts from the metrics that an entity has. Pure.
+import { allocationQueries, tagged } from '../../lib/kubernetes/query.ts';
 import { selector } from '../../lib/parse/promql.ts';
 import type { Unit } from '../../lib/units.ts';
 
 /** The metrics of a chart are alternatives: cAdvisor, the OpenTelemetry Collector, then client libraries. */
-const CHARTS: readonly { title: string; unit: Unit; colour: number; metrics: string[] }[] = [
+const CHARTS: readonly {
+  title: string;
+  unit: Unit;
+  colour: number;
+  resource?: string;
+  metrics: string[];
+}[] = [
   {
     title: 'CPU (100% is one core)',
     unit: 'ratio',
     colour: 1,
+    resource: 'cpu',
     metrics: [
       'container_cpu_usage_seconds_total',
       'container_cpu_time_seconds_total',
@@ -20,6 +28,7 @@ const CHARTS: readonly { title: string; unit: Unit; colour: number; metrics: str
     title: 'Memory',
     unit: 'bytes',
     colour: 5,
+    resource: 'memory',
     metrics: [
       'container_memory_working_set_bytes',
       'process_resident_memory_bytes',
@@ -60,6 +69,14 @@ function usageQuery(metric: string, selectors: readonly string[], windowS: numbe
   return /^container_(cpu|memory)/.test(metric)
     ? `${union(', container!=""')} or ${union('')}`
     : union('');
+}
+
+/** Adds the request and the limit of the containers in `matchers`. The label `line` names each series. */
+export function withAllocation(usage: string, resource: string, matchers: string): string {
+  const { request, limit } = allocationQueries(resource, matchers);
+  return Object.entries({ Usage: usage, Request: request, Limit: limit })
+    .map(([line, query]) => tagged(query, 'line', line))
+    .join(' or ');
 }
 
 export const usageCharts = (
