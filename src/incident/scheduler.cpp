@@ -18,8 +18,11 @@ constexpr int64_t EARLY_REFRESH_MS = 30'000;
 constexpr int64_t SHARED_WINDOW_MS = 120'000;
 /// A condition holds some time after the failure began.
 constexpr int64_t DETECTION_LAG_MS = 60'000;
-/// With a rule over five minutes, it can be this much longer, so the baseline ends earlier.
-constexpr int64_t BASELINE_GAP_MS = 240'000;
+/// How long is unknown, and a baseline that includes the failure hides it. These gaps before the analyzed window suit a
+/// rule over five minutes, a new service with little history, and a gradual failure or a late alarm.
+constexpr std::array<int64_t, 3> BASELINE_GAPS_MS = {240'000, 0, 1'740'000};
+/// No further gap is tried after a cause with this confidence.
+constexpr double CLEAR_CAUSE = 0.8;
 constexpr int64_t ANALYZED_WINDOW_MS_MAX = 3'600'000;
 /// Lets the alarms of a storm accumulate.
 constexpr int64_t EXAMINATION_PAUSE_MS = 2'000;
@@ -78,18 +81,23 @@ std::vector<FiringPtr> AnalysisScheduler::next_batch(int64_t now_ms) {
 }
 
 std::optional<insight::Findings> AnalysisScheduler::examine(const Firing& lead, const insight::Windows& windows) const {
-    const auto explains_lead = [&lead](const insight::Findings& findings) {
-        return claimed_cause(lead, Explainer(findings).report(lead)).has_value();
-    };
-    insight::Windows with_gap = windows;
-    with_gap.baseline_start_ms -= BASELINE_GAP_MS;
-    with_gap.baseline_end_ms -= BASELINE_GAP_MS;
-    auto first = parts_.examine(lead.tenant, with_gap);
-    if (!first || explains_lead(*first)) return first;
-    // The gap can be all the history that a new service has.
-    auto second = parts_.examine(lead.tenant, windows);
-    if (!second || explains_lead(*second) || second->all.size() >= first->all.size()) return second;
-    return first;
+    std::optional<insight::Findings> best;
+    std::pair<double, size_t> best_rank;  // confidence, then findings: a baseline without data yields few
+    for (const int64_t gap_ms : BASELINE_GAPS_MS) {
+        insight::Windows with_gap = windows;
+        with_gap.baseline_start_ms -= gap_ms;
+        with_gap.baseline_end_ms -= gap_ms;
+        std::optional<insight::Findings> findings = parts_.examine(lead.tenant, with_gap);
+        if (!findings) return std::nullopt;
+        const std::optional<insight::Cause> cause = claimed_cause(lead, Explainer(*findings).report(lead));
+        const std::pair rank(cause ? cause->confidence : 0, findings->all.size());
+        if (!best || rank > best_rank) {
+            best = std::move(findings);
+            best_rank = rank;
+        }
+        if (best_rank.first >= CLEAR_CAUSE) break;
+    }
+    return best;
 }
 
 void AnalysisScheduler::analyze(const std::vector<FiringPtr>& batch, int64_t now_ms) {

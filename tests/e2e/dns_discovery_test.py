@@ -72,7 +72,7 @@ def test_targets_follow_dns_records_and_outlast_a_failing_name_server():
         config.write_text(json.dumps({"scrape_configs": jobs}))
         resolv_conf.write_text("nameserver 127.0.0.1\nsearch other.test shop.test\n")
         subprocess.run(["mount", "--bind", resolv_conf, "/etc/resolv.conf"], check=True)
-        with Server("--set", f"scrape.config_file={config}", env=QUIET) as server:
+        with Server("--set", f"scrape.config_file={config}", *QUIET) as server:
 
             def targets(job):
                 found = server.api("targets", scrapePool=job)["activeTargets"]

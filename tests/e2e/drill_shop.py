@@ -106,7 +106,7 @@ def running_shop(site):
         try:
             shop.deploy(frontend="1.0.0", checkout="1.0.0", payments="1.0.0")
             site.routines["customers"] = shop.serve
-            site.run(300)
+            site.run(480)
             yield shop
         finally:
             shop.kill(*shop.services)

@@ -30,12 +30,15 @@ TEST_CASE_FIXTURE(IncidentFixture, "an analysis is refreshed three times against
     CHECK_FALSE(scheduler->is_due());
 }
 
-TEST_CASE_FIXTURE(IncidentFixture, "the baseline ends five minutes before the onset, or later if that finds no cause") {
-    fire("web");
+TEST_CASE_FIXTURE(IncidentFixture, "other baselines are tried if the first one includes the failure") {
+    slow_down_db();
+    failure_began_ms = START_MS - 600'000;
+    fire("db");
     work();
-    REQUIRE(examined.size() == 2);
-    CHECK(examined.front().baseline_end_ms == START_MS - 300'000);
-    CHECK(examined.back().baseline_end_ms == START_MS - 60'000);
+    REQUIRE(examined.size() == 3);
+    CHECK(examined[0].baseline_end_ms == START_MS - 300'000);
+    CHECK(examined[1].baseline_end_ms == START_MS - 60'000);
+    CHECK(tracker->context_of(*alarms.at("db")).cause == SLOW_DB);
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "analyses stay within their share of the CPU") {
@@ -45,7 +48,7 @@ TEST_CASE_FIXTURE(IncidentFixture, "analyses stay within their share of the CPU"
         work(3'000);
     }
     CHECK(cpu_ms >= 30'000);
-    CHECK(cpu_ms <= 35'000);  // with the burst and one batch
+    CHECK(cpu_ms <= 36'000);  // with the burst and one batch
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "with analyses turned off, incidents still form and close") {
