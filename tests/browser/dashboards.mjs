@@ -409,7 +409,7 @@ export const journeys = [
             title: '<img src=x onerror=alert(1)>',
             gridPos: { x: 0, y: 8, w: 6, h: 4 },
             targets: [{ refId: 'A', expr: 'node_load1' }],
-            transformations: [{ id: 'organize' }],
+            transformations: [{ id: 'regression' }],
           },
         ],
       };
@@ -427,7 +427,7 @@ export const journeys = [
       });
       await until('the report', async () => {
         const t = await w.page.locator('.report').innerText();
-        return /Lines[\s\S]*not converted/.test(t) && /organize/.test(t) && /odd/.test(t);
+        return /Lines[\s\S]*not converted/.test(t) && /regression/.test(t) && /odd/.test(t);
       });
       await picture(w.page, 'dash-import-dark');
       // A long report does not push it out of view.

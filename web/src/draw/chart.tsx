@@ -4,7 +4,7 @@ import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { Mark } from '../lib/exemplars.ts';
 import { stack, summarize, type Matrix } from '../lib/series.ts';
-import { timeLabel, timeTicks, yScale } from '../lib/ticks.ts';
+import { logScale, timeLabel, timeTicks, yScale } from '../lib/ticks.ts';
 import { clock, fullTime, type Range } from '../lib/timespec.ts';
 import { fmt, plural, type Unit } from '../lib/units.ts';
 import { chartSelection, type ChartQuery } from '../state/chart_actions.ts';
@@ -41,6 +41,13 @@ export interface SeriesLook {
   apart?: boolean;
   draw?: 'lines' | 'area' | 'bars' | 'points';
   dashed?: boolean;
+  /** For the tooltip, if it differs from the axis. */
+  unit?: Unit;
+}
+interface Axis {
+  /** The base of a logarithmic scale. */
+  log?: number;
+  label?: string;
 }
 export interface ChartProps {
   m: Matrix;
@@ -55,6 +62,9 @@ export interface ChartProps {
   looks?: readonly SeriesLook[];
   /** The unit of the axis on the right; the same as on the left when it is not given. */
   rightUnit?: Unit;
+  axes?: { left: Axis; right: Axis & { min?: number; max?: number } };
+  /** Lines continue across gaps. */
+  connect?: boolean;
   /** How values are drawn; fixed ends of the axis; limits to draw across. */
   draw?: 'lines' | 'area' | 'bars' | 'points';
   low?: number | null;
@@ -80,6 +90,8 @@ export interface ChartProps {
   title: string;
 }
 const TIP_ROWS = 12,
+  LINEAR = 1, // uPlot's scale distributions
+  LOGARITHMIC = 3,
   REACH_PX = 9,
   PAD_LEFT = 56;
 
@@ -107,7 +119,9 @@ export function Chart(props: ChartProps) {
   const isDark = dark.value;
   const look = (i: number): SeriesLook => p.looks?.[i] ?? {},
     drawOf = (i: number): NonNullable<SeriesLook['draw']> => look(i).draw ?? p.draw ?? 'lines',
-    unitOf = (i: number): Unit => (look(i).right ? (p.rightUnit ?? p.unit) : p.unit),
+    unitOf = (i: number): Unit =>
+      look(i).unit ?? (look(i).right ? (p.rightUnit ?? p.unit) : p.unit),
+    logOf = (right = false): number => p.axes?.[right ? 'right' : 'left'].log ?? 0,
     hasRight = p.m.series.some((_, i) => look(i).right);
 
   // Infinity has no place on an axis; like NaN it is a gap here and a word in the table.
@@ -119,7 +133,7 @@ export function Chart(props: ChartProps) {
     piled = p.stacked
       ? p.m.series.flatMap((_, i) => (look(i).apart || look(i).right ? [] : [i]))
       : [],
-    looks = JSON.stringify(p.looks ?? []);
+    looks = JSON.stringify([p.looks, p.axes, p.connect]);
   // Stacked bars are drawn from the tallest sum down, each over the one before, so their sums run from the other end.
   const rows = useMemo(() => {
     const out = [...clean],
@@ -127,7 +141,10 @@ export function Chart(props: ChartProps) {
     stack(order.map((i) => clean[i]!)).forEach((row, k) => {
       out[order[k]!] = row;
     });
-    return out;
+    // Zero and negative values have no logarithm.
+    return out.map((row, i) =>
+      logOf(look(i).right) ? row.map((v) => (v && v > 0 ? v : null)) : row,
+    );
   }, [clean, p.stacked, bars, looks]);
   const scale = useMemo(() => {
     const side = (right: boolean, unit: Unit) => {
@@ -139,17 +156,18 @@ export function Chart(props: ChartProps) {
         max = high ?? -Infinity;
       if (!right)
         for (const l of p.limits ?? [])
-          if (min <= max) {
+          if (min <= max && (l.value > 0 || !logOf())) {
             min = Math.min(min, l.value);
             max = Math.max(max, l.value);
           }
-      const [from, to] = right ? [null, null] : [p.low, p.high],
-        y = yScale(
-          from ?? min,
-          to ?? max,
-          unit,
-          from != null || to != null || (p.free && !p.stacked),
-        );
+      const [from, to] = right ? [p.axes?.right.min, p.axes?.right.max] : [p.low, p.high];
+      if (logOf(right)) return logScale(from && from > 0 ? from : min, to ?? max, logOf(right));
+      const y = yScale(
+        from ?? min,
+        to ?? max,
+        unit,
+        from != null || to != null || (p.free && !p.stacked),
+      );
       return { ...y, min: from ?? y.min, max: to ?? y.max };
     };
     return { left: side(false, p.unit), right: side(true, p.rightUnit ?? p.unit) };
@@ -168,6 +186,9 @@ export function Chart(props: ChartProps) {
       stroke: token('text-3'),
       font: '11px ' + getComputedStyle(document.body).fontFamily,
       ticks: { show: false },
+      labelFont: '11px ' + getComputedStyle(document.body).fontFamily,
+      labelSize: 18,
+      filter: (_: uPlot, splits: number[]) => splits,
     };
     const u = new uPlot(
       {
@@ -177,10 +198,14 @@ export function Chart(props: ChartProps) {
         legend: { show: false },
         scales: {
           x: { time: false, range: () => [latest.current.fromMs, latest.current.toMs] },
-          y: { range: () => [live.current.scale.left.min, live.current.scale.left.max] },
+          y: {
+            distr: logOf() ? LOGARITHMIC : LINEAR,
+            range: () => [live.current.scale.left.min, live.current.scale.left.max],
+          },
           ...(hasRight
             ? {
                 right: {
+                  distr: logOf(true) ? LOGARITHMIC : LINEAR,
                   range: () => [live.current.scale.right.min, live.current.scale.right.max],
                 } as uPlot.Scale,
               }
@@ -209,6 +234,7 @@ export function Chart(props: ChartProps) {
             grid: { stroke: token('grid'), width: 1 },
             size: labelRoom,
             gap: 8,
+            label: p.axes?.left.label || undefined,
             splits: () => live.current.scale.left.ticks,
             values: (_, s) => s.map((v) => (v === 0 ? '0' : fmt(v, latest.current.unit))),
           },
@@ -221,6 +247,7 @@ export function Chart(props: ChartProps) {
                   grid: { show: false },
                   size: labelRoom,
                   gap: 8,
+                  label: p.axes?.right.label || undefined,
                   splits: () => live.current.scale.right.ticks,
                   values: (_: uPlot, s: number[]) =>
                     s.map((v) =>
@@ -245,7 +272,7 @@ export function Chart(props: ChartProps) {
                         : fade(colourOf(0), 0.6),
                 scale: look(i).right ? 'right' : 'y',
                 width: drawOf(i) === 'bars' ? 0 : piled.includes(i) ? 1 : 1.5,
-                spanGaps: false,
+                spanGaps: p.connect === true,
                 ...(drawOf(i) === 'points' ? { paths: () => null } : {}),
                 ...(look(i).dashed ? { dash: [6, 4] } : {}),
                 ...(drawOf(i) === 'bars'
@@ -436,7 +463,7 @@ export function Chart(props: ChartProps) {
   const upper = summarize(p.band?.upper ?? []).last,
     expected = upper == null ? '' : `, expected up to ${fmt(upper, p.unit)}`;
   const all = summarize(clean.flat());
-  const words = `${p.title}: ${plural(p.m.series.length, 'series', 'series')}, ${clock(p.fromMs, p.toMs)} to ${clock(p.toMs, p.toMs)}${all.count ? `, from ${fmt(all.min, p.unit)} to ${fmt(all.max, p.unit)}` : ', no values'}${expected}. ${SELECTION_KEYS} Press v for the table view.`;
+  const words = `${p.title}: ${plural(p.m.series.length, 'series', 'series')}, ${clock(p.fromMs, p.toMs)} to ${clock(p.toMs, p.toMs)}${all.count ? `, from ${fmt(all.min, p.unit)} to ${fmt(all.max, p.unit)}` : ', no values'}${expected}${logOf() ? ', logarithmic scale' : ''}. ${SELECTION_KEYS} Press v for the table view.`;
   return (
     <div
       class="chart rel"

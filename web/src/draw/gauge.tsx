@@ -1,4 +1,5 @@
 // A gauge: an arc from lowest to highest with the share that is reached; and bars of the same kind.
+import type { ComponentChildren } from 'preact';
 import { Mid } from '../parts/mid.tsx';
 import { toneWord } from '../lib/dash/reduce.ts';
 import type { Threshold } from '../lib/dash/model.ts';
@@ -27,6 +28,7 @@ export interface GaugeProps {
   min: number;
   max: number;
   tone: Tone;
+  links?: ComponentChildren;
   thresholds: readonly Threshold[];
 }
 const share = (v: number, p: { min: number; max: number }): number =>
@@ -42,7 +44,7 @@ export function Gauge(p: GaugeProps) {
   return (
     <figure
       class="gauge"
-      role="img"
+      role="group"
       aria-label={`${p.name}: ${s.text} ${s.unit}${toneWord(p.tone) && `, ${toneWord(p.tone)}`}; from ${fixed(p.min, p.unit, null).text} to ${fixed(p.max, p.unit, null).text} ${fixed(p.max, p.unit, null).unit}`}
     >
       <svg viewBox="6 6 88 76" aria-hidden="true">
@@ -66,14 +68,23 @@ export function Gauge(p: GaugeProps) {
       </svg>
       <figcaption>
         <Mid text={p.name} />
+        {p.links}
       </figcaption>
     </figure>
   );
 }
 
+export function Bar(p: Pick<GaugeProps, 'value' | 'min' | 'max' | 'tone'>) {
+  const at = p.value == null || !Number.isFinite(p.value) ? 0 : share(p.value, p);
+  return (
+    <span class="bar" aria-hidden="true">
+      <i class={(toneClass(p.tone) || 's1') + ' fill-c'} style={{ width: `${at * 100}%` }} />
+    </span>
+  );
+}
+
 export function BarRow(p: GaugeProps) {
-  const s = p.shown,
-    at = p.value == null || !Number.isFinite(p.value) ? 0 : share(p.value, p);
+  const s = p.shown;
   return (
     <li class="barrow">
       <Mid text={p.name} />
@@ -81,10 +92,9 @@ export function BarRow(p: GaugeProps) {
         {s.text}
         {s.unit && <small> {s.unit}</small>}
         {toneWord(p.tone) && <span class="vh"> {toneWord(p.tone)}</span>}
+        {p.links}
       </b>
-      <span class="bar" aria-hidden="true">
-        <i class={(toneClass(p.tone) || 's1') + ' fill-c'} style={{ width: `${at * 100}%` }} />
-      </span>
+      <Bar {...p} />
     </li>
   );
 }

@@ -123,7 +123,10 @@ export function shortName(l: Labels, differ: readonly string[]): string {
 
 /** `{{instance}} of {{ job }}` written out; labels that are missing are empty. */
 export const legendText = (format: string, labels: Labels): string =>
-  format.replace(/\{\{\s*([\w.:-]+)\s*\}\}/g, (_, n: string) => label(labels, n));
+  format.replace(/\{\{(.+?)\}\}/g, (_, n: string) => label(labels, n.trim()));
+/** `{{ input }}` as `input`: the name of a series that has none of its legend's labels. */
+export const placeholderNames = (format: string): string =>
+  format.replace(/\{\{\s*|\s*\}\}/g, '').trim();
 /**
  * What the series of a chart are called: by their query's format where it has one, else by the labels that tell them apart.
  * Where a format gives several series one name, the labels that tell those apart are added.
@@ -148,7 +151,9 @@ export function seriesNames(
     for (const i of at)
       if (mine.length)
         names[i] = [name, shortName(series[i]!.labels, mine)].filter(Boolean).join(' ');
-      else if (!name) names[i] = label(series[i]!.labels, '__name__') || '(empty)';
+      else if (!name)
+        names[i] =
+          label(series[i]!.labels, '__name__') || placeholderNames(formatOf(i)) || '(empty)';
   }
   return names;
 }

@@ -38,6 +38,19 @@ export interface Scale {
   ticks: number[];
 }
 
+/** Up to 6 lines at powers of `base` that hold [min, max]. `step` is their ratio. */
+export function logScale(min: number, max: number, base: number): Scale {
+  if (!(min > 0 && min <= max && Number.isFinite(max))) return logScale(1, base, base);
+  const low = Math.floor(Math.log(min) / Math.log(base) + 1e-9),
+    powers = Math.max(1, Math.ceil(Math.log(max) / Math.log(base) - 1e-9) - low),
+    stride = Math.ceil(powers / 5),
+    ticks = Array.from(
+      { length: Math.ceil(powers / stride) + 1 },
+      (_, i) => base ** (low + i * stride),
+    );
+  return { min: ticks[0]!, max: ticks.at(-1)!, step: base ** stride, ticks };
+}
+
 /** 3 to 6 lines that hold [min, max]. Begins at 0 unless `free` or the values are negative. */
 export function yScale(min: number, max: number, unit: Unit, free = false, want = 4): Scale {
   if (!Number.isFinite(min) || !Number.isFinite(max)) {

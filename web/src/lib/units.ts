@@ -6,6 +6,7 @@ import { wall } from './zone.ts';
 export const UNITS = [
   'count',
   'none',
+  'plain',
   'ratio',
   'percent',
   'per_s',
@@ -18,6 +19,12 @@ export const UNITS = [
   'days',
   'bytes',
   'bytes_si',
+  'kibibytes',
+  'mebibytes',
+  'gibibytes',
+  'kilobytes',
+  'megabytes',
+  'gigabytes',
   'bytes_per_s',
   'bits',
   'bits_per_s',
@@ -28,6 +35,8 @@ export const UNITS = [
   'watts',
   'joules',
   'date',
+  'date_ms',
+  'from_now',
   'yes_no',
 ] as const;
 export type Unit = (typeof UNITS)[number] | `suffix:${string}`;
@@ -60,6 +69,15 @@ export const UNIT_WORDS_LONG: Record<(typeof UNITS)[number], string> = {
   watts: 'watts',
   joules: 'joules',
   date: 'date and time (Unix seconds)',
+  date_ms: 'date and time (Unix milliseconds)',
+  from_now: 'time ago (Unix milliseconds)',
+  plain: 'number without SI prefix',
+  kibibytes: 'kibibytes',
+  mebibytes: 'mebibytes',
+  gibibytes: 'gibibytes',
+  kilobytes: 'kilobytes',
+  megabytes: 'megabytes',
+  gigabytes: 'gigabytes',
   yes_no: 'boolean (1 or 0)',
 };
 export interface Shown {
@@ -137,17 +155,32 @@ const FACTOR_S: Partial<Record<Unit, number>> = {
   hours: 3600,
   days: 86_400,
 };
+const BYTE_MULTIPLES: Partial<Record<Unit, readonly [number, Unit]>> = {
+  kibibytes: [1024, 'bytes'],
+  mebibytes: [1024 ** 2, 'bytes'],
+  gibibytes: [1024 ** 3, 'bytes'],
+  kilobytes: [1e3, 'bytes_si'],
+  megabytes: [1e6, 'bytes_si'],
+  gigabytes: [1e9, 'bytes_si'],
+};
 const two = (n: number): string => String(n).padStart(2, '0');
-function date(s: number): string {
+function date(s: number, withSeconds = false): string {
   if (!Number.isFinite(new Date(s * 1000).getTime())) return String(s);
   const d = wall(s * 1000);
-  return `${d.year}-${two(d.month + 1)}-${two(d.day)} ${two(d.hour)}:${two(d.minute)}`;
+  return `${d.year}-${two(d.month + 1)}-${two(d.day)} ${two(d.hour)}:${two(d.minute)}${withSeconds ? ':' + two(new Date(s * 1000).getUTCSeconds()) : ''}`;
 }
 
 /** The same value with a fixed number of decimals: the prefix stays, the digits are the ones asked for. */
 export function fixed(v: number | null | undefined, unit: Unit, decimals: number | null): Shown {
+  const multiple = BYTE_MULTIPLES[unit];
+  if (multiple && v != null) return fixed(v * multiple[0], multiple[1], decimals);
   const s = show(v, unit);
-  if (decimals == null || v == null || !Number.isFinite(v) || unit === 'date' || unit === 'yes_no')
+  if (
+    decimals == null ||
+    v == null ||
+    !Number.isFinite(v) ||
+    ['date', 'date_ms', 'from_now', 'yes_no'].includes(unit)
+  )
     return s;
   // The prefix that `show` chose says how far the value was scaled; digits3 of both agree only at that factor.
   const bare = Number(s.text.replace(MINUS, '-'));
@@ -205,7 +238,17 @@ export function show(v: number | null | undefined, unit: Unit): Shown {
   if (v == null) return { text: '–', unit: '' };
   if (Number.isNaN(v)) return { text: 'NaN', unit: '' };
   if (!Number.isFinite(v)) return { text: v > 0 ? '+∞' : MINUS + '∞', unit: '' };
+  const multiple = BYTE_MULTIPLES[unit];
+  if (multiple) return show(v * multiple[0], multiple[1]);
   switch (unit) {
+    case 'plain':
+      return { text: Math.abs(v) < 1000 ? digits3(v) : v.toFixed(0).replace('-', MINUS), unit: '' };
+    case 'date_ms':
+      return { text: date(v / 1000, true), unit: '' };
+    case 'from_now': {
+      const distance = fmt(Math.round(Math.abs(Date.now() - v) / 1000), 'seconds');
+      return { text: v > Date.now() ? `in ${distance}` : `${distance} ago`, unit: '' };
+    }
     case 'ratio':
       return { text: digits3(v * 100), unit: '%' };
     case 'percent':

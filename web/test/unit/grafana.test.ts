@@ -135,7 +135,7 @@ const PRESENT = {
       options: { reduceOptions: { calcs: ['max'] }, graphMode: 'none' },
       fieldConfig: {
         defaults: { unit: 'short', mappings: [{ type: 'value', options: {} }] },
-        overrides: [{ matcher: { id: 'byName', options: 'a' }, properties: [{ id: 'color' }] }],
+        overrides: [{ matcher: { id: 'byName', options: 'a' }, properties: [{ id: 'actions' }] }],
       },
     },
     {
@@ -282,7 +282,7 @@ test('the present form: panels, grid, rows, variables and what is missing', () =
   assert.deepEqual(
     rate.queries.map((q) => [q.legend, q.hidden]),
     [
-      ['', false],
+      ['__auto', false],
       ['', true],
     ],
   );
@@ -290,7 +290,7 @@ test('the present form: panels, grid, rows, variables and what is missing', () =
   const stat = named(i, 'Waiting');
   assert.deepEqual([stat.calc, stat.spark], ['max', false]);
   assert.equal(item(i, 'Waiting').verdict, 'changed');
-  assert.match(item(i, 'Waiting').notes.join('; '), /override not converted: color for a/);
+  assert.match(item(i, 'Waiting').notes.join('; '), /override not converted: actions for a/);
   assert.deepEqual(
     named(i, 'Filled').thresholds,
     [
@@ -304,10 +304,9 @@ test('the present form: panels, grid, rows, variables and what is missing', () =
     named(i, 'Inside').y > named(i, 'Folded').y && named(i, 'Inside').y < named(i, 'Last').y,
     'the panels of a folded row stand below it',
   );
-  assert.match(
-    item(i, 'Inside').notes.join(),
-    /transformation not converted: organize/,
-    'no table',
+  assert.deepEqual(
+    named(i, 'Inside').transformations.map((t) => t['id']),
+    ['organize'],
   );
   assert.ok(!item(i, 'Inside').notes.join().includes('merge'));
   assert.equal(named(i, 'Share').type, 'bargauge');
@@ -483,7 +482,8 @@ test('the old form: rows of spans, graph, singlestat, its gauge', () => {
     ['timeseries', 'lines', 'bytes_per_s', 0, 'table', 16, 7],
   );
   assert.deepEqual(g.thresholds, [{ value: 90, tone: 'alarm' }]);
-  assert.match(item(i, 'Lines').notes.join('; '), /not logarithmic.*alert rule/);
+  assert.match(item(i, 'Lines').notes.join('; '), /alert rule/);
+  assert.ok(g.log > 0);
   assert.deepEqual(g.overrides, [{ by: 'name', match: 'out', flip: true }]);
   assert.deepEqual(
     [s.type, s.calc, s.unit, s.spark, s.x, s.w],
@@ -702,7 +702,7 @@ test('units and colours: what is known, what is near, what is not', () => {
   assert.deepEqual(unitOfGrafana('bytes'), { unit: 'bytes', note: null });
   assert.deepEqual(unitOfGrafana(''), { unit: '', note: null });
   assert.equal(unitOfGrafana('currencyEUR').unit, 'suffix:€');
-  assert.match(unitOfGrafana('mbytes').note!, /mebibytes/);
+  assert.match(unitOfGrafana('tbytes').note!, /tebibytes/);
   assert.match(unitOfGrafana('furlongs').note!, /not supported/);
   assert.equal(unitOfGrafana('suffix: rpm').unit, 'suffix:rpm');
   assert.equal(unitOfGrafana('constructor').unit, 'count');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { importGrafana, looksLikeGrafana, type Imported } from '../../src/lib/grafana/import.ts';
 import { slotOfColour } from '../../src/lib/grafana/units.ts';
 import type { Panel } from '../../src/lib/dash/model.ts';
+import { displayed } from './displayed.ts';
 
 const take = (json: unknown): Imported => {
   const r = importGrafana(json, 1_790_000_000_000);
@@ -295,9 +296,8 @@ test('a total beside a stack, colours, axes and what is sent stay what they were
   assert.deepEqual(p.overrides, [
     { by: 'name', match: 'Total', colour: 3, draw: 'lines', apart: true },
     { by: 'regex', match: '/sent/', flip: true },
-    { by: 'query', match: 'A', unit: 'bytes', right: true },
+    { by: 'query', match: 'A', name: 'of ${__field.labels.job}', unit: 'bytes', right: true },
   ]);
-  assert.equal(p.queries[0]!.legend, 'of {{job}}');
   assert.deepEqual(notes, ['override not converted: links for byValue']);
 });
 test('aliases of the old graph: colours, the right axis with its unit, dashes', () => {
@@ -342,13 +342,15 @@ test('columns of tables are named, ordered, hidden and measured as in the file',
       overrides: [override('byRegexp', '/%/', ['unit', 'percentunit'])],
     },
   });
-  assert.deepEqual(p.overrides, [
-    { by: 'name', match: 'Value #A', name: 'Used' },
-    { by: 'name', match: 'Value #B', name: 'Used %' },
-    { by: 'name', match: 'pod', name: 'Pod', order: 0 },
-    { by: 'name', match: 'job', hidden: true },
-    { by: 'regex', match: '/%/', unit: 'ratio' },
-  ]);
+  assert.deepEqual(
+    displayed(p, () => ({
+      series: [{ metric: { pod: 'web', job: 'shop' }, values: [[0, '0.5']] }],
+    })).map((row) => [row[0], row[2], row[4]]),
+    [
+      ['Pod', 'Used', 'Used %'],
+      ['web', '0.5', '50\u2009%'],
+    ],
+  );
   assert.deepEqual(notes, []);
   const [old] = one({
     type: 'table',
@@ -357,7 +359,7 @@ test('columns of tables are named, ordered, hidden and measured as in the file',
       { pattern: 'Time', type: 'hidden' },
     ],
   });
-  assert.deepEqual(old.overrides, [
+  assert.deepEqual(old.overrides.reverse(), [
     { by: 'name', match: 'Value', name: 'Free', unit: 'bytes', decimals: 1 },
     { by: 'name', match: 'Time', hidden: true },
   ]);
@@ -400,8 +402,11 @@ test('links lead to the web or to dashboards here; those into Grafana are said',
       { title: 'Bad', url: 'javascript:alert(1)' },
     ],
   });
-  assert.deepEqual(p.links, [{ title: 'Wiki', url: 'https://example.org/a' }]);
-  assert.equal(notes.length, 2);
+  assert.deepEqual(p.links, [
+    { title: 'Wiki', url: 'https://example.org/a' },
+    { title: 'Other', url: '/dash/abc' },
+  ]);
+  assert.equal(notes.length, 1);
 });
 test('colours become the nearest of ours', () => {
   for (const [c, slot] of [

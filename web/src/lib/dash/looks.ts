@@ -1,21 +1,30 @@
 // How single series, columns and values of a panel differ from the rest: names, units, colours, axes, words for values, links. Pure.
 import { fixed, isUnit, type Shown, type Unit } from '../units.ts';
 import { safeLink } from './markdown.ts';
-import type { Values } from './vars.ts';
+import type { Field } from '../frames/frame.ts';
+import { objects } from '../grafana/report.ts';
+import { ALL, toParam, type Values } from './vars.ts';
 
-export const DRAWS = ['lines', 'area', 'bars'] as const;
+export const DRAWS = ['lines', 'area', 'bars', 'points'] as const;
 export type Draw = (typeof DRAWS)[number];
 export const TONES = ['ok', 'warn', 'alarm', 'info', 'none'] as const;
 export type Tone = (typeof TONES)[number];
-export const MATCHES = ['name', 'regex', 'query'] as const;
+export const MATCHES = ['name', 'regex', 'query', 'type', 'values'] as const;
+export const CELLS = ['colour', 'plain', 'gauge'] as const;
+/** From this value on the tone holds; `null` is the tone below all others. */
+export interface Threshold {
+  value: number | null;
+  tone: Tone;
+}
 /** What is different about the series or columns that it matches; what is not given stays as the panel has it. */
 export interface Override {
   by: (typeof MATCHES)[number];
-  /** The name as it is shown or as it was, a regular expression for it, or the letter of a query. */
+  /** The name as it is shown or as it was, a regular expression for it, a query, a field type, or the value of all rows. */
   match: string;
   name?: string;
   unit?: Unit;
-  decimals?: number;
+  /** Null is automatic, whatever the panel sets. */
+  decimals?: number | null;
   /** One of the eight colours of series, from 1. */
   colour?: number;
   draw?: Draw;
@@ -28,6 +37,18 @@ export interface Override {
   hidden?: boolean;
   /** Where a column stands, from 0. */
   order?: number;
+  /** Omitted from the legend. */
+  unlisted?: boolean;
+  min?: number;
+  max?: number;
+  /** The base of a logarithmic axis. */
+  log?: number;
+  axisLabel?: string;
+  thresholds?: Threshold[];
+  texts?: ValueText[];
+  links?: Link[];
+  cell?: (typeof CELLS)[number];
+  noValue?: string;
 }
 /** Words in place of the values in [from, to]; both null for what has no value. */
 export interface ValueText {
@@ -35,6 +56,8 @@ export interface ValueText {
   to: number | null;
   text: string;
   tone: Tone | '';
+  /** A regular expression for strings, in place of the range. `text` replaces the match. */
+  match?: string;
 }
 export interface Link {
   title: string;
@@ -43,7 +66,6 @@ export interface Link {
 
 type Json = Record<string, unknown>;
 const SLOTS = 8,
-  DRAWN = ['lines', 'area', 'bars'] as const,
   TONED = ['ok', 'warn', 'alarm', 'info', 'none'] as const;
 const text = (v: unknown): string => (typeof v === 'string' ? v : '');
 const whole = (v: unknown, low: number, high: number): number | undefined =>
@@ -61,15 +83,26 @@ export function readOverride(o: Json): Override {
   };
   put('name', text(o['name']) || undefined);
   put('unit', typeof o['unit'] === 'string' && isUnit(o['unit']) ? o['unit'] : undefined);
-  put('decimals', whole(o['decimals'], 0, 9));
+  put('decimals', o['decimals'] === null ? null : whole(o['decimals'], 0, 9));
   put('colour', whole(o['colour'], 1, SLOTS));
   put(
     'draw',
-    DRAWN.find((d) => d === o['draw']),
+    DRAWS.find((d) => d === o['draw']),
   );
   put('order', whole(o['order'], 0, 1000));
-  for (const k of ['right', 'apart', 'flip', 'dashed', 'hidden'] as const)
-    put(k, o[k] === true || undefined);
+  for (const k of ['right', 'apart', 'flip', 'dashed', 'hidden', 'unlisted'] as const)
+    put(k, typeof o[k] === 'boolean' ? o[k] : undefined);
+  for (const k of ['min', 'max'] as const) put(k, number(o[k]) ?? undefined);
+  for (const k of ['axisLabel', 'noValue'] as const)
+    put(k, typeof o[k] === 'string' ? o[k] : undefined);
+  put('log', whole(o['log'], 2, 10));
+  put(
+    'cell',
+    CELLS.find((c) => c === o['cell']),
+  );
+  if (o['thresholds']) out.thresholds = objects(o['thresholds']).map(readThreshold);
+  if (o['texts']) out.texts = objects(o['texts']).map(readValueText);
+  if (o['links']) out.links = objects(o['links']).map(readLink);
   return out;
 }
 export const readValueText = (o: Json): ValueText => ({
@@ -77,13 +110,18 @@ export const readValueText = (o: Json): ValueText => ({
   to: number(o['to']),
   text: text(o['text']),
   tone: TONED.find((t) => t === o['tone']) ?? '',
+  ...(text(o['match']) ? { match: text(o['match']) } : {}),
+});
+export const readThreshold = (o: Json): Threshold => ({
+  value: number(o['value']),
+  tone: TONES.find((t) => t === o['tone']) ?? 'none',
 });
 export const readLink = (o: Json): Link => ({ title: text(o['title']), url: text(o['url']) });
 
 const compiled = new Map<string, RegExp | null>(),
   COMPILED_MOST = 500;
 /** `/…/i` or a bare expression; null when it does not compile. */
-function regex(source: string): RegExp | null {
+export function regex(source: string): RegExp | null {
   let re = compiled.get(source);
   if (re === undefined) {
     const m = /^\/([\s\S]*)\/([a-z]*)$/.exec(source);
@@ -100,20 +138,26 @@ function regex(source: string): RegExp | null {
 
 export type Look = Omit<Override, 'by' | 'match'> & { name: string };
 /** What holds for one series or column: later overrides win, and each sees the name that the ones before gave. */
-export function lookOf(name: string, query: string, overrides: readonly Override[]): Look {
+export function lookOf(
+  name: string,
+  query: string,
+  overrides: readonly Override[],
+  field?: Field,
+): Look {
   let out: Look = { name };
   for (const { by, match, ...rest } of overrides) {
     const re = by === 'regex' ? regex(match) : null;
-    const hit =
-      by === 'query'
-        ? match === query
-        : by === 'name'
-          ? match === out.name || match === name
-          : re !== null && (re.test(out.name) || re.test(name));
-    if (!hit) continue;
+    const matches = {
+      query: () => match === query,
+      name: () => [out.name, name, field?.name].includes(match),
+      regex: () => re?.test(out.name) || re?.test(name),
+      type: () => match === field?.type,
+      values: () => field?.values.every((v) => String(v) === match),
+    };
+    if (!matches[by]()) continue;
     out = {
       ...out,
-      ...rest,
+      ...Object.fromEntries(Object.entries(rest).filter(([, v]) => v !== undefined)),
       name: rest.name
         ? re?.test(out.name)
           ? out.name.replace(re, rest.name)
@@ -125,12 +169,20 @@ export function lookOf(name: string, query: string, overrides: readonly Override
 }
 
 /** The words for a value, where the panel has some. */
-export const wordsFor = (v: number | null, texts: readonly ValueText[]): ValueText | undefined =>
-  texts.find((t) =>
-    v === null || Number.isNaN(v)
-      ? t.from === null && t.to === null
-      : (t.from !== null || t.to !== null) && v >= (t.from ?? -Infinity) && v <= (t.to ?? Infinity),
-  );
+export function wordsFor(
+  v: number | string | null,
+  texts: readonly ValueText[],
+): ValueText | undefined {
+  const n = v === null || v === '' ? NaN : Number(v),
+    found = texts.find((t) => {
+      if (t.match) return typeof v === 'string' && regex(t.match)?.test(v);
+      if (t.from === null && t.to === null) return v === null || Number.isNaN(v);
+      return n >= (t.from ?? -Infinity) && n <= (t.to ?? Infinity);
+    });
+  return found?.match && found.text
+    ? { ...found, text: String(v).replace(regex(found.match)!, found.text) }
+    : found;
+}
 /** A value as it is written: in words where there are some, else as a number with its unit. */
 export const written = (
   v: number | null,
@@ -151,11 +203,20 @@ export function linkTo(
   values: Values,
   time: { fromMs: number; toMs: number },
 ): string {
-  const put = (list: readonly string[]): string => encodeURIComponent(list.join(','));
+  const put = (name: string): string => {
+    const { all, values: list } = values[name]!;
+    return encodeURIComponent(
+      url.startsWith('/dash/') ? (all ? ALL : toParam(list)) : list.join(','),
+    );
+  };
   return url.replace(/\$\{(\w+)(?::\w+)?\}|\$(\w+)/g, (whole, a?: string, b?: string) => {
     const name = a ?? b ?? '';
     if (name === '__from') return String(Math.round(time.fromMs));
     if (name === '__to') return String(Math.round(time.toMs));
-    return Object.hasOwn(values, name) ? put(values[name]!.values) : whole;
+    if (name === '__all_variables')
+      return Object.keys(values)
+        .map((v) => `var-${v}=${put(v)}`)
+        .join('&');
+    return Object.hasOwn(values, name) ? put(name) : whole;
   });
 }

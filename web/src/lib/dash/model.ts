@@ -3,14 +3,15 @@
 import { isUnit, type Unit } from '../units.ts';
 import {
   DRAWS,
-  TONES,
+  CELLS,
+  readThreshold,
   readLink,
   readOverride,
   readValueText,
   type Draw,
   type Link,
   type Override,
-  type Tone,
+  type Threshold,
   type ValueText,
 } from './looks.ts';
 import { SORTS, VARIABLE_TYPES, type Variable } from './vars.ts';
@@ -25,14 +26,49 @@ export const PANEL_TYPES = [
   'bargauge',
   'table',
   'heatmap',
+  'timeline',
   'logs',
   'pxl',
   'text',
   'row',
 ] as const;
 export type PanelType = (typeof PANEL_TYPES)[number];
-export const CALCS = ['last', 'mean', 'max', 'min', 'sum', 'first', 'delta'] as const;
+export const TYPE_WORDS: Record<PanelType, string> = {
+  timeseries: 'Time series',
+  stat: 'Stat',
+  gauge: 'Gauge',
+  bargauge: 'Bars',
+  table: 'Table',
+  heatmap: 'Heatmap',
+  timeline: 'State timeline',
+  logs: 'Logs',
+  pxl: 'PxL',
+  text: 'Text',
+  row: 'Row',
+};
+export const CALCS = [
+  'last',
+  'mean',
+  'max',
+  'min',
+  'sum',
+  'first',
+  'delta',
+  'increase',
+  'range',
+  'count',
+  'distinct',
+  'median',
+  'p90',
+  'p95',
+  'p99',
+  'deviation',
+  'minPositive',
+  'firstRow',
+  'lastRow',
+] as const;
 export type Calc = (typeof CALCS)[number];
+export const TEXT_MODES = ['auto', 'value', 'name', 'value_and_name'] as const;
 export const LEGENDS = ['list', 'table', 'none'] as const;
 
 export interface Query {
@@ -43,6 +79,12 @@ export interface Query {
   traces?: boolean;
   /** In LogQL, not PromQL. */
   logs?: boolean;
+  /** Its name in transformations and overrides. The default is its letter. */
+  ref?: string;
+  /** One data frame per series, or one table of all samples. By default, the panel type decides. */
+  format?: 'series' | 'table';
+  /** With a format: evaluated only at the end of the time range. */
+  instant?: boolean;
 }
 export type Language = 'promql' | 'traceql' | 'logql';
 export const languageOf = (q: Query): Language =>
@@ -53,11 +95,7 @@ export interface PxlQuery {
   widget: string;
   args: Record<string, string>;
 }
-/** From this value on the tone holds; `null` is the tone below all others. */
-export interface Threshold {
-  value: number | null;
-  tone: Tone;
-}
+export type { Threshold };
 export interface Panel {
   id: number;
   type: PanelType;
@@ -98,6 +136,32 @@ export interface Panel {
   collapsed: boolean;
   /** Least step, for example `1m`; and how often the data come, for `$__rate_interval`. */
   interval: string;
+  /** The maximum number of steps; 0 for automatic. */
+  points: number;
+  /** The panel's own time range and offset, such as `24h`. */
+  timeFrom: string;
+  timeShift: string;
+  /** In Grafana's format. */
+  transformations: Json[];
+  /** Displayed in place of a missing value. */
+  noValue: string;
+  cellLinks: Link[];
+  /** timeseries: the base of a logarithmic axis; 0 for a linear one. */
+  log: number;
+  axisLabel: string;
+  /** Lines continue across gaps. */
+  connect: boolean;
+  legendCalcs: Calc[];
+  /** stat, gauge, bargauge: a regular expression for the fields to show; empty for all numeric ones. */
+  fields: string;
+  /** Shows up to this many rows in place of the calculation. */
+  rows: number;
+  textMode: (typeof TEXT_MODES)[number];
+  /** table */
+  cell: (typeof CELLS)[number];
+  sort: { column: string; descending: boolean } | null;
+  /** The index of the data frame that is shown first. */
+  frame: number;
 }
 export interface Dashboard {
   format: 1;
@@ -160,8 +224,10 @@ export function readPanel(p: Json, id: number): Panel {
     h: type === 'row' ? 1 : whole(p['h'], 1, ROWS_MOST, 8),
     x: whole(p['x'], 0, COLUMNS - w, 0),
     y: whole(p['y'], 0, ROWS_MOST, 0),
-    queries: objects(p['queries']).map((q) => ({
+    queries: objects(p['queries']).map(({ format, ref, ...q }) => ({
       ...q,
+      ...(format === 'series' || format === 'table' ? { format } : {}),
+      ...(text(ref) ? { ref: text(ref) } : {}),
       expr: text(q['expr']),
       legend: text(q['legend']),
       hidden: q['hidden'] === true,
@@ -170,10 +236,7 @@ export function readPanel(p: Json, id: number): Panel {
     decimals: p['decimals'] == null ? null : whole(p['decimals'], 0, 9, 2),
     min: number(p['min']),
     max: number(p['max']),
-    thresholds: objects(p['thresholds']).map((t) => ({
-      value: number(t['value']),
-      tone: oneOf(TONES, t['tone'], 'none'),
-    })),
+    thresholds: objects(p['thresholds']).map(readThreshold),
     overrides: objects(p['overrides']).map(readOverride),
     texts: objects(p['texts']).map(readValueText),
     links: objects(p['links']).map(readLink),
@@ -189,6 +252,26 @@ export function readPanel(p: Json, id: number): Panel {
     repeatDown: p['repeatDown'] === true,
     collapsed: p['collapsed'] === true,
     interval: text(p['interval']),
+    points: whole(p['points'], 0, Infinity, 0),
+    timeFrom: text(p['timeFrom']),
+    timeShift: text(p['timeShift']),
+    transformations: objects(p['transformations']),
+    noValue: text(p['noValue']),
+    cellLinks: objects(p['cellLinks']).map(readLink),
+    log: p['log'] ? whole(p['log'], 2, 10, 10) : 0,
+    axisLabel: text(p['axisLabel']),
+    connect: p['connect'] === true,
+    legendCalcs: Array.isArray(p['legendCalcs'])
+      ? p['legendCalcs'].filter((c) => CALCS.includes(c))
+      : ['last', 'max', 'mean'],
+    fields: text(p['fields']),
+    rows: whole(p['rows'], 0, Infinity, 0),
+    textMode: oneOf(TEXT_MODES, p['textMode'], 'auto'),
+    cell: oneOf(CELLS, p['cell'], 'colour'),
+    sort: isObject(p['sort'])
+      ? { column: text(p['sort']['column']), descending: p['sort']['descending'] === true }
+      : null,
+    frame: whole(p['frame'], 0, Infinity, 0),
   };
 }
 export const newPanel = (type: PanelType, id: number, p: Partial<Panel> = {}): Panel => ({

@@ -44,6 +44,8 @@ export const ALL = '$__all',
 export interface Moment {
   fromMs: number;
   toMs: number;
+  /** The length of the time range before its ends were aligned to the step. */
+  rangeMs?: number;
   stepMs: number;
   scrapeMs: number;
   title: string;
@@ -73,7 +75,7 @@ export function paceUse(text: string, values: Values): 'none' | 'step' | 'window
 }
 
 function builtin(name: string, m: Moment): string | null {
-  const range = Math.max(1, m.toMs - m.fromMs);
+  const range = Math.max(1, m.rangeMs ?? m.toMs - m.fromMs);
   switch (name) {
     case '__interval':
       return promDuration(m.stepMs);
@@ -101,7 +103,7 @@ function builtin(name: string, m: Moment): string | null {
 }
 
 const REFERENCE = /\$(\w+)|\$\{(\w+)(?:\.[^:}]*)?(?::([^}]*))?\}|\[\[(\w+)(?::(\w+))?\]\]/g;
-const escapeRegex = (s: string): string => s.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+export const escapeRegex = (s: string): string => s.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 /** A value inside a PromQL string: neither quote nor backslash may end or change it. */
 const inString = (s: string): string =>
   s.replace(/\\/g, '\\\\').replace(/"/g, '\\"').replace(/\n/g, '\\n');
@@ -198,6 +200,7 @@ export function inOrder(variables: readonly Variable[]): Variable[] {
 export type Ask =
   | { kind: 'label_values' | 'log_label_values'; label: string; match: string }
   | { kind: 'label_names'; match: string }
+  | { kind: 'log_label_names' }
   | { kind: 'metrics'; regex: string }
   | { kind: 'query_result'; expr: string };
 /**
@@ -209,6 +212,7 @@ export function parseAsk(text: string): Ask | null {
     call =
       /^(label_values|log_label_values|label_names|metrics|query_result)\s*\(([\s\S]*)\)$/.exec(t);
   if (!t) return null;
+  if (/^log_label_names\s*\(\s*\)$/.test(t)) return { kind: 'log_label_names' };
   if (!call) return { kind: 'query_result', expr: t };
   const inside = call[2]!.trim();
   if (call[1] === 'metrics')

@@ -1,9 +1,9 @@
 // A Grafana dashboard's JSON as a dashboard of ours, and an honest account of it. Pure.
-import { newDashboard, type Dashboard, type Panel } from '../dash/model.ts';
+import { newDashboard, readDashboard, type Dashboard, type Panel } from '../dash/model.ts';
 import { compact } from '../dash/layout.ts';
 import { namesIn } from '../dash/vars.ts';
 import { durationText, parseDuration, resolveRange } from '../timespec.ts';
-import { linksOf } from './overrides.ts';
+import { linksOf } from './links.ts';
 import { panel } from './panels.ts';
 import { places } from './places.ts';
 import {
@@ -116,7 +116,7 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
     gone = new Set<string>();
   for (const v of variablesOf(d)) {
     const n = new Notes('variable', str(v['name']) || '(no name)'),
-      one = variable(v, n);
+      one = variable(v, n, inputs.kinds);
     if (one && !made.variables.some((x) => x.name === one.name)) made.variables.push(one);
     else if (!one) gone.add(str(v['name']));
     variables.push(n.item());
@@ -173,6 +173,13 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
             ? `variable $${name} was not converted`
             : `variable $${name} is not defined`,
         );
+      else if (variables.some((v) => v.name === name && v.verdict === 'changed'))
+        n.change(`variable $${name} was changed`);
+    if (
+      one.queries.length &&
+      variablesOf(d).some((v) => v['type'] === 'adhoc' && list(v['filters']).length)
+    )
+      n.change('the ad hoc filters are not applied');
     panels.push(one);
     if (one.type !== 'row' || n.list.length) items.push(n.item());
   }
@@ -181,11 +188,21 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
   const report: Report = {
     source: 'grafana',
     title: str(d['title']),
+    uid: str(d['uid']) || str(obj(obj(json)['metadata'])['name']),
     schema: v2 ? 2 : num(d['schemaVersion']),
     at_ms: nowMs,
     items: [...(whole.list.length ? [whole.item()] : []), ...items, ...variables],
   };
   return { dashboard: { ...made, imported: report }, report };
+}
+
+/** Reads Belfry's or Grafana's JSON. The server stores both. */
+export function openDashboard(json: unknown, nowMs: number): Dashboard | Error {
+  if (!looksLikeGrafana(json)) return readDashboard(json);
+  const imported = importGrafana(json, nowMs);
+  return imported instanceof Error
+    ? imported
+    : { ...imported.dashboard, folder: str(obj(json)['folder']) };
 }
 
 function time(d: Json, made: Dashboard, n: Notes, nowMs: number): void {

@@ -1,7 +1,7 @@
 // One panel of Grafana's as one of ours. Pure.
 import {
+  ROWS_MOST,
   newPanel,
-  type Calc,
   type Panel,
   type PanelType,
   type Query,
@@ -9,8 +9,18 @@ import {
 } from '../dash/model.ts';
 import { Notes, isObject, list, num, obj, objects, str, type Json } from './report.ts';
 import { modern } from './older.ts';
-import { linksOf, looks, textsOf } from './overrides.ts';
-import { toneOfColour, unitOfGrafana } from './units.ts';
+import { audited, choice, dismiss } from './audit.ts';
+import { decimalsOf, legacyMappings, settingsOf, unitOf } from './fields.ts';
+import { linksOf } from './links.ts';
+import {
+  chartOptions,
+  queryOptions,
+  statOptions,
+  tableOptions,
+  transformationsOf,
+} from './options.ts';
+import { EVERY_FIELD, addOverride, axisOf, looks } from './overrides.ts';
+import { toneOfColour } from './units.ts';
 
 // [our type, what is different]; null: there is nothing like it.
 const TYPES: Record<string, readonly [PanelType, string?] | null> = {
@@ -28,8 +38,8 @@ const TYPES: Record<string, readonly [PanelType, string?] | null> = {
   piechart: ['bargauge', 'the pie chart is shown as bars'],
   'grafana-piechart-panel': ['bargauge', 'the pie chart is shown as bars'],
   barchart: ['bargauge', 'bars show one value per series'],
-  'state-timeline': ['timeseries', 'states are shown as lines'],
-  'status-history': ['timeseries', 'states are shown as lines'],
+  'state-timeline': ['timeline'],
+  'status-history': ['timeline', 'consecutive equal states are merged'],
   histogram: ['heatmap', 'a histogram is shown as a heatmap over time'],
   trend: ['timeseries', 'the x-axis is time'],
   xychart: null,
@@ -49,22 +59,6 @@ const TYPES: Record<string, readonly [PanelType, string?] | null> = {
   debug: null,
   datagrid: null,
 };
-const CALCS: Record<string, Calc> = {
-  last: 'last',
-  lastNotNull: 'last',
-  current: 'last',
-  first: 'first',
-  firstNotNull: 'first',
-  mean: 'mean',
-  avg: 'mean',
-  min: 'min',
-  max: 'max',
-  sum: 'sum',
-  total: 'sum',
-  range: 'delta',
-  delta: 'delta',
-  diff: 'delta',
-};
 const WHY_NOT: Record<string, string> = {
   nodeGraph: 'use the service map on the Services page',
   dashlist: 'use the Dashboards page',
@@ -83,11 +77,12 @@ export function sourceOf(datasource: unknown, inputs: ReadonlyMap<string, string
         ? uid === '-- Dashboard --'
           ? 'dashboard'
           : ''
-        : t;
+        : t || sourceOf(uid, inputs);
   }
   const name = str(datasource),
     input = /^\$\{?(\w+)\}?$/.exec(name)?.[1];
-  return (input && inputs.get(input)) || '';
+  if (name === '-- Dashboard --') return 'dashboard';
+  return (input && inputs.get(input)) || (/^loki$/i.test(name) ? 'loki' : '');
 }
 
 /** A query of Grafana's Tempo data source: TraceQL, the id of a trace, or the fields of its search form. */
@@ -120,13 +115,15 @@ function queries(
   n: Notes,
   inputs: ReadonlyMap<string, string>,
   panelSource: string,
-): { asked: Query[]; refs: string[] } {
+  type: PanelType,
+): Query[] {
   const out: Query[] = [],
-    refs: string[] = [],
     all = objects(p['targets']);
   for (const [i, t] of all.entries()) {
     const ref = str(t['refId']) || String.fromCharCode(65 + i),
       own = sourceOf(t['datasource'], inputs) || panelSource;
+    const named = ref === String.fromCharCode(65 + out.length) ? {} : { ref };
+    if (t['hide'] === true || (own !== 'tempo' && !str(t['expr']).trim())) dismiss(t);
     if (own === '__expr__' || str(t['type']) === 'math' || str(t['type']) === 'reduce') {
       n.change(`query ${ref} references other queries; rewrite it as one PromQL expression`);
       continue;
@@ -134,20 +131,25 @@ function queries(
     if (own === 'tempo') {
       const expr = traceqlOf(t);
       if (expr) {
-        refs.push(ref);
-        out.push({ expr, legend: '', hidden: t['hide'] === true, traces: true });
+        out.push({ expr, legend: '', hidden: t['hide'] === true, traces: true, ...named });
       } else n.change(`query ${ref} is a Tempo query that does not return traces`);
       continue;
     }
     if (own === 'loki') {
-      const expr = str(t['expr']).trim();
+      const expr = str(t['expr']).trim(),
+        instant = t['queryType']
+          ? choice(t, 'queryType', ['range', 'instant'], n) === 'instant'
+          : t['instant'] === true;
+      dismiss(t['range'], t['instant']);
+      if (str(t['step'])) n.change(`the step of query ${ref} is not converted`);
       if (expr) {
-        refs.push(ref);
         out.push({
           expr: expr.replace(/\$\{?__auto\}?/g, '$__interval'),
           legend: str(t['legendFormat']),
           hidden: t['hide'] === true,
           logs: true,
+          ...named,
+          ...(instant ? { format: 'table', instant } : { format: 'series' }),
         });
       } else n.say(`query ${ref} is empty`);
       continue;
@@ -181,47 +183,40 @@ function queries(
       else n.say(`query ${ref} is empty`);
       continue;
     }
-    if (/\$__(timeFilter|timeGroup|org|user|name)\b|\$timeFilter\b/.test(expr))
-      n.change(`query ${ref} uses an unsupported macro`);
-    const legend = str(t['legendFormat']);
-    refs.push(ref);
+    const format = choice(
+        t,
+        'format',
+        ['time_series', 'table', ...(type === 'heatmap' ? ['heatmap'] : [])],
+        n,
+      ),
+      both = t['range'] === true && t['instant'] === true,
+      instant = t['instant'] === true && !(both && type === 'timeseries');
+    if (both) n.change(`query ${ref} runs only as ${instant ? 'an instant' : 'a range'} query`);
+    dismiss(t['queryType']); // the Prometheus data source ignores it
     out.push({
       expr: expr.replace(/\$\{?__auto_interval_(\w+)\}?/g, '$$$1'),
-      legend: legend === '__auto' ? '' : legend,
+      legend: str(t['legendFormat']),
+      format: format === 'table' ? 'table' : 'series',
+      ...(instant ? { instant } : {}),
+      ...named,
       hidden: t['hide'] === true,
     });
-    if (t['exemplar'] === true) n.say('exemplars are not supported on dashboards');
+    // Grafana's editor used to set the flag on every query. In practice, histograms have exemplars.
+    if (t['exemplar'] === true && type === 'timeseries')
+      n[expr.includes('_bucket') ? 'change' : 'say']('exemplars are not supported on dashboards');
   }
-  return { asked: out, refs };
+  for (const { expr } of out) {
+    const macro =
+      /\$timeFilter\b|\$\{?__(?!((rate_)?interval(_ms)?|range(_m?s)?|from|to|dashboard)\b(?!:date))\w+/.exec(
+        expr,
+      );
+    if (macro) n.change(`a query uses an unsupported macro: ${macro[0]}`);
+  }
+  return out;
 }
 
-function thresholds(
-  p: Json,
-  defaults: Json,
-  type: PanelType,
-  min: number | null,
-  max: number | null,
-  n: Notes,
-): Threshold[] {
-  const given = obj(defaults['thresholds']),
-    steps = objects(given['steps']);
-  if (steps.length) {
-    const shown = str(obj(obj(defaults['custom'])['thresholdsStyle'])['mode']);
-    if (type === 'timeseries' && (!shown || shown === 'off')) return [];
-    let scale = (v: number): number => v;
-    if (str(given['mode']) === 'percentage') {
-      if (min === null || max === null) {
-        n.change('percentage thresholds require a min and a max; they were skipped');
-        return [];
-      }
-      scale = (v) => min + ((max - min) * v) / 100;
-    }
-    if (steps.length === 1 && steps[0]!['value'] == null) return [];
-    return steps.map((s) => {
-      const v = num(s['value']);
-      return { value: v === null ? null : scale(v), tone: toneOfColour(str(s['color'])) };
-    });
-  }
+function thresholds(p: Json, n: Notes): Threshold[] {
+  dismiss(p['colorValue'], p['colorBackground']);
   // graph: [{value, op, colorMode}]; singlestat: "50,80" with three colours.
   if (Array.isArray(p['thresholds'])) {
     const kept: Threshold[] = [];
@@ -288,8 +283,18 @@ export function panel(
   inputs: ReadonlyMap<string, string>,
   n: Notes,
 ): Panel {
-  const p = modern(given),
-    type = str(p['type']) || 'graph',
+  const made = audited(modern(given), n, (p) => convert(p, at, inputs, n));
+  // Copied after the audit, which would count the copy as a read of every option.
+  return { ...made, transformations: JSON.parse(JSON.stringify(made.transformations)) as Json[] };
+}
+
+function convert(
+  p: Json,
+  at: Partial<Panel>,
+  inputs: ReadonlyMap<string, string>,
+  n: Notes,
+): Panel {
+  const type = str(p['type']) || 'graph',
     known = Object.hasOwn(TYPES, type) ? TYPES[type] : undefined;
   if (!known) {
     n.leave(
@@ -299,7 +304,7 @@ export function panel(
     );
     return placeholder(p, n, at);
   }
-  let [mine] = known;
+  const mine = type === 'singlestat' && obj(p['gauge'])['show'] === true ? 'gauge' : known[0];
   if (known[1]) n.change(known[1]);
   const options = obj(p['options']),
     defaults = obj(obj(p['fieldConfig'])['defaults']),
@@ -312,6 +317,8 @@ export function panel(
       repeatDown: str(p['repeatDirection']) === 'v',
       links: linksOf(p['links'], n),
     };
+  if (mine === 'row' || mine === 'text')
+    dismiss(p['targets'], p['fieldConfig'], p['mode'], p['content']);
   if (mine === 'row') return newPanel('row', 0, common);
   if (mine === 'text') {
     const mode = str(options['mode']) || str(p['mode']) || 'markdown',
@@ -334,92 +341,78 @@ export function panel(
     );
     return placeholder(p, n, at);
   }
-  const { asked, refs } = queries(p, n, inputs, source);
+  const asked = queries(p, n, inputs, source, mine);
   if (!asked.length) {
     n.leave('it has no PromQL query');
     return placeholder(p, n, at);
   }
 
-  const axis = obj(objects(p['yaxes'])[0]),
-    unit = unitOfGrafana(
-      str(defaults['unit']) ||
-        str(axis['format']) ||
-        (type === 'singlestat' ? str(p['format']) : '') ||
-        (type === 'heatmap'
-          ? str(obj(p['yAxis'])['format']) || str(obj(options['yAxis'])['unit'])
-          : ''),
-    );
-  if (unit.note) n.change(unit.note);
-  const made = newPanel(mine, 0, {
-    ...common,
-    queries: asked,
-    unit: unit.unit,
-    interval: /^\d+(ms|s|m|h|d|w)$/.test(str(p['interval'])) ? str(p['interval']) : '',
-  });
-  const places = num(defaults['decimals']) ?? num(p['decimals']) ?? num(axis['decimals']);
-  made.decimals = places === null || places < 0 ? null : Math.min(9, Math.round(places));
-  made.min = num(defaults['min']) ?? num(axis['min']) ?? num(obj(p['gauge'])['minValue']);
-  made.max = num(defaults['max']) ?? num(axis['max']) ?? num(obj(p['gauge'])['maxValue']);
-
-  if (mine === 'timeseries') {
-    const style = str(custom['drawStyle']),
-      bars = style === 'bars' || p['bars'] === true,
-      fill = num(custom['fillOpacity']) ?? (type === 'graph' ? (num(p['fill']) ?? 1) * 10 : 0),
-      stacking = str(obj(custom['stacking'])['mode']);
-    made.draw = bars ? 'bars' : fill > 5 ? 'area' : 'lines';
-    made.stack = stacking === 'normal' || stacking === 'percent' || p['stack'] === true;
-    made.share = stacking === 'percent' || (p['stack'] === true && p['percentage'] === true);
-    if (style === 'points') n.change('points are drawn as lines');
-    if (str(obj(custom['scaleDistribution'])['type']) === 'log' || (num(axis['logBase']) ?? 1) > 1)
-      n.change('the axis is linear, not logarithmic');
-    const legend = obj(options['legend']),
-      old = obj(p['legend']);
-    made.legend =
-      legend['showLegend'] === false ||
-      str(legend['displayMode']) === 'hidden' ||
-      (type === 'graph' && old['show'] === false)
-        ? 'none'
-        : str(legend['displayMode']) === 'table' || old['alignAsTable'] === true
-          ? 'table'
-          : 'list';
-  } else {
-    const calc =
-      list(obj(options['reduceOptions'])['calcs']).map(str)[0] ?? str(p['valueName']) ?? '';
-    if (calc && !Object.hasOwn(CALCS, calc))
-      n.change(`the calculation “${calc}” is not supported; showing the last value`);
-    made.calc = Object.hasOwn(CALCS, calc) ? CALCS[calc]! : type === 'singlestat' ? 'mean' : 'last';
-    made.spark =
-      type === 'singlestat'
-        ? obj(p['sparkline'])['show'] === true
-        : str(options['graphMode']) !== 'none';
-    if (obj(options['reduceOptions'])['values'] === true)
-      n.change('one value per series is shown, not all rows');
-    if (type === 'singlestat' && obj(p['gauge'])['show'] === true) {
-      mine = 'gauge';
-      made.type = 'gauge';
-    }
-    // A word behind a number without a unit is its unit.
-    const behind = str(p['postfix']).trim(),
-      bare = made.unit === '' || made.unit === 'none' || made.unit === 'count';
-    if (behind && bare && behind.length <= 24) made.unit = `suffix:${behind}`;
-    for (const side of ['prefix', 'postfix'])
-      if (str(p[side]).trim() && !(side === 'postfix' && made.unit === `suffix:${behind}`))
-        n.change(`the prefix or suffix “${str(p[side]).slice(0, 40)}” was skipped`);
+  const made = newPanel(mine, 0, { ...common, queries: asked });
+  if (isObject(p['alert'])) n.change('its alert rule is not converted');
+  dismiss(p['alert']);
+  if (mine === 'logs') return made;
+  queryOptions(p, made, n);
+  if (mine === 'heatmap') {
+    made.unit =
+      unitOf(obj(options['yAxis'])['unit'] || obj(p['yAxis'])['format'] || defaults['unit'], n) ??
+      '';
+    return made;
   }
-  made.thresholds = thresholds(p, defaults, mine, made.min, made.max, n);
-  if (mine === 'stat' && str(options['colorMode']) === 'none') made.thresholds = [];
-  made.texts = textsOf(p, defaults, n);
-  looks(p, made, refs, n);
-  extras(p, defaults, n);
+  made.transformations = transformationsOf(p, n);
+  fieldDefaults(p, defaults, made, n);
+  if (mine === 'timeseries') chartOptions(p, custom, made, n);
+  else if (mine === 'table') tableOptions(p, made, n);
+  else if (mine !== 'timeline') statOptions(p, made, n);
+  // A bar chart of a table has one bar per row.
+  if (type === 'barchart' && asked.some((q) => q.format === 'table')) made.rows = ROWS_MOST;
+  looks(p, made, n);
   return made;
 }
 
-function extras(p: Json, defaults: Json, n: Notes): void {
-  if (objects(defaults['links']).length) n.change('data links are not converted');
-  if (isObject(p['alert'])) n.change('its alert rule is not converted');
-  if (str(p['timeFrom']) || str(p['timeShift']))
-    n.change('the panel time override is not converted; the dashboard time range applies');
-  if (p['transparent'] === true) n.say('transparent backgrounds are not supported');
-  if (num(p['maxDataPoints']) !== null)
-    n.say('max data points is ignored; the panel width sets the resolution');
+function fieldDefaults(p: Json, defaults: Json, made: Panel, n: Notes): void {
+  const custom = obj(defaults['custom']),
+    axis = obj(objects(p['yaxes'])[0]),
+    { minValue, maxValue } = obj(p['gauge']),
+    uncoloured =
+      made.type === 'timeseries'
+        ? (obj(custom['thresholdsStyle'])['mode'] ?? 'off') === 'off'
+        : obj(p['options'])['colorMode'] === 'none';
+  if (uncoloured) dismiss(defaults['thresholds']);
+  const read = (id: string): unknown =>
+    uncoloured && id === 'thresholds'
+      ? undefined
+      : ((id.startsWith('custom.') ? custom[id.slice(7)] : defaults[id]) ?? undefined);
+  const {
+    unit,
+    decimals,
+    min,
+    max,
+    thresholds: steps,
+    texts,
+    links,
+    cell,
+    noValue,
+    draw,
+    log,
+    axisLabel,
+    right: _side,
+    ...rest
+  } = {
+    ...axisOf(axis, n),
+    ...settingsOf(read, made, n),
+  };
+  // Grafana infers no unit, and a query may already have scaled its metric.
+  made.unit = unit ?? unitOf(p['format'], n) ?? (made.queries.some((q) => q.traces) ? '' : 'plain');
+  made.decimals = decimals ?? decimalsOf(p['decimals'] ?? axis['decimals']) ?? null;
+  made.min = min ?? num(minValue);
+  made.max = max ?? num(maxValue);
+  made.thresholds = steps ?? thresholds(p, n);
+  made.texts = [...(texts ?? []), ...legacyMappings(p, n)];
+  made.cellLinks = links ?? [];
+  made.noValue = noValue ?? '';
+  made.draw = draw ?? 'lines';
+  made.log = log ?? 0;
+  made.axisLabel = axisLabel ?? '';
+  if (made.type === 'table') made.cell = cell ?? 'plain';
+  addOverride(made, EVERY_FIELD, Object.fromEntries(Object.entries(rest).filter(([, v]) => v)));
 }

@@ -9,6 +9,8 @@ export interface Item {
 export interface Report {
   source: 'grafana';
   title: string;
+  /** Links from other dashboards refer to it. */
+  uid?: string;
   schema: number | null;
   at_ms: number;
   items: Item[];

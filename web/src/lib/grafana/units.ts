@@ -4,8 +4,16 @@ import type { Unit } from '../units.ts';
 
 const SAME: Record<string, Unit> = {
   short: 'count',
-  none: 'none',
-  string: 'none',
+  none: 'plain',
+  string: 'plain',
+  locale: 'plain',
+  kbytes: 'kibibytes',
+  mbytes: 'mebibytes',
+  gbytes: 'gibibytes',
+  deckbytes: 'kilobytes',
+  decmbytes: 'megabytes',
+  decgbytes: 'gigabytes',
+  dtdhms: 'seconds',
   sishort: 'count',
   percent: 'percent',
   percentunit: 'ratio',
@@ -47,23 +55,21 @@ const SAME: Record<string, Unit> = {
   amp: 'amperes',
   watt: 'watts',
   joule: 'joules',
-  dateTimeAsIso: 'date',
-  dateTimeAsIsoNoDateIfToday: 'date',
-  dateTimeAsUS: 'date',
-  dateTimeAsSystem: 'date',
+  dateTimeAsIso: 'date_ms',
+  dateTimeAsIsoNoDateIfToday: 'date_ms',
+  dateTimeAsUS: 'date_ms',
+  dateTimeAsSystem: 'date_ms',
+  dateTimeAsUSNoDateIfToday: 'date_ms',
+  dateTimeAsLocal: 'date_ms',
+  dateTimeAsLocalNoDateIfToday: 'date_ms',
+  dateTimeFromNow: 'from_now',
   bool: 'yes_no',
   bool_yes_no: 'yes_no',
   bool_on_off: 'yes_no',
 };
 // Known, but only near to one of ours: a factor or a word is lost.
 const NEAR: Record<string, readonly [Unit, string]> = {
-  kbytes: ['suffix:KiB', 'kibibytes'],
-  mbytes: ['suffix:MiB', 'mebibytes'],
-  gbytes: ['suffix:GiB', 'gibibytes'],
   tbytes: ['suffix:TiB', 'tebibytes'],
-  deckbytes: ['suffix:kB', 'kilobytes'],
-  decmbytes: ['suffix:MB', 'megabytes'],
-  decgbytes: ['suffix:GB', 'gigabytes'],
   KBs: ['suffix:kB/s', 'kilobytes per second'],
   MBs: ['suffix:MB/s', 'megabytes per second'],
   GBs: ['suffix:GB/s', 'gigabytes per second'],
@@ -86,7 +92,6 @@ const NEAR: Record<string, readonly [Unit, string]> = {
   kwatth: ['suffix:kWh', 'kilowatt hours'],
   watth: ['suffix:Wh', 'watt hours'],
   rotrpm: ['suffix:rpm', 'revolutions per minute'],
-  dateTimeFromNow: ['date', 'time from now'],
 };
 const CURRENCY: Record<string, string> = {
   USD: '$',
@@ -117,9 +122,12 @@ export function unitOfGrafana(name: string): { unit: Unit | ''; note: string | n
       unit: `suffix:${suffix[1]!.trim()}`,
       note: name.startsWith('prefix') ? 'the prefix is shown as a suffix' : null,
     };
+  // Grafana appends a unit that is not one of its IDs, all of which are alphanumeric.
+  if (/[^\wµ]/.test(name) && !name.includes(':') && name.length <= 24)
+    return { unit: `suffix:${name}`, note: null };
   const time = /^time:/.test(name);
   return {
-    unit: time ? 'date' : 'count',
+    unit: time ? 'date_ms' : 'count',
     note: `unit “${name.slice(0, 40)}” is not supported; shown as ${time ? 'a date' : 'a number'}`,
   };
 }

@@ -1,6 +1,7 @@
 // Grafana's variables in ours. Pure.
 import { readVariable } from '../dash/model.ts';
 import { ALL, AUTO, compileRegex, parseAsk, type Variable } from '../dash/vars.ts';
+import { sourceOf } from './panels.ts';
 import { Notes, isObject, list, num, obj, objects, str, type Json } from './report.ts';
 
 const SORTS: Record<number, Variable['sort']> = {
@@ -14,8 +15,6 @@ const SORTS: Record<number, Variable['sort']> = {
   7: 'number',
   8: 'number-down',
 };
-const typeOf = (datasource: unknown): string =>
-  isObject(datasource) ? str(datasource['type']) : '';
 
 function current(v: Json): string[] {
   const c = obj(v['current']),
@@ -43,14 +42,15 @@ function queryText(v: Json, n: Notes): string {
 /** A variable of Loki asks for the values of a label; in the file it is an object, or a text like those for Prometheus. */
 function lokiText(v: Json): string {
   const q = v['query'];
-  if (!isObject(q)) return str(q).replace(/^\s*label_values\b/, 'log_label_values');
+  if (!isObject(q)) return str(q).replace(/^\s*(label_values|label_names)\b/, 'log_$1');
+  if (q['type'] === 0) return 'log_label_names()';
   const label = str(q['label']),
     selector = str(q['stream']).trim();
   return label && `log_label_values(${selector && selector + ', '}${label})`;
 }
 
 /** Null when nothing of it can be used; the notes say why. */
-export function variable(v: Json, n: Notes): Variable | null {
+export function variable(v: Json, n: Notes, inputs: ReadonlyMap<string, string>): Variable | null {
   const type = str(v['type']) || 'query',
     name = str(v['name']);
   if (!/^\w+$/.test(name)) {
@@ -70,7 +70,7 @@ export function variable(v: Json, n: Notes): Variable | null {
   switch (type) {
     case 'query': {
       // A source that is itself a variable does not tell its type; only Loki's queries have a member `stream`.
-      const kind = 'stream' in obj(v['query']) ? 'loki' : typeOf(v['datasource']);
+      const kind = 'stream' in obj(v['query']) ? 'loki' : sourceOf(v['datasource'], inputs);
       if (kind && !['prometheus', 'loki'].includes(kind) && !kind.startsWith('$')) {
         n.leave(`it uses an unsupported data source of type ${kind}`);
         return null;
@@ -80,7 +80,7 @@ export function variable(v: Json, n: Notes): Variable | null {
         n.leave('it has no query');
         return null;
       }
-      if (!parseAsk(query)) {
+      if (!parseAsk(query.replace(/\$\{[^}]*\}|\$\w+|\[\[\w+\]\]/g, 'x'))) {
         n.leave(`the query “${query.slice(0, 80)}” is not supported`);
         return null;
       }

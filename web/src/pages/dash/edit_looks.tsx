@@ -11,9 +11,18 @@ const BY = [
   ['name', 'named'],
   ['regex', 'matching regex'],
   ['query', 'from query'],
+  ['type', 'of type'],
+  ['values', 'with all values'],
 ] as const;
+const MATCH_LABELS = {
+  name: 'Name',
+  regex: 'Regular expression',
+  query: 'Query letter',
+  type: 'Field type',
+  values: 'Equal to',
+};
 const COLOURS = ['blue', 'bronze', 'teal', 'rose', 'violet', 'lime', 'cyan', 'stone'];
-const DRAW_WORDS = { lines: 'lines', area: 'area', bars: 'bars' } as const;
+const DRAW_WORDS = { lines: 'lines', area: 'area', bars: 'bars', points: 'points' } as const;
 const TONE_WORDS = { ok: 'OK', warn: 'warning', alarm: 'critical', info: 'info', none: 'neutral' };
 
 const Item = ({
@@ -77,9 +86,7 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
           <div class="fld-2">
             <Select label={what} value={o.by} options={BY} onPick={(by) => put(i, { by })} />
             <Text
-              label={
-                o.by === 'query' ? 'Query letter' : o.by === 'regex' ? 'Regular expression' : 'Name'
-              }
+              label={MATCH_LABELS[o.by]}
               value={o.match}
               onInput={(match) => put(i, { match }, 'match')}
             />
@@ -133,6 +140,13 @@ export function Overrides({ p, set }: { p: Panel; set: Set }) {
               </>
             )}
           </div>
+          {p.type === 'table' && (
+            <Links
+              cells
+              links={o.links ?? []}
+              onChange={(links, group) => put(i, { links }, group)}
+            />
+          )}
         </Item>
       ))}
       <Add
@@ -155,7 +169,7 @@ export function Texts({ p, set }: { p: Panel; set: Set }) {
       {p.texts.map((t, i) => (
         <Item
           key={i}
-          title={`Mapping for ${t.from === null && t.to === null ? 'no value' : `${t.from ?? '−∞'} to ${t.to ?? '∞'}`}`}
+          title={`Mapping for ${t.match ? t.match : t.from === null && t.to === null ? 'no value' : `${t.from ?? '−∞'} to ${t.to ?? '∞'}`}`}
           onRemove={() => set({ texts: p.texts.filter((_, k) => k !== i) })}
         >
           <div class="fld-2">
@@ -198,9 +212,11 @@ export function Texts({ p, set }: { p: Panel; set: Set }) {
 
 export function Links({
   links,
+  cells,
   onChange,
 }: {
   links: readonly Link[];
+  cells?: boolean;
   onChange: (links: Link[], group?: string) => void;
 }) {
   const put = (i: number, change: Partial<Link>): void =>
@@ -209,8 +225,8 @@ export function Links({
       `link${i}${Object.keys(change).join()}`,
     );
   return (
-    <section class="drawer-s" aria-label="Links">
-      <h3 class="h2">Links</h3>
+    <section class="drawer-s" aria-label={cells ? 'Cell links' : 'Links'}>
+      <h3 class="h2">{cells ? 'Cell links' : 'Links'}</h3>
       {links.map((l, i) => (
         <Item
           key={i}
@@ -221,12 +237,15 @@ export function Links({
           <Text
             label="URL"
             value={l.url}
-            hint="An absolute URL or a Belfry path starting with /; may contain $variables"
+            hint={`An absolute URL or a Belfry path starting with /; may contain $variables${cells ? ', ${__value.raw} and ${__data.fields.NAME}' : ''}`}
             onInput={(url) => put(i, { url: url.trim() })}
           />
         </Item>
       ))}
-      <Add text="Add link" onAdd={() => onChange([...links, { title: '', url: '' }])} />
+      <Add
+        text={cells ? 'Add cell link' : 'Add link'}
+        onAdd={() => onChange([...links, { title: '', url: '' }])}
+      />
     </section>
   );
 }

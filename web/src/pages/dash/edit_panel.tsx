@@ -3,9 +3,10 @@ import {
   CALCS,
   LEGENDS,
   PANEL_TYPES,
+  TEXT_MODES,
+  TYPE_WORDS,
   type Calc,
   type Panel,
-  type PanelType,
   type Threshold,
 } from '../../lib/dash/model.ts';
 import { DRAWS, TONES } from '../../lib/dash/looks.ts';
@@ -18,24 +19,13 @@ import { Seg } from '../../parts/seg.tsx';
 import type { Draft } from './draft.ts';
 import { Links, Overrides, Texts } from './edit_looks.tsx';
 import { Queries } from './edit_queries.tsx';
+import { Transformations } from './edit_transformations.tsx';
 import { Area, Check, NumberField, Select, Text } from './fields.tsx';
 import { PanelView } from './panel.tsx';
 
 const EditPxl = later(() => import('./edit_pxl.tsx'));
 
-export const TYPE_WORDS: Record<PanelType, string> = {
-  timeseries: 'Time series',
-  stat: 'Stat',
-  gauge: 'Gauge',
-  bargauge: 'Bars',
-  table: 'Table',
-  heatmap: 'Heatmap',
-  logs: 'Logs',
-  pxl: 'PxL',
-  text: 'Text',
-  row: 'Row',
-};
-const DRAW_WORDS = { lines: 'Lines', area: 'Area', bars: 'Bars' } as const,
+const DRAW_WORDS = { lines: 'Lines', area: 'Area', bars: 'Bars', points: 'Points' } as const,
   LEGEND_WORDS = { list: 'List', table: 'Table', none: 'None' } as const;
 const TONE_CHOICE = {
   ok: 'OK',
@@ -45,7 +35,7 @@ const TONE_CHOICE = {
   none: 'neutral',
 } as const;
 
-export function EditPanel({
+export default function EditPanel({
   draft,
   id,
   values,
@@ -132,7 +122,7 @@ export function EditPanel({
             {p.type === 'timeseries' && (
               <div class="fld">
                 <span class="label">Style</span>
-                <div class="prow">
+                <div class="prow wrap">
                   <Seg
                     label="Style"
                     value={p.draw}
@@ -140,6 +130,11 @@ export function EditPanel({
                     onPick={(draw) => set({ draw })}
                   />
                   <Check label="stacked" on={p.stack} onPick={(stack) => set({ stack })} />
+                  <Check
+                    label="logarithmic"
+                    on={p.log > 0}
+                    onPick={(on) => set({ log: on ? 10 : 0 })}
+                  />
                   {p.stack && (
                     <Check
                       label="normalize to 100 %"
@@ -172,6 +167,14 @@ export function EditPanel({
             {p.type === 'stat' && (
               <Check label="show sparkline" on={p.spark} onPick={(spark) => set({ spark })} />
             )}
+            {p.type === 'stat' && (
+              <Select
+                label="Text mode"
+                value={p.textMode}
+                options={TEXT_MODES.map((mode) => [mode, mode.replaceAll('_', ' ')] as const)}
+                onPick={(textMode) => set({ textMode })}
+              />
+            )}
             <UnitField p={p} set={set} />
             <div class="fld-3">
               <NumberField label="Min" value={p.min} onInput={(min) => set({ min }, 'min')} />
@@ -194,6 +197,12 @@ export function EditPanel({
               onInput={(interval) => set({ interval }, 'interval')}
             />
           </section>
+        )}
+        {asks && p.type !== 'heatmap' && p.type !== 'logs' && (
+          <Transformations
+            list={p.transformations}
+            onChange={(transformations) => set({ transformations }, 'transformations')}
+          />
         )}
         {asks && p.type !== 'heatmap' && <Overrides p={p} set={set} />}
         {asks && p.type !== 'heatmap' && <Texts p={p} set={set} />}

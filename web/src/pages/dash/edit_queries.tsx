@@ -1,13 +1,20 @@
 // The queries of a panel in its drawer.
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
+import { languageOf, type Language, type Panel, type Query } from '../../lib/dash/model.ts';
+import { refOf } from '../../lib/frames/results.ts';
 import { CompletingInput } from '../../parts/completing_input.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { PromqlField } from '../../parts/promql_field.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { logqlCompleter } from '../../state/logql_completer.ts';
 import { TRACEQL } from '../../state/traceql_completer.ts';
+import { Check } from './fields.tsx';
 
+const FORMATS = [
+  ['', 'Automatic'],
+  ['series', 'Series'],
+  ['table', 'Rows'],
+] as const;
 const QUERIES_MOST = 26,
   NAMES: Record<Language, string> = { promql: 'PromQL', traceql: 'TraceQL', logql: 'LogQL' },
   LANGUAGES = Object.entries(NAMES) as [Language, string][],
@@ -25,13 +32,23 @@ export function Queries({ p, set }: { p: Panel; set: Set }) {
       { queries: p.queries.map((q, k) => (k === i ? { ...q, ...change } : q)) },
       group && `${group}${i}`,
     );
+  // Transformations refer to queries by name, so removing one must not rename the others.
+  const named =
+      p.transformations.length || p.queries.some((q) => q.ref)
+        ? p.queries.map((q, i) => ({ ...q, ref: refOf(q, i) }))
+        : p.queries,
+    unused = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'].find(
+      (letter) => !p.queries.map(refOf).includes(letter),
+    );
   return (
     <section class="drawer-s" aria-label="Queries">
       <h3 class="h2">Queries</h3>
       {p.queries.map((q, i) => (
         <QueryRow
           key={i}
-          i={i}
+          letter={refOf(q, i)}
+          result={q}
+          onResult={(change) => put(i, change)}
           expr={q.expr}
           language={languageOf(q)}
           lines={p.type === 'logs'}
@@ -44,7 +61,7 @@ export function Queries({ p, set }: { p: Panel; set: Set }) {
           }
           onLegend={(legend) => put(i, { legend }, 'legend')}
           onHide={() => put(i, { hidden: !q.hidden })}
-          onRemove={() => set({ queries: p.queries.filter((_, k) => k !== i) })}
+          onRemove={() => set({ queries: named.filter((_, k) => k !== i) })}
         />
       ))}
       {p.queries.length < QUERIES_MOST && (
@@ -59,6 +76,7 @@ export function Queries({ p, set }: { p: Panel; set: Set }) {
                   expr: '',
                   legend: '',
                   hidden: false,
+                  ...(p.queries.some((q) => q.ref) ? { ref: unused } : {}),
                   ...(p.type === 'logs' ? { logs: true } : {}),
                 },
               ],
@@ -73,7 +91,9 @@ export function Queries({ p, set }: { p: Panel; set: Set }) {
   );
 }
 function QueryRow({
-  i,
+  letter,
+  result,
+  onResult,
   expr,
   language,
   lines,
@@ -86,7 +106,9 @@ function QueryRow({
   onHide,
   onRemove,
 }: {
-  i: number;
+  letter: string;
+  result: Pick<Query, 'format' | 'instant'>;
+  onResult: (change: Partial<Query>) => void;
   expr: string;
   language: Language;
   /** Only LogQL finds lines. */
@@ -101,7 +123,6 @@ function QueryRow({
   onRemove: () => void;
 }) {
   const [text, setText] = useState(expr),
-    letter = String.fromCharCode(65 + i),
     run = (): void => {
       if (text.trim() !== expr) onRun(text.trim());
     };
@@ -170,6 +191,24 @@ function QueryRow({
         autocomplete="off"
         onInput={(e) => onLegend(e.currentTarget.value)}
       />
+      {!lines && (
+        <div class="prow wrap">
+          <span class="label">Format</span>
+          <Seg
+            label={`Result format ${letter}`}
+            value={result.format ?? ''}
+            options={FORMATS}
+            onPick={(format) => onResult({ format: format || undefined })}
+          />
+          {result.format && (
+            <Check
+              label="instant"
+              on={!!result.instant}
+              onPick={(instant) => onResult({ instant })}
+            />
+          )}
+        </div>
+      )}
     </div>
   );
 }

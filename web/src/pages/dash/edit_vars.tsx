@@ -23,6 +23,7 @@ import { copy, toast } from '../../state/toast.ts';
 import type { Draft } from './draft.ts';
 import { Links } from './edit_looks.tsx';
 import { Area, Check, Field, Select, Text } from './fields.tsx';
+import { converted } from './open.ts';
 import type { Resolved } from './values.ts';
 
 const TYPE_WORDS: Record<VariableType, string> = {
@@ -172,6 +173,7 @@ function Versions({ draft }: { draft: Draft }) {
   ).value;
   const take = (version: number): void => {
     dashboardVersion(draft.id.peek(), version)
+      .then(converted)
       .then((v) => {
         const d = readDashboard(v.dashboard);
         if (d instanceof Error) throw d;

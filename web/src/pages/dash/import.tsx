@@ -1,9 +1,9 @@
 // Import: a file or a text, what becomes of it, and only then Save.
 import { useState } from 'preact/hooks';
-import { createDashboard } from '../../api/dashboards.ts';
+import { createDashboard, listStored, type DashboardHead } from '../../api/dashboards.ts';
 import { messageOf } from '../../api/http.ts';
-import { readDashboard, writeDashboard, type Dashboard } from '../../lib/dash/model.ts';
-import { importGrafana, looksLikeGrafana } from '../../lib/grafana/import.ts';
+import { writeDashboard, type Dashboard } from '../../lib/dash/model.ts';
+import { openDashboard } from '../../lib/grafana/import.ts';
 import { plural } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { serverNow } from '../../state/time.ts';
@@ -13,6 +13,18 @@ import { Area, Text } from './fields.tsx';
 import { parseJson, readJson } from './files.ts';
 import { handed } from './one.tsx';
 import { ReportTable } from './report.tsx';
+import { starter } from './starters.ts';
+
+/** Uses Grafana's UID as the ID if it is free, so that links between imported dashboards work. */
+async function create(d: Dashboard): Promise<DashboardHead> {
+  const uid = d.imported?.uid ?? '',
+    free =
+      /^[\w-]{1,64}$/.test(uid) &&
+      uid !== 'new' &&
+      !starter(uid) &&
+      !(await listStored()).some(({ id }) => id === uid);
+  return createDashboard(writeDashboard(d), free ? uid : undefined);
+}
 
 export default function Import() {
   const [text, setText] = useState(''),
@@ -21,13 +33,7 @@ export default function Import() {
     [busy, setBusy] = useState(false),
     [over, setOver] = useState(false);
   const take = (json: unknown): void => {
-    const made = looksLikeGrafana(json) ? importGrafana(json, serverNow()) : readDashboard(json),
-      got =
-        made instanceof Error
-          ? made
-          : 'report' in made && 'dashboard' in made
-            ? made.dashboard
-            : (made as Dashboard);
+    const got = openDashboard(json, serverNow());
     if (got instanceof Error) {
       setFault(got.message);
       setD(null);
@@ -48,7 +54,7 @@ export default function Import() {
   };
   const save = (): void => {
     setBusy(true);
-    createDashboard(writeDashboard(d!))
+    create(d!)
       .then(
         (h) => {
           toast({ kind: 'ok', text: `“${h.title}” imported` });

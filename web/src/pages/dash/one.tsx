@@ -15,6 +15,7 @@ import {
   nextId,
   pxlInLink,
   readDashboard,
+  TYPE_WORDS,
   writeDashboard,
   type Dashboard,
   type PanelType,
@@ -22,11 +23,12 @@ import {
 import { freePlace } from '../../lib/dash/layout.ts';
 import { countOf } from '../../lib/grafana/report.ts';
 import { fileName } from '../../lib/csv.ts';
-import { linkTo, openLinks } from '../../lib/dash/looks.ts';
+import { openLinks } from '../../lib/dash/looks.ts';
 import { clock, fullTime, rangeClock, rangeText, rangeTitle } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { later } from '../../parts/later.tsx';
 import { Modal, Pop } from '../../parts/pop.tsx';
 import { copyAsYaml, FileOwner } from '../../parts/resource_source.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -43,13 +45,16 @@ import { Board } from './board.tsx';
 import { Conflict } from './conflict.tsx';
 import { Draft } from './draft.ts';
 import { EditAbout, EditJson, EditVariables } from './edit_vars.tsx';
-import { EditPanel, TYPE_WORDS } from './edit_panel.tsx';
+import { anchor } from './link.ts';
+import { converted } from './open.ts';
 import { printPage } from './print.ts';
 import { ReportTable } from './report.tsx';
 import { starter } from './starters.ts';
 import { useValues } from './values.ts';
 import { VariableBar } from './var_bar.tsx';
 import { enterWall, leaveWall, onWall, useWall } from './wall.ts';
+
+const EditPanel = later(() => import('./edit_panel.tsx'));
 
 const NEW = 'new',
   UNNAMED = 'New dashboard',
@@ -61,7 +66,7 @@ export const handed: { dashboard: Dashboard | null } = { dashboard: null };
 export function One({ id }: { id: string }) {
   const [turn, setTurn] = useState(0),
     mine = starter(id);
-  const l = useAsk(id === NEW || mine ? null : (s) => getDashboard(id, s), [
+  const l = useAsk(id === NEW || mine ? null : (s) => getDashboard(id, s).then(converted), [
     id,
     turn,
     param('tenant'),
@@ -127,6 +132,7 @@ const ADDS: readonly PanelType[] = [
   'bargauge',
   'table',
   'heatmap',
+  'timeline',
   'logs',
   'pxl',
   'text',
@@ -278,7 +284,9 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
       }
     } catch (e) {
       if (e instanceof ApiError && (e.status === 409 || (e.status === 404 && draft.id.peek())))
-        await getDashboard(draft.id.peek()).then(setConflict, () => setConflict('gone'));
+        await getDashboard(draft.id.peek())
+          .then(converted)
+          .then(setConflict, () => setConflict('gone'));
       else failed('Save failed')(e);
     } finally {
       setBusy(false);
@@ -622,12 +630,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
           <div class="vars-l">
             <VariableBar variables={d.variables} r={r} />
             {links.map((k) => (
-              <a
-                class="ctl sm ghost"
-                key={k.title + k.url}
-                href={r ? linkTo(k.url, r.values, range.peek()) : k.url}
-                {...(k.url.startsWith('/') ? {} : { target: '_blank', rel: 'noreferrer' })}
-              >
+              <a class="ctl sm ghost" key={k.title + k.url} {...anchor(k, r?.values ?? {})}>
                 <Ico n="link" s />
                 <span class="cut">{k.title || k.url}</span>
               </a>

@@ -1,13 +1,17 @@
 // One panel: its title, what can be done with it, its four states, its content.
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { languageOf, type Language, type Panel, type PxlQuery } from '../../lib/dash/model.ts';
 import { TakeAway } from '../../draw/take_away.tsx';
 import { seriesSheet, type Sheet } from '../../lib/csv.ts';
-import { linkTo, openLinks } from '../../lib/dash/looks.ts';
+import { columnsOf, onGrid, seriesOf, tableOf, type Column } from '../../lib/dash/display.ts';
+import { asTable, resolvePanel } from '../../lib/dash/resolve.ts';
+import { numeric, scalar, type Frame } from '../../lib/frames/frame.ts';
+import { framesOf, hasRows } from '../../lib/frames/results.ts';
+import { transform } from '../../lib/frames/transform.ts';
+import { openLinks, wordsFor } from '../../lib/dash/looks.ts';
 import { interpolate, namesIn, type Values } from '../../lib/dash/vars.ts';
-import { label } from '../../lib/series.ts';
-import { clock, fullTime } from '../../lib/timespec.ts';
+import { clock, fullTime, rangeClock } from '../../lib/timespec.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { later } from '../../parts/later.tsx';
@@ -22,8 +26,10 @@ import { href } from '../../state/url.ts';
 import { momentOf, usePanelData, type PanelData } from './panel_data.ts';
 import { LogsBody, NoVariable } from './logs_body.tsx';
 import { printing } from './print.ts';
-import { HeatBody, SeriesBody } from './series_body.tsx';
-import { TableBody, ValueBody } from './value_body.tsx';
+import { HeatBody, SeriesBody, TimelineBody } from './series_body.tsx';
+import { anchor } from './link.ts';
+import { TableBody } from './table_body.tsx';
+import { ValueBody } from './value_body.tsx';
 
 const PxlBody = later(() => import('./pxl_body.tsx'));
 
@@ -106,8 +112,12 @@ export function PanelView({
     near = seen || actions.always === true || printing.value,
     [menu, setMenu] = useState(false);
   const all = values && { ...values, ...scope },
-    table = asTables.value && (p.type === 'timeseries' || p.type === 'heatmap'),
-    shownAs: Panel = table ? { ...p, type: 'table' } : p;
+    table = asTables.value && ['timeseries', 'heatmap', 'timeline'].includes(p.type),
+    { fromMs, toMs } = range.peek(),
+    shownAs = useMemo(
+      () => resolvePanel(table ? asTable(p) : p, all ?? {}, momentOf(p, 600, title, fromMs, toMs)),
+      [p, table, values, JSON.stringify(scope), toMs - fromMs],
+    );
   const { l, again } = usePanelData(
       shownAs,
       p.type === 'text' || p.type === 'logs' || p.type === 'pxl' ? null : all,
@@ -116,13 +126,16 @@ export function PanelView({
       title,
     ),
     data = l.data;
+  const view = useMemo(() => viewOf(shownAs, data), [shownAs, data]),
+    [frameIndex, setFrameIndex] = useState(p.frame),
+    frame = view.frames[frameIndex] ?? view.frames[0];
   const words =
     all && /[$[]/.test(p.title)
       ? interpolate(p.title, all, momentOf(p, 600, title, 0, 3_600_000), 'text')
       : p.title;
   const links = openLinks(p.links).map((l) => ({
     title: all ? interpolate(l.title, all, momentOf(p, 600, title, 0, 3_600_000), 'text') : l.title,
-    url: all ? linkTo(l.url, all, range.peek()) : l.url,
+    url: l.url,
   }));
   // Names that stand in a query and are no variables here: the usual reason for an empty panel.
   const missing = all
@@ -130,12 +143,6 @@ export function PanelView({
         (n) => !Object.hasOwn(all, n),
       )
     : [];
-  // Nor is there anything to show while a variable has nothing to choose from.
-  const choiceless = all
-    ? p.queries
-        .flatMap((q) => (q.hidden ? [] : namesIn(q.expr)))
-        .find((n) => Object.hasOwn(all, n) && !all[n]!.values.length && !all[n]!.allValue)
-    : undefined;
   // Only PromQL is understood by the page Metrics, and by alarms.
   const first = p.queries.find((q) => !q.hidden && q.expr.trim()),
     page = first && PAGES[languageOf(first)],
@@ -167,6 +174,12 @@ export function PanelView({
           <span class="dp-info" title={p.description}>
             <Ico n="help" s />
             <span class="vh">{p.description}</span>
+          </span>
+        )}
+        {data && (p.timeFrom || p.timeShift) && (
+          <span class="dp-info" title={`Panel time range: ${rangeClock(data, now.peek())}`}>
+            <Ico n="clock" s />
+            <span class="vh">Panel time range: {rangeClock(data, now.peek())}</span>
           </span>
         )}
         {data && data.m.notes.length > 0 && (
@@ -259,7 +272,7 @@ export function PanelView({
                   {data && p.type !== 'text' && (
                     <TakeAway
                       title={words || title}
-                      sheet={() => sheetOf(data)}
+                      sheet={() => sheetOf(shownAs, data, view.columns, frame)}
                       chart={() => (box.current?.querySelector('canvas') ? box.current : null)}
                       text={() => ({
                         title: words || title,
@@ -275,12 +288,7 @@ export function PanelView({
                     />
                   )}
                   {links.map((l) => (
-                    <a
-                      class="pi"
-                      key={l.title + l.url}
-                      href={l.url}
-                      {...(l.url.startsWith('/') ? {} : { target: '_blank', rel: 'noreferrer' })}
-                    >
+                    <a class="pi" key={l.title + l.url} {...anchor(l, all ?? {})}>
                       <Ico n="link" s />
                       <span class="cut">{l.title || l.url}</span>
                     </a>
@@ -352,7 +360,10 @@ export function PanelView({
             width={size.w}
             height={size.h}
             missing={missing}
-            choiceless={choiceless}
+            view={view}
+            values={all ?? {}}
+            frame={frame}
+            onFrame={setFrameIndex}
           />
         )}
       </div>
@@ -367,23 +378,30 @@ function Content({
   width,
   height,
   missing,
-  choiceless,
+  view,
+  values,
+  frame,
+  onFrame,
 }: {
   p: Panel;
   data: PanelData;
   width: number;
   height: number;
   missing: readonly string[];
-  choiceless: string | undefined;
+  view: View;
+  values: Values;
+  frame: Frame | undefined;
+  onFrame: (index: number) => void;
 }) {
-  const nothing = p.type === 'table' ? data.table?.rows.length === 0 : !data.m.series.length;
-  if (nothing && missing.length) return <NoVariable name={missing[0]!} brief={height <= 110} />;
-  if (nothing && choiceless)
+  if (view.error)
     return (
-      <Empty icon="filter" title={`No values for ${choiceless}`}>
-        {height > 110 && 'This variable has no values, so no series can match it.'}
+      <Empty icon="alert" title="A transformation failed">
+        {view.error}
       </Empty>
     );
+  const { columns } = view,
+    nothing = !frame && !data.heat;
+  if (nothing && missing.length) return <NoVariable name={missing[0]!} brief={height <= 110} />;
   const filters = filtersSaid();
   if (nothing && filters)
     return (
@@ -392,13 +410,38 @@ function Content({
       </Empty>
     );
   if (p.type === 'table')
-    return data.table ? (
-      <TableBody p={p} data={data} />
+    return frame ? (
+      <TableBody
+        p={p}
+        columns={columns}
+        values={values}
+        frames={view.frames}
+        frame={frame}
+        onFrame={onFrame}
+      />
     ) : (
-      <Waiting rows={3} what="the table" sinceMs={0} />
+      <Empty icon="table" title={p.noValue || 'No rows'}>
+        The query is valid but returned no data.
+      </Empty>
     );
-  const values = data.m.series.some((s) => s.values.some((v) => v != null && !Number.isNaN(v)));
-  if (!values && !data.heat) {
+  if (
+    !data.heat &&
+    !columns.some(
+      ({ field }) =>
+        field.type !== 'time' && field.values.some((v) => v !== null && !Number.isNaN(v)),
+    )
+  ) {
+    const placeholder = wordsFor(null, p.texts)?.text || p.noValue;
+    if (placeholder && p.type === 'stat' && !data.native)
+      return (
+        <div class="values">
+          <div class="stat">
+            <span class="stat-v placeholder" title="No data in this time range">
+              {placeholder}
+            </span>
+          </div>
+        </div>
+      );
     if (data.native)
       return (
         <Empty icon="metrics" title="Native histograms">
@@ -406,25 +449,64 @@ function Content({
         </Empty>
       );
     return (
-      <Empty icon="clock" title="No data in this time range">
+      <Empty icon="clock" title={placeholder || 'No data in this time range'}>
         {height > 110 &&
           `No series match between ${clock(data.fromMs, now.value)} and ${clock(data.toMs, now.value)}.`}
       </Empty>
     );
   }
   if (p.type === 'timeseries')
-    return <SeriesBody p={p} data={data} width={width} height={height} />;
+    return <SeriesBody p={p} columns={columns} data={data} width={width} height={height} />;
   if (p.type === 'heatmap') return <HeatBody p={p} data={data} height={height} />;
-  return <ValueBody p={p} data={data} width={width} height={height} />;
+  if (p.type === 'timeline')
+    return <TimelineBody p={p} columns={columns} data={data} width={width} />;
+  return (
+    <ValueBody p={p} columns={columns} values={values} data={data} width={width} height={height} />
+  );
 }
 
-const sheetOf = (d: PanelData): Sheet =>
-  d.table
-    ? {
-        head: [...d.table.columns, ...d.table.values],
-        rows: d.table.rows.map((r) => [
-          ...d.table!.columns.map((c) => label(r.labels, c)),
-          ...r.values,
-        ]),
-      }
-    : seriesSheet(d.m);
+interface View {
+  frames: Frame[];
+  columns: Column[];
+  error?: string;
+}
+function viewOf(p: Panel, data: PanelData | null | undefined): View {
+  if (!data) return { frames: [], columns: [] };
+  const frames = transform(framesOf(p, data.results), p.transformations);
+  if (frames instanceof Error) return { frames: [], columns: [], error: frames.message };
+  const units = new Map(p.type === 'table' ? data.results.map((r) => [r.ref, r.unit]) : []);
+  return {
+    frames: frames.filter(hasRows),
+    columns: columnsOf(p, frames, (ref) => units.get(ref) ?? data.unit),
+  };
+}
+
+function sheetOf(
+  p: Panel,
+  { m }: PanelData,
+  all: readonly Column[],
+  frame: Frame | undefined,
+): Sheet {
+  const series = seriesOf(p, all);
+  if (
+    !frame ||
+    (p.type !== 'table' && series.length && frame.fields.every((f) => f.type !== 'string'))
+  )
+    return seriesSheet({
+      timesMs: m.timesMs,
+      series: series.map((c) => ({
+        labels: (!c.field.alias && c.field.labels) || { __name__: c.name },
+        values: onGrid(c, m).map(numeric),
+      })),
+    });
+  const { columns, rows } = tableOf(all, frame, p.sort);
+  return {
+    head: columns.map((c) => c.name),
+    rows: rows.map((row) =>
+      columns.map(({ field }) => {
+        const value = scalar(field.values[row]);
+        return field.type === 'time' && value !== null ? new Date(value).toJSON() : value;
+      }),
+    ),
+  };
+}

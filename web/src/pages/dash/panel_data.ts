@@ -2,18 +2,19 @@
 import { useRef, useState } from 'preact/hooks';
 import { RANGE_QUERY } from '../../api/languages.ts';
 import { query, type RangeResult } from '../../api/prom.ts';
-import { lineCounts } from '../../api/logs.ts';
+import { lineCounts, linesIn } from '../../api/logs.ts';
 import { traceRows } from '../../api/traceql.ts';
 import { heatOfNative, type Heat } from '../../lib/heat.ts';
-import { keyOf, parseValue, toGrid, type Labels, type Matrix } from '../../lib/series.ts';
+import { panelRange } from '../../lib/dash/resolve.ts';
+import { refOf, requestOf, type QueryResult } from '../../lib/frames/results.ts';
+import { toGrid, type Labels, type Matrix } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import { unitFromQuery } from '../../lib/query_unit.ts';
-import { asksNumbers, unitOfTraceql } from '../../lib/traceql.ts';
+import { unitOfTraceql } from '../../lib/traceql.ts';
 import { fmt, type Unit } from '../../lib/units.ts';
 import { interpolate, paceUse, scrapeOf, type Moment, type Values } from '../../lib/dash/vars.ts';
-import { languageOf, type Language, type Panel } from '../../lib/dash/model.ts';
+import { languageOf, type Language, type Panel, type Query } from '../../lib/dash/model.ts';
 import { parseDuration } from '../../lib/timespec.ts';
-import { metricsOf } from '../../lib/parse/promql.ts';
 import { unitOf } from '../../state/catalog.ts';
 import { ALARM_WINDOW_S, type ChartQuery } from '../../state/chart_actions.ts';
 import { logqlIn } from '../../lib/environment.ts';
@@ -21,23 +22,15 @@ import { withBar } from '../../lib/trace/bar.ts';
 import { environment } from '../../state/url.ts';
 import { filtered } from '../../state/filter.ts';
 import { useAsk, type Loaded } from '../../state/live.ts';
-import { range } from '../../state/time.ts';
+import { range, spec } from '../../state/time.ts';
 import { param } from '../../state/url.ts';
 import { shared } from './ask.ts';
 import { paceOf } from './pace.ts';
 
-export interface TableData {
-  columns: string[];
-  values: string[];
-  /** Letters of the queries behind `values`. */
-  letters: readonly string[];
-  rows: { labels: Labels; values: (number | null)[] }[];
-}
 export interface PanelData {
+  /** The steps and the server's notes. Only heatmaps have their series here. */
   m: Matrix;
-  formats: string[];
-  /** Of each series the letter of its query. */
-  letters: string[];
+  results: (QueryResult & { unit: Unit })[];
   exprs: string[];
   alarmQueries?: ChartQuery[];
   unit: Unit;
@@ -45,7 +38,6 @@ export interface PanelData {
   units: readonly Unit[];
   heat: Heat | null;
   native: number;
-  table: TableData | null;
   fromMs: number;
   toMs: number;
   partial: string;
@@ -53,6 +45,7 @@ export interface PanelData {
 const LEAST_STEP_MS = 1000,
   ONE_VALUE_POINTS = 120,
   VALUE_GRAIN_MS = 5000,
+  LINES_MAX = 1000,
   WIDTH_STEP = 120;
 
 /** The queries as they are asked: variables written out, the filters of the search bar in every selector. */
@@ -80,10 +73,6 @@ function alarmQueriesOf(
 }
 const shownQueries = (p: Panel): Panel['queries'] =>
   p.queries.filter((q) => !q.hidden && q.expr.trim());
-/** The letters of the queries that are shown, as the editor and overrides have them. */
-const lettersOf = (p: Panel): string[] =>
-  p.queries.flatMap((q, i) => (q.hidden || !q.expr.trim() ? [] : [letterOf(i)]));
-export const letterOf = (i: number): string => String.fromCharCode(65 + i);
 
 export function momentOf(
   p: Panel,
@@ -93,7 +82,7 @@ export function momentOf(
   toMs: number,
   pace: { ms: number; use: 'none' | 'step' | 'window' } = { ms: 0, use: 'none' },
 ): Moment {
-  const curve = p.type === 'timeseries' || p.type === 'heatmap',
+  const curve = p.type === 'timeseries' || p.type === 'heatmap' || p.type === 'timeline',
     // what is counted from single spans is too rough in narrow steps
     spans = p.queries.some((q) => q.traces),
     width =
@@ -104,14 +93,25 @@ export function momentOf(
   const own = parseDuration(p.interval) ?? 0,
     paced = pace.use === 'none' ? 0 : pace.use === 'step' ? pace.ms : 4 * pace.ms,
     least = own >= 2 * pace.ms && own > 0 ? own : Math.max(own, paced);
-  const stepMs = queryStep(toMs - fromMs, width, Math.max(LEAST_STEP_MS, least));
+  const rangeMs = toMs - fromMs,
+    stepMs = Math.max(
+      queryStep(rangeMs, width, Math.max(LEAST_STEP_MS, least)),
+      p.points && Math.ceil(rangeMs / p.points / 1000) * 1000,
+    );
   // Curves lie on multiples of their step; a single value is as new as it can be, whatever the step.
   const grain = curve ? stepMs : Math.min(stepMs, VALUE_GRAIN_MS),
     end = Math.floor(toMs / grain) * grain,
     start = curve
       ? Math.floor(fromMs / stepMs) * stepMs
       : end - Math.max(1, Math.floor((toMs - fromMs) / stepMs)) * stepMs;
-  return { fromMs: start, toMs: end, stepMs, scrapeMs: scrapeOf(p.interval, pace.ms), title };
+  return {
+    fromMs: start,
+    toMs: end,
+    rangeMs,
+    stepMs,
+    scrapeMs: scrapeOf(p.interval, pace.ms),
+    title,
+  };
 }
 
 export function usePanelData(
@@ -126,7 +126,7 @@ export function usePanelData(
       key: '',
       load: null,
     });
-  const { fromMs, toMs } = range.value;
+  const { fromMs, toMs } = panelRange(p, range.value, /^(now|today)/.test(spec.value.from));
   // What nobody sees keeps its last question, so it asks nothing new.
   if (values && widthPx > 0 && (visible || !held.current.load)) {
     const m = momentOf(p, widthPx, title, fromMs, toMs),
@@ -135,7 +135,7 @@ export function usePanelData(
       uses = texts.map((t) => paceUse(t, values)),
       use = uses.includes('window') ? 'window' : uses.includes('step') ? 'step' : 'none';
     const key = JSON.stringify([
-      p.type === 'table',
+      p.queries.map((q) => [requestOf(p, q), q.format, q.ref, q.hidden]),
       p.type === 'heatmap',
       p.unit,
       exprs,
@@ -173,6 +173,55 @@ const ONE_VALUE: Record<Language, typeof traceRows> = {
   logql: (q, _, atMs, s) => lineCounts(q, atMs, s),
 };
 
+interface Reply {
+  series: RangeResult[];
+  lines?: QueryResult['lines'];
+  notes: string[];
+}
+type Vector = { metric: Labels; value?: [number, string]; values?: [number, string][] }[];
+const REQUESTS: Record<
+  ReturnType<typeof requestOf>,
+  (q: Query, m: Moment, signal: AbortSignal) => Promise<Reply>
+> = {
+  async range(q, m, signal) {
+    const { data, notes } = await RANGE_QUERY[languageOf(q)](
+      q.expr,
+      m.fromMs,
+      m.toMs,
+      m.stepMs,
+      signal,
+    );
+    return { series: data.result, notes };
+  },
+  async instant(q, m, signal) {
+    const { data, notes } = await ONE_VALUE[languageOf(q)](q.expr, m.fromMs, m.toMs, signal),
+      single = data.resultType === 'scalar' || data.resultType === 'string',
+      vector = (single ? [{ metric: {}, value: data.result }] : data.result) as Vector;
+    return {
+      series: vector.map(({ metric, value, values }) => ({
+        metric,
+        values: value ? [value] : values,
+      })),
+      notes,
+    };
+  },
+  async lines(q, m, signal) {
+    const { rows, more, warnings } = await linesIn(
+      { query: q.expr, range: m, limit: LINES_MAX },
+      signal,
+    );
+    return {
+      series: [],
+      lines: rows.map(({ timeNs, text, stream, sent, read }) => ({
+        timeNs,
+        text,
+        labels: { ...stream, ...sent, ...read },
+      })),
+      notes: more ? [...warnings, `Only the newest ${LINES_MAX} log lines are included`] : warnings,
+    };
+  },
+};
+
 async function loadAll(
   p: Panel,
   exprs: string[],
@@ -182,7 +231,12 @@ async function loadAll(
   turn: number,
 ): Promise<PanelData> {
   const tenant = param('tenant'),
-    letters = lettersOf(p),
+    queries = shownQueries(p).map((q, i) => ({
+      ...q,
+      expr: exprs[i]!,
+      legend: formats[i]!,
+      ref: refOf(q, p.queries.indexOf(q)),
+    })),
     languages = shownQueries(p).map(languageOf),
     units = exprs.map(
       (e, i) =>
@@ -194,64 +248,31 @@ async function loadAll(
             : unitFromQuery(e, unitOf)),
     ),
     unit = units.every((u) => u === units[0]) ? units[0]! : 'count';
-  if (p.type === 'table') {
-    const answers = await Promise.all(
-      exprs.map((e, i) =>
-        shared(
-          `i|${languages[i]}|${tenant}|${turn}|${languages[i] === 'traceql' ? m.fromMs : ''}|${m.toMs}|${e}`,
-          (s) => ONE_VALUE[languages[i]!](e, m.fromMs, m.toMs, s),
-          signal,
-        ),
-      ),
-    );
-    return {
-      ...nothing(m),
-      exprs,
-      unit,
-      units,
-      table: tableOf(
-        answers.map((a) => a.data),
-        formats.map(
-          (f, i) => f || (languages[i] === 'traceql' && !asksNumbers(exprs[i]!) ? 'Duration' : ''),
-        ),
-        letters,
-      ),
-      m: { ...nothing(m).m, notes: [...new Set(answers.flatMap((a) => a.notes))] },
-    };
-  }
   const settled = await Promise.allSettled(
-    exprs.map((e, i) =>
-      shared(
-        `r|${languages[i]}|${tenant}|${turn}|${m.fromMs}|${m.toMs}|${m.stepMs}|${e}`,
-        (s) => RANGE_QUERY[languages[i]!](e, m.fromMs, m.toMs, m.stepMs, s),
-        signal,
-      ),
-    ),
+    queries.map((q) => {
+      const request = requestOf(p, q),
+        key = [request, languageOf(q), tenant, turn, m.fromMs, m.toMs, m.stepMs, q.expr].join('|');
+      return shared(key, (s) => REQUESTS[request](q, m, s), signal);
+    }),
   );
   const faults = settled.flatMap((s) => (s.status === 'rejected' ? [s.reason as Error] : []));
   if (faults.length === settled.length) throw faults[0]!;
   const out = nothing(m),
     results: RangeResult[] = [];
   settled.forEach((s, i) => {
-    if (s.status === 'rejected') return;
-    const list = s.value.data.result,
-      grid = toGrid(
-        list
-          .filter((r) => r.values?.length || !r.histograms?.length)
-          .map((r) => ({ metric: r.metric, values: r.values ?? [] })),
-        m.fromMs,
-        m.toMs,
-        m.stepMs,
-      );
-    out.m.series.push(...grid.series);
-    // Sums of several queries have no labels to be told apart by: the metric names them.
-    const metric = languages[i] !== 'promql' ? exprs[i] : metricsOf(exprs[i]!)[0],
-      told = formats[i] || (exprs.length > 1 ? (metric ?? '') : '');
-    out.formats.push(
-      ...grid.series.map((x) => (Object.keys(x.labels).length ? formats[i]! : told)),
-    );
-    out.letters.push(...grid.series.map(() => letters[i]!));
-    out.m.notes.push(...s.value.notes);
+    // A failed query keeps its place, because the names of the other columns depend on it.
+    const {
+        series: list,
+        lines,
+        notes,
+      }: Reply = s.status === 'fulfilled' ? s.value : { series: [], notes: [] },
+      series = list
+        .filter((r) => r.values?.length || !r.histograms?.length)
+        .map((r) => ({ metric: r.metric, values: r.values ?? [] }));
+    out.results.push({ query: queries[i]!, ref: queries[i]!.ref, unit: units[i]!, series, lines });
+    if (p.type === 'heatmap')
+      out.m.series.push(...toGrid(series, m.fromMs, m.toMs, m.stepMs).series);
+    out.m.notes.push(...notes);
     results.push(...list);
   });
   out.m.notes = [...new Set(out.m.notes)];
@@ -272,55 +293,13 @@ async function loadAll(
 }
 const nothing = (m: Moment): PanelData => ({
   m: toGrid([], m.fromMs, m.toMs, m.stepMs),
-  formats: [],
-  letters: [],
+  results: [],
   exprs: [],
   unit: 'count',
   units: [],
   heat: null,
   native: 0,
-  table: null,
   fromMs: m.fromMs,
   toMs: m.toMs,
   partial: '',
 });
-
-type Vector = { metric: Labels; value?: [number, string] }[];
-/** Rows by labels; each query has its column of values, called as Grafana calls it where the query has no name. */
-export function tableOf(
-  answers: readonly { resultType: string; result: unknown }[],
-  formats: readonly string[],
-  letters: readonly string[],
-): TableData {
-  const rows = new Map<string, TableData['rows'][number]>(),
-    names = new Set<string>(),
-    many = answers.length > 1;
-  const values = answers.map(
-    (_, i) =>
-      formats[i]?.replace(/\{\{.*?\}\}/g, '').trim() || (many ? `Value #${letters[i]}` : 'Value'),
-  );
-  answers.forEach((a, i) => {
-    const vector: Vector =
-      a.resultType === 'vector'
-        ? (a.result as Vector)
-        : a.resultType === 'scalar'
-          ? [{ metric: {}, value: a.result as [number, string] }]
-          : [];
-    for (const s of vector) {
-      const { __name__: name, ...rest } = s.metric,
-        labels: Labels = many || name === undefined ? rest : s.metric,
-        key = keyOf(labels);
-      for (const n of Object.keys(labels)) names.add(n);
-      if (!rows.has(key)) rows.set(key, { labels, values: values.map(() => null) });
-      rows.get(key)!.values[i] = s.value ? parseValue(s.value[1]) : null;
-    }
-  });
-  return {
-    columns: [...names].sort(
-      (a, b) => Number(b === '__name__') - Number(a === '__name__') || (a < b ? -1 : 1),
-    ),
-    values,
-    letters,
-    rows: [...rows.values()],
-  };
-}

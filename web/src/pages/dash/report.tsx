@@ -35,7 +35,7 @@ export const ReportTable = ({ r }: { r: Report }) => (
           countOf(r, 'left', 'variable'),
         'variable',
       )}
-      ; {reportLine(r)}.
+      ; {reportLine(r)}. All panels use Belfry’s styling, number formatting and resolution.
     </p>
     <ul class="rep">
       {[...r.items]

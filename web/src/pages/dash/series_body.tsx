@@ -4,10 +4,13 @@ import { Chart, type Limit } from '../../draw/chart.tsx';
 import { HeatMap } from '../../draw/heat.tsx';
 import type { Panel } from '../../lib/dash/model.ts';
 import { Colours } from '../../lib/color.ts';
-import { keyOf, seriesNames, shares, summarize } from '../../lib/series.ts';
-import { lookOf, written } from '../../lib/dash/looks.ts';
+import { keyOf, shares, summarize } from '../../lib/series.ts';
+import { Timeline } from '../../draw/timeline.tsx';
+import { display, onGrid, seriesOf, statesOf, type Column } from '../../lib/dash/display.ts';
+import { CALC_WORDS, reduce } from '../../lib/dash/reduce.ts';
+import { numeric } from '../../lib/frames/frame.ts';
 import { ALL_SHOWN, clicked, effective, isShown, isSingle, single } from '../../lib/shown.ts';
-import { plural, raw, THIN, type Unit } from '../../lib/units.ts';
+import { plural, raw, type Unit } from '../../lib/units.ts';
 import { LegendButton, LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Empty } from '../../parts/empty.tsx';
 import { unitOf } from '../../state/catalog.ts';
@@ -17,7 +20,7 @@ import type { RangeSpec } from '../../lib/timespec.ts';
 import type { PanelData } from './panel_data.ts';
 
 const DRAWN_MOST = 20,
-  LEGEND_ROWS = 40,
+  LANES_MAX = 100,
   LEGEND_LINE = 24,
   LEGEND_HEAD = 26;
 const TOKENS = { ok: 'ok', warn: 'warn', alarm: 'alarm', info: 'info', none: 'text-3' } as const;
@@ -33,11 +36,13 @@ const back = (): void => {
 };
 export function SeriesBody({
   p,
+  columns,
   data,
   width,
   height,
 }: {
   p: Panel;
+  columns: readonly Column[];
   data: PanelData;
   width: number;
   height: number;
@@ -45,45 +50,44 @@ export function SeriesBody({
   const palette = useRef(new Colours()),
     [chosen, setChosen] = useState(ALL_SHOWN),
     markers = useQueryMarkers(data.exprs),
-    baseUnit: Unit = p.stack && p.share ? 'ratio' : data.unit;
+    plotted = seriesOf(p, columns),
+    left = plotted.find((c) => !c.right && c.unit === data.unit) ?? plotted.find((c) => !c.right),
+    baseUnit: Unit = p.stack && p.share ? 'ratio' : (left?.unit ?? data.unit);
   const made = useMemo(() => {
-    const names = seriesNames(data.m.series, data.formats),
-      all = data.m.series.map((s, i) => {
-        const look = lookOf(names[i]!, data.letters[i] ?? '', p.overrides),
-          values = look.flip ? s.values.map((v) => (v == null ? v : -v)) : s.values;
-        return {
-          key: keyOf(s.labels) + '\u0003' + i,
-          look: {
-            ...look,
-            // What is measured in something else has an axis of its own.
-            right: look.right || (look.unit !== undefined && look.unit !== baseUnit),
-          },
-          series: { ...s, values },
-          sum: summarize(values),
-        };
-      });
+    const all = plotted.map((c, i) => {
+      const labels = c.field.labels ?? {},
+        values = onGrid(c, data.m)
+          .map(numeric)
+          .map((v) => (c.flip && v !== null ? -v : v));
+      return {
+        key: keyOf(labels) + '\u0003' + i,
+        // What is measured in something else has an axis of its own.
+        look: { ...c, right: c.right || c.unit !== left?.unit },
+        series: { labels, values },
+        sum: summarize(values),
+      };
+    });
     if (p.stack && p.share)
       shares(
         all.map((s) => s.series.values),
-        (i) => !all[i]!.look.hidden && !all[i]!.look.apart && !all[i]!.look.right,
+        (i) => !all[i]!.look.apart && !all[i]!.look.right,
       ).forEach((values, i) => {
         all[i]!.series = { ...all[i]!.series, values };
         all[i]!.sum = summarize(values);
       });
-    const open = all.filter((s) => !s.look.hidden),
-      highest = [...open]
-        .sort((a, b) => (b.sum.max ?? -Infinity) - (a.sum.max ?? -Infinity))
-        .slice(0, DRAWN_MOST),
-      drawn = open.filter((s) => highest.includes(s));
+    const size = ({ sum }: (typeof all)[number]): number =>
+        Math.max(sum.max ?? -1, -(sum.min ?? 1)),
+      highest = [...all].sort((a, b) => size(b) - size(a)).slice(0, DRAWN_MOST),
+      drawn = all.filter((s) => highest.includes(s));
     return {
       drawn,
       colours: palette.current.assign(
         drawn.map((s) => s.key),
         drawn.map((s) => s.look.colour),
       ),
-      hidden: open.length - drawn.length,
+      hidden: all.length - drawn.length,
     };
-  }, [data, p.overrides, p.stack, p.share]);
+  }, [columns, p.stack, p.share]);
   const limits = useMemo(
     (): Limit[] =>
       p.thresholds.flatMap((t) =>
@@ -109,21 +113,16 @@ export function SeriesBody({
         apart: look.apart || look.flip,
         draw: look.draw,
         dashed: look.dashed,
+        unit: look.right ? look.unit : undefined,
       })),
-      rightUnit: list.find((s) => s.look.right)?.look.unit,
+      right: list.find((s) => s.look.right)?.look,
       keys: list.map((s) => s.key),
     };
   }, [made, chosen]);
-  const text = (v: number | null, i: number): string => {
-    const { unit, decimals } = made.drawn[i]!.look,
-      s = written(v, unit ?? baseUnit, decimals ?? p.decimals, p.texts);
-    return s.unit ? s.text + THIN + s.unit : s.text;
-  };
   const table = p.legend === 'table',
+    listed = made.drawn.flatMap((s, i) => (s.look.unlisted ? [] : i)),
     rows =
-      p.legend === 'none' || (n === 1 && made.drawn[0]!.look.name === 'value')
-        ? 0
-        : Math.min(n, LEGEND_ROWS);
+      p.legend === 'none' || (n === 1 && made.drawn[0]!.look.name === 'value') ? 0 : listed.length;
   const perLine = Math.max(1, Math.floor(width / 150)),
     wanted =
       rows === 0
@@ -133,6 +132,9 @@ export function SeriesBody({
           : Math.ceil(rows / perLine) * LEGEND_LINE + 4;
   const legendH = Math.min(wanted, Math.max(table ? 74 : 28, height * (table ? 0.45 : 0.3))),
     chartH = Math.max(60, height - legendH - (made.hidden ? 18 : 0));
+  // The panel's limits belong to the left axis.
+  const ownLimit = (end: 'min' | 'max'): number | undefined =>
+    shown.right?.[end] === p[end] ? undefined : shown.right?.[end];
   const entries = made.drawn.map(({ key, look, series }, i): LegendEntry => ({
     key,
     name: look.name,
@@ -147,14 +149,24 @@ export function SeriesBody({
         colours={shown.colours}
         unit={baseUnit}
         looks={shown.looks}
-        rightUnit={shown.rightUnit}
+        rightUnit={shown.right?.unit}
+        axes={{
+          left: { log: left?.log ?? p.log, label: left?.axisLabel ?? p.axisLabel },
+          right: {
+            log: shown.right?.log,
+            label: shown.right?.axisLabel,
+            min: ownLimit('min'),
+            max: ownLimit('max'),
+          },
+        }}
+        connect={p.connect}
         fromMs={data.fromMs}
         toMs={data.toMs}
         height={chartH}
         stacked={p.stack}
         draw={p.draw}
-        low={p.stack && p.share ? 0 : p.min}
-        high={p.stack && p.share ? 1 : p.max}
+        low={p.stack && p.share ? 0 : left?.min}
+        high={p.stack && p.share ? 1 : left?.max}
         limits={limits}
         markers={markers}
         chosen={-1}
@@ -168,12 +180,12 @@ export function SeriesBody({
       />
       {made.hidden > 0 && (
         <p class="dp-more">
-          Top {DRAWN_MOST} of {plural(data.m.series.length, 'series', 'series')}
+          Top {DRAWN_MOST} of {plural(plotted.length, 'series', 'series')}
         </p>
       )}
       {rows > 0 && !table && (
         <LegendList
-          entries={entries.slice(0, rows)}
+          entries={listed.map((i) => entries[i]!)}
           choice={choice}
           onChoose={setChosen}
           maxPx={legendH}
@@ -186,42 +198,88 @@ export function SeriesBody({
             <thead>
               <tr>
                 <th scope="col">Series</th>
-                <th scope="col" class="num">
-                  Last
-                </th>
-                <th scope="col" class="num">
-                  Max
-                </th>
-                <th scope="col" class="num">
-                  Mean
-                </th>
+                {p.legendCalcs.map((calc) => (
+                  <th scope="col" class="num" key={calc}>
+                    {CALC_WORDS[calc].replace(' row', '').replace(/^./, (c) => c.toUpperCase())}
+                  </th>
+                ))}
               </tr>
             </thead>
             <tbody>
-              {made.drawn.slice(0, rows).map(({ key, look, sum }, i) => (
-                <tr
-                  key={key}
-                  class={on(i) ? '' : 'off'}
-                  aria-selected={isSingle(choice, key)}
-                  onClick={(e) => setChosen(clicked(choice, key, e))}
-                >
-                  <td class="name-c">
-                    <LegendButton entry={entries[i]!} choice={choice} onChoose={setChosen} />
-                  </td>
-                  {[sum.last, sum.max, sum.mean].map((v, k) => (
-                    <td
-                      class="num"
-                      key={k}
-                      title={v == null ? undefined : raw(v, look.unit ?? baseUnit)}
+              {made.drawn.map(
+                ({ key, look, series }, i) =>
+                  !look.unlisted && (
+                    <tr
+                      key={key}
+                      class={on(i) ? '' : 'off'}
+                      aria-selected={isSingle(choice, key)}
+                      onClick={(e) => setChosen(clicked(choice, key, e))}
                     >
-                      {text(v, i)}
-                    </td>
-                  ))}
-                </tr>
-              ))}
+                      <td class="name-c">
+                        <LegendButton entry={entries[i]!} choice={choice} onChoose={setChosen} />
+                      </td>
+                      {p.legendCalcs.map((calc) => {
+                        // Grafana's legends show the values of a 100 % stack, and Belfry's own the shares.
+                        const asShare =
+                            p.stack && p.share && !look.right && !p.queries.some((q) => q.format),
+                          column = asShare ? { ...look, unit: baseUnit } : look,
+                          { value, text } = display(
+                            reduce(asShare ? series.values : look.field.values, calc),
+                            column,
+                          );
+                        return (
+                          <td
+                            class="num"
+                            key={calc}
+                            title={value === null ? undefined : raw(value, column.unit)}
+                          >
+                            {text}
+                          </td>
+                        );
+                      })}
+                    </tr>
+                  ),
+              )}
             </tbody>
           </table>
         </div>
+      )}
+    </>
+  );
+}
+
+export function TimelineBody({
+  p,
+  columns,
+  data,
+  width,
+}: {
+  p: Panel;
+  columns: readonly Column[];
+  data: PanelData;
+  width: number;
+}) {
+  const series = seriesOf(p, columns),
+    lanes = useMemo(
+      () => series.slice(0, LANES_MAX).map((c) => ({ name: c.name, states: statesOf(c, data.m) })),
+      [columns],
+    );
+  return (
+    <>
+      <Timeline
+        title={p.title || 'State timeline'}
+        lanes={lanes}
+        fromMs={data.fromMs}
+        toMs={data.toMs + data.m.stepMs}
+        stepMs={data.m.stepMs}
+        width={width}
+        onZoom={zoom}
+        onBack={back}
+      />
+      {series.length > LANES_MAX && (
+        <p class="dp-more">
+          {LANES_MAX} of {plural(series.length, 'series', 'series')}
+        </p>
       )}
     </>
   );

@@ -1,6 +1,6 @@
 // What the variables of a dashboard can be and what they are: asked one after the other, because one may depend on another.
 import { useMemo } from 'preact/hooks';
-import { logLabelValues } from '../../api/logs.ts';
+import { logLabelValues, streamLabels } from '../../api/logs.ts';
 import { labelNames, labelValues, query } from '../../api/prom.ts';
 import { fullName, type Labels } from '../../lib/series.ts';
 import type { Dashboard } from '../../lib/dash/model.ts';
@@ -59,6 +59,8 @@ async function askFor(
       return labelValues(a.label, a.match ? [a.match] : [], RAW_MOST, signal, w);
     case 'log_label_values':
       return (await logLabelValues(a.label, a.match, moment, signal)).slice(0, RAW_MOST);
+    case 'log_label_names':
+      return [...(await streamLabels(moment, signal)).keys()];
     case 'label_names':
       return labelNames(signal, a.match ? [a.match] : [], w);
     case 'metrics': {
