@@ -1,10 +1,11 @@
 // A part of a page whose code comes when it is first shown.
 import { signal } from '@preact/signals';
-import type { ComponentType } from 'preact';
+import type { ComponentChildren, ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 
 export function later<P extends object>(
   load: () => Promise<{ default: ComponentType<P> }>,
+  placeholder: ComponentChildren = null,
 ): ComponentType<P> {
   const late = signal<ComponentType<P> | null>(null);
   return (p: P) => {
@@ -14,6 +15,6 @@ export function later<P extends object>(
       });
     }, []);
     const Part = late.value;
-    return Part ? <Part {...p} /> : null;
+    return Part ? <Part {...p} /> : placeholder;
   };
 }
