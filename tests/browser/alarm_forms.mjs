@@ -169,6 +169,12 @@ async function sourceForms(p, base, call) {
       { stream: { app: 'cart' }, values: [[`${Date.now() - 3 * 3_600_000}000000`, 'panic']] },
     ],
   });
+  await call('POST', '/api/v1/pxl/schedules', {
+    name: 'uncaptured',
+    script: "import px\npx.display(px.DataFrame('http_events', start_time=px.plugin.start_time))",
+    interval_ms: 1000,
+    alarm: true,
+  });
   const script = `import px
 df = px.DataFrame('logs', start_time=px.plugin.start_time)
 px.display(df[df.message == 'panic'])`;
@@ -219,6 +225,19 @@ px.display(df[df.message == 'panic'])`;
       .first()
       .waitFor({ timeout: 150_000 });
   }
+  const { alarms } = await call('GET', 'alarms?q=uncaptured');
+  assert.deepEqual(
+    alarms.filter((a) => a.name.includes('found rows') && a.state === 'OK'),
+    [],
+    'the alarm is not OK while capture is off',
+  );
+  await p.goto(`${base}/schedules`);
+  await p.getByText('uncaptured').click();
+  await p
+    .getByText(/capture is off on every/)
+    .first()
+    .waitFor();
+  await picture(p, 'schedule-capture-off');
 }
 
 export const journeys =

@@ -1,5 +1,6 @@
 // "Alert when unusual" and "What changed?" on charts, against the real server.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { checkLayouts, onNewServer, press } from './alarm_forms.mjs';
 import { sendShop } from './entity_data.mjs';
 import { picture, until } from './tools.mjs';
@@ -53,6 +54,11 @@ async function fromChartToAlarm(p, base, call) {
     [made.query, made.sensitivity, made.tail, made.receivers],
     [LATENCY, 'low', 'right', [receiver.id]],
   );
+
+  const { expression, for_ms } = await call('GET', `alarm-definitions/${made.id}`),
+    manual = readFileSync(new URL('../../docs/reference/alarms.md', import.meta.url), 'utf8');
+  assert.ok(manual.includes(`\`${expression.replace(made.name, 'requests')}\``), expression);
+  assert.equal(for_ms, 0);
 
   // A short interval saves the wait for the first evaluations.
   await p.goto(`${base}/alarms/definitions/${made.id}`);
