@@ -57,7 +57,7 @@ const Toggle = ({ incident, expanded, onToggle }: Props) => (
 const causeLine = ({ cause }: Incident): string => (cause ? `Likely cause: ${cause.summary}` : '');
 
 export const IncidentRow = (p: Props & { index: number }) => (
-  <div class="arow agrp incident-row" role="row" aria-rowindex={p.index}>
+  <div class="arow agrp incident-row" role="row" aria-rowindex={p.index} tabIndex={-1}>
     <span role="cell">
       <Glyph s="alarm" />
       <a class="cut hov grow" href={href(incidentPath(p.incident))} title={causeLine(p.incident)}>
