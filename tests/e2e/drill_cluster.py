@@ -1,4 +1,10 @@
 """A real control plane for the drills. Its simulated kubelets run nothing: an image's tag decides the pod's status."""
+import contextlib
+import http.client
+import http.server
+import re
+import socket
+import threading
 import time
 from typing import Any, Callable
 
@@ -56,13 +62,52 @@ def pod_status(spec: Object, age_s: float) -> Object:
     }
 
 
+class WatchProxy(http.server.ThreadingHTTPServer):
+    """Ends each watch after its timeoutSeconds on the drill's clock. The API server would wait that long in real time."""
+
+    request_queue_size = 64
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            proxy, began = self.server, self.server.site.clock.elapsed()
+            with contextlib.closing(proxy.api.connect()) as link, contextlib.suppress(
+                OSError, http.client.HTTPException
+            ):
+                with proxy.requesting:
+                    link.request("GET", self.path, headers={"Authorization": self.headers["Authorization"]})
+                    response = link.getresponse()
+                    if timeout := re.search(r"timeoutSeconds=(\d+)", self.path):
+                        proxy.deadlines[link.sock] = began + int(timeout[1])
+                self.send_response_only(response.status)
+                self.end_headers()
+                self.wfile.writelines(response)
+
+    def __init__(self, site: Site, api: ApiServer) -> None:
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.site, self.api = site, api
+        self.requesting = threading.Lock()  # stops the drill's clock until the API server responds
+        self.deadlines: dict[socket.socket, float] = {}
+        site.routines["watch timeouts"] = self.expire
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def expire(self) -> None:
+        with self.requesting:
+            for link in [link for link, deadline in self.deadlines.items() if deadline <= self.site.clock.elapsed()]:
+                del self.deadlines[link]
+                with contextlib.suppress(OSError):
+                    link.shutdown(socket.SHUT_RDWR)
+
+
 class Cluster:
     def __init__(self, site: Site, api: ApiServer) -> None:
-        self.site, self.api, self.kubeconfig = site, api, api.kubeconfig("admin-token")
+        self.site, self.api = site, api
+        direct, proxy = api.kubeconfig("admin-token"), f"http://127.0.0.1:{WatchProxy(site, api).server_port}"
+        with open(direct) as file:
+            self.kubeconfig = api.write("proxied", file.read().replace(api.url, proxy))
         self.started: dict[str, float] = {}  # by pod UID
         self.reported: dict[str, Object] = {}
         self.synced = 0.0
-        common = [f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0"]
+        common = [f"--kubeconfig={direct}", "--leader-elect=false", "--secure-port=0"]
         controllers = "--controllers=deployment,replicaset,statefulset,daemonset,job,cronjob,garbagecollector"
         api.spawn("kube-controller-manager", *common, controllers, "--flex-volume-plugin-dir=flex")
         api.spawn("kube-scheduler", *common)

@@ -70,13 +70,13 @@ def workloads_fail_and_recover(site: Site, cluster: Cluster, kubelet: Endpoint) 
     cluster.deploy("deployments", "cart:unready", progressDeadlineSeconds=2)
     cluster.run_cron_job("backup:crash")
     alarms = {
-        "Pod is crash looping": rf"shop/search is crash looping.*: container app in search-{POD} exited with code 3 after \d restarts$",
-        "Container was OOM-killed": "shop/db ran out of memory: container app in db-1 was OOM-killed; its limit is 128MiB$",
-        "Image pull is failing": "shop/proxy cannot pull its image proxy:missing$",
-        "Pod is unschedulable": r"shop/report cannot be scheduled: 0/1 nodes are available: 1 Insufficient cpu\.$",
-        "Rollout is stuck": f"shop/cart is stuck: pod cart-{POD} is not ready$",
+        "Pod is crash looping": rf"shop/search is crash looping.*: container app in search-{POD} exited with code 3 after \d restarts[*]$",
+        "Container was OOM-killed": "shop/db ran out of memory: container app in db-1 was OOM-killed; its limit is 128MiB[*]$",
+        "Image pull is failing": "shop/proxy cannot pull its image proxy:missing[*]$",
+        "Pod is unschedulable": r"shop/report cannot be scheduled: 0/1 nodes are available: 1 Insufficient cpu\.[*]$",
+        "Rollout is stuck": f"shop/cart is stuck: pod cart-{POD} is not ready[*]$",
         "Job has failed": r"shop/backup has failed in run backup-\d+: BackoffLimitExceeded; container app: exit code 3",
-        "Persistent volume is nearly full": r"shop/data-db-0 has 4% free space \(40MiB\)$",
+        "Persistent volume is nearly full": r"shop/data-db-0 has 4% free space \(40MiB\)[*]$",
     }
     pages = {f"/workloads/{name}?ns=shop" for name in ("search", "db", "proxy", "cart", "backup")}
     expect_each(site, alarms, pages | {"/pods/report?ns=shop"})
@@ -95,13 +95,13 @@ def workloads_fail_and_recover(site: Site, cluster: Cluster, kubelet: Endpoint) 
     cluster.run_cron_job("backup:done")
     for image, replicas in (("search:2", 3), ("cart:2", 3), ("db:2", 2), ("proxy:2", 1)):
         cluster.wait_for_rollout(image, replicas)
-    site.expect_resolved(*alarms, within_s=420)
+    site.expect_resolved(*alarms, within_s=600)
 
 
 def stateful_set_gets_stuck(site: Site, cluster: Cluster) -> None:
     cluster.deploy("statefulsets", "db:unready")
     site.stay_silent(540)
-    site.expect({"Rollout is stuck": "shop/db is stuck: pod db-1 is not ready$"}, within_s=480)
+    site.expect({"Rollout is stuck": "shop/db is stuck: pod db-1 is not ready[*]$"}, within_s=480)
     cluster.api.call("DELETE", f"{APPS}/statefulsets/db")
     site.expect_resolved("Rollout is stuck")
 

@@ -115,7 +115,7 @@ class KubernetesAlarms {
                 .what_to_do =
                     "Read the container's last log lines (`kubectl logs --previous`), and check its events for "
                     "failed liveness probes. If a rollout caused this, roll it back.",
-                .keep_firing_for_ms = POD_REPLACEMENT_MS,
+                .keep_firing_for_ms = POD_REPLACEMENT_MS + 2 * KUBE_MINUTE_MS,
                 .covered_by = "kube_oom",
                 .page = WORKLOAD_PAGE};
     }
@@ -222,7 +222,7 @@ class KubernetesAlarms {
         return {.key = "kube_rollout",
                 .name = "Rollout is stuck",
                 .expression =
-                    keep("group by (cluster, namespace, workload) (" +
+                    keep("count by (cluster, namespace, workload) (" +
                          as_workload("kube_deployment_status_condition{condition='Progressing',status='false'} > 0",
                                      "deployment") +
                          " or " + as_workload(stateful_sets, "statefulset") + " or " +

@@ -354,7 +354,9 @@ std::string QueryRun::reason_of(const Entry& entry) const {
     const AlarmState state = entry.machine.state;
     const std::string_view what = indicator_ != nullptr ? indicator_->measure : condition.asked_text();
     if (state == AlarmState::undetermined) return fmt::format("No data for {}", what);
-    if (live_version_ != 0 && !entry.value && state == AlarmState::ok) return "The failure is over";
+    // Live metrics, and built-in alarms that count failing objects, have a value only during a failure.
+    const bool lists_failures = live_version_ != 0 || (definition_->ready_made && what.starts_with("count by"));
+    if (lists_failures && !entry.value && state == AlarmState::ok) return "The failure is over";
     const std::string waited =
         definition_->for_ms > 0 ? " for " + promql::print_duration_ms(definition_->for_ms) : std::string();
     if (!condition.split) {
