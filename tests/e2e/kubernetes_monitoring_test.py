@@ -11,7 +11,7 @@ from harness import check
 from kubernetes_chart_test import APPS, CORE, Release, cluster, create_application
 from kubernetes_cluster_test import MONITORING, create_monitor, install_monitor_crd
 from kubernetes_kubelet import ACCOUNT, CHART, HERE
-from kubernetes_rig import GATEWAY, PROGRAMS, ApiServer, until
+from kubernetes_rig import GATEWAY, PROGRAMS, ApiServer, pod, until
 from scrape_test import Exporter
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
@@ -26,7 +26,7 @@ def publish(
         "metadata": {"name": service, "labels": {"kubernetes.io/service-name": service}},
         "addressType": "IPv4",
         "ports": [{"name": port_name, "port": port}],
-        "endpoints": [{"addresses": [GATEWAY], **fields}],
+        "endpoints": [{"addresses": [GATEWAY], "conditions": {"ready": True}, **fields}],
     }
     api.create(f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices", body)
 
@@ -106,6 +106,21 @@ def test_the_chart_has_stock_labels_and_monitors_add_no_duplicates() -> None:
         monitor("node-exporter", "/node")
         kept = until("node-exporter", lambda: release.query('{__name__=~"node_.+",service="node-exporter"}'))
         check([series["metric"]["__name__"] for series in kept] == ["node_hwmon_temp_celsius"], kept)
+
+        with Exporter({"/metrics": 'kube_pod_info{namespace="shop",pod="other"} 1\n'}, host=GATEWAY) as exporter:
+            annotated = pod("state", GATEWAY)
+            annotated["spec"]["schedulerName"] = "none"  # keeps its address
+            annotated["metadata"]["labels"] = {"app.kubernetes.io/name": "kube-state-metrics"}
+            annotated["metadata"]["annotations"] = {
+                "prometheus.io/scrape": "true",
+                "prometheus.io/port": str(exporter.port),
+            }
+            api.create("/api/v1/namespaces/default/pods", annotated)
+            until(
+                "the exporter's own labels",
+                lambda: release.query('kube_pod_info{job="kube-state-metrics",pod="other"}'),
+            )
+            check('"pod":"state"' not in get(release, "targets?state=active"), "the exporter is scraped twice")
 
 
 def test_rules_and_dashboards_follow_their_objects_despite_invalid_ones() -> None:

@@ -13,8 +13,11 @@ data:
       scrape_interval: {{ $scrape.interval }}
     scrape_configs:
       {{- if $scrape.annotatedPods }}
-      - job_name: pods
-        kubernetes_sd_configs: [{role: pod}]
+      {{- /* kube-state-metrics describes other pods. With its own labels, it replaces Belfry's object state. */}}
+      {{- range $isState := ternary (list false) (list false true) (not $scrape.objectState) }}
+      - job_name: {{ ternary "belfry/kube-state-metrics" "pods" $isState }}
+        honor_labels: {{ $isState }}
+        kubernetes_sd_configs: [{role: pod{{ if $isState }}, selectors: [{role: pod, label: app.kubernetes.io/name=kube-state-metrics}]{{ end }}}]
         relabel_configs:
           - {source_labels: [__meta_kubernetes_pod_annotation_prometheus_io_scrape], regex: "true", action: keep}
           - {source_labels: [__meta_kubernetes_pod_phase], regex: Pending|Succeeded|Failed, action: drop}
@@ -24,9 +27,17 @@ data:
             regex: '(\[.+\]|[^:]+)(?::\d+)?;(\d+)'
             replacement: $1:$2
             target_label: __address__
+          {{- if $isState }}
+          - {target_label: job, replacement: {{ ternary "pods" "kube-state-metrics" (eq $jobLabels "legacy") }}}
+          {{- else }}
+          {{- if $scrape.objectState }}
+          - {source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_name], regex: kube-state-metrics, action: drop}
+          {{- end }}
           - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
           - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
+          {{- end }}
           - {target_label: __fallback__, replacement: "true"}
+      {{- end }}
       {{- end }}
       {{- if $scrape.kubelet }}
       {{- range $job, $path := dict "kubelet" "/metrics" "cadvisor" "/metrics/cadvisor" }}
