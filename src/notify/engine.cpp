@@ -630,10 +630,15 @@ bool Engine::notifies_receivers_of(model::Alarm cause, model::Alarm effect) {
     const AlarmNames names(cause);
     for (const RoutingPtr routing = view_.routing(cause.tenant); const Route* route : routing->find(names))
         if (!routing->muted_by(*route, parts_.clock.now_ms()).empty()) return false;
-    const std::vector<MethodPtr> notified = view_.receivers_of(cause, names);
-    const std::vector<MethodPtr> wanted = view_.receivers_of(effect, AlarmNames(effect));
-    return !wanted.empty() &&
-           std::ranges::all_of(wanted, [&](const MethodPtr& one) { return std::ranges::count(notified, one) > 0; });
+    return !view_.receivers_of(effect, AlarmNames(effect)).empty() && has_receivers_of(cause, effect);
+}
+
+bool Engine::has_receivers_of(model::Alarm cause, model::Alarm effect) {
+    cause.state = effect.state = model::AlarmState::alarm;
+    effect.annotations = cause.annotations;
+    const std::vector<MethodPtr> notified = view_.receivers_of(cause, AlarmNames(cause));
+    return std::ranges::all_of(view_.receivers_of(effect, AlarmNames(effect)),
+                               [&](const MethodPtr& one) { return std::ranges::count(notified, one) > 0; });
 }
 
 Status Engine::copy_to(const std::string& path) {

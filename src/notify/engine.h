@@ -98,6 +98,8 @@ class Engine {
     [[nodiscard]] Quiet quiet(const model::Alarm& alarm);
     /// `effect` would notify somebody if it fired, and `cause` notifies all of those receivers.
     [[nodiscard]] bool notifies_receivers_of(model::Alarm cause, model::Alarm effect);
+    /// The actions and routes of `cause` lead to all receivers of `effect`, even if it is silenced now.
+    [[nodiscard]] bool has_receivers_of(model::Alarm cause, model::Alarm effect);
     /// The texts that a firing alarm has now.
     void refresh_texts(model::Alarm& alarm) const {
         if (parts_.refresh_texts && model::rings(alarm)) parts_.refresh_texts(alarm);

@@ -201,4 +201,6 @@ TEST_CASE("an alarm can cover another only if it notifies all of its receivers")
     CHECK(!f.engine->notifies_receivers_of(errors, burn));
     f.silence("s1", "slo", "orders", 60'000);
     CHECK(!f.engine->notifies_receivers_of(burn, errors));
+    CHECK(f.engine->has_receivers_of(burn, errors));
+    CHECK(!f.engine->has_receivers_of(errors, burn));
 }

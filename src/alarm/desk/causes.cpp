@@ -52,6 +52,22 @@ bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog
            });
 }
 
+/// What routes can match of an alarm that has not fired yet.
+model::Alarm routable_alarm(const ReviewedAlarm& reviewed) {
+    const catalog::AlarmDefinition& definition = reviewed.definition;
+    model::Alarm out;
+    out.tenant = definition.tenant;
+    out.source = model::AlarmSource::query;
+    out.definition_id = definition.id;
+    out.name = definition.name;
+    out.severity = definition.severity;
+    out.labels = definition.labels;
+    for (const model::Label& label : reviewed.labels)
+        if (dimension(definition.labels, label.name).empty()) out.labels.emplace_back(label.name, label.value);
+    std::ranges::sort(out.labels);
+    return out;
+}
+
 /// The built-in alarm that reports the same symptom as a service's fast burn; empty for other definitions.
 std::string_view counterpart_of(const catalog::AlarmDefinition& definition) {
     if (!is_burn_rate_alarm(definition) || !definition.name.ends_with(": fast burn") ||
@@ -370,8 +386,10 @@ class Causes::Index {
             const std::string_view of_effect = effect.labels.get(name);
             return of_cause.empty() || of_effect.empty() || of_cause == of_effect;
         });
-        if (is_related && effect.cause_id != nullptr) *effect.cause_id = cause.id;
-        return is_related;
+        if (!is_related || (evidence_.has_receivers_of && !evidence_.has_receivers_of(cause, routable_alarm(effect))))
+            return false;
+        if (effect.cause_id != nullptr) *effect.cause_id = cause.id;
+        return true;
     }
 
     const TenantEvidence evidence_;

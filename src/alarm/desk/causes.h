@@ -51,6 +51,8 @@ struct TenantEvidence {
     std::function<bool(const model::Alarm& cause, const model::Alarm& effect)> notifies_receivers_of = {};
     /// Collected only if a Kubernetes alarm is involved.
     std::function<KubernetesEvidence()> kubernetes = {};
+    /// Like `notifies_receivers_of`, but also true if the cause is silenced or the effect has no receiver.
+    std::function<bool(const model::Alarm& cause, const model::Alarm& effect)> has_receivers_of = {};
 };
 
 /// The service of a series or an alarm. In the service graph, `side` is "client" or "server".

@@ -185,6 +185,9 @@ alarm::TenantEvidence AlarmKeeperComponent::evidence_of(const std::string& tenan
                               .alarms = alarms_.store().alarms(tenant)};
     out.services = [this, tenant] { return service_relations(queries_, tenant); };
     out.kubernetes = [this, tenant] { return alarm::collect_kubernetes_evidence(label_query(queries_, tenant)); };
+    out.has_receivers_of = [this](const model::Alarm& cause, const model::Alarm& effect) {
+        return notifications_ == nullptr || notifications_->engine().has_receivers_of(cause, effect);
+    };
     out.notifies_receivers_of = [this](const model::Alarm& cause, const model::Alarm& effect) {
         return notifications_ != nullptr && notifications_->engine().notifies_receivers_of(cause, effect);
     };

@@ -107,6 +107,17 @@ TEST_CASE("a dead host covers what failed with it, until shortly after its retur
     CHECK(fleet.target("db-1:9187", since_ms) == Review::proceed);
 }
 
+TEST_CASE("an alarm that is routed to another receiver than its cause is not covered") {
+    Fleet fleet;
+    fleet.evidence.has_receivers_of = [](const model::Alarm&, const model::Alarm& effect) {
+        return effect.labels != model::Dimensions{{"instance", "db-1:9187"}};
+    };
+    const int64_t since_ms = fleet.wait(1);
+    fleet.set(*fleet.host, model::AlarmState::alarm);
+    CHECK(fleet.target("db-1:9100", since_ms) == Review::hold);
+    CHECK(fleet.target("db-1:9187", since_ms) == Review::proceed);
+}
+
 TEST_CASE("a full disk covers its own forecast only, and does not resolve while its host is silent") {
     Fleet fleet;
     const model::Labels var{{"instance", "db-1"}, {"mountpoint", "/var"}};
