@@ -29,6 +29,10 @@ std::optional<model::EntityRef> Firing::subject() const {
     return about.entities.front();
 }
 
+std::string Firing::title() const {
+    return fmt::format("\"{}\"{}", name, about.entities.empty() ? "" : " on " + about.entities.front().display_name());
+}
+
 const insight::Cause* Firing::cause() const {
     return analyses.empty() || !analyses.back().cause ? nullptr : &*analyses.back().cause;
 }
@@ -49,6 +53,11 @@ std::string encode_firing(const Firing& firing) {
     json.end_array().key("analyses").begin_array();
     for (const Analysis& analysis : firing.analyses)
         encode_analysis(json, analysis);
+    json.end_array().key("covered").begin_array();
+    for (const CoveredAlarm& alarm : firing.covered) {
+        json.begin_object().field("alarm_id", alarm.alarm_id).field("title", alarm.title);
+        json.field("onset_ms", alarm.onset_ms).end_object();
+    }
     return json.end_array().end_object().take();
 }
 
@@ -74,6 +83,11 @@ Result<Firing> decode_firing(std::string_view text) {
         out.about.entities.push_back(events::read_entity_ref(entities.at(i)));
     for (size_t i = 0; i < analyses.size(); ++i)
         out.analyses.push_back(decode_analysis(analyses.at(i)));
+    for (size_t i = 0; i < json.get("covered").size(); ++i) {
+        const JsonView alarm = json.get("covered").at(i);
+        out.covered.push_back(
+            {alarm.string_or("alarm_id", ""), alarm.string_or("title", ""), alarm.int_or("onset_ms", 0)});
+    }
     return out;
 }
 

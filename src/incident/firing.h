@@ -30,6 +30,13 @@ struct AlarmDescription {
     std::string environment;
 };
 
+/// An alarm that stays pending, because another one reports its cause.
+struct CoveredAlarm {
+    std::string alarm_id;
+    std::string title;
+    int64_t onset_ms = 0;
+};
+
 /// One period in which an alarm fires, or is about to. It is the unit of storage; an incident is a set of them.
 struct Firing {
     std::string id;           // the same on every node; empty while the alarm is pending
@@ -47,7 +54,10 @@ struct Firing {
     int64_t acknowledged_ms = 0;
     std::string acknowledged_by;
     std::vector<Analysis> analyses;  // oldest first
+    std::vector<CoveredAlarm> covered;
 
+    /// The alarm's name and subject.
+    [[nodiscard]] std::string title() const;
     [[nodiscard]] bool is_firing() const { return resolved_ms == 0; }
     [[nodiscard]] std::optional<model::EntityRef> subject() const;
     /// Of the newest analysis; may be null.

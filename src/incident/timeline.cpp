@@ -15,8 +15,9 @@ constexpr size_t TIMELINE_EVENTS_MAX = 200;
 
 void add_transitions(const Firing& firing, std::vector<TimelineEntry>& out) {
     const std::string path = "/alarms/" + firing.alarm_id;
-    const auto subject = firing.subject();
-    const std::string alarm = fmt::format("\"{}\"{}", firing.name, subject ? " on " + subject->display_name() : "");
+    const std::string alarm = firing.title();
+    for (const CoveredAlarm& effect : firing.covered)
+        out.push_back({effect.onset_ms, "affected", "Also affected: " + effect.title, "/alarms/" + effect.alarm_id});
     out.push_back({firing.fired_ms, "fired", firing.about.summary.empty() ? alarm : firing.about.summary, path});
     if (firing.acknowledged_ms != 0)
         out.push_back(

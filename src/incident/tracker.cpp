@@ -20,6 +20,20 @@ Firing firing_of(const model::Alarm& alarm) {
     return {.tenant = alarm.tenant, .alarm_id = alarm.id, .name = alarm.name, .severity = alarm.severity};
 }
 
+/// "cart, web and 3 more"
+std::string other_names(const std::set<model::EntityRef>& entities, const model::EntityRef& own) {
+    constexpr size_t NAMES_MAX = 5;
+    std::string out;
+    size_t named = 0;
+    for (const model::EntityRef& entity : entities) {
+        if (entity == own) continue;
+        if (named == NAMES_MAX)
+            return fmt::format("{} and {} more", out, entities.size() - entities.count(own) - named);
+        out += (named++ == 0 ? "" : ", ") + entity.name;
+    }
+    return out;
+}
+
 }  // namespace
 
 Correlator& Tracker::correlator_of(const std::string& tenant) {
@@ -185,15 +199,19 @@ Tracker::Context Tracker::context_of(const model::Alarm& alarm) const {
     const std::lock_guard lock(mutex_);
     const FiringPtr latest = latest_of(alarm.tenant, alarm.id);
     if (!latest || (model::rings(alarm) && !latest->is_firing())) return {};
-    return {.incident_id = latest->incident_id,
-            .cause = latest->cause() != nullptr ? latest->cause()->summary : "",
-            .is_own_cause = latest->is_own_cause()};
+    Context out{.incident_id = latest->incident_id, .is_own_cause = latest->is_own_cause()};
+    if (latest->cause() == nullptr) return out;
+    out.cause = latest->cause()->summary;
+    const auto affected = affected_.find({alarm.tenant, latest->about.environment, latest->cause()->entity});
+    if (affected != affected_.end())
+        out.affected = other_names(affected->second, latest->subject().value_or(model::EntityRef{}));
+    return out;
 }
 
 void Tracker::set_pending(const std::vector<PendingAlarm>& alarms) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     std::set<std::string> refreshed;
-    for (const auto& [alarm, onset_ms] : alarms) {
+    for (const auto& [alarm, onset_ms, covered_by] : alarms) {
         std::unique_lock lock(mutex_);
         if (const auto known = pending_.find(alarm->id); known != pending_.end()) {
             known->second.seen_ms = now_ms;
@@ -212,6 +230,28 @@ void Tracker::set_pending(const std::vector<PendingAlarm>& alarms) {
     }
     const std::lock_guard lock(mutex_);
     std::erase_if(pending_, [&](const auto& entry) { return now_ms - entry.second.seen_ms > PENDING_GRACE_MS; });
+    for (const PendingAlarm& effect : alarms)
+        record_covered(effect);
+    affected_.clear();
+    for (const auto& [alarm_id, pending] : pending_)
+        note_affected(*pending.firing);
+}
+
+void Tracker::record_covered(const PendingAlarm& effect) {
+    const FiringPtr cause = latest_of(effect.alarm->tenant, effect.covered_by);
+    const auto pending = pending_.find(effect.alarm->id);
+    if (!cause || pending == pending_.end() ||
+        std::ranges::count(cause->covered, effect.alarm->id, &CoveredAlarm::alarm_id) > 0)
+        return;
+    Firing firing = *cause;
+    firing.covered.push_back({effect.alarm->id, pending->second.firing->title(), effect.onset_ms});
+    correlator_of(cause->tenant).put(std::move(firing));
+}
+
+// An alarm is covered only after its cause has fired, which is too late for the first notification.
+void Tracker::note_affected(const Firing& pending) {
+    if (pending.cause() != nullptr && pending.subject())
+        affected_[{pending.tenant, pending.about.environment, pending.cause()->entity}].insert(*pending.subject());
 }
 
 std::vector<FiringPtr> Tracker::analyzable() const {
@@ -233,6 +273,7 @@ void Tracker::add_analysis(const Firing& analyzed, Analysis analysis) {
     if (const auto pending = pending_.find(analyzed.alarm_id); was_pending && pending != pending_.end()) {
         Firing firing = *pending->second.firing;
         firing.analyses = {std::move(analysis)};
+        note_affected(firing);
         pending->second.firing = std::make_shared<const Firing>(std::move(firing));
         return;
     }

@@ -10,7 +10,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace belfry::incident {
@@ -21,6 +23,7 @@ using AlarmPtr = std::shared_ptr<const model::Alarm>;
 struct PendingAlarm {
     AlarmPtr alarm;
     int64_t onset_ms = 0;
+    std::string covered_by = {};  // the ID of the alarm that reports its cause
 };
 
 /// The leader's incidents that are not archived yet, of all tenants. Any thread.
@@ -89,6 +92,8 @@ class Tracker final : public notify::IncidentSource {
     Correlator& correlator_of(const std::string& tenant);
     [[nodiscard]] FiringPtr latest_of(const std::string& tenant, const std::string& alarm_id) const;
     void begin_firing(const model::Alarm& alarm, int64_t fired_ms);
+    void record_covered(const PendingAlarm& effect);
+    void note_affected(const Firing& pending);
     void end_firing(Firing firing, int64_t at_ms, bool is_deleted);
 
     const Parts parts_;
@@ -99,6 +104,8 @@ class Tracker final : public notify::IncidentSource {
     std::map<std::string, AlarmPtr> uncorrelated_;  // by firing ID
     std::map<std::string, Pending> pending_;        // by alarm ID
     std::map<std::string, FiringPtr> unsaved_;      // by firing ID; null if it was removed
+    /// The subjects of pending alarms, by tenant, environment and the entity of their likely cause.
+    std::map<std::tuple<std::string, std::string, model::EntityRef>, std::set<model::EntityRef>> affected_;
 };
 
 }  // namespace belfry::incident

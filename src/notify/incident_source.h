@@ -21,6 +21,7 @@ class IncidentSource {
         std::string incident_id;
         std::string cause;          // empty unless a confident one is ready
         bool is_own_cause = false;  // the cause is in the alarm's own entity
+        std::string affected;       // other entities whose pending alarms have the same cause
     };
 
     virtual ~IncidentSource() = default;

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view CAUSE_ANNOTATION = "__likely_cause";
 constexpr std::string_view OWN_CAUSE_ANNOTATION = "__own_cause";
+constexpr std::string_view AFFECTED_ANNOTATION = "__affected";
 constexpr std::string_view INCIDENT_ANNOTATION = "__incident";
 
 constexpr size_t WORD_STEM_LETTERS = 4;
@@ -46,6 +47,7 @@ EventPtr with_cause(const EventPtr& event, const IncidentSource* source, bool na
     };
     set(CAUSE_ANNOTATION, context.cause);
     set(OWN_CAUSE_ANNOTATION, context.is_own_cause ? "true" : "");
+    set(AFFECTED_ANNOTATION, context.affected);
     set(INCIDENT_ANNOTATION, context.incident_id);
     std::ranges::sort(annotations);
     return out;
@@ -53,6 +55,10 @@ EventPtr with_cause(const EventPtr& event, const IncidentSource* source, bool na
 
 std::string_view likely_cause(const model::Alarm& alarm) {
     return value_of(alarm.annotations, CAUSE_ANNOTATION);
+}
+
+std::string_view also_affected(const model::Alarm& alarm) {
+    return value_of(alarm.annotations, AFFECTED_ANNOTATION);
 }
 
 bool is_own_cause(const model::Alarm& alarm) {

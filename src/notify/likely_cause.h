@@ -20,6 +20,7 @@ inline constexpr std::string_view LIKELY_CAUSE_FIELD = "likely_cause";
 [[nodiscard]] EventPtr with_cause(const EventPtr& event, const IncidentSource* source, bool names_incident = false);
 /// Empty if there is none.
 [[nodiscard]] std::string_view likely_cause(const model::Alarm& alarm);
+[[nodiscard]] std::string_view also_affected(const model::Alarm& alarm);
 /// Empty also if the summary of a firing alarm already says it.
 [[nodiscard]] std::string_view unstated_cause(const model::Alarm& alarm);
 /// The cause is in the alarm's own entity.

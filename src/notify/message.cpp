@@ -129,6 +129,7 @@ class MessageWriter {
         const std::string value = reading_ && !reading_->value.empty() ? ": " + reading_->value : "";
         set_headline("FIRING", summary_.empty() ? alarm_.name + located("on") + value : summary_);
         add(CAUSE_FACT, unstated_cause(alarm_));
+        add("Also affected", also_affected(alarm_));
         const model::Dimensions labels = labels_of(alarm_);
         const std::string_view severity = value_of(labels, "severity");
         add("Alarm", severity.empty() ? alarm_.name : fmt::format("{} ({} severity)", alarm_.name, severity));

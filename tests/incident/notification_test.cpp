@@ -33,6 +33,22 @@ TEST_CASE_FIXTURE(IncidentFixture, "every receiver type gets the cause that was 
     CHECK(network.mails.front().text.find(SLOW_DB) != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "a covered alarm is named in its cause's message and incident") {
+    route_by_incident("SLACK");
+    calls("web", "db");
+    slow_down_db();
+    resolve("web");
+    fire("db");
+    tracker->set_pending({{alarms["web"], START_MS, "db"}});
+    tracker->set_pending({{alarms["web"], START_MS, "db"}});
+    work();
+    pass(6'000);
+    CHECK(last_message_has("Also affected: web"));
+    const auto stored = incident::decode_firing(incident::encode_firing(*tracker->firings_of("default", "db").at(0)));
+    REQUIRE(stored->covered.size() == 1);
+    CHECK(stored->covered[0].title.ends_with(" on web"));
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "a notification does not wait, and its repeat has the cause") {
     method("hook", "WEBHOOK", 60);
     definition({"hook"});

@@ -99,8 +99,10 @@ std::vector<incident::PendingAlarm> IncidentComponent::alarms_about_to_fire() co
             const catalog::AlarmDefinition& definition = *view->definition;
             if (since_ms + definition.for_ms > horizon_ms) continue;
             const alarm::Indicator* indicator = alarm::find_indicator(definition.indicator);
+            const auto cause = view->covered_by.find(id);
             if (auto stored = uses_.alarms.store().find(definition.tenant, id))
-                out.push_back({std::move(stored), since_ms - (indicator != nullptr ? indicator->lag_ms : 0)});
+                out.push_back({std::move(stored), since_ms - (indicator != nullptr ? indicator->lag_ms : 0),
+                               cause == view->covered_by.end() ? "" : cause->second});
         }
     uses_.rules.visit_pending("", [&](model::Alarm record, int64_t for_ms) {
         const int64_t since_ms = record.state_updated_ms;

@@ -931,7 +931,7 @@ export type IncidentList = {
 
 export type IncidentTimelineEntry = {
   at_ms: number;
-  kind: "fired" | "resolved" | "acknowledged" | "event" | "cause";
+  kind: "fired" | "affected" | "resolved" | "acknowledged" | "event" | "cause";
   text: string;
   /** The page of the alarm or entity; may be empty. */
   path: string;

@@ -23,6 +23,7 @@ const CONTEXT_MS = 1_800_000,
   ROWS = 30,
   TIMELINE_MARKS = {
     fired: <Glyph s="alarm" />,
+    affected: <Glyph s="alarm" />,
     resolved: <Glyph s="ok" />,
     acknowledged: <Ico n="check" s />,
     event: <Ico n="deploy" s />,
