@@ -21,6 +21,8 @@ constexpr int64_t RECOVERY_MS = 3'600'000;
 constexpr int64_t RECOVERY_VALUES_MAX = 5;
 constexpr int64_t ACCEPT_MS_MIN = 3 * SEGMENT_MS_MAX;
 constexpr int64_t ACCEPT_MS_MAX = 6 * SEGMENT_MS_MAX;
+// Once weekends are known, a drop to 0 is more likely an outage than a new level.
+constexpr int64_t ZERO_ACCEPT_DELAY_MS = 66 * SEGMENT_MS_MAX;
 
 // Margins are fractions of the distance from the center to the usual limit.
 constexpr double VALUE_MARGIN = 0.2;
@@ -89,7 +91,8 @@ void RobustDetector::start_segment(int64_t time_ms) {
         range_.learn(segment_, age_ms());
     }
     if (!segment_.is_anomalous) accept_age_ms_.reset();
-    if (accept_age_ms_ && age_ms() >= *accept_age_ms_) {
+    const bool is_outage = segment_sum_ == 0 && range_.knows_weeks();
+    if (accept_age_ms_ && age_ms() >= *accept_age_ms_ + (is_outage ? ZERO_ACCEPT_DELAY_MS : 0)) {
         range_.accept_anomaly();
         accept_age_ms_.reset();
         firing_values_ = 0;

@@ -91,6 +91,14 @@ TEST_CASE("an outage leaves the range unchanged, and a lasting change becomes no
     CHECK(feed.hold(30, 100).alarms == 1);
 }
 
+TEST_CASE("a drop to 0 keeps firing over a weekend, but not forever") {
+    DetectorFeed feed(5);
+    feed.run(15 * feed.DAY, feed.daily);
+    CHECK(feed.hold(3 * feed.DAY, 0).firing_minutes == 3 * feed.DAY);
+    feed.hold(feed.DAY, 0);
+    CHECK(feed.hold(feed.DAY, 0).firing_minutes == 0);
+}
+
 TEST_CASE("earlier outages do not hide the next one") {
     for (const int days_apart : {1, 3, 7}) {
         CAPTURE(days_apart);
