@@ -1,6 +1,5 @@
 #include "app/components/kubernetes.h"
 
-#include "app/task.h"
 #include "ingest/kubernetes/event_map.h"
 #include "ingest/kubernetes/object_state.h"
 #include "ingest/scrape/kubernetes_access.h"
@@ -50,25 +49,24 @@ void KubernetesComponent::start() {
 }
 
 void KubernetesComponent::every_second() {
-    if (!is_started_ || !check_watches() || !shared_.leadership.may_act()) return;
+    if (!is_started_ || !check_watches() || !tasks_.empty()) return;
     const ingest::scrape::ScraperConfig& config = shared_.config.scrape;
-    const int64_t now_ms = shared_.clock.monotonic_ms();
-    const auto is_due = [now_ms](int64_t& deadline_ms, int64_t period_ms) {
-        if (now_ms < deadline_ms) return false;
-        deadline_ms = (now_ms - deadline_ms < period_ms ? deadline_ms : now_ms) + period_ms;
-        return true;
-    };
-    const auto launch = [this](Status (KubernetesComponent::*task)(), Failure* failure) {
-        return std::async(std::launch::async, [this, task, failure] {
+    if (config.kubernetes_state) repeat(&KubernetesComponent::write_state, config.interval_ms, &state_failure_);
+    if (config.kubernetes_events)
+        repeat(&KubernetesComponent::record_events, std::min(config.interval_ms, KUBERNETES_EVENTS_MS),
+               &event_failure_);
+}
+
+// A new thread for each run would leave its freed memory in one malloc arena after another.
+void KubernetesComponent::repeat(Status (KubernetesComponent::*task)(), int64_t period_ms, Failure* failure) {
+    tasks_.emplace_back([this, task, period_ms, failure] {
+        const int64_t start_ms = shared_.clock.monotonic_ms();
+        while (!*stopping_) {
             const Status done = (this->*task)();
             set_error(*failure, done.ok() ? "" : done.error().message);
-        });
-    };
-    if (config.kubernetes_state && !is_task_running(writing_) && is_due(next_state_ms_, config.interval_ms))
-        writing_ = launch(&KubernetesComponent::write_state, &state_failure_);
-    if (config.kubernetes_events && !is_task_running(recording_) &&
-        is_due(next_events_ms_, std::min(config.interval_ms, KUBERNETES_EVENTS_MS)))
-        recording_ = launch(&KubernetesComponent::record_events, &event_failure_);
+            if (stopped_.wait(period_ms - (shared_.clock.monotonic_ms() - start_ms) % period_ms)) return;
+        }
+    });
 }
 
 bool KubernetesComponent::check_watches() {
@@ -219,8 +217,8 @@ void KubernetesComponent::add_status(api::StatusFacts& out) const {
 
 void KubernetesComponent::stop() {
     *stopping_ = true;
-    for (const std::future<void>* task : {&writing_, &recording_})
-        if (task->valid()) task->wait();
+    stopped_.raise();
+    tasks_.clear();
 }
 
 }  // namespace belfry::app

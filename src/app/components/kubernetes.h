@@ -5,11 +5,11 @@
 #include "ingest/kubernetes/cluster_watch.h"
 #include "ingest/kubernetes/state_writer.h"
 
-#include <future>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace belfry::app {
@@ -23,6 +23,7 @@ class KubernetesComponent final : public Component {
         EventComponent& events;
     };
     KubernetesComponent(Shared& shared, Uses uses);
+    ~KubernetesComponent() override { stop(); }
 
     void start() override;
     void every_second() override;
@@ -43,6 +44,7 @@ class KubernetesComponent final : public Component {
 
     /// True if every informer has either listed or failed, or the grace period is over.
     [[nodiscard]] bool check_watches();
+    void repeat(Status (KubernetesComponent::*task)(), int64_t period_ms, Failure* failure);
     [[nodiscard]] Status write_state();
     [[nodiscard]] Status record_events();
     [[nodiscard]] Status store_events(std::vector<events::Event> found);
@@ -66,15 +68,12 @@ class KubernetesComponent final : public Component {
     Failure state_failure_;
     Failure event_failure_;
 
-    // Each group belongs to its task while that runs. Deadlines are monotonic.
-    ingest::kubernetes::StateWriter state_;
-    int64_t next_state_ms_ = 0;
-    std::future<void> writing_;
-
-    std::vector<Recorded> recorded_;  // by informer
+    ingest::kubernetes::StateWriter state_;  // belongs to write_state
+    std::vector<Recorded> recorded_;         // by informer; this and the next belong to record_events
     events::StoredIds stored_;
-    int64_t next_events_ms_ = 0;
-    std::future<void> recording_;
+
+    const EventFlag stopped_;
+    std::vector<std::jthread> tasks_;
 };
 
 }  // namespace belfry::app
