@@ -63,7 +63,7 @@ $(TRACE_PAGES)/bin/jaeger-query:
 $(TRACE_PAGES)/zipkin-lens/index.html: | $(TRACE_PAGES)/bin/jaeger-query
 	@mvn -q dependency:copy -Dartifact=io.zipkin:zipkin-lens:3.5.1 -DoutputDirectory=$(TRACE_PAGES) -Dmdep.stripVersion=true
 	@cd $(TRACE_PAGES) && jar xf zipkin-lens.jar zipkin-lens && touch zipkin-lens/index.html
-clients: release alertmanager-oracle pxapi-test capture-clients $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
+clients: release alertmanager-oracle import-oracle pxapi-test capture-clients $(KAFKA_CLIENTS) $(SDKS)/python/.installed $(SDKS)/java/Shop.class $(SDKS)/go/shop $(TRACE_PAGES)/bin/jaeger-query $(TRACE_PAGES)/zipkin-lens/index.html
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/sdk_clients.py
 	@BELFRY=build/release/belfry SDKS=$(SDKS) python3 tests/e2e/kafka_newer_clients.py
 	@$(KAFKA_ORACLE)
@@ -110,6 +110,11 @@ $(SDKS)/alertmanager-%/alertmanager:
 alertmanager-oracle: release $(PEERS) $(ALERTMANAGER)
 	@BELFRY=build/release/belfry PROMETHEUS=build/peers/usr/bin/prometheus ALERTMANAGER=$(ALERTMANAGER) python3 -B tests/e2e/alertmanager_oracle/run.py
 
+## import-oracle: imports a real Prometheus and compares over 100 queries; VictoriaMetrics reads the export; part of clients
+.PHONY: import-oracle
+import-oracle: release $(PEERS)
+	@PATH="$$PWD/build/peers/usr/bin:$$PATH" BELFRY=build/release/belfry python3 -B tests/e2e/import_oracle.py
+
 ## kafka-applications: Kafka Streams, Connect, MirrorMaker 2 and Kafka's tools across restarts and failovers; part of clients
 .PHONY: kafka-applications
 kafka-applications: release $(SDKS)/kafka/.installed
@@ -122,6 +127,15 @@ $(KUBERNETES)/bin/helm:
 	@micromamba create -q -y -p $(KUBERNETES) -c conda-forge kubernetes-server=1.34 kubernetes-helm=4 etcd prometheus=2.34 >/dev/null
 test-kubernetes: release test-deps $(KUBERNETES)/bin/helm
 	@BELFRY=build/release/belfry BELFRY_KUBERNETES=$(KUBERNETES) TEST_JOBS=1 python3 tests/e2e/run.py kubernetes_cluster_test kubernetes_chart_test kubernetes_drills_test kubernetes_monitoring_test
+
+## test-grafana: compares the panels of the Grafana dashboards in DASHBOARDS=directory with Grafana's own library
+.PHONY: test-grafana
+GRAFANA_PACKAGES ?= build/grafana
+$(GRAFANA_PACKAGES)/node_modules:
+	@npm install --silent --ignore-scripts --prefix $(GRAFANA_PACKAGES) @grafana/data@11.6.1 react@18 react-dom@18
+test-grafana: $(GRAFANA_PACKAGES)/node_modules web/node_modules/.package-lock.json
+	@web/node_modules/.bin/esbuild web/test/grafana/compare.ts --bundle --format=esm --platform=node --log-level=warning --outfile=$(GRAFANA_PACKAGES)/compare.mjs
+	@TZ=UTC GRAFANA_PACKAGES=$(abspath $(GRAFANA_PACKAGES)) node $(GRAFANA_PACKAGES)/compare.mjs "$(or $(DASHBOARDS),$(error Set DASHBOARDS to a directory of Grafana dashboards))"
 
 ## test-s3: the S3 client, backups and archives against SeaweedFS, in a network namespace (as root); BUILD=release tests the release
 .PHONY: test-s3

@@ -85,7 +85,12 @@ const PODS = dashboard(
     {
       title: 'Routes',
       type: 'table',
-      targets: [{ refId: 'RPS', expr: sample('floor(time() / 1200) % 4', { route: '/cart' }) }],
+      targets: [
+        {
+          refId: 'RPS',
+          expr: sample('scalar(floor(vector(time() / 1200))) % 4', { route: '/cart' }),
+        },
+      ],
       transformations: [{ id: 'timeSeriesTable', options: { RPS: { stat: 'max' } } }],
     },
     {
@@ -108,7 +113,7 @@ const PODS = dashboard(
       title: 'Queue',
       type: 'timeseries',
       targets: [
-        { expr: 'vector(10 ^ (floor(time() / 1200) % 5) - 1)', legendFormat: '{{ waiting }}' },
+        { expr: '10 ^ (floor(vector(time() / 1200)) % 5) - 1', legendFormat: '{{ waiting }}' },
       ],
       options: { legend: { calcs: ['max'] } },
       fieldConfig: {
@@ -119,7 +124,7 @@ const PODS = dashboard(
       title: 'Health',
       type: 'state-timeline',
       targets: [
-        { expr: 'vector(floor(time() / 3000) % 2)', legendFormat: 'web' },
+        { expr: 'floor(vector(time() / 3000)) % 2', legendFormat: 'web' },
         { expr: 'vector(1)', legendFormat: 'db' },
       ],
       fieldConfig: {

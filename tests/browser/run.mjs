@@ -14,7 +14,9 @@ import { journeys as chartActions } from './chart_actions.mjs';
 import { journeys as charts } from './charts.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
 import { journeys as entities } from './entities.mjs';
+import { journeys as kubernetes } from './kubernetes.mjs';
 import { journeys as fleet } from './fleet.mjs';
+import { journeys as grafana } from './grafana.mjs';
 import { journeys as guide } from './guide.mjs';
 import { journeys as live } from './live.mjs';
 import { journeys as logSearch } from './log_search.mjs';
@@ -63,7 +65,9 @@ const all = [
   ...live,
   ...fleet,
   ...entities,
+  ...kubernetes,
   ...causes,
+  ...grafana,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 let server,

@@ -9,7 +9,7 @@ import { toneClass } from './gauge.tsx';
 import { SELECTION_KEYS, useSelection } from './selection.tsx';
 
 const NAME_PX = 132, // .timeline-lane's first column
-  TICK_PX = 110,
+  TICK_PX = 64,
   CHARACTER_PX = 7,
   COLORS = 8;
 
