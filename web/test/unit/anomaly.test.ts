@@ -24,6 +24,12 @@ test('an anomaly alarm finds its series despite the labels that its monitor repl
   assert.ok(!isResultOf(series, { ...alarm, region: 'us' }, monitor));
 });
 
+test('an anomaly alarm on a counter watches its rate', () => {
+  const watched = (query: string) => newMonitor('m', { query }).query;
+  assert.equal(watched('orders_total{shop="a"}'), 'rate(orders_total{shop="a"}[5m])');
+  assert.equal(watched('a_total{} / b_total{}'), 'a_total{} / b_total{}');
+});
+
 test('a suggested name is not taken', () => {
   assert.equal(unusedName('CPU', ['CPU', 'CPU (2)']), 'CPU (3)');
 });

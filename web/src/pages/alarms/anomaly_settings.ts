@@ -22,13 +22,21 @@ const UNIT_NAMES: readonly (readonly [Unit, string])[] = [
 export const unitNamed = (name = ''): Unit | null =>
   UNIT_NAMES.find(([, n]) => n === name)?.[0] ?? (isUnit(name) ? name : unitFromWord(name));
 
-export const querySettings = ({ query, language, unit }: ChartQuery) =>
-  ({
+/** A counter only grows, so its rate is what can be unusual. */
+const counterAsRate = (source: ChartQuery): ChartQuery =>
+  /^[\w:]+_total(\{[^{}]*\})?$/.test(source.query.trim())
+    ? { query: `rate(${source.query.trim()}[5m])` }
+    : source;
+
+export function querySettings(source: ChartQuery) {
+  const { query, language, unit } = counterAsRate(source);
+  return {
     query,
     language: language === 'logql' ? 'logql' : 'promql',
     unit: UNIT_NAMES.find(([u]) => u === unit)?.[1],
     tail: onlyHighIsBad(query) ? 'right' : 'two',
-  }) as const;
+  } as const;
+}
 
 export const newMonitor = (name: string, query: ChartQuery): Monitor => ({
   name,

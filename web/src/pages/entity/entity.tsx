@@ -21,6 +21,7 @@ import { range } from '../../state/time.ts';
 import { pageTitle } from '../../state/title.ts';
 import { href, page, param } from '../../state/url.ts';
 import { HostStatus } from './host.tsx';
+import { CoveredAlarms } from './covered.tsx';
 import { Incident } from './incident.tsx';
 import { KubernetesState } from './kubernetes.tsx';
 import { LogsTab } from './logs.tsx';
@@ -117,6 +118,7 @@ function Content({ entity }: { entity: EntityDetail }) {
   return (
     <>
       {!!firing?.alarms.length && <Incident entity={entity} firing={firing} />}
+      <CoveredAlarms entity={entity} />
       <LinkTabs
         class="entity-tabs"
         label={`Views of ${entity.name}`}
