@@ -126,6 +126,10 @@ void Graph::add(const Observation& observation, int64_t seen_ms) {
     const std::string_view kind = observation.labels().get("kind");
     if (Entity* object = kind == "Node" ? host : workload; object != nullptr && !kind.empty()) object->kind = kind;
 
+    // Spans and logs may name only the pod.
+    if (workload == nullptr && pod != nullptr)
+        for (const auto& [relation, other] : pod->relations)
+            if (other->ref.type == EntityType::workload) workload = &entities_.at(other->ref);
     for (Entity* place : {container, pod, workload, host})
         relate(service, Relation::runs_on, place);
     relate(container, Relation::runs_on, pod != nullptr ? pod : host);
