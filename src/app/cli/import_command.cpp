@@ -5,6 +5,7 @@
 #include "app/cli/history/retry.h"
 #include "app/cli/table.h"
 #include "base/ascii.h"
+#include "base/file.h"
 #include "base/plural.h"
 #include "base/text.h"
 #include "http/url.h"
@@ -206,6 +207,16 @@ Status import_stream(PartSender& sender, std::FILE* input, const config::Command
     return sender.flush();
 }
 
+/// Adds a hint if the user probably meant another kind of source.
+Outcome file_import_failed(const std::string& file, Error error) {
+    const std::string directory = parent_dir(file);
+    if (error.code == Code::not_found && file.find(':') != std::string::npos)
+        error.message += "; a Prometheus URL must begin with http:// or https://";
+    else if (file.ends_with(".jsonl.gz") && real_file_system().exists(export_manifest_path(directory)))
+        error.message += fmt::format("; import the export directory {} instead, optionally with --signals", directory);
+    return failed(error);
+}
+
 enum class ImportSource { file, directory, prometheus };
 
 /// Rejects the options of other sources.
@@ -243,12 +254,13 @@ Outcome import_command(const config::CommandLine& line, const Remote& remote, st
     std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(nullptr, &std::fclose);
     if (line.file != "-") {
         file.reset(std::fopen(line.file.c_str(), "rbe"));
-        if (file == nullptr) return failed(errno_error(fmt::format("open {}", line.file), errno));
+        if (file == nullptr)
+            return file_import_failed(line.file, errno_error(fmt::format("open {}", line.file), errno));
         input = file.get();
     }
     PartSender sender(line, server);
     if (Status sent = import_stream(sender, input, line); !sent.ok())
-        return failed(std::move(sent).error().context("import {}", line.file));
+        return file_import_failed(line.file, std::move(sent).error().context("import {}", line.file));
     if (line.dry_run) return {.out = line.json ? sender.report_json() : sender.report()};
     if (line.json) return {.out = fmt::format("{{\"accepted_bytes\":{}}}\n", sender.sent_bytes())};
     return {.out = fmt::format("{} of metrics accepted\n", format_size(static_cast<double>(sender.sent_bytes())))};

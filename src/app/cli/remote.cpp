@@ -38,9 +38,14 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
     http::ClientOptions options{.base_url = url, .proxy = {.environment = http::ProxyEnvironment::automatic}};
     if (line.command == config::Command::status || line.command == config::Command::cluster_status)
         options.read_timeout_ms = STATUS_TIMEOUT_MS;
-    auto send = [options = std::move(options), key](const http::ClientRequest& request) {
+    const std::string key_dir = key == line.key ? "" : line.data_dir;
+    auto send = [options = std::move(options), key, key_dir](const http::ClientRequest& request) {
+        std::string current_key = key;
+        if (!key_dir.empty())  // a restart during a long command replaces the data directory's key
+            if (const auto local = api::LocalAccess::read(key_dir); local.ok() && local->url == options.base_url)
+                current_key = local->key;
         http::ClientRequest with_key = request;
-        if (!key.empty()) with_key.headers.emplace_back("Authorization", "Bearer " + key);
+        if (!key.empty()) with_key.headers.emplace_back("Authorization", "Bearer " + current_key);
         return http::send(options, with_key);
     };
     return Remote(url, std::move(send));
