@@ -67,6 +67,11 @@ std::string exception_title(const Exception& exception) {
     if (std::ranges::count(GENERIC_TYPES, type) == 0) return std::string(type);
     // The title is also an alarm's label, so it must not vary with the IDs in the example.
     std::string out = normalize_message(exception.message);
+    // An HTTP status before its reason phrase is no ID: "429 Too Many Requests".
+    if (const std::string& text = exception.message; text.find_first_not_of("0123456789") == 3 &&
+                                                     (text[0] == '4' || text[0] == '5') && text[3] == ' ' &&
+                                                     text[4] >= 'A' && text[4] <= 'Z')
+        out.replace(0, 1, text, 0, 3);
     if (out.size() > TITLE_BYTES_MAX)
         out = out.substr(0, utf8_prefix(std::string_view(out).substr(0, TITLE_BYTES_MAX))) + "…";
     out.resize(out.find_last_not_of('.') + 1);

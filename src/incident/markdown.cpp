@@ -1,6 +1,7 @@
 #include "incident/markdown.h"
 
 #include "base/ascii.h"
+#include "base/plural.h"
 #include "notify/message.h"
 #include "templates/humanize.h"
 
@@ -52,11 +53,24 @@ class MarkdownExport {
             out_ += "The incident has not been analyzed.\n";
             return;
         }
-        out_ += detail_.cause ? cause_item(*detail_.cause) : "The analysis found no confident cause.\n";
+        out_ += detail_.cause ? cause_item(*detail_.cause) : "No likely cause found.\n";
         std::string others;
-        for (const insight::Cause& cause : detail_.report->causes)
-            if (!detail_.cause || cause.entity != detail_.cause->entity) others += cause_item(cause);
+        std::string unconnected;
+        size_t weak_count = 0;
+        for (const insight::Cause& cause : detail_.report->causes) {
+            if (detail_.cause && cause.entity == detail_.cause->entity) continue;
+            if (cause.confidence < insight::NOTABLE_CAUSE)
+                ++weak_count;
+            else if (cause.is_unconnected)
+                unconnected += fmt::format("- {}\n", link(cause.summary, cause.entity.page_path()));
+            else
+                others += cause_item(cause);
+        }
         if (!others.empty()) out_ += "\nOther findings:\n\n" + others;
+        if (!unconnected.empty())
+            out_ += "\nAt the same time, with no known connection to the incident:\n\n" + unconnected;
+        if (weak_count > 0)
+            out_ += fmt::format("\nThe incident's page also lists {}.\n", plural(weak_count, "weak candidate"));
         if (!detail_.report->not_examined.empty()) out_ += "\nNot examined:\n\n";
         for (const insight::Omission& omission : detail_.report->not_examined)
             out_ += fmt::format("- {}: {}\n", omission.signal, markdown_text(omission.reason));
@@ -74,7 +88,7 @@ class MarkdownExport {
     }
 
     [[nodiscard]] std::string cause_item(const insight::Cause& cause) const {
-        std::string item = fmt::format("- {} (confidence {:.0f}%)\n", link(cause.summary, cause.entity.page_path()),
+        std::string item = fmt::format("- {} (confidence {:.0f} %)\n", link(cause.summary, cause.entity.page_path()),
                                        cause.confidence * 100);
         for (const insight::Evidence& evidence : cause.evidence)
             item += fmt::format("  - {}\n", link(evidence.summary, evidence.path));

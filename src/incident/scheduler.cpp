@@ -18,8 +18,8 @@ constexpr int64_t EARLY_REFRESH_MS = 30'000;
 constexpr int64_t SHARED_WINDOW_MS = 120'000;
 /// A condition holds some time after the failure began.
 constexpr int64_t DETECTION_LAG_MS = 60'000;
-/// How long is unknown, and a baseline that includes the failure hides it. These gaps before the analyzed window suit a
-/// rule over five minutes, a new service with little history, and a gradual failure or a late alarm.
+/// Unless request metrics show the onset, the baseline may include the failure. These gaps before the analyzed window
+/// suit a rule over five minutes, a new host with little history, and a gradual failure or a late alarm.
 constexpr std::array<int64_t, 3> BASELINE_GAPS_MS = {240'000, 0, 1'740'000};
 /// No further gap is tried after a cause with this confidence.
 constexpr double CLEAR_CAUSE = 0.8;
@@ -87,7 +87,7 @@ std::optional<insight::Findings> AnalysisScheduler::examine(const Firing& lead, 
         insight::Windows with_gap = windows;
         with_gap.baseline_start_ms -= gap_ms;
         with_gap.baseline_end_ms -= gap_ms;
-        std::optional<insight::Findings> findings = parts_.examine(lead.tenant, with_gap);
+        std::optional<insight::Findings> findings = parts_.examine(lead, with_gap);
         if (!findings) return std::nullopt;
         const std::optional<insight::Cause> cause = claimed_cause(lead, Explainer(*findings).report(lead));
         const std::pair rank(cause ? cause->confidence : 0, findings->all.size());

@@ -20,8 +20,8 @@ class AnalysisScheduler {
         const Clock& clock;  // the references outlive this
         const insight::InsightConfig& config;
         Tracker& tracker;
-        /// Returns nothing if it was canceled.
-        std::function<std::optional<insight::Findings>(const std::string& tenant, const insight::Windows&)> examine;
+        /// Aligns the windows to the onset in the alarm's service. Returns nothing if it was canceled.
+        std::function<std::optional<insight::Findings>(const Firing& lead, const insight::Windows&)> examine;
         /// Returns the report's ID.
         std::function<std::string(const Firing&, int64_t at_ms, insight::Report)> store;
         std::function<int64_t()> cpu_ns;  // of the calling thread

@@ -3,6 +3,8 @@
 #include "base/ascii.h"
 #include "http/url.h"
 #include "insight/collector.h"
+#include "insight/onset.h"
+#include "insight/topology.h"
 #include "model/internal_tenant.h"
 
 #include <algorithm>
@@ -14,6 +16,7 @@ namespace {
 constexpr int64_t BASELINE_PER_INCIDENT = 4;
 constexpr int64_t DEFAULT_BASELINE_MS_MIN = 10 * 60'000LL;
 constexpr int64_t DEFAULT_BASELINE_MS_MAX = 6 * 3'600'000LL;
+constexpr int64_t ONSET_SEARCH_MS_MAX = 400;
 constexpr int64_t LAST_SEEN_TOLERANCE_MS = 3'600'000;  // the times of the entity index are approximate
 
 struct CollectorJob {
@@ -55,7 +58,12 @@ void add_indexed_relations(const entity::Graph& graph, Findings& out) {
                 out.environments[ref].emplace(environment);
         for (const auto& [relation, other] : known.relations) {
             if (other->last_seen_ms < since_ms) continue;
-            if (relation == entity::Relation::calls) out.calls.push_back({ref, other->ref});
+            if (relation == entity::Relation::calls) {
+                const model::EntityRef callee = as_called_from(other->ref, ref.environment);
+                out.calls.push_back({ref, callee});
+                // The state of a shared dependency still concerns every environment.
+                if (callee != other->ref) out.placements.push_back({callee, other->ref});
+            }
             if (relation == entity::Relation::runs_on) out.placements.push_back({ref, other->ref});
         }
     }
@@ -73,11 +81,12 @@ std::string default_evidence_path(const Finding& finding, const Evidence& eviden
     return fmt::format("{}{}t={}..{}", path, path.find('?') == path.npos ? '?' : '&', from_ms, windows.end_ms);
 }
 
-void complete_evidence(Findings& findings) {
-    for (Finding& finding : findings.all) {
+void complete_evidence(std::vector<Finding>& findings, const Windows& windows) {
+    for (Finding& finding : findings) {
+        complete_evidence(finding.other_callers, windows);
         for (Evidence& evidence : finding.evidence) {
             if (evidence.summary.empty()) evidence.summary = finding.summary;
-            if (evidence.path.empty()) evidence.path = default_evidence_path(finding, evidence, findings.windows);
+            if (evidence.path.empty()) evidence.path = default_evidence_path(finding, evidence, windows);
         }
     }
 }
@@ -87,13 +96,28 @@ void complete_evidence(Findings& findings) {
 Findings Analyzer::examine(const std::string& tenant,
                            const Windows& windows,
                            const query::BudgetLimits& limits,
-                           const query::Client& client) const {
+                           const query::Client& client,
+                           const std::optional<OnsetScope>& onset) const {
     const int64_t deadline_ms = parts_.clock.monotonic_ms() + parts_.config.timeout_ms;
     const auto snapshot = parts_.entities.current(tenant);
     query::Workers calling_thread(0);
     query::Workers& workers = limits.is_background ? calling_thread : parts_.workers;
     const promql::Engine engine(parts_.sources.metrics, workers);
-    const CollectorInput input{parts_.clock, parts_.sources, engine, workers, *snapshot, windows};
+    CollectorInput input{parts_.clock, parts_.sources, engine, workers, *snapshot, windows};
+    Findings out;
+    if (onset) {
+        std::optional<model::EntityRef> scope = onset->entity;
+        if (scope)
+            if (const auto matches = find(tenant, *scope, true); !matches.empty()) scope = matches.front();
+        query::BudgetLimits own = limits;
+        own.wall_ms_max = ONSET_SEARCH_MS_MAX;
+        query::Context context(tenant, own, parts_.clock, client);
+        if (const Result<Windows> aligned = align_to_onset(input, context, scope, onset->environment); aligned.ok())
+            input.windows = *aligned;
+        else
+            out.not_examined.push_back(
+                {"metrics", "Onset detection did not finish, so the baseline may include the problem"});
+    }
     const auto collect_tenant_events = [&tenant](const CollectorInput& from, query::Context& context, Findings& found) {
         return collect_events(from, tenant, context, found);
     };
@@ -113,14 +137,14 @@ Findings Analyzer::examine(const std::string& tenant,
         run_collector(jobs[index], input, own, client);
     });
 
-    Findings out{.windows = windows};
+    out.windows = input.windows;
     for (CollectorJob& job : jobs)
         merge_findings(job.found, out);
     if (snapshot->scanned_ms == 0 || snapshot->graph.observations().is_truncated())
         out.not_examined.push_back(
             {"metrics", "The entity index is incomplete, so some hosts and pods are not linked to their services"});
     add_indexed_relations(snapshot->graph, out);
-    complete_evidence(out);
+    complete_evidence(out.all, out.windows);
     return out;
 }
 

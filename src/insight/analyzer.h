@@ -18,6 +18,12 @@ class Workers;
 
 namespace belfry::insight {
 
+/// Whose onset the windows of an examination are aligned to.
+struct OnsetScope {
+    std::optional<model::EntityRef> entity;
+    std::string environment;
+};
+
 /// Runs the collectors. It keeps no state. Any thread.
 class Analyzer {
   public:
@@ -34,10 +40,12 @@ class Analyzer {
 
     /// The expensive half of an analysis; `rank` is the other. It ends after `insights.timeout`. `limits` apply to each
     /// collector, and one that fails becomes an omission. With background limits, it uses only the calling thread.
+    /// Without `onset`, the windows are used exactly.
     [[nodiscard]] Findings examine(const std::string& tenant,
                                    const Windows& windows,
                                    const query::BudgetLimits& limits,
-                                   const query::Client& client = {}) const;
+                                   const query::Client& client = {},
+                                   const std::optional<OnsetScope>& onset = {}) const;
 
     /// The entity that some labels describe, under the name that findings use. Never waits.
     [[nodiscard]] std::optional<model::EntityRef> resolve(const std::string& tenant,

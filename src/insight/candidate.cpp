@@ -39,6 +39,12 @@ bool repeats_spans(const Finding& finding, const Candidate& candidate) {
     });
 }
 
+const Finding& as_seen_by(const Finding& finding, const std::set<model::EntityRef>& callers) {
+    const auto is_wanted = [&](const Finding& one) { return one.caller && callers.contains(*one.caller); };
+    const auto other = std::ranges::find_if(finding.other_callers, is_wanted);
+    return is_wanted(finding) || other == finding.other_callers.end() ? finding : *other;
+}
+
 void cite_finding(const Finding& finding, Cause& cause) {
     for (const Evidence& evidence : finding.evidence)
         if (cause.evidence.size() < EVIDENCE_PER_CAUSE &&
@@ -71,7 +77,7 @@ double Candidate::score() const {
     return 1 - doubt;
 }
 
-Cause Candidate::describe(const model::EntityRef& entity) const {
+Cause Candidate::describe(const model::EntityRef& entity, const std::set<model::EntityRef>& callers) const {
     std::vector<WeightedFinding> sorted = findings;
     std::ranges::stable_sort(sorted, std::greater<>(), &WeightedFinding::weight);
     WeightedFinding lead = sorted.front();
@@ -79,11 +85,20 @@ Cause Candidate::describe(const model::EntityRef& entity) const {
     for (const WeightedFinding& state : {heaviest(STATE_KINDS), heaviest({FindingKind::change})})
         if (state.weight > LEADING_STATE_SHARE * sorted.front().weight) lead = state;
 
-    Cause cause{.entity = entity, .summary = lead.finding->summary};
-    cite_finding(*lead.finding, cause);
-    if (lead.consequence != nullptr) {
-        cause.summary += "; " + as_clause(*lead.consequence);
-        cite_finding(*lead.consequence, cause);
+    // A symptom that is confined to a host, pod or version names it.
+    const Finding* detail = lead.consequence;
+    if (const Finding* attribute = heaviest({FindingKind::attribute}).finding;
+        attribute != nullptr && DEGRADATION_KINDS.contains(lead.finding->kind) &&
+        (attribute->peer || !attribute->version.empty()) &&
+        attribute->strength >= EVIDENCE_SHARE_MIN * lead.finding->strength)
+        detail = attribute;
+
+    Cause cause{.entity = entity};
+    for (const Finding* part : {lead.finding, detail}) {
+        if (part == nullptr) continue;
+        const Finding& seen = as_seen_by(*part, callers);
+        cause.summary += part == lead.finding ? seen.summary : "; " + as_clause(seen);
+        cite_finding(seen, cause);
     }
     for (const WeightedFinding& item : sorted) {
         if (item.finding->strength < EVIDENCE_SHARE_MIN * lead.finding->strength || repeats_spans(*item.finding, *this))

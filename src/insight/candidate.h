@@ -57,8 +57,8 @@ struct Candidate {
     [[nodiscard]] double strength(KindSet kinds) const;
     /// From 0 to 1. Related findings count once, and independent ones add up.
     [[nodiscard]] double score() const;
-    /// Without a confidence. It has at least one finding.
-    [[nodiscard]] Cause describe(const model::EntityRef& entity) const;
+    /// Without a confidence. It has at least one finding. It prefers to cite the calls of `callers`.
+    [[nodiscard]] Cause describe(const model::EntityRef& entity, const std::set<model::EntityRef>& callers) const;
 };
 
 }  // namespace belfry::insight

@@ -55,6 +55,8 @@ struct Finding {
     std::string summary;   // a sentence that names the entity, without a final period
     /// At least one. The analyzer fills in an empty `summary` or `path`.
     std::vector<Evidence> evidence;
+    std::optional<model::EntityRef> caller;  // whose client spans show it
+    std::vector<Finding> other_callers;      // the same change as they see it
 };
 
 /// An edge of the call graph, healthy or not. The counts are 0 if unknown.

@@ -19,6 +19,7 @@ constexpr double REGULAR_LOG_SHARE = 0.9;        // a statement that fewer reque
 constexpr double UNTRACED_LOG_RELEVANCE = 0.33;  // without trace IDs, the traffic mix may have changed
 constexpr double LOG_SHORTFALL = 0.6;            // of the usual lines: two statements can share a pattern
 constexpr double LOG_DROP_SCORE_MIN = 3;
+constexpr double STEADY_LOG_LINES_MIN = 10;  // the first of fewer lines does not show when collection began
 constexpr double REWORDED_LOG_RELEVANCE = 0.3;
 
 /// The lines of one pattern in one window.
@@ -128,12 +129,14 @@ MissingLines find_missing_lines(const ComparedPattern& pattern, const ComparedPa
 /// Finds the changes in the logs of one entity. All arguments outlive it.
 class LogComparison {
   public:
-    LogComparison(const CollectorInput& input, const model::EntityRef& ref, EntityLogs& logs)
+    LogComparison(const CollectorInput& input, const model::EntityRef& ref, EntityLogs& logs, int64_t tenant_first_ns)
         : entities_(input.entities),
           ref_(ref),
           logs_(logs),
           periods_{baseline_period(input.windows), incident_period(input.windows)},
           patterns_(mine_log_patterns(logs, periods_)),
+          collected_since_ns_(std::ranges::all_of(patterns_, &ComparedPattern::is_problem) ? tenant_first_ns
+                                                                                           : logs.first_ns),
           traffic_growth_(find_traffic_growth()),
           collection_began_(logs.is_new &&
                             std::ranges::count(patterns_, std::string_view("info"), &ComparedPattern::level) > 0) {}
@@ -183,9 +186,13 @@ class LogComparison {
     }
 
   private:
-    /// The minutes that the sampled lines of a pattern stand for.
+    /// The minutes that the sampled lines of a pattern stand for, without the time before collection began.
     [[nodiscard]] double minutes_of(const ComparedPattern& pattern, size_t window) const {
-        return coverage_of(pattern, window) * static_cast<double>(periods_[window].length_ns()) / 60e9;
+        PeriodNs period = periods_[window];
+        if (logs_.windows[window].stored_lines >= STEADY_LOG_LINES_MIN && period.contains(collected_since_ns_) &&
+            (window == LOG_BASELINE || logs_.is_new))
+            period.from_ns = collected_since_ns_;
+        return coverage_of(pattern, window) * static_cast<double>(period.length_ns()) / 60e9;
     }
     [[nodiscard]] double coverage_of(const ComparedPattern& pattern, size_t window) const {
         return is_error_log_level(pattern.level) ? logs_.windows[window].error_coverage
@@ -309,6 +316,7 @@ class LogComparison {
     const EntityLogs& logs_;
     const std::array<PeriodNs, 2> periods_;
     const std::vector<ComparedPattern> patterns_;
+    const int64_t collected_since_ns_;  // an entity that logs only problems was silent, not absent
     const double traffic_growth_;
     const bool collection_began_;  // as opposed to a service that logs only when something is wrong
     std::vector<std::pair<Finding, const ComparedPattern*>> found_;
@@ -319,6 +327,9 @@ class LogComparison {
 Status collect_logs_within(const CollectorInput& input, query::Context& context, LogReadLimits limits, Findings& out) {
     auto sample = TRY(read_log_sample(input, context, limits, out.not_examined));
     std::optional<std::map<model::EntityRef, LoggedOperations>> operations;
+    int64_t first_ns = INT64_MAX;
+    for (const auto& [ref, logs] : sample)
+        first_ns = std::min(first_ns, logs.first_ns);
     for (auto& [ref, logs] : sample) {
         TRY(context.check());
         if (logs.patterns.others() > 0) {
@@ -326,7 +337,7 @@ Status collect_logs_within(const CollectorInput& input, query::Context& context,
                 {"logs", fmt::format("The logs of {} have too many patterns to compare", ref.name)});
             continue;
         }
-        LogComparison comparison(input, ref, logs);
+        LogComparison comparison(input, ref, logs, first_ns);
         if (comparison.needs_operations()) {
             if (!operations) operations = read_logged_operations(input, context, out.not_examined);
             comparison.find_silent_operations((*operations)[ref]);

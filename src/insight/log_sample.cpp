@@ -132,6 +132,7 @@ class LogSampler {
         const auto kind =
             sender.logs.patterns.add(log_line_label(line, model::LEVEL_LABEL), log_statement_of(line.text, buffer_), 0);
         if (!kind) return;
+        sender.logs.first_ns = std::min(sender.logs.first_ns, line.time_ns);
         const std::string_view trace_id = log_line_label(line, "trace_id");
         const uint64_t request = trace_id.empty()
                                      ? hash64(line.stream.bytes(), static_cast<uint64_t>(line.time_ns / SECOND_NS))
@@ -195,6 +196,8 @@ class LogSampler {
                 const auto stream = streams_.find(extent.stream.bytes());
                 if (stream == streams_.end() || stream->second == nullptr || !stream->second->is_sampled) return {};
                 TRY(read(columns));
+                int64_t& first_ns = stream->second->logs.first_ns;
+                first_ns = std::min(first_ns, skipped_ns > 0 ? period.from_ns : extent.begin_ns);
                 const auto lines = static_cast<double>(extent.lines);
                 const double errors =
                     is_error_log_level(extent.stream.get(model::LEVEL_LABEL))

@@ -37,7 +37,8 @@ struct EntityLogs {
     };
     logql::FoundPatterns patterns{INT64_MAX};  // of both windows
     std::array<Window, 2> windows;
-    bool is_new = false;  // it has no lines in the baseline or during the day before
+    int64_t first_ns = INT64_MAX;  // no line in the windows is older
+    bool is_new = false;           // it has no lines in the baseline or during the day before
 };
 
 struct LogReadLimits {

@@ -61,7 +61,8 @@ bool Ranking::has_only_demo_services() const {
 
 Report Ranking::report(const std::optional<model::EntityRef>& scope, std::string_view environment) const {
     if (scope && !scope->environment.empty()) environment = scope->environment;
-    const std::set<size_t> scope_nodes = scope ? topology_.find(*scope) : std::set<size_t>();
+    const std::set<size_t> scope_nodes =
+        scope ? topology_.find(as_called_from(*scope, environment)) : std::set<size_t>();
     const bool is_demo =
         environment == model::DEMO_ENVIRONMENT ||
         std::ranges::any_of(scope_nodes, [this](size_t node) { return is_demo_node(topology_[node]); }) ||
@@ -81,9 +82,13 @@ Report Ranking::report(const std::optional<model::EntityRef>& scope, std::string
     });
     scores.resize(std::min(scores.size(), CAUSES_PER_REPORT));
 
+    std::set<model::EntityRef> callers;
+    for (const size_t node : topology_.reachable(scope_nodes, &Topology::Node::callees))
+        callers.insert(topology_[node].entity);
     Report out{.windows = findings_.windows, .scope = scope, .not_examined = findings_.not_examined};
     for (const auto& [score, node] : scores) {
-        out.causes.push_back(candidates_[node].describe(topology_[node].entity));
+        out.causes.push_back(candidates_[node].describe(topology_[node].entity, callers));
+        out.causes.back().is_unconnected = relevance[node] <= UNRELATED_RELEVANCE;
         out.causes.back().confidence = confidence_of(score, scores.front().first);
     }
     return out;

@@ -22,6 +22,7 @@ void write_entity(JsonWriter& json, const model::EntityRef& entity) {
 
 void write_cause(JsonWriter& json, const Cause& cause) {
     write_entity(json.begin_object().key("entity"), cause.entity);
+    if (cause.is_unconnected) json.field("unconnected", true);
     json.field("confidence", cause.confidence).field("summary", cause.summary).key("evidence").begin_array();
     for (const Evidence& evidence : cause.evidence) {
         json.begin_object().field("summary", evidence.summary).field("language", evidence.language);
@@ -51,6 +52,7 @@ model::EntityRef read_entity(const JsonView& json) {
 
 Cause read_cause(const JsonView& json) {
     Cause cause{read_entity(json.get("entity")), json.double_or("confidence", 0), json.string_or("summary", ""), {}};
+    cause.is_unconnected = json.bool_or("unconnected", false);
     const JsonView evidence = json.get("evidence");
     for (size_t i = 0; i < evidence.size(); ++i) {
         const JsonView item = evidence.at(i);

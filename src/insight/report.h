@@ -15,6 +15,8 @@ namespace belfry::insight {
 
 /// From this confidence on, a notification repeats a cause.
 inline constexpr double CONFIDENT_CAUSE = 0.5;
+/// Text reports only count the candidates below this confidence.
+inline constexpr double NOTABLE_CAUSE = 0.2;
 
 struct Windows {
     int64_t start_ms = 0;
@@ -35,6 +37,7 @@ struct Cause {
     double confidence = 0;
     std::string summary;  // one sentence that names the entity, without a final period
     std::vector<Evidence> evidence;
+    bool is_unconnected = false;  // it has no known path to the scope
 };
 
 /// Something that the analysis could not examine, or examined only in part.

@@ -15,9 +15,13 @@ constexpr int64_t REQUEST_TIME_MS_MAX = INT64_MAX / 2'000'000;  // spans and log
 constexpr std::string_view REQUEST_FIELDS[] = {"start",        "end",   "baseline_start",
                                                "baseline_end", "scope", "environment"};
 
+bool has_request_time(const JsonView& body, std::string_view name) {
+    return !body.get(name).is_null() && body.get(name).as_string() != "";
+}
+
 Result<int64_t> request_time_ms(const JsonView& body, std::string_view name, int64_t now_ms, int64_t fallback_ms) {
     const JsonView value = body.get(name);
-    if (value.is_null() || value.as_string() == "") return fallback_ms;
+    if (!has_request_time(body, name)) return fallback_ms;
     const std::string text = value.is_number() ? format_double(body.double_or(name, 0)) : body.string_or(name, "");
     const Result<int64_t> time_ms = read_time_ms(text, {.now_ms = now_ms, .is_end = name.ends_with("end")});
     if (time_ms.ok() && *time_ms >= 0 && *time_ms <= REQUEST_TIME_MS_MAX) return *time_ms;
@@ -68,6 +72,7 @@ Result<InsightRequest> parse_request(std::string_view body, int64_t now_ms) {
     if (!json.is_object()) return make_error(Code::invalid, "the body must be a JSON object");
     InsightRequest out;
     out.windows = TRY(request_windows(json, now_ms));
+    out.has_baseline = has_request_time(json, "baseline_start") || has_request_time(json, "baseline_end");
     if (!json.get("environment").is_null() && !json.get("environment").is_string())
         return make_error(Code::invalid, "environment must be a string");
     out.environment = json.string_or("environment", "");

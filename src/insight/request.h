@@ -14,6 +14,7 @@ namespace belfry::insight {
 /// The body of `POST /api/v1/insights`, with its defaults.
 struct InsightRequest {
     Windows windows;
+    bool has_baseline = false;  // an explicit one
     // The scope is either labels or a reference.
     std::map<std::string, std::string> labels;
     std::optional<model::EntityRef> entity;

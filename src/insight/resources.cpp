@@ -61,7 +61,7 @@ double resource_strength(const ResourceScale& scale, const LevelShift& shift, do
 
 std::string format_resource(ResourceUnit unit, double value) {
     if (unit == ResourceUnit::ratio)
-        return value > 0.99 && value < 0.9995 ? fmt::format("{:.1f}%", value * 100) : format_percent(value);
+        return value > 0.99 && value < 0.9995 ? fmt::format("{:.1f} %", value * 100) : format_percent(value);
     if (unit == ResourceUnit::bytes) return format_size(value);
     if (unit == ResourceUnit::bytes_per_second) return format_size(value) + "/s";
     const std::string amount = format_amount(value);

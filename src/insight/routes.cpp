@@ -8,15 +8,21 @@
 namespace belfry::insight {
 namespace {
 
+std::optional<model::EntityRef> named_scope(const Analyzer& analyzer,
+                                            const std::string& tenant,
+                                            const InsightRequest& request) {
+    model::EntityIdentity identity = model::identify_pairs(request.labels);
+    identity.add(model::ENTITY_ENVIRONMENT_LABEL, request.environment);
+    return request.entity ? request.entity : analyzer.resolve(tenant, identity);
+}
+
 /// Adds a warning if the scope is unknown or ambiguous.
 std::optional<model::EntityRef> requested_scope(const Analyzer& analyzer,
                                                 const std::string& tenant,
                                                 const Ranking& ranking,
                                                 InsightRequest& request) {
-    model::EntityIdentity identity = model::identify_pairs(request.labels);
-    const size_t environment_labels = identity.environment().empty() ? 0 : 1;
-    identity.add(model::ENTITY_ENVIRONMENT_LABEL, request.environment);
-    std::optional<model::EntityRef> wanted = request.entity ? request.entity : analyzer.resolve(tenant, identity);
+    const size_t environment_labels = model::identify_pairs(request.labels).environment().empty() ? 0 : 1;
+    std::optional<model::EntityRef> wanted = named_scope(analyzer, tenant, request);
     if (!wanted) {
         if (request.labels.size() > environment_labels)
             request.warnings.emplace_back("scope is ignored, because it names no service, host, pod or container");
@@ -36,8 +42,11 @@ std::optional<model::EntityRef> requested_scope(const Analyzer& analyzer,
 Result<http::Response> post_insights(const InsightApi& api, const http::Request& request) {
     InsightRequest parsed = TRY(parse_request(request.body, api.clock.now_ms()));
     const std::string& tenant = request.identity.tenant;
-    const Findings findings = api.analyzer.examine(
-        tenant, parsed.windows, api.limits, {.disconnected = request.disconnected, .warnings = request.warnings});
+    std::optional<OnsetScope> onset;
+    if (!parsed.has_baseline) onset = {named_scope(api.analyzer, tenant, parsed), parsed.environment};
+    const Findings findings =
+        api.analyzer.examine(tenant, parsed.windows, api.limits,
+                             {.disconnected = request.disconnected, .warnings = request.warnings}, onset);
     const Ranking ranking(findings);
     const Report report = ranking.report(requested_scope(api.analyzer, tenant, ranking, parsed), parsed.environment);
     for (std::string& warning : parsed.warnings)

@@ -1,6 +1,7 @@
 #include "insight/service_metric_families.h"
 
 #include "base/hash.h"
+#include "insight/topology.h"
 
 #include <algorithm>
 
@@ -92,7 +93,7 @@ std::optional<model::EntityRef> known_peer(const entity::Graph& graph, model::En
         const entity::Entity* found = graph.find(wanted);
         if (found != nullptr &&
             (found->ref.environment == model::DEMO_ENVIRONMENT) == (wanted.environment == model::DEMO_ENVIRONMENT))
-            return found->ref;
+            return as_called_from(found->ref, wanted.environment);
     }
     return std::nullopt;
 }

@@ -6,6 +6,11 @@ bool serves_requests(const model::EntityRef& entity) {
     return entity.type == model::EntityType::service || entity.type == model::EntityType::dependency;
 }
 
+model::EntityRef as_called_from(model::EntityRef callee, std::string_view environment) {
+    if (callee.type == model::EntityType::dependency && callee.environment.empty()) callee.environment = environment;
+    return callee;
+}
+
 Topology::Topology(const Findings& findings) {
     merge_dedicated_places(findings.placements);
     const auto link = [this](size_t from, Edges forward, size_t to, Edges backward) {
@@ -60,7 +65,8 @@ void Topology::merge_dedicated_places(const std::vector<Placement>& placements) 
 }
 
 std::set<size_t> Topology::find(const model::EntityRef& wanted) const {
-    if (indexes_.contains(wanted)) return {index_of(wanted)};
+    const bool is_shared = wanted.type == model::EntityType::dependency && wanted.environment.empty();
+    if (!is_shared && indexes_.contains(wanted)) return {index_of(wanted)};
     const auto fits = [](const std::string& a, const std::string& b) { return a.empty() || b.empty() || a == b; };
     const bool wants_demo = wanted.environment == model::DEMO_ENVIRONMENT;
     std::set<size_t> out;

@@ -48,5 +48,7 @@ class Topology {
 
 /// A service or a dependency.
 [[nodiscard]] bool serves_requests(const model::EntityRef& entity);
+/// A dependency without an environment is measured separately for each environment that calls it.
+[[nodiscard]] model::EntityRef as_called_from(model::EntityRef callee, std::string_view environment);
 
 }  // namespace belfry::insight

@@ -1,6 +1,7 @@
 #include "insight/trace_changes.h"
 
 #include "insight/entity_selectors.h"
+#include "insight/topology.h"
 #include "insight/wording.h"
 #include "query/literal.h"
 
@@ -47,7 +48,7 @@ CallTarget target_of_call(const entity::Graph& graph,
         for (const std::string& name_space : {caller.name_space, std::string()})
             if (const entity::Entity* known = graph.find({EntityType::service, name, name_space, caller.environment});
                 known != nullptr && is_demo == (known->ref.environment == model::DEMO_ENVIRONMENT))
-                return {known->ref};
+                return {as_called_from(known->ref, caller.environment)};
     return {
         EntityRef{EntityType::dependency, std::string(model::canonical_dependency(call.peer)), "", caller.environment}};
 }
@@ -128,7 +129,8 @@ class OperationComparison {
             TraceChange{.finding = {.kind = kind,
                                     .entity = entity,
                                     .summary = std::move(summary),
-                                    .evidence = {{.language = "traceql", .query = std::move(query)}}},
+                                    .evidence = {{.language = "traceql", .query = std::move(query)}},
+                                    .caller = entity == service_ ? std::nullopt : std::optional(service_)},
                         .operation = &during_});
     }
 
@@ -342,10 +344,13 @@ std::vector<TraceChange> pool_operations(std::vector<TraceChange> changes) {
     for (TraceChange& change : changes) {
         const auto [entry, is_new] =
             indexes.try_emplace({change.finding.kind, change.finding.entity, change.finding.peer}, out.size());
-        if (is_new)
+        if (is_new) {
             out.push_back(std::move(change));
-        else if (TraceChange& best = out[entry->second]; change.relevance > best.relevance / 2)
+        } else if (TraceChange& best = out[entry->second]; change.relevance > best.relevance / 2) {
             best.score += std::max(0.0, change.score - SELECTION_PENALTY);
+            if (change.finding.caller != best.finding.caller)
+                best.finding.other_callers.push_back(std::move(change.finding));
+        }
     }
     sort_trace_changes(out);
     std::erase_if(out, [](const TraceChange& one) { return one.finding.strength < TRACE_STRENGTH_MIN; });

@@ -18,7 +18,7 @@ std::string format_seconds(double seconds) {
 }
 
 std::string format_percent(double share) {
-    return format_amount(share * 100) + "%";
+    return format_amount(share * 100) + " %";
 }
 
 }  // namespace belfry::insight

@@ -95,7 +95,7 @@ def test_a_dead_host_is_blamed_instead_of_its_service(site):
 def test_a_full_disk_is_blamed_instead_of_the_service_that_cannot_write(site):
     with running_shop(site):
         site.host.fill("/srv")
-        expect_cause(site, ERRORS, "host web-1", "Disk space usage of /srv on web-1 is 100%")
+        expect_cause(site, ERRORS, "host web-1", "Disk space usage of /srv on web-1 is 100 %")
 
 
 @drill(step_s=5)
@@ -119,4 +119,4 @@ def test_a_noisy_neighbor_is_blamed_instead_of_the_service_that_it_starves(site)
 
         shop.fault, site.host.rates = compete, {"user": 100, "sha256sum": 98}
         site.host.programs.append("sha256sum")
-        expect_cause(site, LATENCY, "host web-1", "CPU utilization of web-1 is 100%.* process sha256sum uses")
+        expect_cause(site, LATENCY, "host web-1", "CPU utilization of web-1 is 100 %.* process sha256sum uses")

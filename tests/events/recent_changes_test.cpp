@@ -2,9 +2,16 @@
 
 #include "events/error_groups.h"
 
+#include "events/error_groups.h"
+
 #include <doctest/doctest.h>
 
 using namespace belfry;
+
+TEST_CASE("an exception's title keeps an HTTP status, but no other number") {
+    CHECK(events::exception_title({"Error", "429 Too Many Requests"}) == "429 Too Many Requests");
+    CHECK(events::exception_title({"Error", "429 rows rejected"}) == "# rows rejected");
+}
 
 TEST_CASE("recent changes: a rollback does not hide the deployment that it reverted") {
     const events::Event deployment{.kind = events::EventKind::deployment, .title = "deployed"};

@@ -17,7 +17,7 @@ class IncidentFixture : public NotifyFixture {
     void restart() {
         engine.reset();
         incidents = &tracker.emplace(tracker_parts());
-        const auto examine = [this](const std::string&, const insight::Windows& windows) {
+        const auto examine = [this](const incident::Firing&, const insight::Windows& windows) {
             examined.push_back(windows);
             cpu_ms += examination_cpu_ms;
             return std::optional(windows.baseline_end_ms <= failure_began_ms ? findings : insight::Findings{});

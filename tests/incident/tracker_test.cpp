@@ -93,6 +93,18 @@ TEST_CASE_FIXTURE(IncidentFixture, "incident rows are written again after a fail
     CHECK(tracker->take() == failed);
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "an incident's Markdown labels unconnected candidates and counts weak ones") {
+    fire("blog");
+    work();
+    const insight::Report report{.causes = {{.confidence = 0.39, .summary = "elsewhere", .is_unconnected = true},
+                                            {.confidence = 0.01, .summary = "noise"}}};
+    const std::string text = incident::to_markdown({tracker->incidents("default").at(0), {}, report}, "");
+    for (const char* part :
+         {"No likely cause found", "connection to the incident:\n\n- [elsewhere]", "1 weak candidate"})
+        CHECK(text.find(part) != std::string::npos);
+    CHECK(text.find("noise") == std::string::npos);
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "names stay text in an incident's Markdown") {
     ring("a", {{"service", "a|b\n# [x](y) <img>"}});
     work();

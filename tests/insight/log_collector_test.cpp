@@ -51,6 +51,15 @@ TEST_CASE("a new error pattern is found beside a constant one") {
     CHECK(shop.matches(finding) == 60);
 }
 
+TEST_CASE("a constant log rate is no surge if collection began during the baseline") {
+    const LoggingShop shop([](const LoggedRequest& r) {
+        if (r.time_ms < test::SignalFixture::INCIDENT_MS - 6'000) return;
+        r.log("info", "search");
+        r.log("error", "timeout");
+    });
+    CHECK(shop.found.all.empty());
+}
+
 TEST_CASE("a surge of a known error pattern is found") {
     const LoggingShop shop([](const LoggedRequest& r) {
         if (r.is_incident || r.number % 20 == 0) r.log("error", "pool exhausted");
@@ -79,7 +88,7 @@ TEST_CASE("the only log statement of an operation has stopped if its spans conti
         });
         REQUIRE(shop.notable().empty() != still_runs);
         if (still_runs)
-            CHECK(shop.notable()[0].summary == R"(cart no longer logs "order placed" in 100% of Order requests)");
+            CHECK(shop.notable()[0].summary == R"(cart no longer logs "order placed" in 100 % of Order requests)");
     }
 }
 

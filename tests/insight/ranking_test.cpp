@@ -145,6 +145,12 @@ TEST_CASE_FIXTURE(RankedShop, "causes stay within their environment, and the dem
     CHECK(rank(findings, demo).causes.size() == 1);
 }
 
+TEST_CASE_FIXTURE(RankedShop, "a cause names the host to which the failures are confined") {
+    add(Kind::own_errors, cart, "cart fails");
+    add(Kind::attribute, cart, "All failures are on host-1").peer = host;
+    CHECK(sentence() == "cart fails; all failures are on host-1");
+}
+
 TEST_CASE_FIXTURE(RankedShop, "a report survives its JSON") {
     findings.windows = {1'800'000'600'001, 1'800'000'900'999, 1'800'000'000'000, 1'800'000'600'000};
     findings.not_examined = {{"logs", "No logs"}};

@@ -35,7 +35,7 @@ TEST_CASE_FIXTURE(ResourceFindings, "a resource is paired with its limit by name
         metrics.clear();
         add("{job='api', instance='a:1', __name__='" + pair.value + "'}", 25, pair.is_free ? 0 : 50);
         add("{job='api', instance='a:1', __name__='" + pair.limit + "'}", 50, 50);
-        REQUIRE(changes() == pair.subject + " is 100%, up from 50%");
+        REQUIRE(changes() == pair.subject + " is 100 %, up from 50 %");
         CHECK(evidence() == 1);
     }
 }
@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(ResourceFindings, "a disk counts when it becomes full, however
         [](int64_t at_s) { return at_s < 500 ? 4 : 0; });
     add("node_filesystem_size_bytes{instance='old', mountpoint='/'}", 1000, 1000);
     add("node_filesystem_avail_bytes{instance='old', mountpoint='/'}", 0, 0);
-    CHECK(changes() == "Disk space usage of /data on db is 100%, up from 99.6%");
+    CHECK(changes() == "Disk space usage of /data on db is 100 %, up from 99.6 %");
 }
 
 TEST_CASE_FIXTURE(ResourceFindings, "ordinary resource metrics are no findings") {
@@ -74,7 +74,7 @@ TEST_CASE_FIXTURE(ResourceFindings, "a busy host names the process that keeps it
     add("belfry_process_cpu_ratio{instance='web-1:9100', name='java'}", 0.4, 0.3);
     add("belfry_process_cpu_ratio{instance='web-1:9100', name='ffmpeg'}",
         [](int64_t at_s) { return at_s < -60 ? ABSENT : 1.6; });
-    REQUIRE(changes() == "CPU utilization of web-1 is 98%, up from 20%, and process ffmpeg uses 1.6 cores");
+    REQUIRE(changes() == "CPU utilization of web-1 is 98 %, up from 20 %, and process ffmpeg uses 1.6 cores");
     CHECK(evidence() == 0.98);
     CHECK(evidence(0, 1) == 1.6);
 }
@@ -101,8 +101,8 @@ TEST_CASE_FIXTURE(ResourceFindings, "containers are measured against their limit
     add("container_memory_working_set_bytes{job='kubelet', pod='p', container='c'}", 60, 99);
     add("kube_pod_container_resource_limits{job='ksm', pod='p', container='c', resource='memory'}", 100, 100);
     REQUIRE(changes() ==
-            "CPU throttling of container c in pod p is 70%, up from 0%\n"
-            "Memory utilization of container c in pod p is 99%, up from 60%");
+            "CPU throttling of container c in pod p is 70 %, up from 0 %\n"
+            "Memory utilization of container c in pod p is 99 %, up from 60 %");
     CHECK(evidence(0) == 0.7);
     CHECK(evidence(1) == 0.99);
 }
@@ -111,7 +111,7 @@ TEST_CASE_FIXTURE(ResourceFindings, "percentages and queues are recognized by th
     add("celery_queue_length{job='worker', queue='mail'}", 2, 900);
     add("mem_used_percent{host='db'}", 40, 99);
     REQUIRE(changes() ==
-            "Queue length of mail in worker is 900, up from 2\nMemory utilization of db is 99%, up from 40%");
+            "Queue length of mail in worker is 900, up from 2\nMemory utilization of db is 99 %, up from 40 %");
     CHECK(evidence(1) == 0.99);
 }
 

@@ -28,7 +28,7 @@ TEST_CASE_FIXTURE(RequestMetrics, "failed requests are recognized by any status 
         add("shop_requests_total{app='a\"b'}", 8, 4);
         add("shop_requests_total{app='a\"b', code='404', error_type='404'}", 0, 2);
         add("shop_requests_total{app='a\"b', " + status + "}", ABSENT, 2);
-        REQUIRE(changes() == "25% of requests to a\"b fail, up from 0%");
+        REQUIRE(changes() == "25 % of requests to a\"b fail, up from 0 %");
         CHECK(evidence() == 0.25);
     }
 }

@@ -103,7 +103,8 @@ TEST_CASE("a slow or failing database is charged to the dependency") {
         if (r.is_incident && r.number % 2 == 0) r.failed_levels = 4;
     });
     CHECK(shop.only(FindingKind::self_time).entity.type == model::EntityType::dependency);
-    CHECK(shop.only(FindingKind::own_errors).summary == "50% of SELECT calls from cart to postgresql fail, up from 0%");
+    CHECK(shop.only(FindingKind::own_errors).summary ==
+          "50 % of SELECT calls from cart to postgresql fail, up from 0 %");
     CHECK(shop.matches(shop.only(FindingKind::own_errors)) == 30);
 }
 

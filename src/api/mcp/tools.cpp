@@ -51,6 +51,8 @@ const std::vector<RouteTool>& entity_tools() {
          Binding::scoped,
          "Rank the likely causes of a problem, with evidence. Compares a time range with the time before it.",
          {{NAME.name, NAME.param, "The service or host with the symptom."},
+          {"service", NAME.param, "Alias of name."},
+          {"host", NAME.param, "Alias of name."},
           ENVIRONMENT,
           {START.name, START.param, "When the problem began: RFC 3339, or relative. Default: now-15m."},
           END}},

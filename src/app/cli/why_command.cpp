@@ -25,6 +25,8 @@ Result<std::string> insights_body(const config::CommandLine& line, int64_t now_m
 }
 
 std::string cause_text(const insight::Cause& cause, const std::string& url) {
+    if (cause.is_unconnected)
+        return fmt::format("\nAt the same time, with no known connection: {}.\n", printable(cause.summary, false));
     const std::string_view verdict = cause.confidence >= insight::CONFIDENT_CAUSE ? "Likely" : "Possible";
     std::string out =
         fmt::format("\n{} cause ({:.0f} %): {}.\n", verdict, cause.confidence * 100, printable(cause.summary, false));
@@ -36,15 +38,19 @@ std::string cause_text(const insight::Cause& cause, const std::string& url) {
 
 std::string report_text(const insight::Report& report, const std::string& url) {
     const auto moment = [](int64_t time_ms) { return format_time_ms(time_ms - time_ms % 1'000); };
-    std::string out = fmt::format("{}, {} to {}, compared with the time since {}\n",
+    std::string out = fmt::format("{}, {} to {}, compared with {} to {}\n",
                                   report.scope ? printable(report.scope->display_name(), false) : "All entities",
                                   moment(report.windows.start_ms), moment(report.windows.end_ms),
-                                  moment(report.windows.baseline_start_ms));
-    if (report.causes.empty()) out += "\nNo cause found. If the problem began earlier, use --since.\n";
-    for (size_t i = 0; i < std::min(report.causes.size(), CAUSES_PRINTED); ++i)
-        out += cause_text(report.causes[i], url);
-    if (report.causes.size() > CAUSES_PRINTED)
-        out += fmt::format("\n--json lists {} more.\n", report.causes.size() - CAUSES_PRINTED);
+                                  moment(report.windows.baseline_start_ms), moment(report.windows.baseline_end_ms));
+    if (report.causes.empty() || report.causes.front().confidence < insight::CONFIDENT_CAUSE)
+        out += "\nNo likely cause found. If the problem began earlier, use --since.\n";
+    size_t printed = 0;
+    for (const insight::Cause& cause : report.causes) {
+        if (printed == CAUSES_PRINTED || cause.confidence < insight::NOTABLE_CAUSE) break;
+        out += cause_text(cause, url);
+        ++printed;
+    }
+    if (report.causes.size() > printed) out += fmt::format("\n--json lists {} more.\n", report.causes.size() - printed);
     if (!report.not_examined.empty()) out += "\nNot examined:\n";
     for (const insight::Omission& omission : report.not_examined)
         out += fmt::format("  - {}\n", printable(omission.signal + ": " + omission.reason, false));

@@ -10,6 +10,7 @@
 #include "incident/routes.h"
 #include "incident/stats.h"
 #include "insight/analyzer.h"
+#include "insight/topology.h"
 #include "notify/demo_alarms.h"
 #include "notify/message.h"
 
@@ -47,9 +48,12 @@ incident::Tracker::Parts IncidentComponent::tracker_parts() {
 }
 
 incident::AnalysisScheduler::Parts IncidentComponent::scheduler_parts(const insight::Analyzer& analyzer) {
-    const auto examine = [this, &analyzer](const std::string& tenant, const insight::Windows& windows) {
+    const auto examine = [this, &analyzer](const incident::Firing& lead, const insight::Windows& windows) {
+        std::optional<insight::OnsetScope> onset;
+        if (const auto subject = lead.subject(); subject && insight::serves_requests(*subject))
+            onset = {subject, lead.about.environment};
         std::optional findings =
-            analyzer.examine(tenant, windows, uses_.queries.own_limits(), {.disconnected = stopping_});
+            analyzer.examine(lead.tenant, windows, uses_.queries.own_limits(), {.disconnected = stopping_}, onset);
         if (*stopping_) findings.reset();
         return findings;
     };

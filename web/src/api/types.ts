@@ -968,6 +968,8 @@ export type InsightCause = {
   entity: InsightEntity;
   /** From 0 to 1. Notifications repeat a cause from 0.5 on. */
   confidence: number;
+  /** It has no known connection to the scope. */
+  unconnected?: boolean;
   summary: string;
   evidence: InsightEvidence[];
 };
@@ -998,7 +1000,7 @@ export type InsightRequest = {
   end?: number | string;
   /** Default: the baseline is four times as long as the incident, from 10 minutes to 6 hours. */
   baseline_start?: number | string;
-  /** Default: `start`. */
+  /** Default: `start`. Without either baseline time, the windows are aligned to the detected onset. */
   baseline_end?: number | string;
   /** The entity with the symptom: its name, labels such as `service` or `host`, or an `InsightEntity`. */
   scope?: string | { [key: string]: string };
