@@ -11,7 +11,7 @@ const REFRESH_MS = 10_000,
   PENDING = { state: 'OK', limit: 10 } as const;
 
 export function CoveredAlarms({ entity }: TabProps) {
-  const { data } = usePoll((s) => alarmsOfEntity(entity, s, PENDING), REFRESH_MS).value,
+  const { data } = usePoll((s) => alarmsOfEntity(entity, s, PENDING), REFRESH_MS, true).value,
     covered = data?.alarms.filter((a) => a.covered_by) ?? [];
   if (!covered.length) return null;
   return (
