@@ -41,6 +41,7 @@ ONE_SERVER = {
     "disk_stall_test": "stalls the disk of one process, and starts a cluster itself",
     "dns_discovery_test": "runs in its own network namespace",
     "events_test": "restarts servers",
+    "history_test": "copies between two servers",
     "incidents_test": "restarts servers, and starts a cluster itself",
     "insights_test": "starts a cluster itself",
     "full_disk_test": "fills the disk of one process",
