@@ -87,7 +87,7 @@ def report(release: Release, panels: list[str], queries: list[str]) -> None:
     pools = json.loads(get(release, "scrape_pools"))["data"]["scrapePools"]
     errors = set(re.findall(r'"error":"([^"]+)', get(release, "belfry/scrape")))
     print("monitor endpoints:", sum("Monitor/" in name for name in pools), "errors:", errors)
-    print("problems:", re.findall(r'"sentence":"([^"]+)', get(release, "belfry/status")), flush=True)
+    print("problems:", re.findall(r'"sentence":"((?:\\.|[^"])+)', get(release, "belfry/status")), flush=True)
 
 
 def main() -> None:
@@ -105,6 +105,8 @@ def main() -> None:
         for config_map in config_maps + load("grafana-dashboardSources.yaml"):
             api.create("/api/v1/namespaces/monitoring/configmaps", config_map)
         publish(api, "kubernetes", 6443)
+        limits = {"limits": [{"type": "Container", "default": {"cpu": "1", "memory": "1Gi"}}]}
+        api.create("/api/v1/namespaces/default/limitranges", {"metadata": {"name": "limits"}, "spec": limits})
         with kubelet_metrics(api, kubelet_pages(queries, create_application(release)["metadata"]["name"])) as port:
             values = dict.fromkeys(("scrape.monitorFileNamespaces", "dashboardNamespaces"), "{monitoring}")
             intervals = dict.fromkeys(("scrape.interval", "server.config.rules.interval"), "10s")
