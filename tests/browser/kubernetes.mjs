@@ -37,13 +37,17 @@ async function investigate(page, base, deletePod) {
   await checkLayout(page, 'overview');
   await open('shop');
   await shows('Pods', /2 failing\s+3 healthy/);
+  await page.getByLabel('Namespace', { exact: true }).selectOption('apps');
+  await shows('Kubernetes events', /No matching events/);
+  await page.goBack();
+  await shows('Kubernetes events', /BackOff/);
   await page.getByLabel('Find by name or status').fill('oomkilled');
   await shows('Pods', /1 failing\s+Name/);
 
   await open('checkout');
   await shows(
     'Kubernetes state',
-    /^CrashLoopBackOff[^]*OOMKilled, exit code 137[^]*Ready replicas\s+1\/2[^]*app:1\.5\.0 1 pod/,
+    /^CrashLoopBackOff[^]*OOMKilled, exit code 137[^]*Ready replicas\s+1\/2[^]*app:1\.5\.0 \(1 pod/,
   );
   await shows('Kubernetes events', /Pulled/);
   await shows('Memory', /^(?=[^]*Usage 600\sMiB)(?=[^]*Request 512\sMiB)[^]*Limit 1\sGiB/);
@@ -61,6 +65,7 @@ async function investigate(page, base, deletePod) {
 
   await open('node-1');
   await shows('Kubernetes state', /1 failing\s+3 healthy[^]*1 of 32 allocatable/);
+  await open('Infrastructure');
   await open('Workloads');
   await open('cart');
   // One of its pods has no limit, so the workload has none.

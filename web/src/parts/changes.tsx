@@ -46,7 +46,8 @@ export function ChangeSentences({ entity, period }: { entity: EntityFilter; peri
 
 function Row({ event, of }: { event: ChangeEvent; of?: EntityFilter }) {
   const subject = event.entities[0],
-    detail = [event.description, event.author && `By ${event.author}`].filter(Boolean).join(' · ');
+    description = event.title.endsWith(event.description) ? '' : event.description,
+    detail = [description, event.author && `By ${event.author}`].filter(Boolean).join(' · ');
   return (
     <li>
       <time class="faint" title={fullTime(event.time_ms)}>

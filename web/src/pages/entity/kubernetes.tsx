@@ -160,7 +160,7 @@ function WorkloadState({ workload: w, atMs }: { workload: Workload; atMs: number
             [...images].map(([image, uses]) => (
               <span key={image} class="blk">
                 <span class="mono">{image}</span>{' '}
-                {images.size > 1 && <span class="faint small">{plural(uses.length, 'pod')}</span>}
+                {images.size > 1 && <span class="faint small">({plural(uses.length, 'pod')})</span>}
               </span>
             )),
         ],
