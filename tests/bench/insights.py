@@ -183,10 +183,12 @@ def wait_until_idle(server):
             return
 
 
-def measure(server, title, begin_s, start_s, end_s, runs):
+def measure(server, title, begin_s, start_s, end_s, runs, is_exact=True):
     elapsed, cpu_s = [], server.cpu_s()
     for run in range(runs):  # each has another baseline, so that no result is cached
         request = {"baseline_start": begin_s + run, "baseline_end": start_s, "start": start_s, "end": end_s}
+        if not is_exact:
+            request = {"start": start_s + run, "end": end_s}
         began = time.monotonic()
         report = post(server, "/api/v1/insights", json.dumps({**request, "scope": {"service": "service-0"}}))
         elapsed.append(time.monotonic() - began)
@@ -213,6 +215,7 @@ def run(directory, runs):
         wait_until_idle(server)
         start_s = begin_s + BASELINE_S
         causes = measure(server, "incident", begin_s, start_s, begin_s + TOTAL_S, runs)
+        measure(server, "with onset detection", begin_s, start_s, begin_s + TOTAL_S, runs, is_exact=False)
         healthy = measure(server, "healthy", begin_s, start_s - 300, start_s, runs)
     check(causes and names_of(*CULPRIT)[1] in json.dumps(causes[0]), "the first cause names the slow pod")
     check(RARE_ERROR in json.dumps(causes), "the rare error is reported")

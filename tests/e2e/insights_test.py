@@ -123,3 +123,43 @@ def test_belfry_why_prints_the_cause_with_links():
         check(report["causes"][0]["entity"]["name"] == "cart", report)
         unknown = why("nobody")
         check(unknown.returncode != 0 and "nobody" in unknown.stderr, unknown)
+
+
+def send_queries(server: Server, service: str, environment: str, database: str, onset: int, slow_ms: int) -> None:
+    """One query a second for ten minutes before `onset` and six after it, from when it takes `slow_ms`."""
+    pairs = {"db.system.name": "postgresql", "server.address": database}
+    attributes = [{"key": key, "value": {"stringValue": value}} for key, value in pairs.items()]
+    spans = []
+    for second in range(onset - 600, onset + 360):
+        root = {"traceId": os.urandom(16).hex(), "spanId": os.urandom(8).hex(), "name": "GET /", "kind": SERVER}
+        root.update(startTimeUnixNano=second * 10**9)
+        root.update(endTimeUnixNano=second * 10**9 + (slow_ms if second >= onset else 10) * 10**6)
+        call = {"spanId": os.urandom(8).hex(), "parentSpanId": root["spanId"], "name": "SELECT", "kind": CLIENT}
+        spans += [root, {**root, **call, "attributes": attributes}]
+    group = {"resource": resource(service, environment), "scopeSpans": [{"spans": spans}]}
+    post(server, "/v1/traces", {"resourceSpans": [group]})
+
+
+def test_a_shared_database_is_blamed_from_its_onset_and_only_for_its_slow_callers() -> None:
+    with Server("--set", "host.enabled=false") as server:
+        onset = int(time.time()) - 900
+        send_queries(server, "reports", "production", "pg-main", onset, 900)
+        send_queries(server, "search", "production", "pg-main", onset, 700)
+        send_queries(server, "search", "staging", "pg-main", onset, 10)
+        send_queries(server, "blog", "production", "pg-blog", onset, 10)
+        late = {"start": onset + 180, "end": onset + 360, "scope": "search", "environment": "production"}
+
+        def ask(**changes: object) -> dict:
+            return post(server, "/api/v1/insights", {**late, **changes})
+
+        wait("the onset", lambda: abs(ask()["start"] - onset) <= 60)
+        for report in ask(), ask(start=onset - 900):
+            (cause,) = [one for one in report["causes"] if one["confidence"] >= 0.5]
+            check("from search to pg-main" in cause["summary"] and report["baseline_end"] <= onset, report)
+        exact = ask(baseline_start=onset + 60)
+        check([exact[key] - onset for key in ("baseline_start", "baseline_end", "start")] == [60, 180, 180], exact)
+        staging = ask(start=onset, environment="staging")
+        check(not staging["causes"], staging)
+        words = ["why", "blog", "--start", str(onset), "--end", str(onset + 360), "--data", server.data]
+        text = subprocess.run([BINARY, *words], capture_output=True, text=True).stdout
+        check("No likely cause found" in text and "no known connection" in text and "Possible" not in text, text)

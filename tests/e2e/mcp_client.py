@@ -49,6 +49,7 @@ def main():
             ("list-events", SERVICE, "Jam"),
             ("list-errors", SERVICE, "Jam"),
             ("find-causes", {"name": "till", "start": "now-10m"}, "/services/till"),
+            ("find-causes", {"service": "till"}, '"scope":'),
             ("list-metrics", {}, "till_open"),
             ("promql-instant", {"query": "till_open"}, '"7"'),
             ("promql-range", {"query": "till_open"}, '"7"'),
