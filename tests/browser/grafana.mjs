@@ -212,6 +212,11 @@ export const journeys = [
       assert.match(path(page), /^\/dash\/imported-pods\?/);
       assert.deepEqual(await unspoken(page), []);
       await picture(page, 'dash-grafana');
+      await panel('Memory').hover();
+      await page.getByRole('button', { name: 'More actions for panel Memory' }).click();
+      await page.locator('.pi', { hasText: 'Alert when unusual' }).click();
+      await page.getByRole('dialog', { name: 'Alert when unusual' }).waitFor();
+      await page.keyboard.press('Escape');
       await page.setViewportSize({ width: 390, height: 844 });
       await noSideways(page, 'an imported dashboard');
 

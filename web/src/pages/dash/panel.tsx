@@ -19,6 +19,8 @@ import { Markdown } from '../../parts/markdown.tsx';
 import { Pop } from '../../parts/pop.tsx';
 import { Glyph } from '../../parts/state.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
+import { can } from '../../api/session.ts';
+import { anomalyRequest } from '../../state/chart_actions.ts';
 import { asTables } from '../../state/keyboard.ts';
 import { filtersSaid } from '../../state/filter.ts';
 import { now, range } from '../../state/time.ts';
@@ -269,6 +271,26 @@ export function PanelView({
                       Alarm on this
                     </a>
                   )}
+                  {/* A heatmap has its own button, which watches a percentile. */}
+                  {data?.alarmQueries &&
+                    p.type !== 'heatmap' &&
+                    !data.results.some((r) => r.lines) &&
+                    can('alarms.write') && (
+                      <button
+                        type="button"
+                        class="pi"
+                        aria-haspopup="dialog"
+                        onClick={act(() => {
+                          anomalyRequest.value = {
+                            title: words || title,
+                            queries: data.alarmQueries!.map((q) => ({ unit: data.unit, ...q })),
+                          };
+                        })}
+                      >
+                        <Ico n="anomaly" s />
+                        Alert when unusual
+                      </button>
+                    )}
                   {data && p.type !== 'text' && (
                     <TakeAway
                       title={words || title}
