@@ -55,7 +55,7 @@ def measure(options: argparse.Namespace) -> None:
                 server: (server.cpu_s() - cpu_s) / (time.monotonic() - start_s) for server, cpu_s in start_cpu_s.items()
             }
             for name, server in (("watches and events", watching), ("with stored metrics and alarms", full)):
-                rss, peak = (server.memory_mb(key) - idle.memory_mb(key) for key in ("VmRSS", "VmHWM"))
+                rss, peak = (server.memory_mb(key) - idle.memory_mb() for key in ("VmRSS", "VmHWM"))
                 print(f"{name}: {rss:.0f} MiB (peak {peak:.0f}), {cores[server] - cores[idle]:.1%} of a core")
             series = full.query('count({job="kube-state-metrics"})')[0]["value"][1]
             print(

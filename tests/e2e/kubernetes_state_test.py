@@ -2,6 +2,7 @@
 from cluster_test import Cluster
 from events_test import attributes, expect, now_ms, read, titles
 from harness import Server, check
+from insights_test import post
 from kubernetes_mock import MockCluster, api_object, cluster_event, replica_set, running_pod, timestamp
 from scrape_test import Exporter
 from shards_rig import make_span, send_spans
@@ -148,6 +149,9 @@ def test_events_are_searchable_and_only_changes_reach_the_service() -> None:
         first["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = "3"
         api.put("replicasets", first)
         expect(lambda: titles(server, name="basket", environment="live"), changes + ["Rolled back to version 1"])
+        incident = {"start": now_ms() // 1000 - 60, "end": now_ms() // 1000, "scope": {"service": "basket"}}
+        causes = post(server, "/api/v1/insights", incident)["causes"]
+        check("Version 2 of cart was deployed" in str(causes), causes)
 
 
 def test_a_new_leader_ends_deleted_series_and_repeats_no_event() -> None:
