@@ -101,7 +101,7 @@ function Busiest({ l }: { l: Loaded<HostLive> }) {
         if (!list.length)
           return (
             <Empty icon="hosts" title="No processes visible">
-              /proc exposes only Belfry’s own process.
+              Host metrics are off, or /proc exposes only Belfry’s own process.
             </Empty>
           );
         const top = Math.max(...list.map((p) => p.cpu_ratio), 0.01);

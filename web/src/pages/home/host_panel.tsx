@@ -36,7 +36,7 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
     <section class="panel" aria-labelledby="h">
       <header>
         <h2 id="h">This host</h2>
-        {host && (
+        {host && host.cores > 0 && (
           <span class="sub">
             <a
               class="link"
@@ -72,8 +72,13 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
       ) : !host ? (
         <Waiting rows={4} what="host metrics" sinceMs={l.sinceMs} />
       ) : host.series.length === 0 ? (
-        <Empty icon="hosts" title="Host metrics are unavailable">
-          Belfry cannot read /proc or /sys on this host.
+        <Empty icon="hosts" title="The server does not monitor its own host">
+          That needs <code>host.enabled</code> and access to /proc. Agents and Kubernetes nodes
+          report under{' '}
+          <a class="link" href={href('/hosts')}>
+            Infrastructure
+          </a>
+          .
         </Empty>
       ) : asTables.value ? (
         <HostTable host={host} />

@@ -83,7 +83,7 @@ export default function TargetsPage() {
         <h1>Targets</h1>
         {s &&
           s.targets.length > 0 &&
-          (down || s.error ? (
+          (down || s.error || s.pools.some((pool) => pool.error) ? (
             <StateBadge s="alarm" word={down ? `${down} DOWN` : 'ERROR'} />
           ) : (
             <StateBadge s="ok" word="OK" />
