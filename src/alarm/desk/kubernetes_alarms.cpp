@@ -80,10 +80,22 @@ constexpr const char* WORKLOAD_PAGE =
 // A Job retries by design, and has an alarm of its own.
 constexpr const char* PODS_EXCEPT_JOBS = "kube_pod_info{created_by_kind!='Job'}";
 
+/// A template for why a workload lacks ready pods.
+std::string unready_reason() {
+    return with_example(container_metric("status_waiting_reason", "reason!='PodInitializing',<scope>") +
+                            " > 0 or on (pod) kube_pod_status_ready{condition='true',<scope>} == 0"
+                            " unless on (pod) kube_pod_status_phase{phase=~'Failed|Succeeded',<scope>} > 0",
+                        ": pod {{ .Labels.pod }} is not ready{{ with .Labels.reason }} ({{ . }}){{ end }}" +
+                            with_sample("belfry_kube_status_message{<one>}", ": {{ .Labels.message }}")) +
+           "{{ $one := printf `deployment=%q` $labels.workload }}" +
+           with_sample("belfry_kube_status_message{<scope>,<one>}", ": {{ .Labels.message }}");
+}
+
 class KubernetesAlarms {
   public:
     KubernetesAlarms() {
-        all_ = {crash_loop(), oom_kill(), image_pull(), unschedulable(), rollout(), job(), node(), volume()};
+        all_ = {crash_loop(),  oom_kill(), image_pull(), unschedulable(), rollout(),
+                unavailable(), job(),      node(),       volume()};
         for (ReadyMade& entry : all_) {
             entry.watches = Watches::kubernetes;
             entry.interval_ms = KUBE_INTERVAL_MS;
@@ -116,7 +128,7 @@ class KubernetesAlarms {
                     "Read the container's last log lines (`kubectl logs --previous`), and check its events for "
                     "failed liveness probes. If a rollout caused this, roll it back.",
                 .keep_firing_for_ms = POD_REPLACEMENT_MS + 2 * KUBE_MINUTE_MS,
-                .covered_by = "kube_oom",
+                .covered_by = "kube_oom kube_unavailable",
                 .page = WORKLOAD_PAGE};
     }
 
@@ -139,7 +151,7 @@ class KubernetesAlarms {
                     "Raise the container's memory limit, or fix the leak if its usage keeps growing. If it has "
                     "no limit, the node ran out of memory.",
                 .keep_firing_for_ms = POD_REPLACEMENT_MS,
-                .covered_by = "kube_crash_loop",
+                .covered_by = "kube_crash_loop kube_unavailable",
                 .page = WORKLOAD_PAGE};
     }
 
@@ -166,6 +178,7 @@ class KubernetesAlarms {
             .what_to_do =
                 "Check the image's name and tag, the pod's imagePullSecrets, and the node's access to the registry.",
             .keep_firing_for_ms = KUBE_MINUTE_MS,
+            .covered_by = "kube_unavailable",
             .page = WORKLOAD_PAGE,
             .details = keep(define_pods() +
                             with_example(failing, std::string("{{ .Labels.reason }} for ") + CONTAINER_NAME + error))};
@@ -190,7 +203,7 @@ class KubernetesAlarms {
             .what_to_do =
                 "Add capacity, or correct the pod's resource requests, node selector, tolerations or volume claims.",
             .keep_firing_for_ms = POD_REPLACEMENT_MS,
-            .covered_by = "kube_node host_down",
+            .covered_by = "kube_unavailable kube_node host_down",
             .page = WORKLOAD_PAGE};
     }
 
@@ -211,14 +224,6 @@ class KubernetesAlarms {
         const std::string updated = "kube_daemonset_status_updated_number_scheduled";
         const std::string daemon_sets =
             stalled(desired, "kube_daemonset_status_number_available", updated, updated + " < " + desired);
-        const std::string why =
-            with_example(container_metric("status_waiting_reason", "reason!='PodInitializing',<scope>") +
-                             " > 0 or on (pod) kube_pod_status_ready{condition='true',<scope>} == 0"
-                             " unless on (pod) kube_pod_status_phase{phase=~'Failed|Succeeded',<scope>} > 0",
-                         ": pod {{ .Labels.pod }} is not ready{{ with .Labels.reason }} ({{ . }}){{ end }}" +
-                             with_sample("belfry_kube_status_message{<one>}", ": {{ .Labels.message }}")) +
-            "{{ $one := printf `deployment=%q` $labels.workload }}" +
-            with_sample("belfry_kube_status_message{<scope>,<one>}", ": {{ .Labels.message }}");
         return {.key = "kube_rollout",
                 .name = "Rollout is stuck",
                 .expression =
@@ -228,11 +233,50 @@ class KubernetesAlarms {
                          " or " + as_workload(stateful_sets, "statefulset") + " or " +
                          as_workload(daemon_sets, "daemonset") + ") > 0"),
                 .for_ms = KUBE_MINUTE_MS,
-                .summary = keep(define_pods() + "The rollout of " + WORKLOAD_NAME + " is stuck" + why),
+                .summary = keep(define_pods() + "The rollout of " + WORKLOAD_NAME + " is stuck" + unready_reason()),
                 .what_to_do =
                     "Check the new pods' events, logs and readiness probes, or roll back with `kubectl rollout undo`.",
                 .keep_firing_for_ms = KUBE_MINUTE_MS,
-                .covered_by = "kube_crash_loop kube_oom kube_image_pull kube_unschedulable kube_node host_down",
+                .covered_by =
+                    "kube_crash_loop kube_oom kube_image_pull kube_unschedulable kube_unavailable kube_node host_down",
+                .page = WORKLOAD_PAGE};
+    }
+
+    ReadyMade unavailable() {
+        // These failures have alarms of their own, which get three more minutes to fire first.
+        const std::string diagnosed = failing_pods_by_workload(
+            PODS_EXCEPT_JOBS, "kube_pod_status_unschedulable > 0 or " +
+                                  container_metric("status_waiting_reason", "reason=~'.*BackOff|ErrImage.*'") + " > 0");
+        std::string down;
+        std::string just_ready;
+        const auto add = [&](const std::string& kind, const std::string& desired_suffix,
+                             const std::string& ready_suffix) {
+            const std::string desired = "kube_" + kind + desired_suffix;
+            const std::string ready = "kube_" + kind + ready_suffix;
+            const std::string separator = down.empty() ? "" : " or ";
+            // A new workload has until after its progress deadline to become ready.
+            down += separator + as_workload(desired + " > 0 and " + ready + " == 0 and (max_over_time(" + ready +
+                                                "[15m]) > 0 or " + desired + " offset 14m > 0)",
+                                            kind);
+            just_ready += separator + as_workload("max_over_time(" + ready + "[3m]) > 0", kind);
+        };
+        add("deployment", "_spec_replicas", "_status_replicas_ready");
+        add("statefulset", "_replicas", "_status_replicas_ready");
+        add("daemonset", "_status_desired_number_scheduled", "_status_number_ready");
+        const std::string workload = " (cluster, namespace, workload) (";
+        return {.key = "kube_unavailable",
+                .name = "Workload is unavailable",
+                .expression = keep("count by" + workload + "(" + down + ") unless on" + workload + diagnosed +
+                                   " and on" + workload + just_ready + "))) > 0"),
+                .severity = model::Severity::high,
+                .for_ms = 4 * KUBE_MINUTE_MS,
+                .summary = keep(define_pods() + WORKLOAD_NAME + " has no ready replicas" + unready_reason()),
+                .what_to_do =
+                    "Check the pods' events for failed readiness probes and volume mounts, then their logs and "
+                    "dependencies.",
+                .keep_firing_for_ms = KUBE_MINUTE_MS,
+                .covered_by =
+                    "kube_crash_loop kube_oom kube_image_pull kube_unschedulable kube_rollout kube_node host_down",
                 .page = WORKLOAD_PAGE};
     }
 
