@@ -21,7 +21,8 @@ HostCollector::HostCollector(
       stats_(stats),
       received_total_(std::move(received_total)),
       reader_(config_.root),
-      identity_(reader_.identity()),
+      // Even under the host's root, /proc reports the container's hostname.
+      identity_(under_instance_name(reader_.identity(), config_.root.empty() ? "" : config_.instance)),
       mapper_(identity_, config_.instance.empty() ? identity_.node_name : config_.instance, config_.job),
       processes_(config_.root + "/proc", config_.processes_top),
       live_(under_instance_name(identity_, config_.instance)) {}
