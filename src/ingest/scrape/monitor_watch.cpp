@@ -64,6 +64,9 @@ void MonitorWatch::add_jobs(const kubernetes::Informer& informer, References& re
 Result<kubernetes::Pairs> MonitorWatch::read_data(const kubernetes::Query& query, References& references) {
     const auto& informer = references[query.target()] = shared_.share(cluster_, query);
     const kubernetes::ListWatch::State state = informer->state();
+    if (!state.synced && state.error.find("HTTP 403") != std::string::npos)
+        return make_error(Code::unavailable, "{}; add {} to the Helm value scrape.monitorSecretNamespaces", state.error,
+                          query.name_space);
     if (!state.synced) return Error(Code::unavailable, state.error.empty() ? "not loaded yet" : state.error);
     kubernetes::Objects objects;
     informer->copy_to(objects);

@@ -11,6 +11,8 @@
 
 namespace belfry::ingest::scrape {
 
+constexpr int64_t POOL_ERROR_GRACE_MS = 45'000;  // longer than one DNS refresh at the default interval
+
 struct ScrapeManager::PoolPlan {
     std::map<std::string, std::shared_ptr<Target>> targets;  // by key
     std::vector<DroppedTarget> dropped;
@@ -27,8 +29,9 @@ struct ScrapeManager::Pool {
     uint64_t dropped_count = 0;
     std::string error;
     bool has_fallbacks = false;
-    bool over_limit = false;   // of scrape.targets_max, which depends on the other pools
-    int64_t next_look_ms = 0;  // monotonic
+    bool over_limit = false;       // of scrape.targets_max, which depends on the other pools
+    int64_t next_look_ms = 0;      // monotonic
+    int64_t failing_since_ms = 0;  // monotonic; valid while there is an error
 };
 
 ScrapeManager::ScrapeManager(Parts parts)
@@ -232,6 +235,7 @@ void ScrapeManager::sync(Pool& pool, PoolPlan plan) {
     pool.dropped = std::move(plan.dropped);
     pool.has_fallbacks = plan.has_fallbacks;
     pool.dropped_count = plan.dropped_count;
+    if (pool.error.empty()) pool.failing_since_ms = parts_.clock.monotonic_ms();
     pool.error = std::move(plan.error);
     targets_now.set(static_cast<double>(target_count()));
 }
@@ -461,7 +465,12 @@ std::string ScrapeManager::config_text() const {
 
 std::vector<std::string> ScrapeManager::warnings() const {
     const std::lock_guard lock(mutex_);
-    return file_.warnings;
+    std::vector<std::string> out = file_.warnings;
+    // The status page selects these by their prefix.
+    for (const auto& pool : pools_)
+        if (!pool->error.empty() && parts_.clock.monotonic_ms() - pool->failing_since_ms >= POOL_ERROR_GRACE_MS)
+            out.push_back(fmt::format("The scrape job \"{}\" is failing: {}.", pool->job->name, pool->error));
+    return out;
 }
 
 std::string ScrapeManager::last_error() const {
