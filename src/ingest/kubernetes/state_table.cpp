@@ -24,6 +24,8 @@ constexpr StateMetric POD_STATE[] = {
      "phase=Pending,Running,Succeeded,Failed,Unknown"},
     {"kube_pod_status_ready", StateValue::states, "status.conditions[type=Ready].status", "", "", CONDITION_STATES},
     {"kube_pod_status_unschedulable", StateValue::info, "status.conditions[reason=Unschedulable]"},
+    // Only for unscheduled pods, whose condition has a reason. That saves three series per running pod.
+    {"kube_pod_status_scheduled", StateValue::info, "status.conditions[type=PodScheduled].reason", "condition=|false"},
     // These two omit the series with the value 0, of which each pod would have seven or more.
     {"kube_pod_status_reason", StateValue::info, "status.reason", "reason=status.reason"},
     {"kube_pod_status_qos_class", StateValue::info, "status.qosClass", "qos_class=status.qosClass"},
