@@ -8,7 +8,31 @@
 #include "codec/protobuf.h"
 #include "model/metric_batch.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdlib>
+
 namespace belfry::app {
+namespace {
+
+/// The working directory or, if that is read-only, a private temporary directory that the next run finds again.
+std::string checkpoint_directory() {
+    if (::access(".", W_OK) == 0) return ".";
+    const char* const parents[] = {std::getenv("TMPDIR"), "/var/tmp", "/tmp", "/dev/shm"};
+    for (const char* parent : parents) {
+        if (parent == nullptr || *parent == '\0') continue;
+        std::string path = fmt::format("{}/belfry-{}", parent, ::geteuid());
+        if (::mkdir(path.c_str(), S_IRWXU) == 0) return path;
+        struct stat info {};
+        if (::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) && info.st_uid == ::geteuid() &&
+            ::access(path.c_str(), W_OK) == 0)
+            return path;
+    }
+    return ".";
+}
+
+}  // namespace
 
 Status ImportSession::resume(std::string_view source_id) {
     uint64_t hash = hash64(source_id, line_.keep_external_labels ? 1 : 0);
@@ -18,7 +42,8 @@ Status ImportSession::resume(std::string_view source_id) {
         for (const std::string& text : *list)
             hash = hash64(text, hash);
     id_ = fmt::format("{:016x}", hash);
-    path_ = line_.checkpoint_file.empty() ? fmt::format("./belfry-import-{}.json", id_) : line_.checkpoint_file;
+    path_ = line_.checkpoint_file.empty() ? fmt::format("{}/belfry-import-{}.json", checkpoint_directory(), id_)
+                                          : line_.checkpoint_file;
     if (!real_file_system().exists(path_)) return {};
     const std::string text = TRY(read_file(real_file_system(), path_, 1 << 20));
     if (text.empty()) return {};  // from mktemp
