@@ -466,9 +466,10 @@ std::string ScrapeManager::config_text() const {
 std::vector<std::string> ScrapeManager::warnings() const {
     const std::lock_guard lock(mutex_);
     std::vector<std::string> out = file_.warnings;
-    // The status page selects these by their prefix.
+    // The status page selects these by their prefix. Without a CRD, there are no monitors to miss.
     for (const auto& pool : pools_)
-        if (!pool->error.empty() && parts_.clock.monotonic_ms() - pool->failing_since_ms >= POOL_ERROR_GRACE_MS)
+        if (!pool->error.empty() && !pool->error.ends_with(kubernetes::CRD_MISSING) &&
+            parts_.clock.monotonic_ms() - pool->failing_since_ms >= POOL_ERROR_GRACE_MS)
             out.push_back(fmt::format("The scrape job \"{}\" is failing: {}.", pool->job->name, pool->error));
     return out;
 }
