@@ -35,10 +35,11 @@ def crash_cycle(age_s: float) -> tuple[int, bool]:
     return restarts, age_s < RUN_S
 
 
-def pod_status(spec: Object, age_s: float) -> Object:
+def pod_status(spec: Object, age_s: float, faults: dict[str, str]) -> Object:
     image = spec["containers"][0]["image"]
     tag, phase, state, last, restarts = image.rpartition(":")[2], "Running", {"running": {}}, None, 0
-    if age_s < STARTUP_S:
+    tag = faults.get(image, tag)
+    if age_s < STARTUP_S or tag == "creating":
         phase, state = "Pending", {"waiting": {"reason": "ContainerCreating"}}
     elif tag == "missing":
         reason, message = ("ErrImagePull", "manifest unknown") if age_s % 120 < 45 else ("ImagePullBackOff", "Back-off")
@@ -106,6 +107,7 @@ class Cluster:
             self.kubeconfig = api.write("proxied", file.read().replace(api.url, proxy))
         self.started: dict[str, float] = {}  # by pod UID
         self.reported: dict[str, Object] = {}
+        self.faults: dict[str, str] = {}  # by image: the tag whose behavior its pods take on, without a rollout
         self.synced = 0.0
         common = [f"--kubeconfig={direct}", "--leader-elect=false", "--secure-port=0"]
         controllers = "--controllers=deployment,replicaset,statefulset,daemonset,job,cronjob,garbagecollector"
@@ -129,7 +131,7 @@ class Cluster:
             if "deletionTimestamp" in pod["metadata"]:
                 self.api.request("DELETE", path, {"gracePeriodSeconds": 0}, self.connection)
             elif "nodeName" in pod["spec"]:
-                status = pod_status(pod["spec"], now - self.started.setdefault(uid, now))
+                status = pod_status(pod["spec"], now - self.started.setdefault(uid, now), self.faults)
                 if self.reported.get(uid) != status:
                     self.api.request("PATCH", path + "/status", {"status": status}, self.connection)
                     self.reported[uid] = status

@@ -199,6 +199,22 @@ def test_topics_are_full_and_an_agent_may_not_read_pods(site):
 
 
 @drill()
+def test_service_discovery_keeps_failing(site):
+    discovery = Endpoint("[]")
+    job = {"job_name": "shop", "http_sd_configs": [{"url": discovery.url, "refresh_interval": "10s"}]}
+    site.install(
+        "scrape.config_file=" + site.file("prometheus.yml", json.dumps({"scrape_configs": [job]})), agent=False
+    )
+    discovery.status = 503
+    site.stay_silent(30)
+    check("The scrape job" not in str(site.call("GET", "status")), "a transient error is reported")
+    fired = site.expect({"Belfry: data is not collected": 'job "shop" is failing: .*503'})
+    check('job "shop" is failing' in site.command("status").stdout, "the status omits the error")
+    discovery.status = 200
+    site.expect_resolved(*fired)
+
+
+@drill()
 def test_the_clock_is_set_back(site):
     site.install(agent=False)
     site.clock.shift_wall("monitor-1", -7200)

@@ -235,3 +235,25 @@ def test_every_loss_is_reported() -> None:
         expect("must begin with http://", target, "import", "localhost:9090")
         os.truncate(f"{work}/all/metrics.jsonl.gz", 0)
         expect("the manifest lists", target, "import", "all")
+
+
+def test_an_import_resumes_in_a_read_only_directory() -> None:
+    with Server(env=QUIET) as source, Server(env=QUIET) as target, tempfile.TemporaryDirectory() as work:
+        write_metrics(source)
+        write_spans(source, "shop")
+        belfry(work, url(source), "export", "--dir", "export")
+        os.mkdir(f"{work}/read-only", 0o555)
+        with proxy(target, faults("/v1/traces", [403])) as flaky:
+            # In a user namespace, the directory's mode also applies to root.
+            command = ["unshare", "--user", PROGRAM, "import", f"{work}/export", "--url", flaky]
+            for code, message in ((1, "again to resume"), (0, f"resuming from {work}/belfry-")):
+                done = subprocess.run(
+                    command,
+                    cwd=f"{work}/read-only",
+                    env={**os.environ, "TMPDIR": work},
+                    capture_output=True,
+                    text=True,
+                    timeout=120,
+                )
+                check(done.returncode == code and message in done.stderr, done.stderr)
+        check(samples(source) == samples(target), "the samples differ")

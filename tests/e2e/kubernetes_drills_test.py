@@ -98,6 +98,22 @@ def workloads_fail_and_recover(site: Site, cluster: Cluster, kubelet: Endpoint) 
     site.expect_resolved(*alarms, within_s=600)
 
 
+def workloads_lose_every_replica(site: Site, cluster: Cluster) -> None:
+    name = "Workload is unavailable"
+    site.stay_silent(150)
+    for workload, fault, reason, lasts_s in (
+        ("cart", "unready", "", 0),
+        ("proxy", "creating", r" \(ContainerCreating\)", 0),
+        ("db", "unready", "", 780),  # until "Rollout is stuck" holds too, and the last ready sample is 15 minutes old
+    ):
+        cluster.faults[f"{workload}:2"] = fault
+        summary = f"shop/{workload} has no ready replicas: pod {workload}-{POD} is not ready{reason}[*]$"
+        expect_each(site, {name: summary}, {f"/workloads/{workload}?ns=shop"}, 420)
+        site.stay_silent(lasts_s)
+        cluster.faults.clear()
+        site.expect_resolved(name, within_s=420)
+
+
 def stateful_set_gets_stuck(site: Site, cluster: Cluster) -> None:
     cluster.deploy("statefulsets", "db:unready")
     site.stay_silent(540)
@@ -150,5 +166,6 @@ def test_each_kubernetes_failure_sends_one_message(site: Site) -> None:
         routine_changes_stay_silent(site, cluster)
         objects_are_entities(site)
         workloads_fail_and_recover(site, cluster, kubelet)
+        workloads_lose_every_replica(site, cluster)
         stateful_set_gets_stuck(site, cluster)
         node_fails(site, cluster, kubelet)

@@ -83,6 +83,11 @@ def test_state_follows_objects_and_ends_when_the_watch_fails() -> None:
             api.put("pods", pod)
             expect(lambda: label_values(server, "kube_pod_container_status_waiting_reason", "reason"), [reason])
         expect(lambda: titles(server, type="pod", name=f"{CART}-a"), ["A container was OOM-killed"])
+        check(values(server, "kube_pod_status_scheduled") == [], "a scheduled pod has a series")
+        gated = {"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}
+        pending = api.put("pods", api_object("gated", status={"conditions": [gated]}))
+        expect(lambda: values(server, 'kube_pod_status_scheduled{pod="gated",condition="false"}'), [1])
+        api.put("pods", pending, "DELETED")
 
         api.forbidden.add("pods")
         expect(lambda: values(server, '{__name__=~"kube_pod_.+"}'), [])
@@ -172,3 +177,17 @@ def test_a_new_leader_ends_deleted_series_and_repeats_no_event() -> None:
             ["second", "first"],
         )
         expect(lambda: set(label_values(node, '{job="kube-state-metrics"}', "pod")), {"b"})
+
+
+def test_a_forbidden_secret_names_the_chart_value() -> None:
+    with MockCluster() as api, Server(env={**api.env(), "BELFRY_SCRAPE__KUBERNETES_MONITORS": "true"}) as server:
+        api.forbidden.add("secrets")
+        endpoint = {"port": "http", "bearerTokenSecret": {"name": "cart", "key": "token"}}
+        api.put("servicemonitors", api_object("cart", spec={"selector": {}, "endpoints": [endpoint]}))
+        hint = "add shop to the Helm value scrape.monitorSecretNamespaces"
+        expect(lambda: hint in str(read(server, "scrape")), True)
+
+
+def test_a_container_reports_its_node_as_nodename() -> None:
+    with Server("--set", "host.root=/", "--set", "host.instance=node-7", "--set", "host.store_interval=1s") as server:
+        expect(lambda: label_values(server, "node_uname_info", "nodename"), ["node-7"])
