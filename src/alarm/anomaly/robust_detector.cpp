@@ -21,8 +21,9 @@ constexpr int64_t RECOVERY_MS = 3'600'000;
 constexpr int64_t RECOVERY_VALUES_MAX = 5;
 constexpr int64_t ACCEPT_MS_MIN = 3 * SEGMENT_MS_MAX;
 constexpr int64_t ACCEPT_MS_MAX = 6 * SEGMENT_MS_MAX;
-// Once weekends are known, a drop to 0 is more likely an outage than a new level.
-constexpr int64_t ZERO_ACCEPT_DELAY_MS = 66 * SEGMENT_MS_MAX;
+// Once weekends are known, a change by this factor is more likely an outage than a new level.
+constexpr double OUTAGE_FACTOR = 5;
+constexpr int64_t OUTAGE_ACCEPT_MS = 72 * SEGMENT_MS_MAX;
 
 // Margins are fractions of the distance from the center to the usual limit.
 constexpr double VALUE_MARGIN = 0.2;
@@ -91,8 +92,11 @@ void RobustDetector::start_segment(int64_t time_ms) {
         range_.learn(segment_, age_ms());
     }
     if (!segment_.is_anomalous) accept_age_ms_.reset();
-    const bool is_outage = segment_sum_ == 0 && range_.knows_weeks();
-    if (accept_age_ms_ && age_ms() >= *accept_age_ms_ + (is_outage ? ZERO_ACCEPT_DELAY_MS : 0)) {
+    const double level = std::fabs(from_root_scale(segment_.mean)), usual = std::fabs(expected_);
+    const bool is_outage = range_.knows_weeks() && std::max(level, usual) >= OUTAGE_FACTOR * std::min(level, usual);
+    if (accept_age_ms_ && is_outage)
+        accept_age_ms_ = std::min(age_ms() + ACCEPT_MS_MAX, onset_age_ms_ + OUTAGE_ACCEPT_MS);
+    if (accept_age_ms_ && age_ms() >= *accept_age_ms_) {
         range_.accept_anomaly();
         accept_age_ms_.reset();
         firing_values_ = 0;
@@ -154,7 +158,10 @@ Level RobustDetector::confirm(const Verdict& verdict) {
         --firing_values_;
     if (firing_values_ == 0) return is_outlier ? Level::weak : Level::normal;
     segment_.is_anomalous = true;
-    if (!accept_age_ms_) accept_age_ms_ = age_ms() + std::clamp(age_ms(), ACCEPT_MS_MIN, ACCEPT_MS_MAX);
+    if (!accept_age_ms_) {
+        onset_age_ms_ = age_ms();
+        accept_age_ms_ = age_ms() + std::clamp(age_ms(), ACCEPT_MS_MIN, ACCEPT_MS_MAX);
+    }
     return Level::strong;
 }
 

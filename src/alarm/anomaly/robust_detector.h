@@ -67,6 +67,7 @@ class RobustDetector {
     uint32_t outliers_ = 0;                 // one bit for each of the last values
     int64_t firing_values_ = 0;             // normal values until the anomaly ends
     std::optional<int64_t> accept_age_ms_;  // when the ongoing anomaly becomes normal
+    int64_t onset_age_ms_ = 0;              // of the ongoing anomaly
 };
 
 }  // namespace belfry::alarm

@@ -50,21 +50,26 @@ std::optional<Seasons::Hour> Seasons::typical(int64_t hour, int64_t period_hours
     std::array<PeriodValues, Extremes::count> extremes;
     PeriodValues means;
     Hour out;
+    bool has_anomaly = false;
     for (size_t period = 0; period < SEASON_PERIODS_MAX; ++period) {
         hour -= period_hours;
         const Hour* same = find(hour);
         if (same == nullptr) continue;
-        Extremes around = same->extremes;
-        for (const Hour* adjacent : {find(hour - 1), find(hour + 1)})
-            if (adjacent != nullptr) around.include(adjacent->extremes);
+        Extremes around;
+        for (const Hour* near : {find(hour - 1), same, find(hour + 1)}) {
+            if (near == nullptr) continue;
+            around.include(near->extremes);
+            has_anomaly = has_anomaly || near->is_anomalous;
+        }
         for (size_t i = 0; i < Extremes::count; ++i)
             extremes[i].add(around.of[i]);
         means.add(same->mean);
         out.is_anomalous = means.count == 1 && same->is_anomalous;  // no other period can outvote it
     }
     if (means.count == 0) return std::nullopt;
+    // An anomaly needs a majority of the periods to become typical.
     for (size_t i = 0; i < Extremes::count; ++i)
-        out.extremes.of[i] = extremes[i].upper_median();
+        out.extremes.of[i] = has_anomaly ? extremes[i].lower_median() : extremes[i].upper_median();
     out.mean = (means.lower_median() + means.upper_median()) / 2;
     return out;
 }

@@ -99,6 +99,22 @@ TEST_CASE("a drop to 0 keeps firing over a weekend, but not forever") {
     CHECK(feed.hold(feed.DAY, 0).firing_minutes == 0);
 }
 
+TEST_CASE("an outage of any length fires to its end, and does not hide the next one") {
+    for (const int history_days : {10, 18, 26})
+        for (const double factor : {0.0, 0.02, 50.0})
+            for (const int hours : {1, 8, 24, 48})
+                for (const int hours_later : {14, 38, 168 - hours}) {
+                    INFO(history_days, " days, x", factor, " for ", hours, " h, again after ", hours_later, " h");
+                    const auto normal = [](int minute) { return 1'000 + DetectorFeed::daily(minute); };
+                    const auto outage = [&](int minute) { return factor * normal(minute); };
+                    DetectorFeed feed(15);
+                    feed.run(history_days * feed.DAY, normal);
+                    CHECK(feed.run(hours * feed.HOUR, outage).firing_minutes == hours * feed.HOUR);
+                    CHECK(feed.run(hours_later * feed.HOUR, normal).alarms == 0);
+                    CHECK(feed.run(feed.HOUR, outage).alarms == 1);
+                }
+}
+
 TEST_CASE("earlier outages do not hide the next one") {
     for (const int days_apart : {1, 3, 7}) {
         CAPTURE(days_apart);
