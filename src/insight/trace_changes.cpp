@@ -76,6 +76,14 @@ std::string failure_condition(const SpanOutcomes& outcomes) {
                : "status = error";
 }
 
+/// " with HTTP 429", if nearly all failures have that status.
+std::string with_http_status(const SpanOutcomes& outcomes) {
+    constexpr double SHARE_MIN = 0.9;
+    for (const auto& [status, count] : outcomes.by_http_status)
+        if (count >= SHARE_MIN * outcomes.failed) return fmt::format(" with HTTP {}", status);
+    return "";
+}
+
 /// ", up from 4 ms (p90)".
 std::string up_from(const UpwardShift& shift, std::string (*format)(double) = format_seconds) {
     return ", up from " + format(shift.before) + (shift.rank > 0.5 ? fmt::format(" (p{:.0f})", shift.rank * 100) : "");
@@ -255,7 +263,7 @@ class OperationComparison {
             add_failing(FindingKind::unreachable, entity, calls + " fail without a response", spans, *rise);
         else
             add_failing(is_last && !target.sends_spans ? FindingKind::own_errors : FindingKind::errors, entity,
-                        calls + " fail", spans, *rise);
+                        calls + " fail" + with_http_status(during.outcomes), spans, *rise);
     }
 
     [[nodiscard]] Usages usages_of(const OperationProfile& operation, const OperationProfile& other_window) const {

@@ -70,6 +70,8 @@ void TraceProfile::add_call(const TraceCall& call, CallProfile& profile) {
     ++profile.outcomes.total;
     if (call.callee == nullptr) {
         if (call.failed) profile.outcomes.add_failure(*call.span, !call.has_response, slot_of(request));
+        if (call.failed && call.http_status >= 400 && call.http_status < 600)
+            ++profile.outcomes.by_http_status[call.http_status];
         profile.unanswered_duration.add(span_seconds(duration_ns_of(*call.span)), slot_of(request), trace_count_);
     }
     CallProfile::Usage& usage = profile.callees[call.callee];

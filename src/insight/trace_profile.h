@@ -17,7 +17,8 @@ struct SpanOutcomes {
     double failed = 0;
     double originated = 0;  // requests: no call failed; calls: there was no response
     TimeSlots failed_slots;
-    bool lacks_status = false;  // some failures show only in the HTTP status
+    bool lacks_status = false;                 // some failures show only in the HTTP status
+    std::map<int64_t, double> by_http_status;  // failed calls, from 400 to 599
 
     void add_failure(const model::Span& span, bool is_origin, uint8_t slot);
 };

@@ -112,7 +112,8 @@ void TraceRequests::add_to_call(const model::SpanBatch& trace, const model::Span
                           .request = owner.request,
                           .name = name_of(span.name),
                           .failed = is_failed_span(span, status),
-                          .has_response = status > 0 && (status < 502 || status > 504)});
+                          .has_response = status > 0 && (status < 502 || status > 504),
+                          .http_status = status});
         ++request.call_count;
         if (calls_.back().failed) request.has_failed_call = true;
     }

@@ -54,6 +54,7 @@ struct TraceCall {
     const TracedService* callee = nullptr;  // null if no span answers
     bool failed = false;
     bool has_response = false;  // an HTTP status other than a proxy's report that the callee is unavailable
+    int64_t http_status = 0;
 };
 
 /// Splits traces into requests and calls. Services and names are valid as long as this. One thread.

@@ -22,6 +22,7 @@ struct ShopRequest {
     bool has_backend_spans = true;
     test::Attributes attributes;  // of the backend
     test::Attributes resource;
+    test::Attributes call = {{"server.address", std::string("10.0.0.1")}};
 };
 
 struct TracedShop : test::SignalFixture {
@@ -52,10 +53,7 @@ struct TracedShop : test::SignalFixture {
         const int64_t backend_ms = request.self_ms + request.queries * request.query_ms;
         const int64_t call_ms = backend_ms + request.network_ms;
         add_span(1, {.name = request.operation, .service = "web", .duration_ms = call_ms + 1});
-        add_span(2, {.name = "GET",
-                     .service = "web",
-                     .duration_ms = call_ms,
-                     .attributes = {{"server.address", std::string("10.0.0.1")}}});
+        add_span(2, {.name = "GET", .service = "web", .duration_ms = call_ms, .attributes = request.call});
         if (!request.has_backend_spans) return;
         add_span(3, {.name = request.operation,
                      .service = request.backend,
@@ -141,6 +139,16 @@ TEST_CASE("a new version sets failed requests apart, even without a span status"
     });
     CHECK(shop.only(FindingKind::attribute).version == "2.0");
     CHECK(shop.matches(shop.only(FindingKind::attribute)) == 20);
+}
+
+TEST_CASE("failed calls to an outside API name their HTTP status") {
+    TracedShop shop([](ShopRequest& r) {
+        r.has_backend_spans = false;
+        r.failed_levels = r.is_incident ? 2 : 0;
+        r.call = {{"server.address", std::string("mail.test")},
+                  {"http.status_code", int64_t{r.is_incident ? 429 : 200}}};
+    });
+    CHECK(shop.only(FindingKind::own_errors).summary.ends_with("fail with HTTP 429, up from 0 %"));
 }
 
 TEST_CASE("a slow pod among healthy ones is named") {
