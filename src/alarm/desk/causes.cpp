@@ -52,6 +52,12 @@ bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog
            });
 }
 
+bool is_of_service(const model::Alarm& alarm, const ServiceKey& service) {
+    return dimension(alarm.labels, "service") == service.name &&
+           dimension(alarm.labels, "service_namespace") == service.name_space &&
+           dimension(alarm.labels, "environment") == service.environment;
+}
+
 /// What routes can match of an alarm that has not fired yet.
 model::Alarm routable_alarm(const ReviewedAlarm& reviewed) {
     const catalog::AlarmDefinition& definition = reviewed.definition;
@@ -236,12 +242,17 @@ class Causes::Index {
                                              const ServiceKey& service) const {
         const BuiltIn* cause = cause_for(key, effect);
         return cause != nullptr && std::ranges::any_of(cause->alarms, [&](const auto& entry) {
-                   const model::Dimensions& labels = entry.second->labels;
-                   return dimension(labels, "service") == service.name &&
-                          dimension(labels, "service_namespace") == service.name_space &&
-                          dimension(labels, "environment") == service.environment &&
-                          explains(*entry.second, effect, COINCIDENCE_MS);
+                   return is_of_service(*entry.second, service) && explains(*entry.second, effect, COINCIDENCE_MS);
                });
+    }
+
+    /// The alarm `key` of that service would reach the effect's receivers, so it is worth waiting for.
+    [[nodiscard]] bool is_routed_alike(const ReviewedAlarm& effect,
+                                       std::string_view key,
+                                       const ServiceKey& service) const {
+        return std::ranges::all_of(built_in_.at(key).alarms, [&](const auto& entry) {
+            return !is_of_service(*entry.second, service) || has_receivers_of(*entry.second, effect);
+        });
     }
 
     [[nodiscard]] bool is_covered_by_alarm(const ReviewedAlarm& effect, std::string_view id) const {
@@ -373,6 +384,10 @@ class Causes::Index {
                    : nullptr;
     }
 
+    [[nodiscard]] bool has_receivers_of(const model::Alarm& cause, const ReviewedAlarm& effect) const {
+        return !evidence_.has_receivers_of || evidence_.has_receivers_of(cause, routable_alarm(effect));
+    }
+
     /// If so, it also records the cause in the effect.
     [[nodiscard]] bool explains(const model::Alarm& cause, const ReviewedAlarm& effect, int64_t window_ms) const {
         if (cause.started_ms == 0 || (!model::rings(cause) && now_ms_ - cause.state_updated_ms > RECOVERY_MS))
@@ -386,8 +401,7 @@ class Causes::Index {
             const std::string_view of_effect = effect.labels.get(name);
             return of_cause.empty() || of_effect.empty() || of_cause == of_effect;
         });
-        if (!is_related || (evidence_.has_receivers_of && !evidence_.has_receivers_of(cause, routable_alarm(effect))))
-            return false;
+        if (!is_related || !has_receivers_of(cause, effect)) return false;
         if (effect.cause_id != nullptr) *effect.cause_id = cause.id;
         return true;
     }
@@ -460,7 +474,7 @@ bool Causes::is_service_covered(const Index& index, const ReviewedAlarm& alarm, 
         if (at == suspects_.end() || clock_.monotonic_ms() - at->second.seen_ms > SUSPECT_MS) continue;
         // What covers the cause covers its effects.
         if (!at->second.cause_id.empty() && index.is_covered_by_alarm(alarm, at->second.cause_id)) return true;
-        has_suspect = true;
+        has_suspect = has_suspect || index.is_routed_alike(alarm, key, service);
     }
     return has_suspect && clock_.now_ms() - alarm.since_ms < alarm.definition.for_ms + SERVICE_VERDICT_MS;
 }

@@ -232,6 +232,18 @@ TEST_CASE("a service's alarm is covered by the failing service that it calls, an
     CHECK(cause_of("service_silent", "mailer").empty());
 }
 
+TEST_CASE("a service's alarm waits only for a pending cause that would reach its receivers") {
+    Fleet fleet;
+    fleet.evidence.services = [] { return std::map<ServiceKey, TenantEvidence::Service>(); };
+    fleet.add("service_errors", {{"service", "cart"}});
+    const model::Labels cart{{"service", "cart"}};
+    const int64_t since_ms = fleet.wait(1);
+    CHECK(fleet.review("service_errors", cart, since_ms) == Review::proceed);
+    CHECK(fleet.review("service_latency", cart, since_ms) == Review::hold);
+    fleet.evidence.has_receivers_of = [](const model::Alarm&, const model::Alarm&) { return false; };
+    CHECK(fleet.review("service_latency", cart, since_ms) == Review::proceed);
+}
+
 TEST_CASE("each side of a call has its own namespace and environment") {
     const model::Labels call{
         {"client", "web"}, {"client_environment", "staging"}, {"server", "cart"}, {"server_service_namespace", "shop"}};
