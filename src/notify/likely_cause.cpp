@@ -79,6 +79,8 @@ model::Dimensions public_annotations(const model::Alarm& alarm) {
     std::erase_if(out, [](const auto& pair) { return pair.first.starts_with("__"); });
     const bool has_own = std::ranges::any_of(out, [](const auto& pair) { return pair.first == LIKELY_CAUSE_FIELD; });
     if (!has_own && !likely_cause(alarm).empty()) out.emplace_back(LIKELY_CAUSE_FIELD, likely_cause(alarm));
+    if (!also_affected(alarm).empty() && value_of(out, "also_affected").empty())
+        out.emplace_back("also_affected", also_affected(alarm));
     return out;
 }
 

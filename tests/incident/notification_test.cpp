@@ -34,7 +34,14 @@ TEST_CASE_FIXTURE(IncidentFixture, "every receiver type gets the cause that was 
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "a covered alarm is named in its cause's message and incident") {
-    route_by_incident("SLACK");
+    std::string expected = "Also affected: web";
+    SUBCASE("as text") {
+        route_by_incident("SLACK");
+    }
+    SUBCASE("as JSON") {
+        route_by_incident("WEBHOOK");
+        expected = R"("also_affected":"web")";
+    }
     calls("web", "db");
     slow_down_db();
     resolve("web");
@@ -43,7 +50,7 @@ TEST_CASE_FIXTURE(IncidentFixture, "a covered alarm is named in its cause's mess
     tracker->set_pending({{alarms["web"], START_MS, "db"}});
     work();
     pass(6'000);
-    CHECK(last_message_has("Also affected: web"));
+    CHECK(last_message_has(expected));
     const auto stored = incident::decode_firing(incident::encode_firing(*tracker->firings_of("default", "db").at(0)));
     REQUIRE(stored->covered.size() == 1);
     CHECK(stored->covered[0].title.ends_with(" on web"));

@@ -54,6 +54,7 @@ std::string event_json(const Telling& telling) {
                               ? plain_text(telling, {.characters_max = MESSAGE_CHARACTERS_MAX})
                               : clip_lines(alarm.reason, MESSAGE_CHARACTERS_MAX));
     if (!likely_cause(alarm).empty()) json.field(LIKELY_CAUSE_FIELD, likely_cause(alarm));
+    if (!also_affected(alarm).empty()) json.field("also_affected", also_affected(alarm));
     json.key("labels").begin_object();
     for (size_t i = 0; i < std::min(alarm.labels.size(), LABELS_MAX); ++i)
         json.field(clip(alarm.labels[i].first, LABEL_CHARACTERS_MAX),

@@ -23,6 +23,7 @@ std::string monasca_json(const model::AlarmEvent& event) {
     json.field("alarm_timestamp", event.at_ms / 1000).field("state", model::to_string(alarm.state));
     json.field("old_state", model::to_string(event.old_state)).field("message", alarm.reason);
     if (!likely_cause(alarm).empty()) json.field(LIKELY_CAUSE_FIELD, likely_cause(alarm));
+    if (!also_affected(alarm).empty()) json.field("also_affected", also_affected(alarm));
     json.field("tenant_id", alarm.tenant).key("metrics").begin_array();
     for (const model::AlarmMetric& metric : alarm.metrics) {
         json.begin_object().field("name", metric.name).key("dimensions");
