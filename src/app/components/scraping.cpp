@@ -50,14 +50,13 @@ void ScrapeComponent::start() {
 }
 
 void ScrapeComponent::add_status(api::StatusFacts& out) const {
-    // `pools()` would copy every dropped target. The jobs share a subject, because one outage can fail them all.
-    for (const std::string& warning : manager_->warnings())
-        if (warning.starts_with("The scrape job "))
-            out.problems.push_back({.sentence = warning,
-                                    .check = model::HealthCheck::collection,
-                                    .subject = "scrape jobs",
-                                    .tenant = std::string(model::DEFAULT_TENANT),
-                                    .alerts = true});
+    // The jobs share a subject, because one outage can fail them all.
+    for (const std::string& sentence : manager_->failing_jobs())
+        out.problems.push_back({.sentence = sentence,
+                                .check = model::HealthCheck::collection,
+                                .subject = "scrape jobs",
+                                .tenant = std::string(model::DEFAULT_TENANT),
+                                .alerts = true});
     const std::string error = manager_->last_error();
     if (error.empty()) return;
     const std::string& path = manager_->config().config_file;

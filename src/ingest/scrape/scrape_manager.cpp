@@ -465,8 +465,13 @@ std::string ScrapeManager::config_text() const {
 
 std::vector<std::string> ScrapeManager::warnings() const {
     const std::lock_guard lock(mutex_);
-    std::vector<std::string> out = file_.warnings;
-    // The status page selects these by their prefix. Without a CRD, there are no monitors to miss.
+    return file_.warnings;
+}
+
+std::vector<std::string> ScrapeManager::failing_jobs() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> out;
+    // Without a CRD, there are no monitors to miss.
     for (const auto& pool : pools_)
         if (!pool->error.empty() && !pool->error.ends_with(kubernetes::CRD_MISSING) &&
             parts_.clock.monotonic_ms() - pool->failing_since_ms >= POOL_ERROR_GRACE_MS)

@@ -73,6 +73,8 @@ class ScrapeManager {
     /// The configuration in use, secrets left out.
     [[nodiscard]] std::string config_text() const;
     [[nodiscard]] std::vector<std::string> warnings() const;
+    /// A sentence for each job with a lasting discovery or limit error.
+    [[nodiscard]] std::vector<std::string> failing_jobs() const;
     [[nodiscard]] const ScraperConfig& config() const { return parts_.config; }
     /// Why the newest reading of the configuration was not taken; "" when it was.
     [[nodiscard]] std::string last_error() const;
