@@ -47,29 +47,34 @@ const Seasons::Hour* Seasons::find(int64_t hour) const {
 }
 
 std::optional<Seasons::Hour> Seasons::typical(int64_t hour, int64_t period_hours) const {
-    std::array<PeriodValues, Extremes::count> extremes;
-    PeriodValues means;
+    std::array<Hour, SEASON_PERIODS_MAX> periods;
+    size_t count = 0;
     Hour out;
-    bool has_anomaly = false;
     for (size_t period = 0; period < SEASON_PERIODS_MAX; ++period) {
         hour -= period_hours;
         const Hour* same = find(hour);
         if (same == nullptr) continue;
-        Extremes around;
-        for (const Hour* near : {find(hour - 1), same, find(hour + 1)}) {
-            if (near == nullptr) continue;
-            around.include(near->extremes);
-            has_anomaly = has_anomaly || near->is_anomalous;
+        Hour& around = periods[count++] = *same;
+        for (const Hour* adjacent : {find(hour - 1), find(hour + 1)}) {
+            if (adjacent == nullptr) continue;
+            around.extremes.include(adjacent->extremes);
+            around.is_anomalous = around.is_anomalous || adjacent->is_anomalous;
         }
-        for (size_t i = 0; i < Extremes::count; ++i)
-            extremes[i].add(around.of[i]);
-        means.add(same->mean);
-        out.is_anomalous = means.count == 1 && same->is_anomalous;  // no other period can outvote it
+        out.is_anomalous = count == 1 && same->is_anomalous;  // no other period can outvote it
     }
-    if (means.count == 0) return std::nullopt;
-    // An anomaly needs a majority of the periods to become typical.
+    if (count == 0) return std::nullopt;
+    // The median of two periods is the wider one, which would make last week's outage typical.
+    const bool skips_anomaly = count == 2 && periods[0].is_anomalous != periods[1].is_anomalous;
+    std::array<PeriodValues, Extremes::count> extremes;
+    PeriodValues means;
+    for (size_t period = 0; period < count; ++period) {
+        if (skips_anomaly && periods[period].is_anomalous) continue;
+        for (size_t i = 0; i < Extremes::count; ++i)
+            extremes[i].add(periods[period].extremes.of[i]);
+        means.add(periods[period].mean);
+    }
     for (size_t i = 0; i < Extremes::count; ++i)
-        out.extremes.of[i] = has_anomaly ? extremes[i].lower_median() : extremes[i].upper_median();
+        out.extremes.of[i] = extremes[i].upper_median();
     out.mean = (means.lower_median() + means.upper_median()) / 2;
     return out;
 }

@@ -112,6 +112,7 @@ TEST_CASE("an outage of any length fires to its end, and does not hide the next 
                     CHECK(feed.run(hours * feed.HOUR, outage).firing_minutes == hours * feed.HOUR);
                     CHECK(feed.run(hours_later * feed.HOUR, normal).alarms == 0);
                     CHECK(feed.run(feed.HOUR, outage).alarms == 1);
+                    CHECK(feed.run(7 * feed.DAY, normal).alarms == 0);
                 }
 }
 
