@@ -250,7 +250,7 @@ void Tracker::record_covered(const PendingAlarm& effect) {
 
 // An alarm is covered only after its cause has fired, which is too late for the first notification.
 void Tracker::note_affected(const Firing& pending) {
-    if (pending.cause() != nullptr && pending.subject())
+    if (pending.cause() != nullptr && pending.subject() && !pending.is_own_cause())
         affected_[{pending.tenant, pending.about.environment, pending.cause()->entity}].insert(*pending.subject());
 }
 
