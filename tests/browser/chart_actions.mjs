@@ -64,6 +64,7 @@ async function fromChartToAlarm(p, base, call) {
   await p.goto(`${base}/alarms/definitions/${made.id}`);
   await p.getByText('More options').click();
   await p.getByRole('textbox', { name: 'Evaluation interval' }).fill('10s');
+  await p.getByText(/^Last 5\s?d/).waitFor();
   await press(p, 'Save');
   await p.waitForURL(/tab=anomalies/);
   const edited = await call('GET', `anomaly-monitors/${made.id}`);
