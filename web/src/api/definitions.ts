@@ -100,7 +100,10 @@ export async function previewMonitor(
   r: Range,
   signal?: AbortSignal,
 ): Promise<BandPreview> {
-  const fromMs = Math.max(r.fromMs, r.toMs - BACKTEST_STEPS_MAX * (monitor.step_ms || Infinity)),
+  const fromMs = Math.max(
+      r.fromMs,
+      r.toMs - BACKTEST_STEPS_MAX * (Number(monitor.step_ms) || Infinity),
+    ),
     body = { monitor, from_ms: Math.round(fromMs), to_ms: Math.round(r.toMs) };
   return (await ask<BandPreview>(`${M}/preview`, { method: 'POST', body, signal })).body;
 }
