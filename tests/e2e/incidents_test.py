@@ -37,7 +37,7 @@ def set_routing(node, group_by, hook):
 
 
 def messages(hook, *words):
-    texts = ["{title}\n{text}".format(**body["attachments"][0]) for body in hook.bodies()]
+    texts = ["{title}\n{text}".format_map({"text": "", **body["attachments"][0]}) for body in hook.bodies()]
     return [text for text in texts if all(word in text for word in words)]
 
 

@@ -108,7 +108,7 @@ def workloads_lose_every_replica(site: Site, cluster: Cluster) -> None:
     ):
         cluster.faults[f"{workload}:2"] = fault
         summary = f"shop/{workload} has no ready replicas: pod {workload}-{POD} is not ready{reason}[*]$"
-        expect_each(site, {name: summary}, {f"/workloads/{workload}?ns=shop"}, 420)
+        expect_each(site, {"Workload is unavailable": summary}, {f"/workloads/{workload}?ns=shop"}, 420)
         site.stay_silent(lasts_s)
         cluster.faults.clear()
         site.expect_resolved(name, within_s=420)
