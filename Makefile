@@ -6,6 +6,7 @@ SHELL := /bin/bash
 MAKEFLAGS += --no-builtin-rules --no-print-directory
 comma := ,
 
+include config/build/target.mk
 include config/build/dependencies.mk
 include config/build/build.mk
 include config/build/clients.mk

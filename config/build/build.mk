@@ -2,13 +2,13 @@
 
 # dev, release, asan or tsan: one output tree each
 BUILD ?= dev
-OUT := build/$(BUILD)
+OUT := build/$(BUILD)$(ARCH_SUFFIX)
 BIN := $(OUT)/belfry
 JOBS ?= $(shell bash config/build/jobs.sh)
 
 # Releases use $(CXX). The other builds prefer clang, which is more than twice as fast as g++ without optimization.
 CLANG ?= $(firstword $(notdir $(shell command -v clang++-19 clang++)) $(CXX))
-COMPILER := $(if $(filter release,$(BUILD)),$(CXX),$(CLANG))
+COMPILER := $(if $(filter release,$(BUILD)),$(CXX),$(CLANG) $(CLANG_CROSS))
 FAMILY := $(if $(findstring clang,$(shell $(COMPILER) --version 2>/dev/null)),clang,gcc)
 CCACHE := $(notdir $(shell command -v ccache))
 export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
@@ -28,7 +28,7 @@ INNER_SOURCES_release_gcc := $(addprefix src/,base/json.cpp codec/chunk.cpp code
   codec/otlp_spans.cpp store/trace/block_writer.cpp store/trace/span_rows.cpp trend/row_table.cpp trend/service_graph.cpp trend/span_%)
 INNER_SOURCES := $(INNER_SOURCES_$(BUILD)_$(FAMILY))
 
-FLAGS_release := -DNDEBUG -ffunction-sections -fdata-sections
+FLAGS_release := -DNDEBUG $(HARDENING) -ffunction-sections -fdata-sections
 # These passes take a tenth of g++'s time and make no difference in the benchmarks.
 FLAGS_release_gcc := $(addprefix -fno-,schedule-insns2 ipa-icf crossjumping tree-tail-merge gcse devirtualize-speculatively ipa-bit-cp ipa-vrp)
 HOT_release := -O2
@@ -53,19 +53,27 @@ WARNINGS_gcc := -Wno-stringop-overflow -Wno-restrict -Wno-stringop-overread -Wno
 # clang warns about more conversions and shadowing than g++, about TRY as a statement, and about std::stable_sort in libstdc++ 12
 WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
   -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-deprecated-declarations -Wno-unused-result
-INCLUDES := -iquote . -Isrc -Itests -isystem $(TP)
-COMPILE_FLAGS = -std=c++20 -pthread -pipe $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
+INCLUDES := -iquote . -Isrc -Itests -isystem $(TP) $(CROSS_INCLUDES)
+# Without fused multiply-add, queries return the same values on every architecture.
+COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off -D_GLIBCXX_ASSERTIONS \
+  $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 
 # Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.
-LINK_release := -static-libstdc++ -static-libgcc -Wl,--gc-sections,--sort-section=name,-z,pack-relative-relocs
+LINK_release := -static-libstdc++ -static-libgcc $(FULL_RELRO) -Wl,--gc-sections,--sort-section=name,-z,pack-relative-relocs
 LINK_asan := $(SANITIZERS)
 LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c -x none
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
 MOLD := $(shell command -v mold >/dev/null && echo -fuse-ld=mold)
 LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
 # everything with an archive is linked statically; libc and libm stay dynamic
-LDLIBS := $(RDKAFKA) -Wl,-Bstatic -lbpf -lelf -lyaml -lraft -lsqlite3 -llmdb -luv_a -lre2 -lsnappy -llz4 -lzstd -lz -llzma -lbz2 -lssl -lcrypto \
-  -lnghttp2 -lcares -Wl,-Bdynamic -lm -ldl
+# $(call archives,PATTERN): the -l flags of the static libraries that match
+archives = $(patsubst lib%.a,-l%,$(notdir $(wildcard $(LIBRARY_DIRECTORY)/lib$(1).a)))
+# libuv_a was renamed in 1.45. RE2 has needed Abseil since 2023.
+UV := $(or $(call archives,uv_a),-luv)
+ABSEIL := $(if $(shell grep -ls absl/ $(SYSROOT)/usr/include/re2/re2.h),$(call archives,absl_*))
+LDLIBS := $(CROSS_LIBRARIES) $(BUILT_LIBRARIES) -Wl,-Bstatic -lbpf -lelf -lyaml $(if $(RAFT),,-lraft) -lsqlite3 -llmdb $(UV) -lre2 \
+  $(if $(ABSEIL),-Wl$(comma)--start-group $(ABSEIL) -Wl$(comma)--end-group) \
+  -lsnappy -llz4 -lssl -lcrypto -lzstd -lz -llzma -lbz2 -lnghttp2 -lcares -Wl,-Bdynamic -lm -ldl
 
 # $(call build,TYPE,GOALS): builds in parallel, after a dry run that counts the steps for the progress display
 build = $(MAKE) -j$(JOBS) BUILD=$(1) STEPS=$$($(MAKE) -n BUILD=$(1) $(2) | grep -c '^echo "\[') $(2)
@@ -147,7 +155,7 @@ $(OUT)/%.o: $(OUT)/%.cpp $(call pch,$(COLD))
 $(OUT)/%.o: %.cpp $(call pch,$(COLD))
 	$(compile)
 
-$(BIN): $(RDKAFKA) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
+$(BIN): $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
 	@$(LINK) $(if $(filter release,$(BUILD)),-s) -o $@.tmp $(filter %.o,$^) $(LDLIBS) && mv $@.tmp $@
 
@@ -162,8 +170,8 @@ compile_commands.json: | build/deps.stamp
 BPF_CLANG ?= $(firstword $(notdir $(shell command -v clang-19 clang)) clang)
 BPF_OBJECTS := $(patsubst src/%.c,$(OUT)/%.o,$(filter src/capture/%,$(shell find src -name '*.bpf.c')))
 # -g produces the BTF that CO-RE needs. The BPF target does not search the host's directory of <asm/...> headers.
-BPF_FLAGS = -target bpf -mcpu=v3 -O2 -g -fdebug-compilation-dir=. -Wall -Isrc -DBELFRY_ARCH_$(shell uname -m) \
-  -idirafter /usr/include/$(shell $(CC) -print-multiarch)
+BPF_FLAGS = -target bpf -mcpu=v3 -O2 -g -fdebug-compilation-dir=. -Wall -Isrc -DBELFRY_ARCH_$(MACHINE) \
+  -idirafter $(if $(CROSS),/usr/$(TRIPLET)/include,/usr/include/$(TRIPLET))
 $(BPF_OBJECTS): $(OUT)/%.o: src/%.c
 	@mkdir -p $(@D)
 	@$(call progress,$*)
@@ -176,6 +184,9 @@ API_SCHEMAS := $(wildcard src/api/schema/*.api)
 EMBEDDED += $(if $(API_SCHEMAS),$(OUT)/api.schemas)
 $(OUT)/api.schemas: $(API_SCHEMAS) config/build/api_schema.py $(call record,$(OUT)/api.inputs,files: $(API_SCHEMAS))
 	@python3 -B config/build/api_schema.py $@
+# git archive writes the commit into archive_commit.txt. Other copies of the source can pass COMMIT=HASH.
+COMMIT ?= $(or $(if $(wildcard .git),$(shell git rev-parse HEAD 2>/dev/null)),$(shell grep -x '[0-9a-f]*' config/build/archive_commit.txt),unknown)
+EMBEDDED += $(call record,$(OUT)/commit.txt,$(COMMIT))
 $(OUT)/embedded.o: $(EMBEDDED) $(call record,$(OUT)/embedded.inputs,files: $(EMBEDDED))
 	@{ echo '.section .data.rel.ro,"aw"; .global belfry_embedded_table; .balign 8; belfry_embedded_table:'; \
 	  for file in $(EMBEDDED); do echo ".quad 1f, 2f, 3f; .pushsection .rodata; 1: .asciz \"$${file##*/}\"; .balign 8"; \

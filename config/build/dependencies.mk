@@ -1,9 +1,10 @@
 # System packages and third-party sources.
-TP := build/third_party
+TP := build/third_party$(ARCH_SUFFIX)
 
-PACKAGES := g++ make git python3 ca-certificates libsqlite3-dev liblmdb-dev libuv1-dev nlohmann-json3-dev libcli11-dev doctest-dev \
-  libtomlplusplus-dev libnghttp2-dev libssl-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev libsnappy-dev liblz4-dev libre2-dev \
-  libfmt-dev libyaml-dev libraft-dev libbpf-dev libelf-dev libc-ares-dev clang-19 ccache mold dpkg-dev curl zstd
+STATIC_PACKAGES := libsqlite3-dev liblmdb-dev libuv1-dev libnghttp2-dev libssl-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev \
+  libsnappy-dev liblz4-dev libre2-dev libyaml-dev libbpf-dev libelf-dev libc-ares-dev
+PACKAGES := g++ make git python3 ca-certificates $(STATIC_PACKAGES) nlohmann-json3-dev libcli11-dev doctest-dev libtomlplusplus-dev \
+  clang-19 ccache mold dpkg-dev debian-archive-keyring curl zstd $(CROSS_PACKAGES)
 DEV_PACKAGES := libclang-rt-19-dev llvm-19
 TEST_PACKAGES := chromium netcat-openbsd python3-monascaclient python3-monasca-statsd python3-py-zipkin kcat python3-kafka python3-pip \
   ruby-jaeger-client librdkafka-dev iproute2 nftables wget bind9-dnsutils openssl
@@ -13,7 +14,7 @@ HAS_APT := $(shell command -v apt-get >/dev/null && command -v dpkg-query)
 
 ## deps: install the libraries and tools of the build with apt; without apt, list the missing ones
 .PHONY: deps dev-deps test-deps
-deps: build/deps.stamp $(TP)/httplib.h
+deps: build/deps.stamp
 dev-deps: deps build/dev-deps.stamp
 test-deps: dev-deps build/test-deps.stamp
 
@@ -57,18 +58,28 @@ build/lint-deps.stamp: | build/deps.stamp
 %/node_modules/.package-lock.json: %/package-lock.json | build/deps.stamp
 	@cd $* && npm ci --include=dev $(NPM_FLAGS) --no-audit --no-fund --loglevel=error && touch node_modules/.package-lock.json
 
-# Debian's package of cpp-httplib holds declarations and a shared library; its source package holds the whole header.
-$(if $(HAS_APT),$(if $(wildcard $(TP)/httplib.LICENSE),,$(shell rm -f $(TP)/httplib.h)))
-$(TP)/httplib.h: | build/deps.stamp
+# Pinned to Debian 12's sources on every system. Belfry depends on internals of libraft 0.15 and fmt 9, and no binary package has
+# cpp-httplib's whole header. Without apt, the user supplies these three (missing_dependencies.sh).
 ifdef HAS_APT
-	@rm -rf $(TP)/apt && mkdir -p $(TP)/apt/parts $(TP)/apt/lists/partial
-	@for f in /etc/apt/sources.list.d/*.sources; do [ -e "$$f" ] && sed 's/^Types:.*/Types: deb-src/' "$$f" > $(TP)/apt/parts/$$(basename $$f); done; \
-	[ ! -s /etc/apt/sources.list ] || sed -n 's/^deb /deb-src /p' /etc/apt/sources.list > $(TP)/apt/parts/main.list; \
-	cd $(TP)/apt && o=(-o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$$PWD/parts" -o "Dir::State::lists=$$PWD/lists" -o "APT::Sandbox::User=$$(id -un)"); \
-	apt-get -q "$${o[@]}" update >apt.log 2>&1 && apt-get -q "$${o[@]}" source cpp-httplib >>apt.log 2>&1 || { cat apt.log; exit 1; }
-	@cp $(TP)/apt/cpp-httplib-*/LICENSE $(TP)/httplib.LICENSE && cp $(TP)/apt/cpp-httplib-*/httplib.h $@ && rm -rf $(TP)/apt
-else
-	@echo "Copy the single-header httplib.h of cpp-httplib 0.11.4 to $@ and run make again." >&2; exit 1
+PINNED := $(TP)/pinned
+RAFT := $(PINNED)/libraft.a
+deps: $(PINNED)/unpacked
+$(PINNED)/unpacked: config/build/debian_source.sh | build/deps.stamp
+	@bash $< $(@D) cpp-httplib fmtlib raft
+	@rm -rf $(TP)/fmt && cp -R $(@D)/cpp-httplib/httplib.h $(@D)/fmtlib/include/fmt $(@D)/raft/include/raft.h $(TP)/ && touch $@
+# Only the state machine: src/raft has its own storage and transport.
+$(RAFT): $(PINNED)/unpacked config/build/target.mk
+	@$(call progress,libraft)
+	@cd $(@D)/raft && rm -f src/uv* src/fixture.c src/syscall.c src/compress.c && \
+	  for file in src/*.c; do $(CCACHE) $(CC) -std=c11 -D_GNU_SOURCE -O2 -w $(HARDENING) -c $$file || exit; done
+	@rm -f $@ && $(AR) rcs $@ $(@D)/raft/*.o
+endif
+
+# The target's static libraries for a cross build, unpacked without installing them.
+ifdef CROSS
+deps: $(SYSROOT)/unpacked
+$(SYSROOT)/unpacked: config/build/foreign_packages.sh config/build/dependencies.mk | build/deps.stamp
+	@rm -rf $(@D) && bash $< $(ARCH) $(@D) $(STATIC_PACKAGES) libabsl-dev libc6 libgcc-s1 libstdc++6 && touch $@
 endif
 
 # librdkafka 2.16.0, from its maintainers' npm package. Debian's 2.0.2 fails SCRAM authentication with Kafka 4.
@@ -91,10 +102,12 @@ $(RDKAFKA_SOURCE): | build/deps.stamp
 # The code that runs for every batch. The rest is compiled with -Og, which is faster to build.
 RDKAFKA_HOT := crc32c.o rdbuf.o $(patsubst %,rdkafka_%.o,broker buf fetcher msg msgset_reader msgset_writer op queue transport)
 # Without Cyrus SASL (Kerberos) and libcurl (OIDC), which cannot be linked statically. POSIX threads, for ThreadSanitizer.
-$(RDKAFKA): $(RDKAFKA_SOURCE)
+$(RDKAFKA): $(RDKAFKA_SOURCE) config/build/target.mk
 	@$(call progress,librdkafka)
 	@find $(<D) \( -name '*.[oa]' -o -name config.cache \) -delete # an interrupted build can leave truncated files
-	@cd $(<D) && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure --no-download --disable-gssapi --disable-curl --disable-c11threads \
+	@cd $(<D) && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure $(CONFIGURE_CROSS) \
+	  --no-download --disable-gssapi --disable-curl --disable-c11threads \
 	  --enable-ssl --enable-zlib --enable-zstd --enable-lz4-ext --disable-debug-symbols --disable-optimization \
-	  --CFLAGS='-Og -w -ffunction-sections -fdata-sections' >build.log 2>&1 && \
+	  --CFLAGS='-Og -w -ffunction-sections -fdata-sections $(HARDENING)' >build.log 2>&1 && \
 	  MAKEFLAGS= make -C src --eval='$(RDKAFKA_HOT): CFLAGS += -O2' librdkafka.a >>build.log 2>&1 || { tail -n 40 build.log; exit 1; }
+BUILT_LIBRARIES := $(RDKAFKA) $(RAFT)

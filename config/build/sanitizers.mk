@@ -38,6 +38,6 @@ fuzz: dev-deps
 	@+$(call build,asan,fuzz-binary)
 	@$(LARGE_STACK) python3 tests/fuzz/run.py --seconds $(or $(S),60) build/asan/fuzzer $(or $(F),$(FUZZERS))
 fuzz-binary: $(OUT)/fuzzer
-$(OUT)/fuzzer: $(RDKAFKA) $(OBJECTS) $(FUZZ_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/tests/fuzz/dispatch.o $(OUT)/web.o
+$(OUT)/fuzzer: $(BUILT_LIBRARIES) $(OBJECTS) $(FUZZ_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/tests/fuzz/dispatch.o $(OUT)/web.o
 	@$(call progress,link $@)
 	@$(LINK) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(LDLIBS)

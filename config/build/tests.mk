@@ -22,7 +22,7 @@ endif
 .PHONY: unit-binary test-objects
 unit-binary: $(OUT)/$(TEST_NAME)
 test-objects: $(TEST_OBJECTS) $(SUPPORT_OBJECTS)
-$(OUT)/$(TEST_NAME): $(RDKAFKA) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o \
+$(OUT)/$(TEST_NAME): $(BUILT_LIBRARIES) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o \
   $(if $(TEST_OBJECTS),$(call record,$(OUT)/$(TEST_NAME).inputs,$(LINK) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(LDLIBS)))
 	@$(call progress,link $@)
 	@$(COMPILER) -pthread $(if $(filter release,$(BUILD)),,$(LINK_$(BUILD))) $(MOLD) -Wl,--gc-sections $(LDFLAGS) -o $@ $(filter %.o,$^) $(LDLIBS)
@@ -110,7 +110,7 @@ corruption: release
 OLD_RELEASE := c2c6d0fa
 OLD_TREE := build/release-$(OLD_RELEASE)
 BELFRY_OLD ?= $(OLD_TREE)/build/dev/belfry
-$(OLD_TREE)/build/dev/belfry: | dev-deps $(RDKAFKA) web/node_modules/.package-lock.json
+$(OLD_TREE)/build/dev/belfry: | dev-deps $(BUILT_LIBRARIES) web/node_modules/.package-lock.json
 	@git cat-file -e $(OLD_RELEASE) 2>/dev/null || { echo "The upgrade test needs commit $(OLD_RELEASE): run git fetch --unshallow," \
 	  "or set BELFRY_OLD to a binary of that release." >&2; exit 1; }
 	@rm -rf $(OLD_TREE) && mkdir -p $(OLD_TREE)/build

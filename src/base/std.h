@@ -1,6 +1,16 @@
 // Precompiled: standard headers only (a library header here would slow every file down).
 #pragma once
 
+// In a release, a failed bounds check traps: libstdc++'s messages would cost size and speed, and the backtrace has the location.
+#if defined(NDEBUG) && defined(_GLIBCXX_ASSERTIONS)
+#include <version>
+#undef __glibcxx_assert
+#define __glibcxx_assert(condition)                                      \
+    do {                                                                 \
+        if (__builtin_expect(!bool(condition), false)) __builtin_trap(); \
+    } while (false)
+#endif
+
 #include <algorithm>
 #include <array>
 #include <atomic>

@@ -4,6 +4,6 @@
 
 namespace belfry {
 
-inline constexpr std::string_view VERSION = "0.1.0";
+inline constexpr std::string_view VERSION = "0.2.0";
 
 }  // namespace belfry
