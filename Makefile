@@ -16,6 +16,7 @@ include config/build/lint.mk
 include config/build/docs.mk
 include config/build/benchmarks.mk
 include config/package/package.mk
+include config/package/image.mk
 
 .PHONY: help
 help:

@@ -54,17 +54,6 @@ package: release
 	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES | zstd -q -19 -f -o $(PKG)/belfry-$(VERSION)-linux-$(ARCH).tar.zst
 	@ls -l $(PKG)/*.deb $(PKG)/*.tar.zst | awk '{ print $$5, $$9 }'
 
-## image: a minimal container image for the Helm chart (IMAGE=belfry:VERSION, BUILDER=podman, buildah or docker)
-.PHONY: image image-root
-IMAGE ?= belfry:$(VERSION)
-BUILDER ?= podman
-image: release
-	@$(MAKE) BUILD=release image-root
-	@$(BUILDER) build -f config/package/Containerfile -t $(IMAGE) $(PKG)/image
-image-root:
-	@rm -rf $(PKG)/image && mkdir -p $(PKG) && config/package/image_root.sh $(BIN) $(PKG)/image
-	@python3 config/package/notices.py $(LDLIBS) > $(PKG)/image/usr/share/doc/belfry/THIRD-PARTY-NOTICES
-
 .PHONY: package-test
 package-test: package
 	@[ -e .git ] || echo "skipped: the test that installs from a clone needs a Git checkout"
