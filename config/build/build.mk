@@ -32,7 +32,7 @@ FLAGS_release := -DNDEBUG $(HARDENING) -ffunction-sections -fdata-sections
 # These passes take a tenth of g++'s time and make no difference in the benchmarks.
 FLAGS_release_gcc := $(addprefix -fno-,schedule-insns2 ipa-icf crossjumping tree-tail-merge gcse devirtualize-speculatively ipa-bit-cp ipa-vrp)
 HOT_release := -O2
-COLD_release := -Og
+COLD_release := $(if $(IS_OPTIMIZED),-O2,-Og)
 FLAGS_dev := -g1
 SANITIZERS := -fsanitize=address,undefined
 # The coverage counters let the fuzzers share this tree. Unlike g++, clang 19 does not define the __SANITIZE_ macros.
@@ -59,7 +59,8 @@ COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off -D_GLIBCXX_ASSERTION
   $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 
 # Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.
-LINK_release := -static-libstdc++ -static-libgcc $(FULL_RELRO) -Wl,--gc-sections,--sort-section=name,-z,pack-relative-relocs
+RELEASE_LAYOUT := $(FULL_RELRO) -Wl,--gc-sections,--sort-section=name,--build-id
+LINK_release := -static-libstdc++ -static-libgcc $(RELEASE_LAYOUT) $(if $(filter amd64,$(ARCH)),-Wl$(comma)-z$(comma)pack-relative-relocs)
 LINK_asan := $(SANITIZERS)
 LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c -x none
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
@@ -94,7 +95,7 @@ binary: $(BIN)
 ## clean: delete the build output; keeps downloads, fuzzer findings and ./belfry-data
 .PHONY: clean
 clean:
-	@rm -rf $(addprefix build/,dev release asan tsan package lint test) web/dist
+	@rm -rf $(foreach tree,dev release package,build/$(tree) build/$(tree)-a??64) $(addprefix build/,asan tsan package-test lint test) web/dist
 
 # ------------------------------------------------------------------ objects
 # ROOMS="base queue": compile only these folders or files of src, for tests that need no more
@@ -106,7 +107,7 @@ units = $(if $(COMPILING),$(shell python3 -B config/build/units.py --out $(OUT) 
   $(filter 0,$(.SHELLSTATUS)),,$(error config/build/units.py failed)))
 INNER_OBJECTS := $(if $(INNER_SOURCES),$(call units,inner,$(filter $(INNER_SOURCES),$(SOURCES))))
 HOT_OBJECTS := $(INNER_OBJECTS) $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES) $(INNER_SOURCES),$(SOURCES)))
-COLD_OBJECTS := $(call units,cold$(if $(ROOMS),-rooms),$(filter-out $(INNER_SOURCES),$(filter $(COLD_SOURCES),$(SOURCES))))
+COLD_OBJECTS := $(call units,cold$(if $(IS_OPTIMIZED),-optimized)$(if $(ROOMS),-rooms),$(filter-out $(INNER_SOURCES),$(filter $(COLD_SOURCES),$(SOURCES))))
 # The linker keeps the first copy of an inline function, and that has to be the optimized one.
 OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS) $(OUT)/embedded.o
 
@@ -155,9 +156,13 @@ $(OUT)/%.o: $(OUT)/%.cpp $(call pch,$(COLD))
 $(OUT)/%.o: %.cpp $(call pch,$(COLD))
 	$(compile)
 
-$(BIN): $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
+# Turns $@.tmp into the stripped program and $@.debug, which resolves its backtraces.
+split_symbols = $(CROSS)objcopy --only-keep-debug $@.tmp $@.debug && $(CROSS)objcopy --strip-all --add-gnu-debuglink=$@.debug $@.tmp && mv $@.tmp $@
+PROGRAM_INPUTS := $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o
+$(BIN): $(PROGRAM_INPUTS) $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
-	@$(LINK) $(if $(filter release,$(BUILD)),-s) -o $@.tmp $(filter %.o,$^) $(LDLIBS) && mv $@.tmp $@
+	@$(LINK) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
+	@$(if $(filter release,$(BUILD)),$(split_symbols),mv $@.tmp $@)
 
 ## compile_commands.json: the compilation database for editors, one entry per source file; every build refreshes it
 .PHONY: compile_commands.json

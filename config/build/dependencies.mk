@@ -68,7 +68,7 @@ $(PINNED)/unpacked: config/build/debian_source.sh | build/deps.stamp
 	@bash $< $(@D) cpp-httplib fmtlib raft
 	@rm -rf $(TP)/fmt && cp -R $(@D)/cpp-httplib/httplib.h $(@D)/fmtlib/include/fmt $(@D)/raft/include/raft.h $(TP)/ && touch $@
 # Only the state machine: src/raft has its own storage and transport.
-$(RAFT): $(PINNED)/unpacked config/build/target.mk
+$(RAFT): $(PINNED)/unpacked
 	@$(call progress,libraft)
 	@cd $(@D)/raft && rm -f src/uv* src/fixture.c src/syscall.c src/compress.c && \
 	  for file in src/*.c; do $(CCACHE) $(CC) -std=c11 -D_GNU_SOURCE -O2 -w $(HARDENING) -c $$file || exit; done
@@ -85,7 +85,7 @@ endif
 # librdkafka 2.16.0, from its maintainers' npm package. Debian's 2.0.2 fails SCRAM authentication with Kafka 4.
 RDKAFKA_PACKAGE := @confluentinc/kafka-javascript@1.11.1
 RDKAFKA_SHA256 := 9cd471605c9704625581c3b71d56d0d2af20793ef0d51a9a79549b654332716b
-RDKAFKA := $(TP)/librdkafka/src/librdkafka.a
+RDKAFKA := $(TP)/librdkafka$(if $(IS_OPTIMIZED),-optimized)/src/librdkafka.a
 RDKAFKA_PATCH := config/build/librdkafka.sed
 # Named after the checksum, so that a new pin replaces the source in an existing build tree.
 RDKAFKA_SOURCE := $(TP)/librdkafka/$(RDKAFKA_SHA256)-$(firstword $(shell cksum $(RDKAFKA_PATCH))).stamp
@@ -104,10 +104,11 @@ RDKAFKA_HOT := crc32c.o rdbuf.o $(patsubst %,rdkafka_%.o,broker buf fetcher msg 
 # Without Cyrus SASL (Kerberos) and libcurl (OIDC), which cannot be linked statically. POSIX threads, for ThreadSanitizer.
 $(RDKAFKA): $(RDKAFKA_SOURCE) config/build/target.mk
 	@$(call progress,librdkafka)
-	@find $(<D) \( -name '*.[oa]' -o -name config.cache \) -delete # an interrupted build can leave truncated files
-	@cd $(<D) && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure $(CONFIGURE_CROSS) \
+	@$(if $(IS_OPTIMIZED),rm -rf $(<D)-optimized && cp -R $(<D) $(<D)-optimized)
+	@find $(@D)/.. \( -name '*.[oa]' -o -name config.cache \) -delete # an interrupted build can leave truncated files
+	@cd $(@D)/.. && CC='$(CCACHE) $(CC)' CXX='$(CCACHE) $(CXX)' bash configure $(CONFIGURE_CROSS) \
 	  --no-download --disable-gssapi --disable-curl --disable-c11threads \
 	  --enable-ssl --enable-zlib --enable-zstd --enable-lz4-ext --disable-debug-symbols --disable-optimization \
-	  --CFLAGS='-Og -w -ffunction-sections -fdata-sections $(HARDENING)' >build.log 2>&1 && \
+	  --CFLAGS='$(if $(IS_OPTIMIZED),-O2,-Og) -w -ffunction-sections -fdata-sections $(HARDENING)' >build.log 2>&1 && \
 	  MAKEFLAGS= make -C src --eval='$(RDKAFKA_HOT): CFLAGS += -O2' librdkafka.a >>build.log 2>&1 || { tail -n 40 build.log; exit 1; }
 BUILT_LIBRARIES := $(RDKAFKA) $(RAFT)

@@ -26,6 +26,10 @@ EMULATOR := qemu-$(MACHINE) -L $(CURDIR)/$(SYSROOT)
 endif
 LIBRARY_DIRECTORY := $(SYSROOT)/usr/lib/$(TRIPLET)
 
+# hot optimizes only the data path, which halves the build time of the rest. Packages use all.
+OPTIMIZE := hot
+IS_OPTIMIZED := $(filter all,$(OPTIMIZE))
+
 # For releases and the libraries that are built from source. Ubuntu's compilers predefine another level of _FORTIFY_SOURCE.
 HARDENING := -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 FULL_RELRO := -Wl,-z,relro,-z,now

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""man.py PROGRAM: the manual page belfry(1), made from what the program says of its commands."""
+"""man.py [EMULATOR ...] PROGRAM: the manual page belfry(1), made from what the program says of its commands."""
 import re
 import subprocess
 import sys
@@ -10,7 +10,7 @@ def words(text):
 
 
 def run(program, *arguments):
-    return subprocess.run([program, *arguments], capture_output=True, text=True, check=True).stdout
+    return subprocess.run([*program, *arguments], capture_output=True, text=True, check=True).stdout
 
 
 def usage(program, name):
@@ -18,7 +18,7 @@ def usage(program, name):
 
 
 def main(program):
-    version = run(program, "version").split()[-1]
+    version = run(program, "version").split()[1]
     commands = re.findall(r"(?m)^  ([a-z][a-z-]+) {2,}(\S.*)$", run(program, "--help").split("Subcommands:")[1])
     page = [
         f'.TH BELFRY 1 "" "belfry {version}" "User commands"',
@@ -41,4 +41,4 @@ def main(program):
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(sys.argv[1:])

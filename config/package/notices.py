@@ -1,50 +1,80 @@
-"""Prints the license notices of the third-party code in the program: notices.py LINKER-INPUTS... > THIRD-PARTY-NOTICES"""
+"""Prints the license notices of the libraries that the program contains, or with --versions a list of their versions."""
+import argparse
 import json
+import re
 import subprocess
-import sys
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 
-THIRD_PARTY = Path("build/third_party")
 COMMON_LICENSES = Path("/usr/share/common-licenses")
-HEADER_ONLY = ("nlohmann/json.hpp", "CLI/CLI.hpp", "toml++/toml.h", "fmt/core.h")
+HEADER_ONLY = ("nlohmann-json3-dev", "libcli11-dev", "libtomlplusplus-dev")
+
+
+@dataclass(frozen=True, order=True)
+class Library:
+    name: str
+    version: str  # with the distribution's revision, which tells the security patches
+    notice: str
 
 
 def output(*command: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
 
 
-def debian_notices(libraries: list[str]) -> Iterator[tuple[str, str]]:
-    archives = [output("gcc", f"-print-file-name=lib{name}.a") for name in libraries]
-    files = [str(Path(path).resolve()) for path in archives] + [f"/usr/include/{name}" for name in HEADER_ONLY]
-    for package in sorted({line.split(":")[0] for line in output("dpkg-query", "-S", *files).splitlines()}):
-        title = output("dpkg-query", "-W", "-f=${source:Package} ${source:Upstream-Version}", package)
-        yield title, Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8")
+def debian_libraries(packages: list[str], third_party: Path) -> Iterator[Library]:
+    """A cross build has the target's packages in its sysroot. The host has the same packages, with their notices."""
+    runtime = Path(output("g++", "-print-file-name=libstdc++.a")).resolve()
+    for package in (*packages, *HEADER_ONLY, output("dpkg-query", "-S", str(runtime)).split(":")[0]):
+        fields = "${source:Package} ${source:Version}\n"
+        name, version = output("dpkg-query", "-W", f"-f={fields}", package).split()[:2]
+        for foreign in third_party.glob(f"sysroot/packages/{package}_*.deb"):
+            version = output("dpkg-deb", "--field", str(foreign), "Version")
+        yield Library(name, version, Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8"))
 
 
-def web_notices() -> Iterator[tuple[str, str]]:
+def source_libraries(third_party: Path) -> Iterator[Library]:
+    for debian in third_party.glob("pinned/*/debian"):
+        version = output("dpkg-parsechangelog", "--file", str(debian / "changelog"), "--show-field", "Version")
+        yield Library(debian.parent.name, version, (debian / "copyright").read_text(encoding="utf-8"))
+    header = (third_party / "librdkafka/rdkafka.h").read_text(encoding="utf-8")
+    parts = re.findall(r"#define RD_KAFKA_VERSION 0x(..)(..)(..)", header)[0]
+    notice = (third_party / "librdkafka/LICENSES.txt").read_text(encoding="utf-8")
+    yield Library("librdkafka", ".".join(str(int(part, 16)) for part in parts), notice)
+
+
+def web_libraries() -> Iterator[Library]:
     packages = json.loads(Path("web/package-lock.json").read_text(encoding="utf-8"))["packages"]
-    for path, package in sorted(packages.items()):
+    for path, package in packages.items():
         if path and not package.get("dev"):
             files = sorted(f for f in Path("web", path).iterdir() if f.name.upper().startswith(("LICENSE", "NOTICE")))
             text = "\n".join(f.read_text(encoding="utf-8") for f in files) or f"License: {package['license']}"
-            yield f"{path.rpartition('node_modules/')[2]} {package['version']}", text
+            yield Library(path.rpartition("node_modules/")[2], package["version"], text)
 
 
-def main() -> None:
-    libraries = [word[2:] for word in sys.argv[1:] if word.startswith("-l") and word not in ("-lm", "-ldl")]
-    notices = [
-        *debian_notices([*libraries, "stdc++"]),
-        ("cpp-httplib", (THIRD_PARTY / "httplib.LICENSE").read_text(encoding="utf-8")),
-        ("librdkafka", (THIRD_PARTY / "librdkafka/LICENSES.txt").read_text(encoding="utf-8")),
-        *web_notices(),
-    ]
+def print_notices(libraries: list[Library]) -> None:
+    notices = [(f"{library.name} {library.version}", library.notice) for library in libraries]
     # Debian's notices refer to these texts, which other systems do not have.
     cited = "".join(text for _, text in notices)
     notices += [(str(f), f.read_text(encoding="utf-8")) for f in sorted(COMMON_LICENSES.iterdir()) if str(f) in cited]
     print("Belfry contains the following third-party software.")
     for title, text in notices:
         print(f"\n{'=' * 100}\n{title}\n{'=' * 100}\n\n{text.strip()}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--third-party", type=Path, required=True, help="the build's directory of downloaded sources")
+    parser.add_argument("--versions", action="store_true")
+    parser.add_argument("packages", nargs="+", help="the Debian packages of the static libraries")
+    args = parser.parse_args()
+    libraries = sorted(
+        {*debian_libraries(args.packages, args.third_party), *source_libraries(args.third_party), *web_libraries()}
+    )
+    if args.versions:
+        print("\n".join(f"{library.name} {library.version}" for library in libraries))
+    else:
+        print_notices(libraries)
 
 
 if __name__ == "__main__":

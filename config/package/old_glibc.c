@@ -1,4 +1,4 @@
-/* What a program that was linked against glibc 2.36 needs to start on any glibc from 2.27 on. Linked into the portable
+/* What a program that was compiled against a current glibc needs to start on any glibc from 2.27 on. Linked into the portable
  * binary alone, beside the stubs that old_glibc.py makes: these give every symbol its oldest version, this file has the
  * few that were not there yet. */
 #define _GNU_SOURCE
@@ -14,7 +14,6 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <threads.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -32,6 +31,27 @@ __attribute__((used, visibility("hidden"))) void run_initialisers(int argc, char
     for (Initialiser* f = __init_array_start; f != __init_array_end; f++) (*f)(argc, argv, environment);
 }
 
+#if defined(__aarch64__)
+enum { STAT_VERSION = 0 };
+__asm__(
+    ".globl _start\n"
+    ".type _start, %function\n"
+    "_start:\n"
+    "    mov x29, #0\n"
+    "    mov x30, #0\n"
+    "    mov x5, x0\n"
+    "    ldr x1, [sp]\n"
+    "    add x2, sp, #8\n"
+    "    mov x6, sp\n"
+    "    adrp x0, :got:main\n"
+    "    ldr x0, [x0, :got_lo12:main]\n"
+    "    adrp x3, run_initialisers\n"
+    "    add x3, x3, :lo12:run_initialisers\n"
+    "    mov x4, #0\n"
+    "    bl __libc_start_main\n"
+    "    brk #0\n");
+#else
+enum { STAT_VERSION = 1 };
 __asm__(
     ".globl _start\n"
     ".type _start, @function\n"
@@ -48,6 +68,7 @@ __asm__(
     "    leaq main(%rip), %rdi\n"
     "    call *__libc_start_main@GOTPCREL(%rip)\n"
     "    hlt\n");
+#endif
 
 /* 2.32: libstdc++ saves atomic operations when it is 1 */
 char __libc_single_threaded = 0;
@@ -99,7 +120,6 @@ extern int __xstat(int version, const char* path, struct stat* out);
 extern int __lxstat(int version, const char* path, struct stat* out);
 extern int __fxstat(int version, int file, struct stat* out);
 extern int __fxstatat(int version, int directory, const char* path, struct stat* out, int flags);
-enum { STAT_VERSION = 1 };
 int stat(const char* path, struct stat* out) { return __xstat(STAT_VERSION, path, out); }
 int lstat(const char* path, struct stat* out) { return __lxstat(STAT_VERSION, path, out); }
 int fstat(int file, struct stat* out) { return __fxstat(STAT_VERSION, file, out); }
@@ -147,88 +167,4 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
     wall.tv_nsec = end_ns % 1000000000;
     const int result = pthread_cond_timedwait(condition, mutex, &wall);
     return result == ETIMEDOUT && !last ? 0 : result;
-}
-
-/* 2.28: the threads of C11, which librdkafka uses. Their types are those of pthread. */
-_Static_assert(sizeof(mtx_t) == sizeof(pthread_mutex_t) && sizeof(cnd_t) == sizeof(pthread_cond_t), "the same types");
-_Static_assert(sizeof(once_flag) == sizeof(pthread_once_t) && sizeof(thrd_t) == sizeof(pthread_t), "the same types");
-
-static int outcome(int error) {
-    switch (error) {
-        case 0: return thrd_success;
-        case EBUSY: return thrd_busy;
-        case ENOMEM: return thrd_nomem;
-        case ETIMEDOUT: return thrd_timedout;
-        default: return thrd_error;
-    }
-}
-
-int mtx_init(mtx_t* mutex, int type) {
-    pthread_mutexattr_t kind;
-    pthread_mutexattr_init(&kind);
-    pthread_mutexattr_settype(&kind, type & mtx_recursive ? PTHREAD_MUTEX_RECURSIVE : PTHREAD_MUTEX_NORMAL);
-    const int error = pthread_mutex_init((pthread_mutex_t*)mutex, &kind);
-    pthread_mutexattr_destroy(&kind);
-    return outcome(error);
-}
-int mtx_lock(mtx_t* mutex) {
-    return outcome(pthread_mutex_lock((pthread_mutex_t*)mutex));
-}
-int mtx_trylock(mtx_t* mutex) {
-    return outcome(pthread_mutex_trylock((pthread_mutex_t*)mutex));
-}
-int mtx_unlock(mtx_t* mutex) {
-    return outcome(pthread_mutex_unlock((pthread_mutex_t*)mutex));
-}
-void mtx_destroy(mtx_t* mutex) {
-    pthread_mutex_destroy((pthread_mutex_t*)mutex);
-}
-
-int cnd_init(cnd_t* condition) {
-    return outcome(pthread_cond_init((pthread_cond_t*)condition, NULL));
-}
-int cnd_signal(cnd_t* condition) {
-    return outcome(pthread_cond_signal((pthread_cond_t*)condition));
-}
-int cnd_broadcast(cnd_t* condition) {
-    return outcome(pthread_cond_broadcast((pthread_cond_t*)condition));
-}
-int cnd_wait(cnd_t* condition, mtx_t* mutex) {
-    return outcome(pthread_cond_wait((pthread_cond_t*)condition, (pthread_mutex_t*)mutex));
-}
-int cnd_timedwait(cnd_t* restrict condition, mtx_t* restrict mutex, const struct timespec* restrict until) {
-    return outcome(pthread_cond_timedwait((pthread_cond_t*)condition, (pthread_mutex_t*)mutex, until));
-}
-void cnd_destroy(cnd_t* condition) {
-    pthread_cond_destroy((pthread_cond_t*)condition);
-}
-
-struct start {
-    thrd_start_t run;
-    void* with;
-};
-static void* run_thread(void* given) {
-    const struct start start = *(struct start*)given;
-    free(given);
-    return (void*)(intptr_t)start.run(start.with);
-}
-int thrd_create(thrd_t* thread, thrd_start_t run, void* with) {
-    struct start* start = malloc(sizeof *start);
-    if (start == NULL) return thrd_nomem;
-    *start = (struct start){run, with};
-    const int error = pthread_create(thread, NULL, run_thread, start);
-    if (error != 0) free(start);
-    return error == EAGAIN ? thrd_nomem : outcome(error);
-}
-int thrd_join(thrd_t thread, int* result) {
-    void* returned = NULL;
-    const int error = pthread_join(thread, &returned);
-    if (result != NULL) *result = (int)(intptr_t)returned;
-    return outcome(error);
-}
-thrd_t thrd_current(void) {
-    return pthread_self();
-}
-void call_once(once_flag* done, void (*what)(void)) {
-    pthread_once((pthread_once_t*)done, what);
 }

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""old_glibc.py PROGRAM DIRECTORY: makes stub libraries against which PROGRAM can be linked again, so that it asks for the
+"""old_glibc.py DIRECTORY: makes stub libraries against which a program can be linked, so that it asks for the
 oldest versions of glibc's symbols (at most 2.27, of February 2018) and starts on any Linux since. `--check PROGRAM` fails
 when a program asks for more. What glibc 2.27 did not have stands in old_glibc.c."""
+import argparse
 import collections
 import os
 import re
@@ -9,7 +10,6 @@ import subprocess
 import sys
 
 NEWEST = (2, 27)
-LIBRARIES = "/lib/x86_64-linux-gnu"
 # Where symbols lived before 2.34 put them all into libc; the first that fits
 OLD_HOMES = [
     (r"(gai_|getaddrinfo_a)", "libanl.so.1"),
@@ -23,9 +23,9 @@ OLD_HOMES = [
 ]
 
 
-def dynamic_symbols(path):
+def dynamic_symbols(path, prefix):
     """(name, version, section, type, size) of each dynamic symbol."""
-    out = subprocess.run(["objdump", "-T", path], capture_output=True, text=True, check=True).stdout
+    out = subprocess.run([prefix + "objdump", "-T", path], capture_output=True, text=True, check=True).stdout
     for line in out.splitlines():
         m = re.match(r"[0-9a-f]{16} (.{7}) (\S+)\t([0-9a-f]{16}) (?:\((\S+)\)|\s?(\S+))?\s+(?:0x\S+ )?(\S+)$", line)
         if m:
@@ -38,10 +38,10 @@ def number(version):
     return tuple(int(x or 0) for x in m.groups()) if m else None
 
 
-def check(program):
+def check(program, prefix):
     late = {
         name: v
-        for name, v, section, *_ in dynamic_symbols(program)
+        for name, v, section, *_ in dynamic_symbols(program, prefix)
         if section == "*UND*" and (number(v) or (0,))[:2] > NEWEST
     }
     dynamic = subprocess.run(["readelf", "-V", program], capture_output=True, text=True, check=True).stdout
@@ -52,12 +52,13 @@ def check(program):
     return 1 if late else 0
 
 
-def main(program, directory):
+def main(directory, prefix):
     os.makedirs(directory, exist_ok=True)
     stubs = collections.defaultdict(list)  # library -> (name, version, type, size)
     for library in ("libc.so.6", "libm.so.6"):
         known = collections.defaultdict(list)
-        for name, version, section, kind, size in dynamic_symbols(f"{LIBRARIES}/{library}"):
+        path = subprocess.check_output([prefix + "gcc", f"-print-file-name={library}"], text=True).strip()
+        for name, version, section, kind, size in dynamic_symbols(path, prefix):
             if section not in ("*UND*", "*ABS*") and number(version) and number(version)[:2] <= NEWEST:
                 known[name].append((number(version), version, kind, size))
         for name, versions in known.items():
@@ -80,7 +81,7 @@ def main(program, directory):
             out.write("".join(f"{v} {{ }};\n" for v in versions))
         subprocess.run(
             [
-                "gcc",
+                prefix + "gcc",
                 "-shared",
                 "-nostdlib",
                 f"-Wl,-soname,{library}",
@@ -94,4 +95,9 @@ def main(program, directory):
 
 
 if __name__ == "__main__":
-    sys.exit(check(sys.argv[2]) if sys.argv[1] == "--check" else main(*sys.argv[1:]))
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--tool-prefix", default="", help="of a cross compiler, such as aarch64-linux-gnu-")
+    parser.add_argument("--check", action="store_true")
+    parser.add_argument("path")
+    options = parser.parse_args()
+    sys.exit((check if options.check else main)(options.path, options.tool_prefix))

@@ -2,43 +2,56 @@
 PREFIX ?= /usr/local
 SYSCONFDIR ?= $(if $(filter /usr,$(PREFIX)),/etc,$(PREFIX)/etc)
 VERSION := $(shell sed -n 's/.*VERSION = "\(.*\)".*/\1/p' src/base/version.h)
-PKG := build/package
-ARCH := amd64
+PKG := build/package$(ARCH_SUFFIX)
+RELEASE_NAME := belfry-$(VERSION)-linux-$(ARCH)
+# Prints the licenses of the libraries in the program, or with --versions their versions.
+NOTICES = python3 -B config/package/notices.py --third-party $(TP) $(STATIC_PACKAGES) $(if $(ABSEIL),libabsl-dev)
 
 ## install: the program, its manual page, completions, license notices and a configuration below PREFIX (/usr/local); DESTDIR for packages
 .PHONY: install install-files package
 install: release
-	@umask 022 && $(MAKE) install-files PROGRAM=build/release/belfry
+	@umask 022 && $(MAKE) install-files PROGRAM=build/release$(ARCH_SUFFIX)/belfry
 install-files:
 	@install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/belfry
 	@install -d $(DESTDIR)$(PREFIX)/share/man/man1 $(DESTDIR)$(PREFIX)/share/bash-completion/completions \
 	  $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d $(DESTDIR)$(SYSCONFDIR)/belfry
-	@python3 config/package/man.py $(PROGRAM) | gzip -9n > $(DESTDIR)$(PREFIX)/share/man/man1/belfry.1.gz
-	@$(PROGRAM) completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/belfry
-	@$(PROGRAM) completion zsh > $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions/_belfry
-	@$(PROGRAM) completion fish > $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/belfry.fish
+	@python3 config/package/man.py $(EMULATOR) $(PROGRAM) | gzip -9n > $(DESTDIR)$(PREFIX)/share/man/man1/belfry.1.gz
+	@$(EMULATOR) $(PROGRAM) completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/belfry
+	@$(EMULATOR) $(PROGRAM) completion zsh > $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions/_belfry
+	@$(EMULATOR) $(PROGRAM) completion fish > $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/belfry.fish
 	@$(if $(HAS_APT),install -d $(DESTDIR)$(PREFIX)/share/doc/belfry && \
-	  python3 config/package/notices.py $(LDLIBS) > $(DESTDIR)$(PREFIX)/share/doc/belfry/THIRD-PARTY-NOTICES)
+	  $(NOTICES) > $(DESTDIR)$(PREFIX)/share/doc/belfry/THIRD-PARTY-NOTICES && \
+	  $(NOTICES) --versions > $(DESTDIR)$(PREFIX)/share/doc/belfry/LIBRARIES)
 	@[ -e $(DESTDIR)$(SYSCONFDIR)/belfry/belfry.toml ] || \
 	  sed 's|^#data = .*|data = "/var/lib/belfry"|' config/belfry.toml > $(DESTDIR)$(SYSCONFDIR)/belfry/belfry.toml
 
-# A program that starts on every glibc since 2.27: linked again, against stubs that have the oldest version of each symbol
-gcc_file = $(shell gcc -print-file-name=$(1))
-.PHONY: package-binary
-package-binary: $(PKG)/belfry
-$(PKG)/belfry: $(BIN) config/package/old_glibc.py config/package/old_glibc.c
-	@mkdir -p $(PKG) && python3 config/package/old_glibc.py $< $(PKG)/glibc
-	@gcc -O2 -Wall -fPIC -c config/package/old_glibc.c -o $(PKG)/old_glibc.o
-	@echo "  link $@"
-	@g++ -pie -s -nostartfiles -nodefaultlibs -pthread -Wl,--gc-sections,--sort-section=name -o $@ $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) $(PKG)/old_glibc.o \
-	  $(OBJECTS) $(OUT)/main.o $(OUT)/web.o $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
-	  -Wl,-Bdynamic -Wl,--as-needed $(addprefix $(PKG)/glibc/,libm.so.6 libpthread.so.0 libdl.so.2 libanl.so.1 libc.so.6) \
-	  $(call gcc_file,libc_nonshared.a) /lib64/ld-linux-x86-64.so.2 $(call gcc_file,crtendS.o) $(call gcc_file,crtn.o)
-	@python3 config/package/old_glibc.py --check $@
+# Linked against stubs that have the oldest version of each symbol, so that the program starts on every glibc since 2.27.
+gcc_file = $(shell $(CC) -print-file-name=$(1))
+LOADER_amd64 := ld-linux-x86-64.so.2
+LOADER_arm64 := ld-linux-aarch64.so.1
+OLD_GLIBC := python3 -B config/package/old_glibc.py --tool-prefix=$(CROSS)
+.PHONY: package-program package-binary
+package-program: deps
+	@+$(call build,release,OPTIMIZE=$(PACKAGE_OPTIMIZE) package-binary)
+package-binary: $(PKG)/belfry $(PKG)/THIRD-PARTY-NOTICES
+$(PKG)/belfry: $(PROGRAM_INPUTS) config/package/old_glibc.py config/package/old_glibc.c \
+  $(call record,$(OUT)/$(notdir $(PKG)).inputs,$(PROGRAM_INPUTS) $(LDLIBS))
+	@$(call progress,link $@)
+	@$(OLD_GLIBC) $(@D)/glibc
+	@$(CC) -O2 -Wall -fPIC $(HARDENING) -U_FORTIFY_SOURCE -c config/package/old_glibc.c -o $(@D)/old_glibc.o
+	@$(CXX) -pie -nostartfiles -nodefaultlibs -pthread $(RELEASE_LAYOUT) -o $@.tmp $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) \
+	  $(@D)/old_glibc.o $(filter %.o,$^) $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
+	  -Wl,-Bdynamic -Wl,--as-needed $(addprefix $(@D)/glibc/,libm.so.6 libpthread.so.0 libdl.so.2 libanl.so.1 libc.so.6) \
+	  $(call gcc_file,libc_nonshared.a) $(call gcc_file,$(LOADER_$(ARCH))) $(call gcc_file,crtendS.o) $(call gcc_file,crtn.o)
+	@$(OLD_GLIBC) --check $@.tmp
+	@$(split_symbols)
+$(PKG)/THIRD-PARTY-NOTICES: $(PKG)/belfry config/package/notices.py
+	@$(NOTICES) >$@
 
-## package: build/package/belfry_VERSION_amd64.deb with a service, and a .tar.zst with the one program for any Linux since 2018
-package: release
-	@$(MAKE) BUILD=release package-binary
+## package: a Debian package, an archive for any Linux since 2018, symbols and checksums in build/package; ARCH=arm64 cross-compiles
+PACKAGE_OPTIMIZE := all
+DEB := belfry_$(VERSION)_$(ARCH).deb
+package: package-program
 	@rm -rf $(PKG)/root && $(MAKE) install-files PROGRAM=$(PKG)/belfry DESTDIR=$(PKG)/root PREFIX=/usr
 	@install -D -m 644 config/package/belfry.service $(PKG)/root/lib/systemd/system/belfry.service
 	@install -D -m 644 -t $(PKG)/root/usr/share/belfry/systemd config/package/capture.conf config/package/capture-tls.conf
@@ -50,11 +63,17 @@ package: release
 	  ' Belfry stores metrics, logs and traces, and provides alerting, dashboards' ' and a Kafka-compatible queue in one binary.' \
 	  > $(PKG)/root/DEBIAN/control
 	@chmod -R u=rwX,go=rX,a-s $(PKG)/root $(PKG)/belfry # independent of the umask and of a setgid source directory
-	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/belfry_$(VERSION)_$(ARCH).deb
-	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES | zstd -q -19 -f -o $(PKG)/belfry-$(VERSION)-linux-$(ARCH).tar.zst
-	@ls -l $(PKG)/*.deb $(PKG)/*.tar.zst | awk '{ print $$5, $$9 }'
+	@rm -f $(PKG)/belfry[_-]*
+	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/$(DEB)
+	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES LIBRARIES | \
+	  zstd -q -19 -T0 -o $(PKG)/$(RELEASE_NAME).tar.zst
+	@zstd -q -9 $(PKG)/belfry.debug -o $(PKG)/$(RELEASE_NAME).debug.zst
+	@cp $(PKG)/root/usr/share/doc/belfry/LIBRARIES $(PKG)/$(RELEASE_NAME).libraries.txt
+	@cd $(PKG) && sha256sum $(DEB) $(RELEASE_NAME).* >SHA256SUMS
+	@ls -l $(PKG)/belfry[_-]* $(PKG)/SHA256SUMS | awk '{ print $$5, $$9 }'
 
+# Packages the objects of the release build, which saves compiling half of them again. packaged-e2e tests the optimized package.
 .PHONY: package-test
-package-test: package
-	@[ -e .git ] || echo "skipped: the test that installs from a clone needs a Git checkout"
-	@umask 022 && python3 tests/e2e/package_test.py $(if $(wildcard .git),--clone) $(call report,6-package)
+package-test: release
+	@$(MAKE) package PKG=build/package-test PACKAGE_OPTIMIZE=hot
+	@umask 022 && python3 tests/e2e/package_test.py build/package-test --clone $(call report,6-package)

@@ -4,6 +4,9 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
 #endif
 
 namespace belfry {
@@ -55,6 +58,16 @@ __attribute__((target("sse4.2"))) uint32_t crc32c_sse42(std::string_view bytes, 
         narrow_crc = _mm_crc32_u8(narrow_crc, static_cast<uint8_t>(*p));
     return narrow_crc;
 }
+#elif defined(__aarch64__)
+__attribute__((target("+crc"))) uint32_t crc32c_arm(std::string_view bytes, uint32_t crc) {
+    const char* p = bytes.data();
+    size_t n = bytes.size();
+    for (; n >= 8; p += 8, n -= 8)
+        crc = __crc32cd(crc, get_le<uint64_t>(p));
+    for (; n > 0; p++, n--)
+        crc = __crc32cb(crc, static_cast<uint8_t>(*p));
+    return crc;
+}
 #endif
 
 }  // namespace
@@ -87,6 +100,9 @@ uint32_t crc32c(std::string_view bytes, uint32_t crc) {
 #if defined(__x86_64__)
     static const bool hardware = __builtin_cpu_supports("sse4.2");
     if (hardware) return ~crc32c_sse42(bytes, crc);
+#elif defined(__aarch64__)
+    static const bool hardware = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;  // optional in ARMv8.0
+    if (hardware) return ~crc32c_arm(bytes, crc);
 #endif
     return ~crc32c_table(bytes, crc);
 }
