@@ -8,8 +8,8 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from alarms_test import QUIET, call, until  # noqa: E402
-from harness import Server, check  # noqa: E402
+from alarms_test import QUIET, call  # noqa: E402
+from harness import Server, check, until  # noqa: E402
 
 MONITORS = "/api/v1/belfry/anomaly-monitors"
 SERIES_PER_MONITOR = 1000  # anomaly.series_max

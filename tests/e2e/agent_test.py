@@ -5,15 +5,11 @@ import subprocess
 import tempfile
 import time
 
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 
 def wait_for(server, expr, seconds=15):
-    end = time.monotonic() + seconds
-    while not (found := server.query(expr)) and time.monotonic() < end:
-        time.sleep(0.1)
-    check(found, f"no answer to {expr}")
-    return found
+    return until(f"a result for {expr}", lambda: server.query(expr), seconds)
 
 
 def test_checks_of_the_server_become_metrics():

@@ -1,8 +1,8 @@
 """Definitions that start from an indicator, and the entity of an alarm from any source."""
 import pathlib
 
-from alarms_test import ALARMS, DEFINITIONS, call, put, until
-from harness import Server, check
+from alarms_test import ALARMS, DEFINITIONS, call, put
+from harness import Server, check, until
 
 
 def names(server, query):

@@ -1,8 +1,8 @@
 """An alarm within its `for` period, a definition that fails, and buckets whose bounds differ only in spelling."""
 import time
 
-from alarms_test import ALARMS, DEFINITIONS, call, put, until
-from harness import Server, check
+from alarms_test import ALARMS, DEFINITIONS, call, put
+from harness import Server, check, until
 
 
 def test_an_alarm_within_its_for_period_is_pending_and_listed_first():

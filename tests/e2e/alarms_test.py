@@ -4,23 +4,13 @@ import os
 import subprocess
 import time
 
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 ALARMS = "/api/v1/belfry/alarms"
 DEFINITIONS = "/api/v1/belfry/alarm-definitions"
 METHODS = "/api/v1/belfry/notification-methods"
 DELIVERIES = "/api/v1/belfry/deliveries"
 QUIET = [x for s in ["host.enabled=false", "self.enabled=false"] for x in ("--set", s)]
-
-
-def until(what, ask, seconds=20):
-    end = time.monotonic() + seconds
-    while True:
-        answer = ask()
-        if answer or time.monotonic() > end:
-            check(answer, what)
-            return answer
-        time.sleep(0.05)
 
 
 def call(server, method, path, body=None, want=200):

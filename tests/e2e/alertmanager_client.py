@@ -10,8 +10,8 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Server, check  # noqa: E402
-from notify_test import API, OPEN, Hook, call, make_method, wait_until  # noqa: E402
+from harness import Server, check, until  # noqa: E402
+from notify_test import API, OPEN, Hook, call, make_method  # noqa: E402
 from ports import free_port, wait_for  # noqa: E402
 
 
@@ -57,14 +57,14 @@ def main():
                 stderr=subprocess.DEVNULL,
             )
             wait_for(f"http://127.0.0.1:{port}/-/ready")
-            alarm = wait_until(lambda: call(s, "GET", API + "alarms")["alarms"], "the alert becomes an alarm", 30)[0]
+            alarm = until("the alert becomes an alarm", lambda: call(s, "GET", API + "alarms")["alarms"], 30)[0]
             check(
                 (alarm["source"], alarm["name"], alarm["state"], alarm["severity"])
                 == ("outside", "Always", "ALARM", "CRITICAL"),
                 alarm,
             )
             check(alarm["labels"]["host"] == "web-1" and alarm["link"].startswith("http://"), alarm)
-            wait_until(lambda: hook.seen, "it rings the webhook")
+            until("it rings the webhook", lambda: hook.seen, 15)
             body = hook.bodies()[0]
             check(body["status"] == "firing" and body["alerts"][0]["annotations"]["summary"] == "value 1", body)
             time.sleep(3)  # it is sent again every second
@@ -79,10 +79,10 @@ def main():
                     "    labels: {severity: critical, host: web-1}\n    annotations: {summary: 'value {{ $value }}'}\n"
                 )
             process.send_signal(1)  # read again: the alert ends, by Prometheus' word or by its silence
-            wait_until(
-                lambda: call(s, "GET", API + "alarms")["alarms"][0]["state"] == "OK", "over when Prometheus says so", 60
+            until(
+                "over when Prometheus says so", lambda: call(s, "GET", API + "alarms")["alarms"][0]["state"] == "OK", 60
             )
-            wait_until(lambda: len(hook.seen) == 2, "and told so", 15)
+            until("and told so", lambda: len(hook.seen) == 2, 15)
             check(hook.bodies()[1]["status"] == "resolved", hook.bodies()[1])
         print("prometheus -> alertmanager API: firing, sent again, resolved: as expected")
     finally:

@@ -2,8 +2,8 @@
 import json
 import time
 
-from alarms_test import ALARMS, DEFINITIONS, METHODS, QUIET, alarms, call, cli, until
-from harness import Server, check
+from alarms_test import ALARMS, DEFINITIONS, METHODS, QUIET, alarms, call, cli
+from harness import Server, check, until
 from notify_test import Hook
 
 MONITORS = "/api/v1/belfry/anomaly-monitors"

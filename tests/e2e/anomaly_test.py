@@ -5,8 +5,8 @@ import math
 import os
 import time
 
-from harness import Server, check
-from rules_test import admin, put, until, value
+from harness import Server, check, until
+from rules_test import admin, put, value
 
 STEP_MS = 1000
 RULE = """groups:
@@ -80,10 +80,10 @@ def test_a_monitor_finds_what_is_injected_and_an_alarm_rings():
             time.sleep(0.3)
             return value(s, 'belfry_anomaly_level{monitor="load",host="a"}') == ["0"]
 
-        until("it judges, and all is well", calm)
+        until("it judges, and all is well", calm, 15)
         low, high = (float(value(s, f'belfry_anomaly_{side}{{monitor="load"}}')[0]) for side in ("lower", "upper"))
         check(low < 75 and high > 25 and low < high, f"{low} {high}")
-        until("nothing rings", lambda: calm() and s.api("alerts")["alerts"] == [])
+        until("nothing rings", lambda: calm() and s.api("alerts")["alerts"] == [], 15)
         began = time.monotonic()
         rang = []
 
@@ -93,7 +93,7 @@ def test_a_monitor_finds_what_is_injected_and_an_alarm_rings():
             rang.extend(a["state"] for a in s.api("alerts")["alerts"])
             return time.monotonic() - began > 2.5 and "firing" in rang
 
-        until("the alarm on it rings", odd)
+        until("the alarm on it rings", odd, 15)
         status, one = call(s, "GET", "anomaly-monitors/" + made["id"])
         check(status == 200 and one["status"]["series_count"] == 1 and one["status"]["health"] == "ok", f"{one}")
         # a restart learns the history again
@@ -107,7 +107,7 @@ def test_a_monitor_finds_what_is_injected_and_an_alarm_rings():
             found = call(s, "GET", "anomaly-monitors")[1]["monitors"][0]["status"]
             return found and found["series_count"] == 1
 
-        until("it judges again", judged)
+        until("it judges again", judged, 15)
         # when would it have rung: in both languages, with another threshold
         for language, expression in (("promql", "load > 300"), ("monasca", "max(load) > 300")):
             status, played = call(
@@ -138,7 +138,7 @@ def test_a_monitor_finds_what_is_injected_and_an_alarm_rings():
             "refused",
         )
         check(call(s, "DELETE", "anomaly-monitors/" + made["id"])[0] in (200, 204), "removed")
-        until("what it wrote ends", lambda: value(s, "belfry_anomaly_level") == [])
+        until("what it wrote ends", lambda: value(s, "belfry_anomaly_level") == [], 15)
 
 
 def test_definitions_in_promql_are_alarms_that_outlive_a_kill():
@@ -161,8 +161,8 @@ def test_definitions_in_promql_are_alarms_that_outlive_a_kill():
             time.sleep(0.2)
             return [(a["labels"], a["state"]) for a in call(s, "GET", "alarms")[1]["alarms"]]
 
-        until("it is OK", lambda: alarms(1) == [({"host": "a"}, "OK")])
-        until("it rings", lambda: alarms(9) == [({"host": "a"}, "ALARM")])
+        until("it is OK", lambda: alarms(1) == [({"host": "a"}, "OK")], 15)
+        until("it rings", lambda: alarms(9) == [({"host": "a"}, "ALARM")], 15)
         ringing = call(s, "GET", "alarms")[1]["alarms"][0]
         check(
             ringing["reason"] == "load is 9, > 5" and ringing["value"] == 9 and ringing["source"] == "query",
@@ -176,4 +176,4 @@ def test_definitions_in_promql_are_alarms_that_outlive_a_kill():
         history = call(s, "GET", f"alarms/{ringing['id']}/history")[1]["entries"]
         check(len([h for h in history if h["new"] == "ALARM"]) == 1, f"rung once: {history}")
         check(call(s, "DELETE", "alarm-definitions/" + made["id"])[0] in (200, 204), "removed")
-        until("its alarms go with it", lambda: call(s, "GET", "alarms")[1]["alarms"] == [])
+        until("its alarms go with it", lambda: call(s, "GET", "alarms")[1]["alarms"] == [], 15)

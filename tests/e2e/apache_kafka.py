@@ -3,6 +3,8 @@ import socket
 import subprocess
 import time
 
+from harness import check, until
+
 SCRAM_MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 
 
@@ -52,12 +54,9 @@ def restart_kafka(jars, data):
 
 
 def wait_for(port, server):
-    end = time.monotonic() + 60
-    while time.monotonic() < end and server.poll() is None:
-        try:
-            socket.create_connection(("127.0.0.1", port), 1).close()
-            time.sleep(2)
-            return
-        except OSError:
-            time.sleep(0.1)
-    raise SystemExit("the server does not start")
+    def connect():
+        check(server.poll() is None, "the server exited")
+        return socket.create_connection(("127.0.0.1", port), 1)
+
+    until(f"port {port} is open", connect, 60, retry=OSError).close()
+    time.sleep(2)

@@ -13,9 +13,9 @@ import tempfile
 
 import parallel
 from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
-from capture_rig import eventually, in_namespace, interactive, on_port, output_of, program
+from capture_rig import in_namespace, interactive, on_port, output_of, program
 from entities_test import ENVIRONMENT, attributes, get, listed, send_span
-from harness import check
+from harness import check, until
 
 GO = os.path.abspath("build/capture-go/goshop")
 DATABASES = os.path.abspath("build/databases")
@@ -51,7 +51,7 @@ def postgresql():
         options = {"user": "nobody", "cwd": directory, "env": environment(directory)}
         set_up(*"initdb -N -D data -U ann -A scram-sha-256 --pwfile password".split(), **options)
         with program(5432, "postgres", "-F", "-D", "data", "-k", directory, **options):
-            eventually(lambda: "accepting" in client("pg_isready", "-h", directory), "PostgreSQL is ready")
+            until("PostgreSQL is ready", lambda: "accepting" in client("pg_isready", "-h", directory))
             yield directory
 
 
@@ -223,7 +223,7 @@ def test_a_database_that_spans_and_capture_report_is_one_node_and_one_entity():
         for system in expected:
             peer = attributes({"db.system": system, "server.address": "localhost"})
             send_span(server, "query", {"service.name": "api", ENVIRONMENT: "production"}, kind=3, attributes=peer)
-        eventually(lambda: expected.items() <= listed(server, "dependency").items(), "both signals are joined", 60)
+        until("both signals are joined", lambda: expected.items() <= listed(server, "dependency").items(), 60)
         nodes = [node["name"] for node in get(server, "/api/v1/belfry/services/graph")["nodes"]]
         for names in ("postgres", "postgresql"), ("redis", "redis-server"):
             check(sum(map(nodes.count, names)) == 1, nodes)

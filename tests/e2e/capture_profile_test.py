@@ -7,8 +7,8 @@ import subprocess
 import tempfile
 import time
 
-from capture_rig import CaptureServer, Unavailable, eventually, in_namespace, output_of
-from harness import BINARY, Server, check
+from capture_rig import CaptureServer, Unavailable, in_namespace, output_of
+from harness import BINARY, Server, check, until
 
 HZ = 199
 SAMPLED_PIDS = """import px
@@ -142,7 +142,7 @@ def test_a_busy_process_of_another_namespace_is_not_sampled():
         with running("unshare", "-n", path) as outside, running(path) as inside:
             burn(outside, 500)
             burn(inside, 200)
-            eventually(lambda: samples(stacks_of(server, inside), "hot_loop"), "the process in scope is sampled")
+            until("the process in scope is sampled", lambda: samples(stacks_of(server, inside), "hot_loop"))
             check(samples(stacks_of(server, outside)) < 10, "more samples than unshare itself can cause")
 
 
@@ -151,7 +151,7 @@ def test_threads_that_run_for_less_than_a_period_are_sampled():
     with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server, running(path) as process:
         for _ in range(500):
             burn(process, 2)
-        eventually(lambda: samples(stacks_of(server, process), "hot_loop") > HZ / 2, "samples for most of a second")
+        until("samples for most of a second", lambda: samples(stacks_of(server, process), "hot_loop") > HZ / 2)
 
 
 @in_namespace
@@ -159,7 +159,7 @@ def test_cpu_time_is_kept_when_the_frequency_changes():
     with burner() as path, CaptureServer(f"capture.profile_hz={HZ}", "capture.persist=true") as server:
         with running(path) as process:
             burn(process, 300)
-            eventually(lambda: samples(stacks_of(server, process)), "the process is sampled")
+            until("the process is sampled", lambda: samples(stacks_of(server, process)))
         server.stop()
         server.flags = [flag.replace(f"={HZ}", "=0") for flag in server.flags]
         rows = stacks_of(server.start(), process)
@@ -175,7 +175,7 @@ def test_processes_of_other_users_are_sampled_without_cap_sys_ptrace():
     as_nobody = ("setpriv", "--reuid=65534", "sh", "-c", "while :; do :; done")
     with server, running(*as_nobody) as inside, running("unshare", "-n", *as_nobody) as outside:
         pids = lambda: {row["pid"] for row in server.pxl(script=SAMPLED_PIDS)["output"]}
-        eventually(lambda: inside.pid in pids() and samples(stacks_of(server, inside)), "the process is observed")
+        until("the process is observed", lambda: inside.pid in pids() and samples(stacks_of(server, inside)))
         time.sleep(1.5)
         check(outside.pid not in pids(), "a process of another namespace is observed")
 
@@ -185,25 +185,25 @@ def test_a_process_whose_main_thread_has_exited_is_sampled_with_names():
     source = BURNER[: BURNER.index("int main")] + EXITING_MAIN
     with compiled("burner.c", source, "cc", "-O0", "-pthread") as path, running(path) as process:
         with CaptureServer() as server:
-            eventually(lambda: samples(stacks_of(server, process), "hot_loop"), "the function is sampled")
-            eventually(lambda: server.rows("process_stats", f"px.upid_to_pid(df.upid) == {process.pid}"), "statistics")
+            until("the function is sampled", lambda: samples(stacks_of(server, process), "hot_loop"))
+            until("statistics", lambda: server.rows("process_stats", f"px.upid_to_pid(df.upid) == {process.pid}"))
 
 
 @in_namespace
 def test_kernel_frames_follow_the_user_frames():
     with CaptureServer() as server, running("dd", "if=/dev/zero", "of=/dev/null", "bs=1M") as process:
-        rows = eventually(lambda: [r for r in stacks_of(server, process) if ";[k] " in r["stack_trace"]], "a stack")
+        rows = until("a stack", lambda: [r for r in stacks_of(server, process) if ";[k] " in r["stack_trace"]])
         marks = [frame.startswith("[k] ") for frame in rows[0]["stack_trace"].split(";")]
         check(marks == sorted(marks) and not marks[0], rows[0])
         if "kallsyms" not in profiler_of(server)["reason"]:
-            eventually(lambda: samples(stacks_of(server, process), "[k] vfs_read"), "kernel frames have names")
+            until("kernel frames have names", lambda: samples(stacks_of(server, process), "[k] vfs_read"))
 
 
 @in_namespace
 def test_a_stripped_go_program_has_function_names():
     with compiled("main.go", GO_BURNER, "go", "build", "-ldflags=-s -w") as path:
         with CaptureServer() as server, running(path) as process:
-            eventually(lambda: samples(stacks_of(server, process), "main.hotLoop"), "the function is sampled")
+            until("the function is sampled", lambda: samples(stacks_of(server, process), "main.hotLoop"))
 
 
 @in_namespace
@@ -234,7 +234,7 @@ def test_the_cpu_time_of_short_lived_processes_is_counted():
             rows = server.pxl(name="processes", args={"service": "burner"})["processes"]
             return sum(row["cpu_time"] for row in rows) / 1e9
 
-        eventually(lambda: 0.95 < cpu_seconds() < 1.5, "a second of CPU time")
+        until("a second of CPU time", lambda: 0.95 < cpu_seconds() < 1.5)
         check(
             any(row["cpu"] > 0 for row in server.pxl(name="processes", args={"service": "burner"})["usage"]), "a rate"
         )

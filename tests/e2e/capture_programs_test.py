@@ -15,8 +15,8 @@ import time
 
 import proxy_test
 from capture_rig import CaptureServer, Unavailable, both_sides, check_http, check_latency, check_same, edges
-from capture_rig import eventually, in_namespace, interactive, on_port, output_of, program
-from harness import Server, check
+from capture_rig import in_namespace, interactive, on_port, output_of, program
+from harness import Server, check, until
 
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "capture")
 PYTHON_SERVER, NODE_PROGRAM = os.path.join(PROGRAMS, "server.py"), os.path.join(PROGRAMS, "program.mjs")
@@ -89,7 +89,7 @@ def nginx(workers=2):
 
 def wait_for_uprobes(server, request):
     """Repeats `request` for the path /warmup until its plaintext is captured."""
-    eventually(lambda: request() and server.rows("http_events", "df.req_path == '/warmup'"), "uprobes are attached")
+    until("uprobes are attached", lambda: request() and server.rows("http_events", "df.req_path == '/warmup'"))
     time.sleep(1)  # the other processes that the same scan found
 
 
@@ -355,7 +355,7 @@ def test_clean_shutdown_with_many_tls_processes():
         raise Unavailable("this kernel detaches uprobes one at a time")
     with nginx(workers=60), CaptureServer("capture.tls_processes=nginx") as server:
         descriptors = f"/proc/{server.process.pid}/fd"
-        eventually(lambda: output_of("ls", "-l", descriptors).count("bpf_link") >= 61 * 9, "uprobes are attached", 60)
+        until("uprobes are attached", lambda: output_of("ls", "-l", descriptors).count("bpf_link") >= 61 * 9, 60)
         check(server.stop(120) == 0, "the server exits with status 0")
 
 

@@ -7,8 +7,8 @@ import subprocess
 import time
 
 from capture_profile_test import compiled
-from capture_rig import CaptureServer, Unavailable, check_same, eventually, in_namespace, interactive
-from harness import BINARY, check
+from capture_rig import CaptureServer, Unavailable, check_same, in_namespace, interactive
+from harness import BINARY, check, until
 from pxl_api_test import new_key
 
 CLONE_NEWNS = 0x20000
@@ -74,7 +74,7 @@ def rows_of(server, count, name="t"):
     def read():
         return server.pxl(script=f"import px\npx.display(px.DataFrame({name!r}))")["output"]
 
-    eventually(lambda: len(read()) >= count, f"{name} has {count} rows", 10)
+    until(f"{name} has {count} rows", lambda: len(read()) >= count, 10)
     time.sleep(0.2)
     rows = read()
     check(len(rows) == count, f"expected {count} rows: {str(rows)[:2000]}")
@@ -119,7 +119,7 @@ def test_uprobes_measure_calls_in_the_scope_only_and_follow_new_processes():
         check(all(0 < row["latency"] < 5e9 and abs(int(row["time_"]) - time.time_ns()) < 60e9 for row in rows), rows)
         with interactive(path) as later:
             script = upsert(program)  # the same program keeps its rows
-            eventually(lambda: later("1 1 later") and len(server.pxl(script=script)["output"]) > 2, "it is traced")
+            until("it is traced", lambda: later("1 1 later") and len(server.pxl(script=script)["output"]) > 2)
 
 
 @in_namespace
@@ -198,7 +198,7 @@ def test_a_flood_is_bounded_and_every_event_is_accounted_for():
         deploy(server, f'u:{path}:work {{ @seen[arg1] = 1; printf("{columns}"{", str(arg2)" * 30}); }}')
         send(f"0 {calls} {'x' * 30}")
         names = [f"belfry_capture_tracepoint_{name}_total" for name in ("events", "dropped_events")]
-        eventually(lambda: sum(map(server.counter, names)) == calls, "each event is received or counted as dropped")
+        until("each event is received or counted as dropped", lambda: sum(map(server.counter, names)) == calls)
         status = statuses(server)["t"]["status"]
         check("events dropped" in status and f"{calls - 2048} map updates dropped" in status, status)
         script = json.dumps({"script": "import px\npx.display(px.DataFrame('t').agg(n=('s0', px.count)))"})
@@ -231,7 +231,7 @@ def test_tracepoints_are_limited_and_leave_nothing_when_deleted_or_expired():
         check(server.pxl(script="import pxtrace\npxtrace.DeleteTracepoint('t0')") == {}, "a script without tables")
         for index in range(1, 8):
             deploy(server, program, name=f"t{index}", ttl="1s")
-        eventually(lambda: not statuses(server) and resources() == unused, "the tracepoints expire")
+        until("the tracepoints expire", lambda: not statuses(server) and resources() == unused)
         check("unknown table" in error_of(server, "import px\npx.display(px.DataFrame('t1'))"), "the table remains")
 
 
@@ -299,8 +299,8 @@ def test_a_program_that_throws_gets_no_uretprobe_and_the_result_says_so():
         program = f'uretprobe:{path}:work {{ printf("r:%d", retval); }}'
         deploy(server, program)
         with started(path) as send:
-            eventually(lambda: "C++ exceptions" in str(statuses(server)), "the probe is refused")
+            until("the probe is refused", lambda: "C++ exceptions" in str(statuses(server)))
             check(send("1 1 x") == "done", "the program has aborted")
-        eventually(lambda: "earlier: uretprobe" in str(statuses(server)), "the status outlasts the process")
+        until("the status outlasts the process", lambda: "earlier: uretprobe" in str(statuses(server)))
         body = server.request("POST", "/api/v1/pxl", json.dumps({"script": upsert(program)}), server.admin())[1]
         check(b"a process was not traced" in body, body)

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import time
 
-from harness import Failure, Server, check
+from harness import Failure, Server, check, until
 
 CLONE_NEWNET = 0x40000000
 CLIENT, SERVER = 1, 2
@@ -53,7 +53,7 @@ class CaptureServer(Server):
         check(os.readlink("/proc/thread-self/ns/net") == own_namespace, "capture tests need @in_namespace")
         self.started_ns = time.monotonic_ns()
         super().start()
-        sockets = eventually(lambda: self.capture_status()["probes"], "the probes are reported")[0]
+        sockets = until("the probes are reported", lambda: self.capture_status()["probes"])[0]
         if sockets["active"]:
             return self
         self.__exit__(Unavailable)
@@ -84,19 +84,11 @@ class CaptureServer(Server):
     def exactly(self, count, table, where="True"):
         """Waits for that many rows, and checks that no more follow."""
         with contextlib.suppress(Failure):
-            eventually(lambda: len(self.rows(table, where)) >= count, "rows")
+            until("rows", lambda: len(self.rows(table, where)) >= count)
         time.sleep(0.3)
         rows = self.rows(table, where)
         check(len(rows) == count, f"{table} has {len(rows)} rows where {where}, expected {count}: {str(rows)[:2000]}")
         return rows
-
-
-def eventually(condition, what, seconds=20):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        check(time.monotonic() < deadline, f"timed out until {what}")
-        time.sleep(0.1)
-    return result
 
 
 def is_listening(port):
@@ -109,7 +101,7 @@ def program(port, *words, **options):
     """Runs a server until the block ends."""
     process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **options)
     try:
-        eventually(lambda: is_listening(port), f"{words[0]} listens")
+        until(f"{words[0]} listens", lambda: is_listening(port))
         yield process
     finally:
         process.terminate()

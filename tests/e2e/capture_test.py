@@ -9,9 +9,9 @@ import sys
 import tempfile
 import time
 
-from capture_rig import CLIENT, SERVER, CaptureServer, check_latency, check_same, eventually, in_namespace
+from capture_rig import CLIENT, SERVER, CaptureServer, check_latency, check_same, in_namespace
 from capture_rig import output_of, program
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 from shards_rig import make_span, send_spans
 from trace_queries_test import resource
 
@@ -117,7 +117,7 @@ def test_an_uninstrumented_program_has_service_metrics():
             return {(row["metric"]["span_name"], row["metric"]["status_code"]): row["value"][1] for row in result}
 
         expected = {("GET /items/*", "STATUS_CODE_UNSET"): "20", ("GET /broken", "STATUS_CODE_ERROR"): "1"}
-        eventually(lambda: calls() == expected, "the calls are counted")
+        until("the calls are counted", lambda: calls() == expected)
         edges = server.query('sum by (client) (traces_service_graph_request_total{virtual_node=""})')
         check([edge["value"][1] for edge in edges] == ["21"], edges)
 
@@ -141,7 +141,7 @@ def test_the_presets_join_traces_and_add_neither_services_nor_a_scanners_routes(
         )
 
         send_spans(server, [resource("sdk", [make_span(1, 1, 0, "GET", time.time_ns(), 1, kind=2)])])
-        eventually(lambda: server.query('traces_service_graph_request_total{server="sdk"}'), "a later span counts", 90)
+        until("a later span counts", lambda: server.query('traces_service_graph_request_total{server="sdk"}'), 90)
         for selector in ('traces_spanmetrics_calls_total{service=~".*/.*"}', '{server=~".+/.*"}'):
             check(not server.query(selector), selector)
 
@@ -152,9 +152,7 @@ def test_failed_connects_exits_and_statistics_are_recorded():
         curl("http://127.0.0.1:9/")
         check(server.exactly(1, "connect_failures", "df.remote_port == 9")[0]["errno"] == 111, "not ECONNREFUSED")
         check(server.exactly(1, "proc_exit_events", "df.comm == 'curl'")[0]["exit_code"] == 7, "not curl's exit code")
-        sampled = eventually(
-            lambda: server.rows("process_stats", f"px.upid_to_pid(df.upid) == {process.pid}"), "statistics"
-        )
+        sampled = until("statistics", lambda: server.rows("process_stats", f"px.upid_to_pid(df.upid) == {process.pid}"))
         check(1e6 < sampled[-1]["rss_bytes"] < 1e9, sampled[-1])
         check(
             not server.rows("process_stats", f"px.upid_to_pid(df.upid) == {os.getppid()}"),
@@ -170,7 +168,7 @@ def test_persisted_rows_keep_their_metadata_after_a_restart():
             before = server.exactly(2, "http_events", TO_SHOP)
         server.stop()
         server.start()
-        check(eventually(lambda: server.rows("http_events", TO_SHOP), "rows are restored") == before, "other rows")
+        check(until("rows are restored", lambda: server.rows("http_events", TO_SHOP)) == before, "other rows")
 
 
 @in_namespace
@@ -184,7 +182,7 @@ def test_connection_totals_continue_after_a_restart():
             with socket.create_connection(("127.0.0.1", 8080)):
                 curl(f"{URL}/first")
                 curl(f"{URL}/second")
-                eventually(lambda: (total("opened"), total("active")) == (expected, 1), "the connections are counted")
+                until("the connections are counted", lambda: (total("opened"), total("active")) == (expected, 1))
                 server.stop()
             server.start()
             check(total("active") == 0, "a connection that was closed meanwhile is active")

@@ -6,9 +6,9 @@ import subprocess
 import sys
 import tempfile
 
-from capture_rig import CaptureServer, both_sides, check_same, edges, eventually, in_namespace, output_of, program
+from capture_rig import CaptureServer, both_sides, check_same, edges, in_namespace, output_of, program
 from capture_test import URL, curl, shop
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 NAT = """table ip nat {
   chain out { type nat hook output priority -100; tcp dport 81 dnat to 127.0.0.1:8080; udp dport 54 dnat to 127.0.0.1:53; }
@@ -53,7 +53,7 @@ def test_a_request_through_nat_is_one_call_between_its_two_processes():
                 check_same([row["remote_upid"] for row in own], [row["upid"] for row in other])
         check_same(edges(server), [(clients[0]["service"], servers[0]["service"], "HTTP", 20)])
         check(len(server.pxl(name="http_data", args={"path": "/nat/"})["http_data"]) == 20, "each request once")
-        eventually(lambda: sum(calls(server).values()) >= 40, "the calls are counted")
+        until("the calls are counted", lambda: sum(calls(server).values()) >= 40)
         check(sum(calls(server).values()) == 40 and "user" not in calls(server), calls(server))
 
 
@@ -63,7 +63,7 @@ def test_refused_calls_fail_and_a_shutdown_keeps_the_last_counts():
         with shop():
             curl(f"{URL}/[1-3]")
         curl(f"{URL}/[1-2]")
-        eventually(lambda: len(server.rows("connect_failures", "df.program == 'curl'")) == 2, "the failures")
+        until("the failures", lambda: len(server.rows("connect_failures", "df.program == 'curl'")) == 2)
         server.stop()
         server.start()
         counts = [sum(calls(server, metric).values()) for metric in ("request_total", "request_failed_total")]
@@ -111,7 +111,7 @@ def test_the_suggested_command_enables_capture_and_keeps_the_owner_of_the_data()
         privileged = Server("--capture", "--set", "capture.scope=netns", data=data)
         privileged.launcher = [*words[1 : words.index("belfry")], binary]
         with privileged:
-            probes = eventually(lambda: CaptureServer.capture_status(privileged)["probes"], "the probes are reported")
+            probes = until("the probes are reported", lambda: CaptureServer.capture_status(privileged)["probes"])
             check(probes[0]["active"], probes)
         owners = {path.stat().st_uid for path in pathlib.Path(data).rglob("*")}
         check(owners == {nobody}, owners)

@@ -13,11 +13,11 @@ import tempfile
 import threading
 import time
 
-from alarms_test import ALARMS, DEFINITIONS, call, until
+from alarms_test import ALARMS, DEFINITIONS, call
 from cluster_operations_test import START_S, has, start_together, wait_logged, wait_members, wait_writable, write
 from cluster_restore_test import refused_start
 from cluster_test import QUIET, Cluster, status_of, wait
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 from logs_test import lines_of, push
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "torture"))

@@ -11,7 +11,7 @@ import threading
 import time
 
 import releases_test
-from harness import BINARY, Server, check, check_data_layout
+from harness import BINARY, CONNECTION_ERRORS, Server, check, check_data_layout, until
 from logs_test import lines_of
 from ports import free_ports
 
@@ -19,17 +19,8 @@ QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
 
 
 def wait(what, condition, wait_s=60):
-    until = time.monotonic() + wait_s
-    found = None
-    while time.monotonic() < until:
-        try:
-            found = condition()
-        except (OSError, http.client.HTTPException):
-            found = None
-        if found:
-            return found
-        time.sleep(0.05)
-    check(False, f"not in {wait_s} s: {what}")
+    """`until` for clusters, whose nodes may be unreachable meanwhile."""
+    return until(what, condition, wait_s, retry=CONNECTION_ERRORS)
 
 
 class Cluster:

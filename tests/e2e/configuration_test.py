@@ -4,9 +4,9 @@ import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from alarms_test import call, until
+from alarms_test import call
 from egress_rig import certificate
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 FILES = {
     "prometheus.yml": """global: {evaluation_interval: 1s, external_labels: {env: prod, team: all}}

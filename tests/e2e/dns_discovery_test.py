@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 import threading
 
-from alarms_test import QUIET, call, until
-from harness import Server, check
+from alarms_test import QUIET, call
+from harness import Server, check, until
 from s3_seaweedfs import enter_namespaces
 
 A, NS, MX, AAAA, SRV = 1, 2, 15, 28, 33

@@ -6,12 +6,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import s3_test
-from alarms_test import until
 from capture_rig import in_namespace
 from egress_rig import REMOTE, LoopbackServer, Origin, Proxy, certificate, closed_port
 from fake_bucket import FakeBucket
 from fleet_rig import CaptureAgent, agents, new_key, plain_agent, run_script
-from harness import Server, check
+from harness import Server, check, until
 
 MUTUAL = {"ca_file": "origin.pem", "cert_file": "client.pem", "key_file": "client.key", "server_name": "origin"}
 

@@ -7,7 +7,7 @@ import time
 import urllib.parse
 
 from cluster_test import QUIET, wait
-from harness import Server, check
+from harness import Server, check, until_value
 from logs_test import push
 from shards_rig import AS_JSON, count_lines, make_span, send_spans
 
@@ -98,10 +98,7 @@ def counts(node, **params):
 
 
 def expect(observe, expected):
-    deadline = time.monotonic() + 60
-    while (found := observe()) != expected and time.monotonic() < deadline:
-        time.sleep(0.2)
-    check(found == expected, f"{found} instead of {expected}")
+    until_value(f"expected {expected}", observe, lambda found: found == expected, 60, pause_s=0.2)
 
 
 def alerting(node):

@@ -9,11 +9,11 @@ import subprocess
 import sys
 import tempfile
 
-from alarms_test import call, until
+from alarms_test import call
 from capture_rig import in_namespace, program
 from cluster_test import QUIET, Cluster, wait
 from fleet_rig import FAST, CaptureAgent, Host, agents, bearer, get, new_key, run_script
-from harness import Server, check, freeze
+from harness import Server, check, freeze, until
 from pxl_export_test import otlp_receiver
 
 WEB = """

@@ -12,13 +12,13 @@ import threading
 import urllib.error
 import urllib.request
 
-from alarms_test import call, until
+from alarms_test import call
 from capture_rig import in_namespace
 from cluster_test import Cluster
 from fleet_capture_test import make_certificate
 from fleet_rig import AGENTS, FAST, CaptureAgent, agents, ip, new_key, plain_agent
 from fleet_test import MONITORS, statuses
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 
 class Site(http.server.BaseHTTPRequestHandler):

@@ -10,10 +10,10 @@ import tempfile
 import threading
 import urllib.parse
 
-from alarms_test import ALARMS, DEFINITIONS, call, until
+from alarms_test import ALARMS, DEFINITIONS, call
 from cluster_test import Cluster, wait
 from fleet_rig import AGENTS, FAST, agents, bearer, new_key, plain_agent, run_script
-from harness import BINARY, NO_PORTS, Server, check
+from harness import BINARY, NO_PORTS, Server, check, until
 
 MONITORS = "/api/v1/belfry/monitors"
 ALARMING = ("--set", "alarm.hold_back=0s", "--set", "alarms.ready_made=true")

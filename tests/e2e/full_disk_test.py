@@ -5,7 +5,7 @@ import os
 import re
 import time
 
-import alarms_test
+import harness
 from alarms_test import DEFINITIONS, QUIET, call, put
 from corruption_test import belfry
 from drill_rig import URL, drill
@@ -20,8 +20,8 @@ DAY_NS = 86_400 * 10**9
 FREE = 'node_filesystem_avail_bytes{instance="db-1",mountpoint="/var"}'
 
 
-def until(what, ask):
-    return alarms_test.until(what, lambda: ask() or time.sleep(0.2), 90)
+def until(what, condition):
+    return harness.until(what, condition, 90, pause_s=0.25)
 
 
 def settings(*pairs):

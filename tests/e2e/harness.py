@@ -14,6 +14,7 @@ import urllib.parse
 
 BINARY = os.environ.get("BELFRY", "build/release/belfry")
 START_S = float(os.environ.get("BELFRY_START_S", "20"))  # three_nodes.py, and busy machines, take longer
+CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]
 
 
@@ -24,6 +25,38 @@ class Failure(Exception):
 def check(condition, message):
     if not condition:
         raise Failure(message)
+
+
+def until(what, condition, seconds=20, retry=(), pause_s=0.05):
+    """Polls until `condition` returns a true value, and returns that value.
+
+    `what` describes the wait in the failure; a function is called only then. An exception of a type in `retry` counts
+    as a false value, and the failure includes it.
+    """
+    deadline = time.monotonic() + seconds
+    while True:
+        error = ""
+        try:
+            if found := condition():
+                return found
+        except retry as e:
+            error = f" ({type(e).__name__}: {e})"
+        if time.monotonic() >= deadline:
+            raise Failure(f"timed out after {seconds} s: {what() if callable(what) else what}{error}")
+        time.sleep(pause_s)
+
+
+def until_value(what, observe, accept, seconds=20, pause_s=0.05):
+    """Returns the first value of `observe` that `accept` approves. The failure includes the last value."""
+    found = None
+
+    def is_accepted():
+        nonlocal found
+        found = observe()
+        return accept(found)
+
+    until(lambda: f"{what}; last value: {str(found)[:4000]}", is_accepted, seconds, pause_s=pause_s)
+    return found
 
 
 def freeze(process):

@@ -11,7 +11,7 @@ import threading
 import time
 from typing import Any, Callable, Iterator, Optional
 
-from harness import BINARY, STALE, Server, check
+from harness import BINARY, STALE, Server, check, until
 from ports import free_port
 
 PROGRAM = os.path.abspath(os.environ.get("BELFRY_PROGRAM", BINARY))
@@ -116,14 +116,7 @@ def write_spans(server: Server, service: str) -> None:
         spans.append({**span, "links": [{"traceId": "1" * 32, "spanId": "2" * 16}]})
     resource = {"attributes": [{"key": "service.name", "value": {"stringValue": service}}]}
     post(server, "/v1/traces", {"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": spans}]}]})
-    wait_for("span metrics", lambda: counted_spans(server, service) >= SPANS)
-
-
-def wait_for(what: str, condition: Callable[[], Any]) -> None:
-    deadline = time.monotonic() + 30
-    while not condition():
-        check(time.monotonic() < deadline, f"no {what} after 30 s")
-        time.sleep(0.2)
+    until("span metrics", lambda: counted_spans(server, service) >= SPANS, 30, pause_s=0.2)
 
 
 def counted_spans(server: Server, service: str) -> float:
@@ -156,7 +149,7 @@ def test_an_interrupted_round_trip_preserves_every_signal() -> None:
         post(source, "/api/v1/import", started)
         write_logs(source)
         write_spans(source, "shop")
-        wait_for("log.error", lambda: source.query('{"log.error"}[3d]'))
+        until("log.error", lambda: source.query('{"log.error"}[3d]'), 30, pause_s=0.2)
         belfry(work, url(source), "export", "--dir", "first")
         with proxy(target, faults("/loki", [None, 503, None, 403])) as flaky:
             output = belfry(work, flaky, "import", "first", code=1)

@@ -20,11 +20,12 @@ from harness import (
     field,
     int_field,
     snappy,
+    until,
 )
 from history_test import HOUR_MS, NOW_MS, QUIET, belfry, faults, proxy, url
 from ports import free_port
 from prometheus_client import wait_for
-from ways_out_client import Prometheus, until
+from ways_out_client import Prometheus
 
 STEP_MS, STEPS = 30_000, 720
 BEGIN_MS = NOW_MS - STEPS * STEP_MS - 600_000
@@ -186,7 +187,7 @@ def check_tls_and_password(prometheus: Prometheus, work: str) -> None:
         except OSError:
             return False
 
-    until("Prometheus with TLS", is_ready)
+    until("Prometheus with TLS", is_ready, 30, pause_s=0.2)
     with Server(env=QUIET) as server:
         command = (work, url(server), "import", "--match=temperature")
         check("certificate" in belfry(*command, source, code=1), "an unknown CA is not named")
@@ -212,6 +213,8 @@ def check_victoria_metrics(server: Server, work: str) -> None:
         until(
             "all samples in VictoriaMetrics",
             lambda: sum(len(json.loads(line)["values"]) for line in urllib.request.urlopen(export)) == 13 * STEPS,
+            30,
+            pause_s=0.2,
         )
     finally:
         process.kill()
@@ -227,7 +230,7 @@ def main() -> None:
             urllib.request.urlopen(
                 urllib.request.Request(prometheus.url + "/api/v1/write", snappy(scrape(step, rng)), WRITE_HEADERS)
             )
-        until("a persisted block", lambda: list(Path(prometheus.directory).glob("data/*/meta.json")), 90)
+        until("a persisted block", lambda: list(Path(prometheus.directory).glob("data/*/meta.json")), 90, pause_s=0.2)
         with proxy(server, faults("/api/v1/write", [None, 503, None, 403])) as flaky:
             belfry(work, flaky, "import", prometheus.url, code=1)
             print(belfry(work, flaky, "import", prometheus.url), end="")

@@ -6,7 +6,7 @@ import sys
 import time
 import traceback
 
-from harness import BINARY, Failure, check
+from harness import BINARY, check, until
 
 JARS = os.environ.get("SDKS", "build/sdks") + "/kafka/*"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"]  # short runs: least CPU time
@@ -66,15 +66,11 @@ class Application:
             return log.read()
 
     def wait_until(self, what, condition, wait_s=300):
-        began = time.monotonic()
-        while (waited_s := time.monotonic() - began) < wait_s:
+        def while_running():
             check(self.process.poll() is None, f"the application exited while waiting until {what}")
-            if found := condition():
-                if waited_s > 20:
-                    print(f"       waited {waited_s:.0f} s until {what}", flush=True)
-                return found
-            time.sleep(0.5)
-        raise Failure(f"not in {wait_s} s: {what}")
+            return condition()
+
+        return until(what, while_running, wait_s, pause_s=0.5)
 
 
 def run_tests(names):

@@ -11,6 +11,7 @@ import time
 import urllib.parse
 
 import kubernetes_rig
+import harness
 from cluster_test import QUIET
 from fake_bucket import BUCKET, KEY_ID, REGION, SECRET, TOKEN, FakeBucket
 from harness import WRITE_HEADERS, Server, check, write_request
@@ -22,7 +23,7 @@ RESOURCE = "/apis/belfry.internal/v1alpha1/namespaces/watch/belfryclusters/belfr
 
 
 def until(what, condition):
-    return kubernetes_rig.until(what, lambda: condition() or time.sleep(0.4), seconds=300)
+    return harness.until(what, condition, 300, pause_s=0.5)
 
 
 class Release:

@@ -7,8 +7,8 @@ import os
 import ssl
 import subprocess
 import tempfile
-import time
 
+import harness
 from harness import check
 
 PROGRAMS = os.path.join(os.environ.get("BELFRY_KUBERNETES", "build/kubernetes"), "bin")
@@ -18,11 +18,7 @@ GATEWAY = "10.2.0.1"  # of the bridge that connects the pods; the API server lis
 
 
 def until(what, condition, seconds=90):
-    end = time.monotonic() + seconds
-    while not (result := condition()):
-        check(time.monotonic() < end, f"timed out: {what}")
-        time.sleep(0.1)
-    return result
+    return harness.until(what, condition, seconds, pause_s=0.1)
 
 
 def targets(server, job):

@@ -9,15 +9,13 @@ import subprocess
 import tempfile
 import time
 
-from harness import Server, check
+from harness import Server, check, until_value
 from logs_test import QUIET, ask, lines_of
 from ports import free_port
 
 
 def wait_lines(server, query, count):
-    end = time.monotonic() + 20
-    while len(found := lines_of(server, query)) < count and time.monotonic() < end:
-        time.sleep(0.05)
+    found = until_value(f"{query} has {count} lines", lambda: lines_of(server, query), lambda got: len(got) >= count)
     check(len(found) == count, f"{query}: {len(found)} lines, not {count}: {found[:20]}")
     return found
 
@@ -107,9 +105,7 @@ def test_ten_thousand_files_are_read_once_over_rotation_and_kill_9():
                 found = ask(server, "query", query="sum(count_over_time({}[1d]))")["data"]["result"]
                 return int(found[0]["value"][1]) if found else 0
 
-            end = time.monotonic() + 90
-            while stored() < len(written) and time.monotonic() < end:
-                time.sleep(0.5)
+            until_value(f"{len(written)} lines are stored", stored, lambda count: count >= len(written), 90, 0.5)
             found = sorted(line for _, line in lines_of(server, "{}", since="1d"))
             check(found == sorted(written), f"{len(found)} lines, not {len(written)}")
 

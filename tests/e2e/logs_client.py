@@ -13,16 +13,14 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Failure, Server, check  # noqa: E402
+from harness import Failure, Server, check, until_value  # noqa: E402
 from logs_test import QUIET, lines_of  # noqa: E402
 
 CLIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "logs")
 
 
 def wait_lines(server, query, count):
-    end = time.monotonic() + 20
-    while len(found := lines_of(server, query)) < count and time.monotonic() < end:
-        time.sleep(0.05)
+    found = until_value(f"{query} has {count} lines", lambda: lines_of(server, query), lambda got: len(got) >= count)
     check(len(found) == count, f"{query}: {found}")
     return found
 

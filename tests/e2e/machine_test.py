@@ -7,7 +7,7 @@ import sqlite3
 import subprocess
 import time
 
-from harness import BINARY, NO_PORTS, Server, check
+from harness import BINARY, NO_PORTS, Server, check, until
 from logs_test import lines_of, push
 
 NOW = int(time.time())
@@ -21,13 +21,6 @@ def admin(server):
 def write(server, text):
     status, answer, _ = server.request("POST", "/api/v1/import/prometheus", text)
     check(status // 100 == 2, f"write: {status} {answer}")
-
-
-def until(what, ask, seconds=20):
-    end = time.monotonic() + seconds
-    while not ask():
-        check(time.monotonic() < end, what)
-        time.sleep(0.05)
 
 
 def refusal(server):

@@ -2,8 +2,8 @@
 import re
 import time
 
-from harness import Server, check
-from notify_test import API, OPEN, Hook, MailServer, alert, call, make_method, route_to, wait_until
+from harness import Server, check, until
+from notify_test import API, OPEN, Hook, MailServer, alert, call, make_method, route_to
 
 
 def define(server, receivers, **definition):
@@ -25,7 +25,7 @@ def test_every_chat_gets_the_value_in_its_unit_and_a_working_link():
         define(
             s, receivers, language="promql", interval_ms=1000, expression="cache_bytes > 1024", annotations=annotations
         )
-        wait_until(lambda: len(hook.seen) == len(receivers), "every receiver is notified", 60)
+        until("every receiver is notified", lambda: len(hook.seen) == len(receivers), 60)
         for _, body in hook.seen:
             text, base = body.decode(), f"http://127.0.0.1:{s.port}"
             check("Value: 1.5 GiB (threshold: above 1 KiB)" in text and "Where: web-1" in text, text)
@@ -41,7 +41,7 @@ def test_only_a_receiver_from_monascas_api_keeps_its_format():
             s, "POST", "/monasca/v2.0/notification-methods", {"name": "m", "type": "SLACK", "address": monasca.url}, 201
         )
         define(s, [created, make_method(s, "own", own.url, "SLACK")], expression="max(cache_bytes) > 1024")
-        wait_until(lambda: write_sample(s) or (own.seen and monasca.seen), "both are notified", 60)
+        until("both are notified", lambda: write_sample(s) or (own.seen and monasca.seen), 60)
         check(own.bodies()[0]["text"].startswith("*[FIRING] Cache size on web-1: 1.5 GiB*"), own.seen)
         check('"alarm_name": "Cache size"' in monasca.bodies()[0]["text"], monasca.seen)
     own.stop()
@@ -56,7 +56,7 @@ def test_a_renamed_receiver_gets_links_to_the_public_url():
             route_to(s, "ops")
             call(s, "PUT", f"{API}notification-methods/{receiver['id']}", {**receiver, "name": "on-call"})
             alert(s, "Outage")
-            text = wait_until(hook.bodies, "the route follows the receiver", 60)[0]["text"]
+            text = until("the route follows the receiver", hook.bodies, 60)[0]["text"]
             check("\nhttps://belfry.example.org/alarms/" in text, text)
             for host, status in (("belfry.example.org", 401), ("other.example.org", 403)):
                 check(s.request("GET", API + "routing", headers={"Host": host})[0] == status, host)
@@ -78,7 +78,7 @@ def test_a_routing_configuration_sets_the_proxy_and_the_mail_servers_ca():
         shown = call(s, "PUT", API + "routing", {"global": smtp, "route": route, "receivers": [receiver]})
         call(s, "PUT", API + "routing", {"yaml": shown["yaml"]})
         alert(s, "Outage", team="db")
-        wait_until(lambda: mail.mails and proxy.seen, "the mail server and the proxy are used", 60)
+        until("the mail server and the proxy are used", lambda: mail.mails and proxy.seen, 60)
         check(mail.mails[0][0] == ["RCPT TO:<db@example.org>"] and not target.seen, mail.mails)
     proxy.stop()
     target.stop()

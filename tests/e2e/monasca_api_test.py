@@ -4,7 +4,7 @@ import json
 import subprocess
 import time
 
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 from ports import free_port
 
 JSON = {"Content-Type": "application/json"}
@@ -30,15 +30,6 @@ def key_of(server, name, scope):
 
 def now_ms():
     return int(time.time() * 1000)
-
-
-def wait_until(found, seconds, what):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        if found():
-            return
-        time.sleep(0.05)
-    check(False, f"not within {seconds} s: {what}")
 
 
 def test_monascas_refusals_have_its_shape_whoever_makes_them():
@@ -140,7 +131,7 @@ def test_value_meta_logs_and_events_survive_kill_9():
             if again:
                 s.kill()
                 s.start()
-            wait_until(lambda: consumers(s) == [(4, 0), (1, 0)], 5, "kept, and nobody is behind")
+            until("kept, and nobody is behind", lambda: consumers(s) == [(4, 0), (1, 0)], 5)
             found = json.loads(s.request("GET", "/loki/api/v1/query_range?query=%7B%7D")[1])["data"]["result"]
             texts = sorted(value[1] for stream in found for value in stream["values"])
             check(texts == ["ERROR x", "ERROR x", "one line", '{"event_type":"x"}'], f"and found: {texts}")
@@ -180,11 +171,11 @@ def test_an_alarm_from_its_first_sample_to_its_history():
             }
 
         # a definition counts from its creation on; the engine hears of it a moment later
-        wait_until(lambda: (post("a", 20), states().get("a"))[1], 20, "an alarm for the room")
+        until("an alarm for the room", lambda: (post("a", 20), states().get("a"))[1], 20)
         check(states() == {"a": "UNDETERMINED"}, states())
         post("a", 35)
         post("b", 31)
-        wait_until(lambda: states() == {"a": "ALARM", "b": "ALARM"}, 10, "both rooms ring")
+        until("both rooms ring", lambda: states() == {"a": "ALARM", "b": "ALARM"}, 10)
         counts = ask(s, "GET", "/v2.0/alarms/count?group_by=state,dimension_value&alarm_definition_id=" + made["id"])[1]
         check(counts["counts"] == [[1, "ALARM", "a"], [1, "ALARM", "b"]], counts)
         history = ask(s, "GET", "/v2.0/alarms/state-history/?dimensions=room:a")[1]["elements"]

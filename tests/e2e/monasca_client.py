@@ -11,7 +11,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 
 class Webhook:
@@ -74,16 +74,6 @@ class Cli:
 
     def list(self, command, *arguments):
         return self.json(command, "-j", *arguments)
-
-
-def wait_until(found, seconds, what):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        result = found()
-        if result:
-            return result
-        time.sleep(0.1)
-    raise AssertionError(f"not within {seconds} s: {what}")
 
 
 def metrics(cli):
@@ -218,8 +208,8 @@ def definitions(cli, method):
 def alarms(cli, hook, definition):
     # an alarm rings and the webhook hears of it, with Monasca's own members
     cli.run("metric-create", "cpu.test_perc", "95", "--dimensions", "hostname=a,service=web")
-    alarm = wait_until(
-        lambda: cli.list("alarm-list", "--state", "ALARM", "--metric-name", "cpu.test_perc"), 20, "the alarm"
+    alarm = until(
+        "the alarm", lambda: cli.list("alarm-list", "--state", "ALARM", "--metric-name", "cpu.test_perc"), 20
     )[0]
     check(alarm["alarm_definition"]["id"] == definition and alarm["alarm_definition"]["severity"] == "HIGH", alarm)
     check(alarm["metrics"] == [{"name": "cpu.test_perc", "dimensions": {"hostname": "a", "service": "web"}}], alarm)

@@ -12,7 +12,7 @@ import tempfile
 import threading
 import time
 
-from harness import Server, check
+from harness import Server, check, until
 
 API = "/api/v1/belfry/"
 OPEN = {"BELFRY_AUTH__MODE": "off"}
@@ -30,16 +30,6 @@ MONASCA_KEYS = [
     "tenant_id",
     "metrics",
 ]
-
-
-def wait_until(what, message, seconds=15):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        value = what()
-        if value:
-            return value
-        time.sleep(0.02)
-    check(False, message() if callable(message) else message)
 
 
 class Hook:
@@ -161,7 +151,7 @@ def test_an_alarm_on_a_sample_reaches_a_webhook_as_monasca_tells_it():
         )
         now = int(time.time() * 1000)
         check(s.write([({"__name__": "cpu_load", "host": "web-1"}, [(now, 20.0)])])[0] < 300, "written")
-        wait_until(lambda: len(hook.seen) >= 2, "the alarm is told")
+        until("the alarm is told", lambda: len(hook.seen) >= 2, 15)
         headers, raw = hook.seen[1]
         body = json.loads(raw)
         check(list(body) == MONASCA_KEYS, list(body))
@@ -169,7 +159,7 @@ def test_an_alarm_on_a_sample_reaches_a_webhook_as_monasca_tells_it():
         check(isinstance(body["alarm_timestamp"], int) and abs(body["alarm_timestamp"] - time.time()) < 30, body)
         check(body["metrics"][0]["name"] == "cpu_load" and body["metrics"][0]["dimensions"]["host"] == "web-1", body)
         check(headers["Idempotency-Key"] and headers["Idempotency-Key"] == headers["X-Belfry-Delivery"], headers)
-        row = wait_until(lambda: deliveries(s, alarm_id=body["alarm_id"]), "it stands in the log")[0]
+        row = until("it stands in the log", lambda: deliveries(s, alarm_id=body["alarm_id"]), 15)[0]
         check((row["status"], row["code"], row["method"]) == ("sent", 200, "hook"), row)
         check(row["transition_id"] == headers["Idempotency-Key"], row)
         # silenced: not told, and the log says why
@@ -182,7 +172,7 @@ def test_an_alarm_on_a_sample_reaches_a_webhook_as_monasca_tells_it():
         )
         check(silence["status"] == "active" and silence["alarms"] == 1, silence)
         check(s.write([({"__name__": "cpu_load", "host": "web-1"}, [(now + 2000, 1.0)])])[0] < 300, "written")
-        row = wait_until(lambda: deliveries(s, status="silenced"), "silenced")[0]
+        row = until("silenced", lambda: deliveries(s, status="silenced"), 15)[0]
         check(row["state"] == "OK" and silence["id"] in row["detail"], row)
         check(len(hook.seen) == 2, "and nothing was sent")
         check(s.request("DELETE", f"{API}silences/{silence['id']}")[0] == 204, "expired")
@@ -197,12 +187,12 @@ def test_what_fails_is_tried_again_over_kill_9():
         make_method(s, "hook", hook.url)
         route_to(s, "hook")
         alert(s, "Down")
-        wait_until(lambda: len(hook.seen) >= 2, "tried again")
-        wait_until(lambda: deliveries(s, status="pending"), "waits in the store")
+        until("tried again", lambda: len(hook.seen) >= 2, 15)
+        until("waits in the store", lambda: deliveries(s, status="pending"), 15)
         s.kill()
         hook.status = 200
         s.start()
-        row = wait_until(lambda: deliveries(s, status="sent"), "sent after the restart")[0]
+        row = until("sent after the restart", lambda: deliveries(s, status="sent"), 15)[0]
         check(row["attempts"] >= 2, row)
         keys = {headers["Idempotency-Key"] for headers, _ in hook.seen}
         check(len(keys) == 1, f"every attempt has the same key: {keys}")
@@ -232,15 +222,13 @@ def test_a_host_that_asks_for_a_pause_gets_it_and_a_final_answer_is_final():
             },
         )
         alert(s, "One")
-        wait_until(lambda: any("retry after" in row["detail"] for row in deliveries(s, status="pending")), "it waits")
+        until("it waits", lambda: any("retry after" in row["detail"] for row in deliveries(s, status="pending")), 15)
         hook.status, hook.retry_after = 200, None
         alert(s, "Two")
-        wait_until(lambda: len(hook.seen) == 3, "both arrive")
+        until("both arrive", lambda: len(hook.seen) == 3, 15)
         pause = hook.at[1] - hook.at[0]
         check(pause >= 1.9, f"asked again after {pause:.2f} s")
-        rows = wait_until(
-            lambda: len(deliveries(s, status="failed")) == 2 and deliveries(s, status="failed"), "refused"
-        )
+        rows = until("refused", lambda: len(deliveries(s, status="failed")) == 2 and deliveries(s, status="failed"), 15)
         check({row["attempts"] for row in rows} == {1} and len(strict.seen) == 2, rows)
     hook.stop()
     strict.stop()
@@ -289,19 +277,20 @@ def test_bad_receivers_harm_nothing():
         began = time.monotonic()
         for i in range(20):
             alert(s, f"A{i}")
-        wait_until(
-            lambda: len({b["commonLabels"]["alertname"] for b in good.bodies()}) == 20,
+        until(
             lambda: f"{len(good.seen)} of 20 arrive",
+            lambda: len({b["commonLabels"]["alertname"] for b in good.bodies()}) == 20,
+            15,
         )
         took = time.monotonic() - began
         check(took < 5, f"the good one waits for nobody: {took:.2f} s")
-        wait_until(
+        until(
+            "all others have failed",
             lambda: all(
                 deliveries(s, status="failed", method_id=m["id"], limit=1000)
                 for m in call(s, "GET", API + "notification-methods")["methods"]
                 if m["name"] != "good"
             ),
-            "all others have failed",
             40,
         )
         details = {row["method"]: row["detail"] for row in deliveries(s, status="failed", limit=1000)}
@@ -328,14 +317,14 @@ def test_groups_tell_alarms_together_and_survive_a_restart():
         )
         for host in "abc":
             alert(s, "Down", cluster="c1", host=host)
-        wait_until(lambda: hook.seen, "the group is told")
+        until("the group is told", lambda: hook.seen, 15)
         body = hook.bodies()[0]
         check(body["version"] == "4" and body["status"] == "firing" and len(body["alerts"]) == 3, body)
         check(body["groupLabels"] == {"cluster": "c1"}, body)
         s.stop()
         s.start()
         alert(s, "Down", ends="2020-01-01T00:00:00Z", cluster="c1", host="a")
-        wait_until(lambda: len(hook.seen) == 2, "the change is told")
+        until("the change is told", lambda: len(hook.seen) == 2, 15)
         body = hook.bodies()[1]
         check(sorted(a["status"] for a in body["alerts"]) == ["firing", "firing", "resolved"], body)
     hook.stop()
@@ -548,9 +537,9 @@ def test_periodic_methods_repeat_while_it_rings():
         )
         now = int(time.time() * 1000)
         check(s.write([({"__name__": "again_metric"}, [(now, 20.0)])])[0] < 300, "written")
-        wait_until(lambda: len(hook.seen) >= 3, "repeated")
+        until("repeated", lambda: len(hook.seen) >= 3, 15)
         check(s.write([({"__name__": "again_metric"}, [(now + 1000, 1.0)])])[0] < 300, "written")
-        wait_until(lambda: call(s, "GET", API + "alarms?state=OK")["alarms"], "it is over")
+        until("it is over", lambda: call(s, "GET", API + "alarms?state=OK")["alarms"], 15)
         time.sleep(0.3)
         count = len(hook.seen)
         time.sleep(1.5)

@@ -6,20 +6,15 @@ well-known ones, cumulative and delta; PromQL then finds exactly what was record
 import os
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Failure, Server, check  # noqa: E402
+from harness import Failure, Server, check, until  # noqa: E402
 
 CLIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "otel-metrics", "send.mjs")
 
 
 def wait_query(server, expr):
-    end = time.monotonic() + 10
-    while not (result := server.query(expr)) and time.monotonic() < end:
-        time.sleep(0.02)
-    check(result, f"no answer to {expr}")
-    return result
+    return until(f"a result for {expr}", lambda: server.query(expr), 10)
 
 
 def value(server, expr):

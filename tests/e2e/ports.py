@@ -1,10 +1,9 @@
 """Ports for other programs, and waiting for them."""
 import random
 import socket
-import time
 import urllib.request
 
-from harness import Failure
+from harness import Failure, until
 
 PORTS = range(20_000, 32_000)  # below the ports that the kernel hands out by itself
 reservations = []
@@ -32,11 +31,4 @@ def free_ports(count):
 
 
 def wait_for(url, seconds=20):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        try:
-            urllib.request.urlopen(url, timeout=2).read()
-            return
-        except OSError:
-            time.sleep(0.1)
-    raise Failure(f"{url} does not answer")
+    until(f"{url} responds", lambda: urllib.request.urlopen(url, timeout=2).read() is not None, seconds, retry=OSError)

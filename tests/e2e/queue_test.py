@@ -9,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster_test import status_of
-from harness import Server, check, freeze
+from harness import Server, check, freeze, until
 from ports import free_port
 from web_socket import WebSocket
 
@@ -291,11 +291,8 @@ def external_broker():
     return Server(env={**QUIET, "BELFRY_KAFKA__LISTEN": address}), address
 
 
-def eventually(what, look):
-    end = time.monotonic() + 40
-    while not look():
-        check(time.monotonic() < end, what)
-        time.sleep(0.1)
+def eventually(what, condition):
+    until(what, condition, 40, pause_s=0.1)
 
 
 def test_ingestion_from_an_external_broker_uses_the_configured_group():

@@ -8,17 +8,10 @@ import threading
 import time
 import urllib.parse
 
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 from ports import free_port
 
 QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
-
-
-def wait_until(done, what, seconds=15):
-    end = time.monotonic() + seconds
-    while not done():
-        check(time.monotonic() < end, what)
-        time.sleep(0.05)
 
 
 def send_span(server, number, name="pay"):
@@ -57,8 +50,8 @@ def test_an_agent_keeps_everything_while_its_line_is_cut():
             with Agent(port, env=QUIET, data=os.path.join(directory, "agent")) as agent:
                 send_span(agent, 1)
                 agent.write([({"__name__": "till_open"}, [(int(time.time() * 1000), 1)])])
-                wait_until(lambda: has_trace(centre, 1), "the span is not there")
-                wait_until(lambda: centre.query("till_open"), "the sample is not there")
+                until("the span is not there", lambda: has_trace(centre, 1), 15)
+                until("the sample is not there", lambda: centre.query("till_open"), 15)
                 centre.stop()
                 for number in range(2, 12):
                     send_span(agent, number)
@@ -68,8 +61,8 @@ def test_an_agent_keeps_everything_while_its_line_is_cut():
                 agent.start()
                 send_span(agent, 12)
                 centre.start()
-                wait_until(lambda: all(has_trace(centre, n) for n in range(1, 13)), "spans are missing")
-                wait_until(lambda: centre.query("till_open")[0]["value"][1] == "7", "a sample is missing")
+                until("spans are missing", lambda: all(has_trace(centre, n) for n in range(1, 13)), 15)
+                until("a sample is missing", lambda: centre.query("till_open")[0]["value"][1] == "7", 15)
                 trace = json.loads(centre.request("GET", f"/api/traces/{5:032x}")[1])["data"][0]
                 check(trace["processes"]["p1"]["serviceName"] == "till", trace)
                 check(len(trace["spans"]) == 1, trace)
@@ -102,11 +95,11 @@ def test_an_agent_forwards_blobs_and_every_tenant():
                 "/api/v1/query?query=till_open",
                 f"/api/v1/belfry/blobs?trace={number:032x}&span=1",
             ):
-                wait_until(lambda: f'{tenant}"'.encode() in get(path), f"{path} is missing for {tenant}")
+                until(f"{path} is missing for {tenant}", lambda: f'{tenant}"'.encode() in get(path), 15)
                 others = [other for other in tenants if other != tenant and other.encode() in get(path)]
                 check(not others, f"{path} of {tenant} shows {others}")
             check(get(f"/api/v1/belfry/blobs/order/{tenant}") == content, "the blob has changed")
-            wait_until(lambda: get("/api/v1/belfry/blobs/small") == b'{"seats": 2}', "the small blob is missing")
+            until("the small blob is missing", lambda: get("/api/v1/belfry/blobs/small") == b'{"seats": 2}', 15)
 
 
 def push_lines(server, values, headers=None):
@@ -130,20 +123,20 @@ def test_an_agent_forwards_data_older_than_its_own_retention():
         agent.write([({"__name__": "till_open"}, [(then * 1000, 1)])])
         span = {"traceId": f"{1:032x}", "id": "1", "name": "late", "timestamp": then * 10**6}
         agent.request("POST", "/api/v2/spans", json.dumps([span]), {"Content-Type": "application/json"})
-        wait_until(lambda: count_lines(centre) == 1, "the line is missing")
-        wait_until(lambda: centre.query("till_open", then), "the sample is missing")
-        wait_until(lambda: has_trace(centre, 1), "the span is missing")
+        until("the line is missing", lambda: count_lines(centre) == 1, 15)
+        until("the sample is missing", lambda: centre.query("till_open", then), 15)
+        until("the span is missing", lambda: has_trace(centre, 1), 15)
 
 
 def test_identical_batches_of_an_agent_are_stored_and_retries_are_not():
     second_ns = (int(time.time()) - 5) * 10**9
     with Server(env=QUIET) as centre, Agent(centre.port, env=QUIET) as agent:
         push_lines(agent, [(second_ns + 1, "accept failed")] * 7000)
-        wait_until(lambda: count_lines(centre) == 7000, "lines are missing")
+        until("lines are missing", lambda: count_lines(centre) == 7000, 15)
         for key in ("a", "a", "b"):
             push_lines(centre, [(second_ns, "coarse timestamp")], {"Idempotency-Key": key})
         push_lines(centre, [(second_ns, "same key, other content")] * 10, {"Idempotency-Key": "a"})
-        wait_until(lambda: count_lines(centre) == 7012, "a retry was stored, or a new request was not")
+        until("a retry was stored, or a new request was not", lambda: count_lines(centre) == 7012, 15)
 
 
 def test_status_of_an_agent_reports_rejected_and_discarded_data():
@@ -176,7 +169,7 @@ def test_status_of_an_agent_reports_rejected_and_discarded_data():
         ):
             Destination.status = status
             push_lines(agent, [(time.time_ns(), "line")])
-            wait_until(lambda: reports(code, text), f"after {status}, the status does not say: {text}")
+            until(f"after {status}, the status does not say: {text}", lambda: reports(code, text), 15)
     destination.shutdown()
 
 
@@ -208,10 +201,10 @@ def test_spans_go_to_files_and_to_programs_as_lines():
             written = os.path.join(directory, "out", "spans.jsonl")
             for number in (1, 2, 3, 4):
                 send_span(s, number)
-                wait_until(lambda: len(got) >= number, "no request")
-                wait_until(lambda: os.path.exists(written), "no file")
+                until("no request", lambda: len(got) >= number, 15)
+                until("no file", lambda: os.path.exists(written), 15)
                 end = f'"trace_id":"{number:032x}"'
-                wait_until(lambda: end in open(written, encoding="utf-8").read(), "not in the file")
+                until("not in the file", lambda: end in open(written, encoding="utf-8").read(), 15)
             check(os.path.exists(written + ".1") and not os.path.exists(written + ".2"), os.listdir(f"{directory}/out"))
             check(os.path.getsize(written) <= 1000, "the file is too large")
             path, kind, authorization, body = got[0]
@@ -219,5 +212,5 @@ def test_spans_go_to_files_and_to_programs_as_lines():
             line = json.loads(body)
             check(line["service"] == "till" and line["attributes"] == {"user": "Zoë"}, line)
             check(line["kind"] == "server" and line["duration_ns"] == 1_500_000, line)
-            wait_until(lambda: s.counter("belfry_forward_spans_total") == 8, "not all are counted")
+            until("not all are counted", lambda: s.counter("belfry_forward_spans_total") == 8, 15)
     receiver.shutdown()

@@ -5,7 +5,6 @@ tests/golden/releases/README.md describes the fixtures and how to add a release.
 import concurrent.futures
 import contextlib
 import glob
-import http.client
 import json
 import os
 import shutil
@@ -19,7 +18,7 @@ import s3_test
 from capture_rig import CaptureServer, in_namespace
 from drill_clock import DrillClock
 from fake_bucket import BUCKET, FakeBucket
-from harness import BINARY, Failure, Server, check
+from harness import BINARY, CONNECTION_ERRORS, Failure, Server, check, until
 from ports import free_port
 
 RELEASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden", "releases")
@@ -208,16 +207,8 @@ def resumed_span_counts(server, fixture):
 
 
 def wait(what, condition):
-    """Polls until `condition` returns a true value. Errors count as "not yet", and the last one is reported."""
-    deadline, error = time.monotonic() + WAIT_S, ""
-    while time.monotonic() < deadline:
-        try:
-            if found := condition():
-                return found
-        except (OSError, http.client.HTTPException, Failure) as e:
-            error = e
-        time.sleep(0.1)
-    raise Failure(f"timed out waiting until {what}: {error}")
+    """`until` that also retries failed checks."""
+    return until(what, condition, WAIT_S, retry=(*CONNECTION_ERRORS, Failure), pause_s=0.1)
 
 
 def eventually(verify, *arguments):

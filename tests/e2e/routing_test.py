@@ -3,8 +3,8 @@ import json
 import os
 import signal
 
-from harness import Server, check
-from notify_test import API, OPEN, Hook, alert, call, wait_until
+from harness import Server, check, until
+from notify_test import API, OPEN, Hook, alert, call
 
 FILE = """
 global: {resolve_timeout: 10m}
@@ -31,9 +31,9 @@ def test_a_whole_file_tells_by_its_own_receivers():
         check(status == 200 and json.loads(answer)["error"] is None, answer)
         alert(s, "Heartbeat", severity="none")
         alert(s, "Fills", severity="warning")
-        wait_until(lambda: hook.seen, "the receiver of the file is told")
+        until("the receiver of the file is told", lambda: hook.seen, 15)
         alert(s, "Fills", ends="2020-01-01T00:00:00Z", severity="warning")
-        wait_until(lambda: len(hook.seen) == 2, "and that it is over")
+        until("and that it is over", lambda: len(hook.seen) == 2, 15)
         first, last = (body["alerts"][0] for body in hook.bodies())
         check(first["labels"] == {"alertname": "Fills", "severity": "warning"}, first)
         check((first["status"], last["status"]) == ("firing", "resolved"), last)
@@ -58,15 +58,13 @@ def test_a_file_is_read_again():
     server.env.update({**OPEN, "BELFRY_ALARMS__ROUTING_FILE": path})
     with server as s:
         alert(s, "Fills", severity="warning")
-        wait_until(lambda: len(hook.seen) == 1, "told by the file")
+        until("told by the file", lambda: len(hook.seen) == 1, 15)
         check(any("sns_configs" in line for line in s.output), "an ignored setting is logged")
         put("page")
         s.process.send_signal(signal.SIGHUP)
-        wait_until(lambda: "page" in call(s, "GET", API + "routing")["yaml"], "the file is read again")
+        until("the file is read again", lambda: "page" in call(s, "GET", API + "routing")["yaml"], 15)
         alert(s, "Falls", severity="page")
-        wait_until(
-            lambda: any(b["groupLabels"] == {"alertname": "Falls"} for b in hook.bodies()), "told by the new one"
-        )
+        until("told by the new one", lambda: any(b["groupLabels"] == {"alertname": "Falls"} for b in hook.bodies()), 15)
         status, answer, _ = s.request("PUT", API + "routing", "route: {receiver: x}")
         check(status == 409 and path in json.loads(answer)["error"], answer)
     hook.stop()

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 
 RECORD = """groups:
 - name: fast
@@ -24,16 +24,6 @@ ALERT = """groups:
     labels: {severity: page}
     annotations: {summary: '{{ $labels.host }} is {{ if eq $value 0.0 }}down{{ end }}'}
 """
-
-
-def until(what, ask, seconds=15):
-    end = time.monotonic() + seconds
-    while True:
-        answer = ask()
-        if answer or time.monotonic() > end:
-            check(answer, what)
-            return answer
-        time.sleep(0.05)
 
 
 def put(path, text):
@@ -80,18 +70,19 @@ def test_rules_record_ring_and_follow_their_files():
     with server as s:
         up(s, "a", 1)
         up(s, "b", 0)
-        until("a recorded series", lambda: value(s, 'job:up:sum{by="rule",job="node"}') == ["1"])
-        until("what is made of it", lambda: value(s, "double") == ["2"])
+        until("a recorded series", lambda: value(s, 'job:up:sum{by="rule",job="node"}') == ["1"], 15)
+        until("what is made of it", lambda: value(s, "double") == ["2"], 15)
         check([r["health"] for r in rules(s)] == ["ok", "ok"], f"{rules(s)}")
         # a new file is found by itself
         put(f"{directory}/a.yml", ALERT % "600ms")
         until(
             "pending",
             lambda: value(s, 'ALERTS{alertname="Down",alertstate="pending",host="b",severity="page"}') == ["1"],
+            15,
         )
-        until("firing", lambda: value(s, 'ALERTS{alertname="Down",alertstate="firing",host="b"}') == ["1"])
-        until("no longer pending", lambda: value(s, 'ALERTS{alertstate="pending"}') == [])
-        until("the API follows the series", lambda: s.api("alerts")["alerts"][0]["state"] == "firing")
+        until("firing", lambda: value(s, 'ALERTS{alertname="Down",alertstate="firing",host="b"}') == ["1"], 15)
+        until("no longer pending", lambda: value(s, 'ALERTS{alertstate="pending"}') == [], 15)
+        until("the API follows the series", lambda: s.api("alerts")["alerts"][0]["state"] == "firing", 15)
         alert = s.api("alerts")["alerts"][0]
         check(
             alert["state"] == "firing"
@@ -112,6 +103,7 @@ def test_rules_record_ring_and_follow_their_files():
         until(
             "the frame counts it",
             lambda: json.loads(s.request("GET", "/api/v1/belfry/frame")[1])["alarms_ringing"] == 1,
+            15,
         )
         alarm = json.loads(s.request("GET", "/api/v1/belfry/alarms")[1])["alarms"][0]
         check(
@@ -125,10 +117,11 @@ def test_rules_record_ring_and_follow_their_files():
         check((chart["op"], chart["threshold"]) == ("==", 0), f"its limit: {chart}")
         # resolved
         up(s, "b", 1)
-        until("resolved", lambda: value(s, "ALERTS") == [] and s.api("alerts")["alerts"] == [])
+        until("resolved", lambda: value(s, "ALERTS") == [] and s.api("alerts")["alerts"] == [], 15)
         until(
             "the alarm is OK",
             lambda: [a["state"] for a in json.loads(s.request("GET", "/api/v1/belfry/alarms")[1])["alarms"]] == ["OK"],
+            15,
         )
         # a wrong file is refused and shown, the rules go on
         put(f"{directory}/r.yml", "groups: 5\n")
@@ -140,8 +133,8 @@ def test_rules_record_ring_and_follow_their_files():
         check(not shown["load"]["ok"] and "groups must be a list" in shown["load"]["errors"][0], f"{shown['load']}")
         put(f"{directory}/r.yml", RECORD.replace("double", "twice"))
         s.process.send_signal(signal.SIGHUP)
-        until("the new name", lambda: value(s, "twice") == ["4"])
-        until("the old one ends", lambda: value(s, "double") == [])
+        until("the new name", lambda: value(s, "twice") == ["4"], 15)
+        until("the old one ends", lambda: value(s, "double") == [], 15)
         check(
             s.counter("belfry_rule_evaluations_total") > 5 and s.counter("belfry_rule_evaluation_failures_total") == 0,
             "counted",
@@ -159,8 +152,8 @@ def test_states_of_alerts_outlive_restart_and_kill():
     server.flags += flags(directory)
     with server as s:
         up(s, "a", 0)
-        until("firing", lambda: value(s, 'ALERTS{alertname="Down",alertstate="firing"}'))
-        until("pending", lambda: value(s, 'ALERTS{alertname="Slow",alertstate="pending"}'))
+        until("firing", lambda: value(s, 'ALERTS{alertname="Down",alertstate="firing"}'), 15)
+        until("pending", lambda: value(s, 'ALERTS{alertname="Slow",alertstate="pending"}'), 15)
 
         def active(name):
             found = [a for a in s.api("alerts")["alerts"] if a["labels"]["alertname"] == name]
@@ -177,7 +170,7 @@ def test_states_of_alerts_outlive_restart_and_kill():
             how()
             s.start()
             away_s = time.monotonic() - stopped
-            until("the same alarm goes on", lambda: active("Down") == down)
+            until("the same alarm goes on", lambda: active("Down") == down, 15)
             # only the time while nobody looked is added to what it waits
             alarms = json.loads(s.request("GET", "/api/v1/belfry/alarms")[1])["alarms"]
             check([(a["name"], a["state"]) for a in alarms] == [("Down", "ALARM")], f"one alarm, ringing: {alarms}")
@@ -186,6 +179,7 @@ def test_states_of_alerts_outlive_restart_and_kill():
             until(
                 "it goes on waiting",
                 lambda: active("Slow")[0] == "pending" and 0 <= active("Slow")[1] - slow[1] <= away_s + 1,
+                15,
             )
 
 

@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 import parallel
 import s3_test
 from fake_bucket import BUCKET, KEY_ID, REGION, SECRET, quote, signature
-from relay_test import wait_until
+from harness import until
 
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 PORT = 8333  # in a network namespace of its own
@@ -83,7 +83,7 @@ def seaweedfs(weed):
         try:
             bucket = SeaweedBucket()
             bucket.process = process
-            wait_until(bucket.create, "SeaweedFS did not start", 120)
+            until("SeaweedFS did not start", bucket.create, 120)
             yield bucket
         finally:
             process.kill()

@@ -12,10 +12,10 @@ import threading
 import time
 
 from fake_bucket import BUCKET, KEY_ID, REGION, SECRET, FakeBucket
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, until
 from logs_test import push
 from ports import free_port
-from relay_test import QUIET, count_lines, has_trace, send_span, wait_until
+from relay_test import QUIET, count_lines, has_trace, send_span
 
 PREFIX = "site a/é+1"
 URL = f"s3://{BUCKET}/{PREFIX}"
@@ -156,8 +156,8 @@ def check_archive_survives_kill_9(bucket):
                 sent.add(f"item {number}")
             server.kill()
             server.start()
-        wait_until(lambda: set(archived(bucket, "spans", "name")) == sent, "spans are missing", 60)
-        wait_until(lambda: set(archived(bucket, "logs", "line")) == sent, "lines are missing", 60)
+        until("spans are missing", lambda: set(archived(bucket, "spans", "name")) == sent, 60)
+        until("lines are missing", lambda: set(archived(bucket, "logs", "line")) == sent, 60)
 
 
 def with_faults(bucket):
@@ -226,7 +226,7 @@ def test_a_backup_continues_after_the_server_has_closed_the_stalled_stream():
 
         def stall(method, key):
             if "/chunks/" in key:
-                wait_until(lambda: server.counter("belfry_http_timeouts_total") > 0, "the stream stays open", 25)
+                until("the stream stays open", lambda: server.counter("belfry_http_timeouts_total") > 0, 25)
 
         bucket.fault = stall
         back_up(bucket, server)
@@ -277,7 +277,7 @@ def test_a_lost_response_does_not_archive_lines_twice():
         faults = iter(["lose_response"] * 3)
         bucket.fault = lambda method, key: next(faults, None)
         push_texts(server, ["once"])
-        wait_until(lambda: server.counter("belfry_forward_lines_total") == 1, "the line is not sent")
+        until("the line is not sent", lambda: server.counter("belfry_forward_lines_total") == 1, 15)
         check(archived(bucket, "logs", "line") == ["once"], f"{bucket.keys('')}")
 
 
@@ -289,11 +289,11 @@ def test_lines_that_wait_for_their_object_are_not_lag_and_survive_a_restart():
             consumers = json.loads(server.request("GET", "/api/v1/belfry/status", None, server.admin())[1])
             return any("logs_s3" in c["id"] and c["position"] == c["end"] > 0 for c in consumers["consumers"])
 
-        wait_until(has_no_lag, "the open object counts as lag")
+        until("the open object counts as lag", has_no_lag, 15)
         server.stop()
         server.start()
         push_noise(server, 3)  # ends the object by its size
-        wait_until(lambda: "waiting" in archived(bucket, "logs", "line"), "the line is lost", 60)
+        until("the line is lost", lambda: "waiting" in archived(bucket, "logs", "line"), 60)
 
 
 def test_an_archive_waits_for_new_credentials_and_the_status_says_so():
@@ -304,13 +304,13 @@ def test_an_archive_waits_for_new_credentials_and_the_status_says_so():
         def status():
             return subprocess.run([BINARY, "status", "--data", server.data], capture_output=True, text=True).stdout
 
-        wait_until(lambda: "Data is buffered and retried" in status(), "the status does not report the rejection")
+        until("the status does not report the rejection", lambda: "Data is buffered and retried" in status(), 15)
         check("invalid or expired" in status() and "profile [archive]" in status(), status())
         check_no_credentials(
             status() + server.request("GET", "/api/v1/belfry/status", None, server.admin())[1].decode()
         )
         write_credentials(server.credentials, bucket.token)
-        wait_until(lambda: archived(bucket, "logs", "line") == ["kept"], "the line is lost")
+        until("the line is lost", lambda: archived(bucket, "logs", "line") == ["kept"], 15)
 
 
 def test_a_server_stops_while_the_bucket_hangs():
@@ -323,4 +323,4 @@ def test_a_server_stops_while_the_bucket_hangs():
         bucket.fault = lambda method, key: None
         released.set()
         server.start()
-        wait_until(lambda: archived(bucket, "logs", "line") == ["pending"], "the line is lost")
+        until("the line is lost", lambda: archived(bucket, "logs", "line") == ["pending"], 15)

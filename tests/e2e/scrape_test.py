@@ -13,7 +13,7 @@ import tempfile
 import threading
 import time
 
-from harness import Server, check
+from harness import Server, check, until
 
 QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
 
@@ -103,10 +103,7 @@ class Scraping:
         return next((t for t in self.server.api("targets")["activeTargets"] if t["scrapePool"] == job), None)
 
     def until(self, what, condition, seconds=15):
-        end = time.monotonic() + seconds
-        while not condition():
-            check(time.monotonic() < end, f"{what}: {json.dumps(self.server.api('targets')['activeTargets'])[:1500]}")
-            time.sleep(0.05)
+        until(lambda: f"{what}: {json.dumps(self.server.api('targets')['activeTargets'])[:1500]}", condition, seconds)
 
     def up(self, job):
         self.until(f"{job} is up", lambda: (self.target(job) or {}).get("health") == "up")

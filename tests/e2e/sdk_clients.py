@@ -11,7 +11,7 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from events_test import expect, read, titles  # noqa: E402
-from harness import Failure, Server, check  # noqa: E402
+from harness import Failure, Server, check, until  # noqa: E402
 from shards_rig import count_lines  # noqa: E402
 
 SDKS = os.path.abspath(os.environ.get("SDKS", "build/sdks"))
@@ -19,13 +19,8 @@ PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clien
 
 
 def traces_of(server, service):
-    end = time.monotonic() + 15
-    while time.monotonic() < end:
-        answer = json.loads(server.request("GET", f"/api/traces?service={service}&limit=20")[1])
-        if answer.get("data"):
-            return answer["data"]
-        time.sleep(0.2)
-    raise Failure(f"no trace of {service}")
+    path = f"/api/traces?service={service}&limit=20"
+    return until(f"a trace of {service}", lambda: json.loads(server.request("GET", path)[1]).get("data"), 15)
 
 
 def spans_by_kind(trace):

@@ -7,9 +7,8 @@ import subprocess
 import tempfile
 import threading
 
-from alarms_test import until
 from capture_rig import Unavailable
-from harness import check
+from harness import check, until
 
 CLONE_NEWNS = 0x20000
 SIZE = "128M"

@@ -8,15 +8,13 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Failure, Server, check  # noqa: E402
+from harness import Failure, Server, check, until  # noqa: E402
 
 import monascastatsd  # noqa: E402
 
 
 def wait_query(server, expr):
-    end = time.monotonic() + 10
-    while not (result := server.query(expr)) and time.monotonic() < end:
-        time.sleep(0.05)
+    result = until(f"a result for {expr}", lambda: server.query(expr), 10)
     check(len(result) == 1, f"{expr}: {result}")
     return result[0]["metric"], float(result[0]["value"][1])
 

@@ -3,7 +3,7 @@ import json
 import random
 import time
 
-from harness import Server, check
+from harness import Server, check, until_value
 
 ENV = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
 KINDS = {"internal": 1, "server": 2, "client": 3, "producer": 4, "consumer": 5}
@@ -40,10 +40,7 @@ def value_of(server, expr):
 
 
 def wait_for(server, expr, wanted, seconds=40):
-    end = time.monotonic() + seconds
-    while (found := value_of(server, expr)) != wanted:
-        check(time.monotonic() < end, f"{expr} is {found}, not {wanted}")
-        time.sleep(0.1)
+    until_value(f"{expr} is {wanted}", lambda: value_of(server, expr), lambda found: found == wanted, seconds, 0.1)
 
 
 def test_spans_are_counted_once_over_kill_9():

@@ -9,12 +9,12 @@ import ssl
 import subprocess
 import tempfile
 
-from alarms_test import ALARMS, call, until
+from alarms_test import ALARMS, call
 from fleet_capture_test import make_certificate
 from fleet_network_test import Site, serving
 from fleet_rig import FAST, bearer, new_key, plain_agent
 from fleet_test import ALARMING, MONITORS, statuses
-from harness import Server, check
+from harness import Server, check, until
 from roles_test import API, ENV, post, sign_in
 
 

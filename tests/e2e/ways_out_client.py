@@ -16,7 +16,7 @@ import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import harness  # noqa: E402
-from harness import BINARY, STALE, Failure, Server, check, field, snappy, varint  # noqa: E402
+from harness import BINARY, STALE, Failure, Server, check, field, snappy, until, varint  # noqa: E402
 from prometheus_client import free_port, wait_for  # noqa: E402
 
 QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
@@ -78,17 +78,6 @@ def write_history(server, now):
     status, body = server.write(rows)
     check(status in (200, 204), f"{status} {body!r}")
     return rows
-
-
-def until(what, ask, seconds=30):
-    end = time.monotonic() + seconds
-    while True:
-        found = ask()
-        if found:
-            return found
-        if time.monotonic() > end:
-            raise Failure(f"{what}: not within {seconds} s")
-        time.sleep(0.2)
 
 
 # ------------------------------------------------------------------ a decoder of streamed remote read
@@ -291,7 +280,7 @@ def case_federate(directory):
   static_configs: [{{targets: ['127.0.0.1:{server.port}']}}]
 """
         with Prometheus(directory, "federation", config) as top:
-            found = until("federated series", lambda: top.query("query", query="requests_total"))
+            found = until("federated series", lambda: top.query("query", query="requests_total"), 30, pause_s=0.2)
             check(
                 {s["metric"]["instance"]: s["value"][1] for s in found} == {f"h{i:02}": str(i) for i in range(SERIES)},
                 f"{found}"[:300],
@@ -337,7 +326,7 @@ def case_forward(directory):
                 return len(found) == SERIES and all(int(s["value"][1]) == sent for s in found)
 
             send(50)
-            until("all samples", counts)
+            until("all samples", counts, 30, pause_s=0.2)
             receiver.kill()
             send(50)
             status = json.loads(server.request("GET", "/api/v1/belfry/status")[1])
@@ -347,9 +336,9 @@ def case_forward(directory):
             server.start()
             send(20)
             receiver.start()
-            until("all samples after kill -9 of both", counts, 40)
+            until("all samples after kill -9 of both", counts, 40, pause_s=0.2)
             send(20)
-            until("all samples at the end", counts)
+            until("all samples at the end", counts, 30, pause_s=0.2)
             check(receiver.query("query", query="secret") == [], "relabelling drops")
             dropped = server.counter("belfry_forward_samples_dropped_total", destination="receiver")
             check(dropped == 0, f"{dropped} dropped")

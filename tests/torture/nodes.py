@@ -12,6 +12,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+import harness  # noqa: E402
 from harness import BINARY, NO_PORTS, check  # noqa: E402
 from hosts import address, run  # noqa: E402
 
@@ -180,15 +181,17 @@ class Cluster:
         return self.wait("a leader", lambda: (found := self.report()["leader"]) in self.nodes and found)
 
     def wait(self, what, condition, wait_s=90):
-        until = time.monotonic() + wait_s
-        while time.monotonic() < until:
+        def while_running():
             if found := condition():
                 return found
             dead = [n for n, node in self.nodes.items() if node.process.poll() not in (None, -signal.SIGKILL)]
             check(not dead, f"node {dead} ended by itself:\n" + "".join(self.nodes[n].tail() for n in dead))
-            time.sleep(0.05)
-        tails = "\n".join(f"--- node {n}\n{node.tail(12)}" for n, node in self.nodes.items())
-        check(False, f"not in {wait_s} s: {what}\n{json.dumps(self.report())[:2000]}\n{tails}")
+
+        def describe():
+            tails = "\n".join(f"--- node {n}\n{node.tail(12)}" for n, node in self.nodes.items())
+            return f"{what}\n{json.dumps(self.report())[:2000]}\n{tails}"
+
+        return harness.until(describe, while_running, wait_s)
 
     def wait_whole(self):
         """All nodes answer, have everything, and a majority votes."""

@@ -14,7 +14,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "e2e"))
-from harness import WRITE_HEADERS, Server, check, write_request
+from harness import WRITE_HEADERS, Server, check, until, write_request
 from ports import free_port
 
 BODY_LINES = 20_000
@@ -76,21 +76,13 @@ def counts(server, definition):
 
 
 def wait_for_port(port, limit_s):
-    began = time.monotonic()
-    while True:
-        try:
-            socket.create_connection(("127.0.0.1", port), 1).close()
-            return
-        except OSError:
-            check(time.monotonic() - began < limit_s, f"nobody listens on {port}")
-            time.sleep(0.05)
+    until(f"port {port} is open", lambda: socket.create_connection(("127.0.0.1", port), 1), limit_s, OSError).close()
 
 
 def wait(what, done, limit_s=300):
+    """Returns the seconds waited."""
     began = time.monotonic()
-    while not done():
-        check(time.monotonic() - began < limit_s, f"waited {limit_s} s for {what}")
-        time.sleep(0.05)
+    until(what, done, limit_s)
     return time.monotonic() - began
 
 

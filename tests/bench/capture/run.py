@@ -13,7 +13,8 @@ import time
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 sys.path.insert(0, os.path.join(ROOT, "tests", "e2e"))
-from capture_rig import CaptureServer, eventually, in_namespace  # noqa: E402
+from capture_rig import CaptureServer, in_namespace  # noqa: E402
+from harness import until  # noqa: E402
 
 LOAD = "build/bench/capture-load"
 PACED_RATE = 10_000
@@ -53,8 +54,8 @@ def drained_status(server):
     script = (
         f"import px\ndf = px.DataFrame('http_events', start_time='-20s')\npx.display(df[df.req_path == '{marker}'])"
     )
-    eventually(
-        lambda: server.request("GET", marker) and server.pxl(script=script)["output"], "the events are processed", 120
+    until(
+        "the events are processed", lambda: server.request("GET", marker) and server.pxl(script=script)["output"], 120
     )
     time.sleep(0.7)  # the number of drops is published every 500 ms
     return server.capture_status()

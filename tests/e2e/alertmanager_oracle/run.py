@@ -13,9 +13,9 @@ sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 import files
 from compare import compare
-from harness import Server
+from harness import Server, until
 from mocks import Service
-from notify_test import OPEN, wait_until
+from notify_test import OPEN
 from ports import free_ports, wait_for
 
 PUBLIC_URL = "http://public.example"
@@ -97,9 +97,9 @@ def record(stack):
         exporter.metrics = "".join(
             f'disk_used_ratio{{instance="{x}"}} {0.97 if x in full else 0.5}\n' for x in PHASES[0]
         )
-        wait_until(
-            lambda: not lagging(services, phase),
+        until(
             lambda: f"missing: {lagging(services, phase)}\n" + "\n".join(belfry.output[-20:]),
+            lambda: not lagging(services, phase),
             90,
         )
     return {name: (service.requests(False), service.requests(True)) for name, service in services.items()}

@@ -4,7 +4,7 @@ import time
 from dataclasses import dataclass, field
 
 from differences import DIFFERENCES, structs
-from harness import Failure, check
+from harness import Failure, check, until
 from wire import Connection, encode_batch, in_range
 
 WAIT_S = 120
@@ -116,11 +116,7 @@ def mismatches(kafka, belfry, path=""):
 
 
 def wait_until(what, condition):
-    end, pause_s = time.monotonic() + WAIT_S, 0.002
-    while not condition():
-        check(time.monotonic() < end, f"timed out waiting until {what}")
-        time.sleep(pause_s)
-        pause_s = min(pause_s * 1.5, 0.5)
+    until(what, condition, WAIT_S)
 
 
 class Lockstep:

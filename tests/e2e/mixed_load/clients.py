@@ -7,7 +7,7 @@ import threading
 import time
 import urllib.parse
 
-from harness import Failure, check
+from harness import Failure, check, until
 
 from .servers import DEADLINE_S
 
@@ -95,13 +95,12 @@ class Clients:
 
     def wait(self, what, condition, wait_s=DEADLINE_S):
         """Polls until `condition` returns a true value. Fails at once if a job fails or a node exits."""
-        deadline = time.monotonic() + wait_s
-        while True:
+
+        def while_healthy():
             self.check_health()
-            if found := condition():
-                return found
-            check(time.monotonic() < deadline, f"timed out waiting until {what}; rounds: {self.rounds}")
-            time.sleep(BACKOFF_S)
+            return condition()
+
+        return until(lambda: f"{what}; rounds: {self.rounds}", while_healthy, wait_s, pause_s=BACKOFF_S)
 
     def wait_for_progress(self):
         """Waits until every job has completed another round."""
