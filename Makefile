@@ -1,4 +1,4 @@
-# Belfry. `make run` and `make test` do all set-up, also on a bare Debian 12. `make help` lists the other targets.
+# Belfry. `make run` and `make test` do all set-up, also on a bare Debian 12 or 13. `make help` lists the other targets.
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 SHELL := /bin/bash
@@ -17,6 +17,7 @@ include config/build/docs.mk
 include config/build/benchmarks.mk
 include config/package/package.mk
 include config/package/image.mk
+include config/build/release_tests.mk
 
 .PHONY: help
 help:

@@ -64,13 +64,13 @@ LINK_release := -static-libstdc++ -static-libgcc $(RELEASE_LAYOUT) $(if $(filter
 LINK_asan := $(SANITIZERS)
 LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c -x none
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
-MOLD := $(shell command -v mold >/dev/null && echo -fuse-ld=mold)
+MOLD := $(if $(CROSS),,$(shell command -v mold >/dev/null && echo -fuse-ld=mold))
 LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
 # everything with an archive is linked statically; libc and libm stay dynamic
 # $(call archives,PATTERN): the -l flags of the static libraries that match
 archives = $(patsubst lib%.a,-l%,$(notdir $(wildcard $(LIBRARY_DIRECTORY)/lib$(1).a)))
 # libuv_a was renamed in 1.45. RE2 has needed Abseil since 2023.
-UV := $(or $(call archives,uv_a),-luv)
+UV := $(if $(findstring /,$(shell $(CC) -print-file-name=libuv_a.a 2>/dev/null))$(call archives,uv_a),-luv_a,-luv)
 ABSEIL := $(if $(shell grep -ls absl/ $(SYSROOT)/usr/include/re2/re2.h),$(call archives,absl_*))
 LDLIBS := $(CROSS_LIBRARIES) $(BUILT_LIBRARIES) -Wl,-Bstatic -lbpf -lelf -lyaml $(if $(RAFT),,-lraft) -lsqlite3 -llmdb $(UV) -lre2 \
   $(if $(ABSEIL),-Wl$(comma)--start-group $(ABSEIL) -Wl$(comma)--end-group) \

@@ -64,8 +64,8 @@ ifdef HAS_APT
 PINNED := $(TP)/pinned
 RAFT := $(PINNED)/libraft.a
 deps: $(PINNED)/unpacked
-$(PINNED)/unpacked: config/build/debian_source.sh | build/deps.stamp
-	@bash $< $(@D) cpp-httplib fmtlib raft
+$(PINNED)/unpacked: | build/deps.stamp
+	@bash config/build/debian_source.sh $(@D) cpp-httplib fmtlib raft
 	@rm -rf $(TP)/fmt && cp -R $(@D)/cpp-httplib/httplib.h $(@D)/fmtlib/include/fmt $(@D)/raft/include/raft.h $(TP)/ && touch $@
 # Only the state machine: src/raft has its own storage and transport.
 $(RAFT): $(PINNED)/unpacked
@@ -77,9 +77,11 @@ endif
 
 # The target's static libraries for a cross build, unpacked without installing them.
 ifdef CROSS
-deps: $(SYSROOT)/unpacked
-$(SYSROOT)/unpacked: config/build/foreign_packages.sh config/build/dependencies.mk | build/deps.stamp
-	@rm -rf $(@D) && bash $< $(ARCH) $(@D) $(STATIC_PACKAGES) libabsl-dev libc6 libgcc-s1 libstdc++6 && touch $@
+SYSROOT_PACKAGES := $(STATIC_PACKAGES) libabsl-dev libc6 libgcc-s1 libstdc++6
+$(call expire,sysroot$(ARCH_SUFFIX),$(SYSROOT_PACKAGES))
+deps: build/sysroot$(ARCH_SUFFIX).stamp
+build/sysroot$(ARCH_SUFFIX).stamp: | build/deps.stamp
+	@bash config/build/foreign_packages.sh $(ARCH) $(SYSROOT) $(SYSROOT_PACKAGES) && echo '$(SYSROOT_PACKAGES)' >$@
 endif
 
 # librdkafka 2.16.0, from its maintainers' npm package. Debian's 2.0.2 fails SCRAM authentication with Kafka 4.

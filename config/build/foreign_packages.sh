@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
-# foreign_packages.sh ARCHITECTURE DIRECTORY PACKAGE...: unpacks another architecture's packages from this system's apt sources.
-# Installs nothing and needs no root. DIRECTORY/packages keeps the .deb files.
+# foreign_packages.sh ARCHITECTURE DIRECTORY PACKAGE...: unpacks another architecture's packages, and keeps them in DIRECTORY/packages.
+# SUITE=trixie takes them from that Debian release instead of this system's sources. WITH_DEPENDENCIES=1 adds what they need.
 set -euo pipefail
-architecture=$1
-mkdir -p "$2/packages/lists/partial" && cd "$2/packages" && shift 2
-touch status
-options=(-q -o "APT::Architecture=$architecture" -o "APT::Architectures=$architecture" -o "Dir::State::lists=$PWD/lists"
-  -o "Dir::State::status=$PWD/status" -o "Dir::Cache=$PWD/lists" -o "APT::Sandbox::User=$(id -un)")
-# A third-party source may lack this architecture, so only the download decides.
-{ apt-get "${options[@]}" update || true; apt-get "${options[@]}" download "$@"; } >apt.log 2>&1 || { cat apt.log >&2; exit 1; }
+. "$(dirname "$0")/private_apt.sh"
+target=(-o "APT::Architecture=$1" -o "APT::Architectures=$1")
+rm -rf "$2" && mkdir -p "$2/packages" && cd "$2/packages" && shift 2
+
+[ -z "${SUITE-}" ] || debian_source_line deb "$SUITE" >sources.list
+private_apt "${target[@]}" update || true # a third-party source may lack this architecture
+if [ -n "${WITH_DEPENDENCIES-}" ]; then
+  private_apt "${target[@]}" install --download-only --no-install-recommends --yes "$@"
+else
+  private_apt "${target[@]}" download "$@"
+fi
 for package in *.deb; do dpkg-deb --extract "$package" ..; done
-rm -rf lists status apt.log
-# The links to shared libraries that were not downloaded
-find .. -name '*.so' -xtype l -delete
+rm -rf apt
+find .. -name '*.so' -xtype l -delete # links to shared libraries that were not downloaded

@@ -32,10 +32,12 @@ type-check: $(LINT_TOOLS)
 	@cd web && npm run -s check
 	@mypy --strict --no-error-summary --cache-dir build/mypy config/build
 
-## lint-new: Pyflakes, and clang-tidy and Biome on the files that were added after the linters; lint: clang-tidy on all of src
+## lint-new: Pyflakes, and clang-tidy and Biome on the files that were added after the linters; SINCE=commit: only the changed ones
+## lint: clang-tidy on all of src
 .PHONY: lint-new lint
 LINT_SINCE := 9f487ee
-new_files = $(shell git diff --name-only --diff-filter=A $(LINT_SINCE) -- $(1) 2>/dev/null; git ls-files -o --exclude-standard $(1))
+files_since = $(shell git diff --name-only --diff-filter=$(3) $(2) -- $(1) 2>/dev/null; git ls-files -o --exclude-standard $(1))
+new_files = $(filter $(call files_since,$(1),$(or $(SINCE),$(LINT_SINCE)),d),$(call files_since,$(1),$(LINT_SINCE),A))
 lint-new: deps $(LINT_TOOLS)
 	@git cat-file -e $(LINT_SINCE) 2>/dev/null || { echo "lint-new needs commit $(LINT_SINCE). In a shallow clone, run: git fetch --unshallow" >&2; exit 1; }
 	@pyflakes3 $(PYTHON_FILES)

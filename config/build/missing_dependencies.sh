@@ -2,6 +2,7 @@
 # For systems without apt: lists the tools, headers and static libraries that the build needs and cannot find.
 CXX=${CXX:-g++}
 missing=()
+has_archive() { $CXX $LDFLAGS -shared -nostdlib -o /dev/null "-l:lib$1.a" 2>/dev/null; }
 
 for tool in "${CXX##* }" "${CC:-cc}" ar python3 node npm tar sha256sum; do
   command -v "$tool" >/dev/null || missing+=("the program $tool")
@@ -13,14 +14,14 @@ if command -v "${CXX##* }" >/dev/null; then
   while read -r name header archive; do
     if ! echo "#include <$header>" | $CXX $CXXFLAGS -std=c++20 -x c++ -M - >/dev/null 2>&1; then
       missing+=("$name: the header $header${archive:+ and the static library lib$archive.a}")
-    elif [ -n "$archive" ] && ! $CXX $LDFLAGS -shared -nostdlib -o /dev/null "-l:lib$archive.a" 2>/dev/null; then
+    elif [ -n "$archive" ] && ! has_archive "$archive" && ! has_archive "${archive}_a"; then
       missing+=("$name: the static library lib$archive.a")
     fi
   done <<'LIBRARIES'
 SQLite sqlite3.h sqlite3
 LMDB lmdb.h lmdb
-libuv uv.h uv_a
-libraft raft.h raft
+libuv uv.h uv
+libraft-0.15 raft.h raft
 libbpf bpf/libbpf.h bpf
 libelf libelf.h elf
 OpenSSL openssl/ssl.h ssl
@@ -34,7 +35,7 @@ XZ lzma.h lzma
 bzip2 bzlib.h bz2
 Snappy snappy.h snappy
 LZ4 lz4.h lz4
-fmt fmt/core.h
+fmt-9 fmt/core.h
 nlohmann_json nlohmann/json.hpp
 CLI11 CLI/CLI.hpp
 toml++ toml++/toml.h

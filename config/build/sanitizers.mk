@@ -15,7 +15,8 @@ stress: tsan-load
 
 ## asan-unit, tsan-unit: the unit tests under a sanitizer; M and T as for unit
 ## tsan-rooms: the unit tests of the folders whose objects are shared between threads, under ThreadSanitizer
-.PHONY: asan-unit tsan-unit tsan-rooms
+## tsan-services: the same for the folders that need the whole program
+.PHONY: asan-unit tsan-unit tsan-rooms tsan-services
 asan-unit:
 	@$(LARGE_STACK) $(MAKE) unit BUILD=asan
 tsan-unit:
@@ -23,6 +24,8 @@ tsan-unit:
 tsan-rooms:
 	@$(MAKE) tsan-unit M=cluster_links,consumer,http,journal,queue,raft,store ROOMS="base cluster/links codec consumer http journal kafka model net \
 	  queue raft schema store table ingest/traces/tail_sampler.cpp"
+tsan-services:
+	@$(MAKE) tsan-unit M=alarm,capture,fleet,notify,shard
 
 ## asan-load, tsan-load: concurrent clients on every API, against one node and against three with failovers; LOAD_SECONDS=45
 .PHONY: asan-load tsan-load

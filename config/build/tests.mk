@@ -8,8 +8,8 @@ FUZZERS := $(patsubst tests/fuzz/%_fuzz.cpp,%,$(sort $(wildcard tests/fuzz/*_fuz
 
 ifneq ($(filter unit-binary test-objects fuzz-binary build/%,$(MAKECMDGOALS)),)
 # Tests are never optimized, so the release's unit tests use the objects of the dev build.
-test_units = $(call units,$(1),$(2),$(3) $(if $(filter release,$(BUILD)),--out build/dev --lines $(UNIT_LINES_dev)))
-TEST_OUT := $(if $(filter release,$(BUILD)),build/dev,$(OUT))
+test_units = $(call units,$(1),$(2),$(3) $(if $(filter release,$(BUILD)),--out build/dev$(ARCH_SUFFIX) --lines $(UNIT_LINES_dev)))
+TEST_OUT := $(if $(filter release,$(BUILD)),build/dev$(ARCH_SUFFIX),$(OUT))
 ALL_TEST_OBJECTS := $(call test_units,units,$(sort $(shell find tests -name '*_test.cpp')),--by-folder)
 SUPPORT_OBJECTS := $(call test_units,support,$(sort $(wildcard tests/support/*.cpp)))
 FUZZ_OBJECTS := $(call test_units,fuzz,$(FUZZERS:%=tests/fuzz/%_fuzz.cpp)) $(TEST_OUT)/fuzz_targets.o
@@ -39,7 +39,7 @@ $(OUT)/fuzz_targets.cpp: $(call record,$(OUT)/fuzzers,$(FUZZERS))
 unit: dev-deps
 	@+$(if $(filter release,$(BUILD)),$(call build,dev,test-objects))
 	@+$(call build,$(BUILD),unit-binary)
-	@python3 tests/e2e/run_units.py $(OUT)/$(TEST_NAME) $(TEST_FILTER)
+	@python3 tests/e2e/run_units.py $(EMULATOR) $(OUT)/$(TEST_NAME) $(TEST_FILTER)
 golden:
 	@BELFRY_GOLDEN=1 $(MAKE) unit
 

@@ -1,0 +1,72 @@
+"""Runs the test suites that `make test` leaves out: all of them, or those that a change affects, within a time budget.
+
+Ends with `N passed, N failed, N skipped`, counting suites. An affected suite that does not fit the budget is skipped."""
+import argparse
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+
+TOOLCHAIN = ("config/build/target.mk", "config/build/dependencies.mk", "config/build/build.mk")
+
+
+@dataclass(frozen=True)
+class Suite:
+    goal: str  # the arguments of make
+    minutes: int  # estimated for two 2 GHz cores, after `make test`
+    paths: tuple[str, ...]  # prefixes
+
+
+def folders(names: str) -> tuple[str, ...]:
+    return tuple(f"{root}/{name}" for name in names.split() for root in ("src", "tests"))
+
+
+# In order of priority
+SUITES = (
+    Suite("tsan-rooms", 12, folders("base/ cluster/links consumer/ http/ journal/ net/ queue/ raft/ store/")),
+    Suite("test-image", 6, ("config/package/", "tests/e2e/container_")),
+    Suite("test-s3 BUILD=release", 10, (*folders("s3/"), "tests/e2e/s3_")),
+    Suite("test-shards", 20, (*folders("shard/ kafka/client/"), "tests/e2e/shards_")),
+    Suite(
+        "test-kubernetes", 20, ("config/helm/", *folders("ingest/kubernetes/ app/operator/"), "tests/e2e/kubernetes_")
+    ),
+    Suite("runbook-test", 25, (*folders("catalog/ cluster/ datapath/ raft/"), "tests/e2e/cluster_")),
+    Suite("tsan-services", 35, folders("alarm/ capture/ fleet/ notify/ shard/")),
+    Suite("check", 40, ("src/",)),
+    Suite("fuzz S=10", 30, (*folders("codec/ ingest/ capture/protocol/ query/"), "tests/fuzz/")),
+    Suite("clients", 45, (*folders("kafka/ notify/ ingest/ api/"), "tests/clients/")),
+    Suite("packaged-e2e", 30, ("config/package/", *TOOLCHAIN)),
+    Suite("test-arm64", 70, ("config/package/", "tests/release/", *TOOLCHAIN)),
+    Suite("test-distributions", 120, ("config/build/clients.mk", "tests/release/", *TOOLCHAIN)),
+)
+
+
+def affected(base: str) -> list[Suite]:
+    changed = subprocess.check_output(["git", "diff", "--name-only", base], text=True).splitlines()
+    return [suite for suite in SUITES if any(path.startswith(suite.paths) for path in changed)]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--since", metavar="COMMIT", help="only the suites that the changes since COMMIT affect")
+    parser.add_argument("--minutes", type=float, default=float("inf"), help="the time budget")
+    args = parser.parse_args()
+    deadline = time.monotonic() + 60 * args.minutes
+    passed = failed = skipped = 0
+    for suite in affected(args.since) if args.since else SUITES:
+        if time.monotonic() + 60 * suite.minutes > deadline:
+            skipped += 1
+            print(f"skipped make {suite.goal}: needs about {suite.minutes} minutes, more than the budget has left")
+        elif subprocess.run(["make", *suite.goal.split()], stdout=sys.stderr).returncode == 0:
+            passed += 1
+            print(f"ok     make {suite.goal}")
+        else:
+            failed += 1
+            print(f"FAILED make {suite.goal}")
+        sys.stdout.flush()
+    print(f"{passed} passed, {failed} failed, {skipped} skipped")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
