@@ -20,7 +20,14 @@ from private_names import Names, reaches
 INCLUDE = re.compile(r"^#include [<\"].*?[>\"]", re.M)
 UNKNOWN_NAMES = re.compile(r"^(#define|using enum) ", re.M)
 # libraries that take long to compile, and zlib, which defines the macro FAR
-ISOLATED_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>", "<zlib.h>")
+ISOLATED_HEADERS = (
+    "<httplib.h>",
+    "<CLI/CLI.hpp>",
+    "<nlohmann/json.hpp>",
+    "<fmt/format-inl.h>",
+    "<zlib.h>",
+    "<arm_acle.h>",
+)
 # argument-dependent lookup prefers their std::quoted to a function of ours with that name
 DECLARE_QUOTED = {"#include <filesystem>", "#include <iomanip>", "#include <CLI/CLI.hpp>"}
 INCLUDE_ROOTS = ("src", "tests")
