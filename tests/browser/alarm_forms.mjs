@@ -1,12 +1,12 @@
 // The alarm form and the routing form against the real server.
 import assert from 'node:assert/strict';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 export const onNewServer = (name, steps, expect = []) => ({
   name,
   async run({ browser }) {
-    const server = await startServer();
+    const server = await startBinary();
     try {
       const { page, done } = await watched(browser, server.base, { expect });
       await signIn(page, server);
@@ -240,13 +240,8 @@ px.display(df[df.message == 'panic'])`;
   await picture(p, 'schedule-capture-off');
 }
 
-export const journeys =
-  process.env.BELFRY && !process.env.BASE_URL
-    ? [
-        onNewServer('Alarm forms: from an indicator or a query', alarmForm),
-        onNewServer('Alarm forms: anomaly, uptime and PxL alarms have backtests', sourceForms, [
-          /409/,
-        ]),
-        onNewServer('Alarm forms: routing preserves what it does not show', routingForm),
-      ]
-    : [];
+export const journeys = [
+  onNewServer('Alarm forms: from an indicator or a query', alarmForm),
+  onNewServer('Alarm forms: anomaly, uptime and PxL alarms have backtests', sourceForms, [/409/]),
+  onNewServer('Alarm forms: routing preserves what it does not show', routingForm),
+];

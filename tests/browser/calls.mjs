@@ -1,6 +1,15 @@
 // Error tracking and the page of calls, over spans that the journey sends itself.
 import assert from 'node:assert/strict';
-import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
+import {
+  needsRealServer,
+  noSideways,
+  picture,
+  signIn,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const ERRORS_TAB = '/services/till-of-journey?tab=errors&refresh=1s';
 const HOSTILE = '<img src=x onerror=alert(1)>';
@@ -54,7 +63,7 @@ export const journeys = [
   {
     name: 'Dependencies: exceptions and database queries of a service, with their trace',
     run: async ({ browser, server }) => {
-      if (!server.real) return;
+      needsRealServer(server);
       await send(server.base);
       const w = await watched(browser, server.base);
       await signIn(w.page, server);

@@ -5,7 +5,7 @@ import { startMock } from '../../web/dev/mock.mjs';
 import { DEPLOYED_S, sendBadDeployment } from './cause_data.mjs';
 import { poster } from './entity_data.mjs';
 import { guidePicture } from './guide.mjs';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const BLAMES_PAYMENTS = /^Likely cause[^]*payments \(production\)\s+(High|Medium) confidence/;
@@ -148,7 +148,7 @@ async function groupByIncident(page, base, post) {
 
 async function badDeployment({ browser }) {
   // The load of the test machine must not be a candidate.
-  const server = await startServer(['--set', 'host.enabled=false']);
+  const server = await startBinary(['--set', 'host.enabled=false']);
   let traffic;
   try {
     const { page, done } = await watched(browser, server.base);
@@ -195,12 +195,9 @@ async function missingAnalysis({ browser }) {
 
 export const journeys = [
   { name: 'causes: an alarm says why it has no analysis', mock: true, run: missingAnalysis },
-  ...(process.env.BELFRY && !process.env.BASE_URL
-    ? [
-        {
-          name: 'guide screenshots: causes and the incident of a bad deployment',
-          run: badDeployment,
-        },
-      ]
-    : []),
+
+  {
+    name: 'guide screenshots: causes and the incident of a bad deployment',
+    run: badDeployment,
+  },
 ];

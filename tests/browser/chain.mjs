@@ -1,7 +1,7 @@
 // From a point of a chart to its trace, the lines of that trace, their host and its alarm, and back: a click each.
 import assert from 'node:assert/strict';
 import { attributes, ns } from '../../web/dev/shop_traces.mjs';
-import { path, signIn, text, until, watched } from './tools.mjs';
+import { needsRealServer, path, signIn, text, until, watched } from './tools.mjs';
 
 const TRACE = 'c0ffee00000000000000000000000001',
   SPAN = 'c0ffee0000000001',
@@ -108,7 +108,7 @@ export const journeys = [
   {
     name: 'Chain: chart, trace, logs, host, alarm, and back',
     run: async ({ browser, server }) => {
-      if (!server.real) return; // the development server connects nothing
+      needsRealServer(server); // the development server connects nothing
       const atMs = await happened(server.base);
       const w = await watched(browser, server.base),
         p = w.page;

@@ -197,10 +197,7 @@ async function selectRanges(p, base, dashboard) {
   await link.waitFor({ state: 'detached' });
 }
 
-export const journeys =
-  process.env.BELFRY && !process.env.BASE_URL
-    ? [
-        onNewServer('Chart actions: from a chart to a firing anomaly alarm', fromChartToAlarm),
-        onNewServer('Chart actions: every kind of chart and gesture', everyChart),
-      ]
-    : [];
+export const journeys = [
+  onNewServer('Chart actions: from a chart to a firing anomaly alarm', fromChartToAlarm),
+  onNewServer('Chart actions: every kind of chart and gesture', everyChart),
+];

@@ -1,10 +1,25 @@
 // Journeys of charts and the Metrics page with several hosts: what is picked, named, filtered, shown alone, and taken away.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  needsRealServer,
+  noSideways,
+  path,
+  picture,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 // They bring their own samples, which the development server does not take.
-const journey = (name, run) => ({ name, run: async (o) => (o.server.real ? run(o) : undefined) });
+const journey = (name, run) => ({
+  name,
+  run: (o) => {
+    needsRealServer(o.server);
+    return run(o);
+  },
+});
 const STORED_MS = 60_000,
   HOSTS = ['edge-1:9100', 'edge-2:9100', 'edge-3:9100'];
 

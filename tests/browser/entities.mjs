@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FAILING_ORDER, sendShop } from './entity_data.mjs';
 import { guidePicture } from './guide.mjs';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const TABS = {
@@ -159,7 +159,7 @@ async function manyServices(page, base) {
 }
 
 async function run({ browser }) {
-  const server = await startServer();
+  const server = await startBinary();
   try {
     const { page, done } = await watched(browser, server.base);
     await signIn(page, server);
@@ -181,7 +181,6 @@ async function run({ browser }) {
   }
 }
 
-export const journeys =
-  process.env.BELFRY && !process.env.BASE_URL
-    ? [{ name: 'guide screenshots: entity pages and environments after a bad deployment', run }]
-    : [];
+export const journeys = [
+  { name: 'guide screenshots: entity pages and environments after a bad deployment', run },
+];

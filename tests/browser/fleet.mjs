@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { noSideways, path, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const HOSTILE = '<img src=x> "a\\b"',
@@ -95,8 +95,7 @@ function startAgent(command, name) {
 const onServer = (name, run) => ({
   name,
   run: async ({ browser }) => {
-    if (!process.env.BELFRY || process.env.BASE_URL) return;
-    const server = await startServer(['--set', 'fleet.silent_after=6s']),
+    const server = await startBinary(['--set', 'fleet.silent_after=6s']),
       target = await startTarget(),
       cleanups = [server.stop, target.stop];
     try {

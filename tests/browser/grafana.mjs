@@ -1,6 +1,15 @@
 // Imported Grafana dashboards display the right values on the real server.
 import assert from 'node:assert/strict';
-import { noSideways, path, picture, signIn, unspoken, until, watched } from './tools.mjs';
+import {
+  needsRealServer,
+  noSideways,
+  path,
+  picture,
+  signIn,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const LOKI = { type: 'loki' },
   STARTED_MS = Date.UTC(2026, 5, 15, 12);
@@ -153,7 +162,7 @@ export const journeys = [
   {
     name: 'imported Grafana panels display the right values and link to each other',
     async run({ browser, server }) {
-      if (!server.real) return;
+      needsRealServer(server);
       const w = await watched(browser, server.base, { expect: [/401/] }),
         { page } = w;
       await signIn(page, server);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { startMock } from '../../web/dev/mock.mjs';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { picture, PICTURES, signIn, text, until, watched } from './tools.mjs';
 
 const CONTROLS = ':is(a, button):visible';
@@ -43,7 +43,7 @@ const shows = (page, pattern, selector = 'main') =>
 const onNewServer = (name, steps) => ({
   name,
   async run({ browser }) {
-    const server = await startServer();
+    const server = await startBinary();
     try {
       const { page, done } = await watched(browser, server.base);
       await signIn(page, server);
@@ -150,12 +150,9 @@ async function home({ browser }) {
   }
 }
 
-export const journeys =
-  process.env.BELFRY && !process.env.BASE_URL
-    ? [
-        onNewServer('guide: add a host, a target, monitors, a silence and a user', setUp),
-        onNewServer('guide: a new panel keeps a query that was typed but not run', buildDashboard),
-        onNewServer('guide screenshots: the demo incident', investigate),
-        { name: 'guide screenshots: Home', mock: true, run: home },
-      ]
-    : [];
+export const journeys = [
+  onNewServer('guide: add a host, a target, monitors, a silence and a user', setUp),
+  onNewServer('guide: a new panel keeps a query that was typed but not run', buildDashboard),
+  onNewServer('guide screenshots: the demo incident', investigate),
+  { name: 'guide screenshots: Home', mock: true, run: home },
+];

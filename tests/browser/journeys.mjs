@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { startMock } from '../../web/dev/mock.mjs';
 import {
   drawn,
+  needsRealServer,
   noSideways,
   path,
   picture,
@@ -427,7 +428,7 @@ export const journeys = [
   }),
 
   journey('a wrong address is a page that says so', async ({ browser, server }) => {
-    if (!server.real) return;
+    needsRealServer(server);
     const w = await watched(browser, server.base, { expect: [/404/] });
     const answer = await w.page.goto(server.base + '/dashboards-old');
     assert.equal(answer.status(), 404);
@@ -504,7 +505,7 @@ export const journeys = [
   journey(
     'hosts: who is silent first, then one with everything on one time axis',
     async ({ browser, server }) => {
-      if (!server.real) return;
+      needsRealServer(server);
       const w = await watched(browser, server.base),
         p = w.page;
       await p.goto(server.base + '/hosts');

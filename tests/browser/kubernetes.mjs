@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { poster } from './entity_data.mjs';
 import { startKubernetes, usageSamples } from './kubernetes_data.mjs';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -83,7 +83,7 @@ async function run({ browser }) {
     ];
   let server;
   try {
-    server = await startServer(settings.flatMap((setting) => ['--set', `scrape.${setting}`]));
+    server = await startBinary(settings.flatMap((setting) => ['--set', `scrape.${setting}`]));
     const { page, done } = await watched(browser, server.base);
     await signIn(page, server);
     const post = await poster(page, server.base);
@@ -96,7 +96,6 @@ async function run({ browser }) {
   }
 }
 
-export const journeys =
-  process.env.BELFRY && !process.env.BASE_URL
-    ? [{ name: 'Kubernetes: from the overview to the reason for a crash loop', run }]
-    : [];
+export const journeys = [
+  { name: 'Kubernetes: from the overview to the reason for a crash loop', run },
+];

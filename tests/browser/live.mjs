@@ -1,7 +1,17 @@
 // The Live page. The real server runs without capture; the development server supplies captured traffic.
 import assert from 'node:assert/strict';
 import { startMock } from '../../web/dev/mock.mjs';
-import { noSideways, path, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
+import {
+  needsBinary,
+  noSideways,
+  path,
+  picture,
+  signIn,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const HOSTILE = '<img src=x onerror=alert(1)>';
 const SPANS_SCRIPT = `import px
@@ -44,7 +54,10 @@ async function sendSpan(base) {
 
 const onServer = (name, run) => ({
   name,
-  run: ({ browser, server }) => (server.real && server.link ? run(browser, server) : undefined),
+  run: ({ browser, server }) => {
+    needsBinary();
+    return run(browser, server);
+  },
 });
 const onMock = (name, options, run) => ({
   name,

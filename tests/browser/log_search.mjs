@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { random } from '../../web/dev/shop_traces.mjs';
-import { picture, text, unspoken, until, watched } from './tools.mjs';
+import { needsRealServer, picture, text, unspoken, until, watched } from './tools.mjs';
 
 const SEED = Number(process.env.SEED ?? 24),
   LINES = 48,
@@ -66,7 +66,7 @@ function randomLine(next, i) {
 }
 
 async function everyWordFindsItsRow({ server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const code = await pageCode(),
     next = random(SEED),
     fromMs = Date.now() - 50 * 3_600_000,
@@ -124,7 +124,7 @@ async function everyWordFindsItsRow({ server }) {
 }
 
 async function attributesColumnsAndCompletion({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   await push(server, 'stock', [
     [
       `${Date.now() - 3000}000000`,
@@ -166,7 +166,7 @@ async function attributesColumnsAndCompletion({ browser, server }) {
 }
 
 async function everyAttributeFindsItsSpan({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const list = (pairs) =>
       Object.entries(pairs).map(([key, v]) => ({
         key,

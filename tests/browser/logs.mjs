@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { sendLines, shopLines } from '../../web/dev/shop_logs.mjs';
-import { drawn, noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  drawn,
+  needsRealServer,
+  noSideways,
+  path,
+  picture,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const journey = (name, run) => ({ name: 'Logs: ' + name, run });
 const HOUR_MS = 3_600_000,
@@ -224,7 +234,7 @@ export const journeys = [
   }),
 
   journey('50,000 lines are looked through as one types', async ({ browser, server }) => {
-    if (!server.real) return; // the development server has fewer
+    needsRealServer(server); // the development server has fewer
     const toMs = Date.now() - 30 * HOUR_MS,
       fromMs = toMs - HOUR_MS,
       lines = shopLines({
@@ -266,7 +276,7 @@ export const journeys = [
   }),
 
   journey('what a line says does nothing, here and in files', async ({ browser, server }) => {
-    if (!server.real) return;
+    needsRealServer(server);
     const now = Date.now(),
       trace = 'bad0'.repeat(8),
       texts = [
@@ -313,7 +323,7 @@ export const journeys = [
   }),
 
   journey('live tail stands still at a key, and tells what came', async ({ browser, server }) => {
-    if (!server.real) return;
+    needsRealServer(server);
     const w = await opened(browser, server, '/logs?refresh=1s'),
       p = w.page,
       say = (text) =>
@@ -339,7 +349,7 @@ export const journeys = [
   }),
 
   journey('a field of JSON inside another one is a filter', async ({ browser, server }) => {
-    if (!server.real) return;
+    needsRealServer(server);
     const now = Date.now();
     await sendLines(
       server.base,
@@ -360,7 +370,7 @@ export const journeys = [
   }),
 
   journey('a query with a mistake is told where it is', async ({ browser, server }) => {
-    if (!server.real) return;
+    needsRealServer(server);
     await filled(server);
     const w = await watched(browser, server.base, { expect: [/400/] }),
       p = w.page;
@@ -372,7 +382,7 @@ export const journeys = [
   }),
 
   journey('like lines, and those of a host and of a service', async ({ browser, server }) => {
-    if (!server.real) return;
+    needsRealServer(server);
     const w = await opened(browser, server, '/logs?w=gateway slow'),
       p = w.page;
     await rows(p).first().click();

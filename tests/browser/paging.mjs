@@ -1,7 +1,7 @@
 // Alarms that can be trusted to page, with the labels of node_exporter and of an OpenTelemetry SDK.
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
-import { picture, signIn, text, until, watched } from './tools.mjs';
+import { needsRealServer, picture, signIn, text, until, watched } from './tools.mjs';
 
 const API = '/api/v1/belfry';
 
@@ -74,7 +74,7 @@ async function sendOtlp(call) {
 }
 
 async function pendingAndLinks({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const { w, p, call } = await signedIn(browser, server),
     made = [],
     // Alarms read a cached entity index; listing the entities refreshes it.
@@ -174,7 +174,7 @@ async function pendingAndLinks({ browser, server }) {
 }
 
 async function servicePages({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const { w, p, call } = await signedIn(browser, server);
   await sendOtlp(call);
   await p.goto(
@@ -203,7 +203,7 @@ async function servicePages({ browser, server }) {
 }
 
 async function servicesOnHome({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const { w, p, call } = await signedIn(browser, server);
   await sendOtlp(call);
   await call('POST', '/loki/api/v1/push', {
@@ -227,7 +227,7 @@ async function servicesOnHome({ browser, server }) {
 }
 
 async function sendAllAlarmsHere({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const got = [],
     ntfy = createServer((request, response) => {
       got.push(request.url);

@@ -1,6 +1,15 @@
 // The queue: topics, who reads them, and the newest records of one.
 import assert from 'node:assert/strict';
-import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
+import {
+  needsRealServer,
+  noSideways,
+  picture,
+  signIn,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const HOSTILE = '<img src=x onerror=alert(1)>';
 
@@ -20,7 +29,7 @@ export const journeys = [
   {
     name: 'Queue: a topic, its partitions and its newest records as text, JSON and bytes',
     run: async ({ browser, server }) => {
-      if (!server.real) return;
+      needsRealServer(server);
       const w = await watched(browser, server.base);
       await write(server.base);
       await signIn(w.page, server);

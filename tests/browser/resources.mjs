@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { picture, signIn, until, watched } from './tools.mjs';
 
 const FILE = `- {kind: uptime_monitor, name: backup, type: heartbeat}
@@ -58,8 +58,7 @@ export const journeys = [
   {
     name: 'Resources: pages name the owning file, copy YAML and release ownership',
     run: async ({ browser }) => {
-      if (!process.env.BELFRY || process.env.BASE_URL) return;
-      const server = await startServer();
+      const server = await startBinary();
       try {
         await ownedResources(browser, server);
       } finally {

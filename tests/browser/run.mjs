@@ -5,6 +5,7 @@
 // Journeys marked `mock` always use the development server: they need answers no healthy server gives.
 import { launch } from './browser.mjs';
 import { startServer } from './server.mjs';
+import { Skipped } from './tools.mjs';
 import { journeys as main } from './journeys.mjs';
 import { journeys as alarms } from './alarms.mjs';
 import { journeys as calls } from './calls.mjs';
@@ -70,6 +71,7 @@ const all = [
   ...grafana,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
+const skipped = [];
 let server,
   failed = 0,
   passed = 0;
@@ -96,14 +98,13 @@ async function runInOrder(journeys) {
       passed++;
       console.log(`ok    ${j.name} (${Date.now() - began} ms)`);
     } catch (e) {
-      failed++;
-      console.log(
-        `FAIL  ${j.name}\n      ${String(e.stack ?? e)
-          .split('\n')
-          .slice(0, 14)
-          .join('\n      ')}`,
-      );
-      await printOpenPages(contexts);
+      if (e instanceof Skipped) skipped.push(`${j.name}: ${e.message}`);
+      else {
+        failed++;
+        const stack = String(e.stack ?? e).split('\n');
+        console.log([`FAIL  ${j.name}`, ...stack.slice(0, 14)].join('\n      '));
+        await printOpenPages(contexts);
+      }
     }
     // A page that stays open keeps polling and slows every later journey.
     await Promise.all(contexts.map((context) => context.close()));
@@ -121,5 +122,8 @@ try {
 }
 await browser.close();
 await server?.stop();
-console.log(`${passed} passed, ${failed} failed`);
+for (const line of skipped) console.log(`SKIP  ${line}`);
+console.log(
+  `${passed} passed, ${failed} failed${skipped.length ? `, ${skipped.length} skipped` : ''}`,
+);
 process.exit(failed ? 1 : 0);

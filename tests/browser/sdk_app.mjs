@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { picture, signIn, text, unspoken, until, watched } from './tools.mjs';
+import { needsRealServer, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const APP = fileURLToPath(new URL('sdk_shop.mjs', import.meta.url));
 
@@ -27,7 +27,7 @@ async function runApp({ base }) {
 }
 
 async function filtersAndLinks({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   await runApp(server);
   const w = await watched(browser, server.base),
     p = w.page,
@@ -66,7 +66,7 @@ async function filtersAndLinks({ browser, server }) {
 }
 
 async function sharedView({ browser, server }) {
-  if (!server.real) return;
+  needsRealServer(server);
   const author = await watched(browser, server.base, { expect: [/status of 400/] }),
     reader = await watched(browser, server.base),
     [a, r] = [author.page, reader.page],

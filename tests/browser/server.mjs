@@ -4,11 +4,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
+import { needsBinary } from './tools.mjs';
 
 const START_MS = Number(process.env.BELFRY_START_S ?? 60) * 1000;
 
 /** {base, login, link, stop, real}: `login` is the printed link, which works once; `link()` gives another. */
-export async function startServer(args = []) {
+export async function startServer() {
   if (process.env.BASE_URL)
     return {
       base: process.env.BASE_URL.replace(/\/$/, ''),
@@ -17,6 +18,12 @@ export async function startServer(args = []) {
       real: true,
     };
   if (!process.env.BELFRY) return { ...(await startMock()), real: false };
+  return startBinary();
+}
+
+/** A server on an empty directory. The test is skipped without a binary. */
+export async function startBinary(args = []) {
+  needsBinary();
   const dir = mkdtempSync(join(tmpdir(), 'belfry-journeys-'));
   const child = spawn(
     process.env.BELFRY,

@@ -1,6 +1,6 @@
 // SLOs of a service and of an uptime monitor, on a server of their own.
 import assert from 'node:assert/strict';
-import { startServer } from './server.mjs';
+import { startBinary } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const button = (page, name) => page.getByRole('button', { name, exact: true });
@@ -47,8 +47,7 @@ export const journeys = [
   {
     name: 'SLOs: the form works with its defaults, and the list edits and deletes',
     run: async ({ browser }) => {
-      if (!process.env.BELFRY || process.env.BASE_URL) return;
-      const server = await startServer([]);
+      const server = await startBinary([]);
       try {
         await storeRequests(server.base);
         const w = await watched(browser, server.base),

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startServer } from './server.mjs';
-import { noSideways, picture, signIn, text, until, watched } from './tools.mjs';
+import { startBinary } from './server.mjs';
+import { needsBinary, noSideways, picture, signIn, text, until, watched } from './tools.mjs';
 
 const API = '/api/v1/belfry/';
 const PASSWORD = 'a long password';
@@ -24,7 +24,7 @@ async function withServer(toml, run) {
     file,
     `[auth]\nloopback_reads = false\n[identity]\npassword_cost_log2 = 4\n${toml}`,
   );
-  const server = await startServer(['--config', file]);
+  const server = await startBinary(['--config', file]);
   try {
     await run(server);
   } finally {
@@ -227,6 +227,7 @@ async function signInWithProvider(browser, server, provider, accounts, foreignKe
 }
 
 async function singleSignOn({ browser }) {
+  needsBinary();
   const { CLIENT, newKey, startProvider } = await import('../oidc/provider.mjs');
   const accounts = {
     u1: {
@@ -242,15 +243,13 @@ async function singleSignOn({ browser }) {
   ).finally(provider.stop);
 }
 
-export const journeys = process.env.BELFRY
-  ? [
-      {
-        name: 'team: invitations, roles, password, sessions and the audit log',
-        run: ({ browser }) => withServer('', (server) => manageTeam(browser, server)),
-      },
-      {
-        name: 'team: single sign-on with key rotation, bad tokens and an outage',
-        run: singleSignOn,
-      },
-    ]
-  : [];
+export const journeys = [
+  {
+    name: 'team: invitations, roles, password, sessions and the audit log',
+    run: ({ browser }) => withServer('', (server) => manageTeam(browser, server)),
+  },
+  {
+    name: 'team: single sign-on with key rotation, bad tokens and an outage',
+    run: singleSignOn,
+  },
+];

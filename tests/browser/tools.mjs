@@ -7,6 +7,17 @@ export const PICTURES = process.env.PICTURES ?? 'build/pictures';
 const WAIT_MS = Number(process.env.WAIT_MS ?? 60_000);
 const SLOW_MS = Number(process.env.SLOW_MS ?? 0);
 
+/** Ends a test that cannot run here. The runner counts it as skipped and lists the message. */
+export class Skipped extends Error {}
+export function needsRealServer(server) {
+  if (!server.real) throw new Skipped('needs a real server: set BELFRY or BASE_URL');
+}
+/** For a test that starts a server of its own. */
+export function needsBinary() {
+  if (!process.env.BELFRY || process.env.BASE_URL)
+    throw new Skipped('starts a server: set BELFRY, and not BASE_URL');
+}
+
 /** Runs in the page. Delays Preact's effects, size changes and responses, as a loaded machine does. */
 function slowDown(ms) {
   const { setTimeout, requestAnimationFrame, fetch, ResizeObserver } = globalThis;

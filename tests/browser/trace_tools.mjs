@@ -5,7 +5,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
 import { attributes, ns, sendTraces, shopTraces } from '../../web/dev/shop_traces.mjs';
-import { noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  needsRealServer,
+  noSideways,
+  path,
+  picture,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const journey = (name, run) => ({ name: 'Trace tools: ' + name, run });
 const HOUR_MS = 3_600_000,
@@ -168,7 +177,7 @@ export const journeys = [
 
   journey('a saved page opens without a server, and here again', async ({ browser, server }) => {
     await filled(server);
-    if (!server.real) return; // the development server keeps no OpenTelemetry JSON
+    needsRealServer(server); // the development server keeps no OpenTelemetry JSON
     const w = await watched(browser, server.base),
       p = w.page,
       t = await failedTrace(p, server.base),
@@ -216,7 +225,7 @@ export const journeys = [
   journey(
     'a large trace opens at once, finds everything and shows parts',
     async ({ browser, server }) => {
-      if (!server.real) return;
+      needsRealServer(server);
       await sendLarge(server.base);
       const w = await watched(browser, server.base),
         p = w.page;

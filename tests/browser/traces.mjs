@@ -3,7 +3,17 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { startMock } from '../../web/dev/mock.mjs';
 import { attributes, ns, sendTraces, shopTraces } from '../../web/dev/shop_traces.mjs';
-import { drawn, noSideways, path, picture, text, unspoken, until, watched } from './tools.mjs';
+import {
+  drawn,
+  needsRealServer,
+  noSideways,
+  path,
+  picture,
+  text,
+  unspoken,
+  until,
+  watched,
+} from './tools.mjs';
 
 const journey = (name, run) => ({ name: 'Traces: ' + name, run });
 const HOUR_MS = 3_600_000;
@@ -228,7 +238,7 @@ export const journeys = [
 
   journey('an example on a chart opens its trace', async ({ browser, server }) => {
     await filled(server);
-    if (!server.real) return; // the development server makes no metrics of spans
+    needsRealServer(server); // the development server makes no metrics of spans
     const w = await watched(browser, server.base),
       p = w.page,
       q =
@@ -245,7 +255,7 @@ export const journeys = [
 
   journey('a saved trace opens again from its file', async ({ browser, server }) => {
     await filled(server);
-    if (!server.real) return; // the development server keeps no OpenTelemetry JSON
+    needsRealServer(server); // the development server keeps no OpenTelemetry JSON
     const w = await watched(browser, server.base),
       p = w.page,
       t = await failedTrace(p, server.base);

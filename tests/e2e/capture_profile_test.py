@@ -7,8 +7,8 @@ import subprocess
 import tempfile
 import time
 
-from capture_rig import CaptureServer, Unavailable, in_namespace, output_of
-from harness import BINARY, Server, check, until
+from capture_rig import CaptureServer, in_namespace, output_of
+from harness import BINARY, Server, check, skip, until
 
 HZ = 199
 SAMPLED_PIDS = """import px
@@ -49,7 +49,7 @@ func main() { for { hotLoop() } }
 @contextlib.contextmanager
 def compiled(file_name, source, *command):
     if not shutil.which(command[0]):
-        raise Unavailable(f"{command[0]} is not installed")
+        skip(f"{command[0]} is not installed")
     with tempfile.TemporaryDirectory() as directory:
         with open(os.path.join(directory, file_name), "w") as file:
             file.write(source)

@@ -14,9 +14,9 @@ import tempfile
 import time
 
 import proxy_test
-from capture_rig import CaptureServer, Unavailable, both_sides, check_http, check_latency, check_same, edges
+from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
 from capture_rig import in_namespace, interactive, on_port, output_of, program
-from harness import Server, check, until
+from harness import Server, check, skip, until
 
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "capture")
 PYTHON_SERVER, NODE_PROGRAM = os.path.join(PROGRAMS, "server.py"), os.path.join(PROGRAMS, "program.mjs")
@@ -73,8 +73,6 @@ def certificate_directory():
 @contextlib.contextmanager
 def nginx(workers=2):
     found = proxy_test.program("nginx")
-    if not found:
-        raise Unavailable("nginx is missing")
     with certificate_directory() as directory:
         for name, text in {
             "conf": NGINX.format(directory=directory, workers=workers),
@@ -352,7 +350,7 @@ def test_a_client_that_completes_all_handshakes_before_its_first_request():
 @in_namespace
 def test_clean_shutdown_with_many_tls_processes():
     if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 10):
-        raise Unavailable("this kernel detaches uprobes one at a time")
+        skip("this kernel detaches uprobes one at a time")
     with nginx(workers=60), CaptureServer("capture.tls_processes=nginx") as server:
         descriptors = f"/proc/{server.process.pid}/fd"
         until("uprobes are attached", lambda: output_of("ls", "-l", descriptors).count("bpf_link") >= 61 * 9, 60)

@@ -7,8 +7,8 @@ import subprocess
 import time
 
 from capture_profile_test import compiled
-from capture_rig import CaptureServer, Unavailable, check_same, in_namespace, interactive
-from harness import BINARY, check, until
+from capture_rig import CaptureServer, check_same, in_namespace, interactive
+from harness import BINARY, check, skip, until
 from pxl_api_test import new_key
 
 CLONE_NEWNS = 0x20000
@@ -66,7 +66,7 @@ def deploy(server, program, **options):
         "POST", "/api/v1/pxl", json.dumps({"script": upsert(program, **options)}), server.admin()
     )
     if any(word in body for word in (b"CAP_", b"this kernel has no", b"seccomp")):
-        raise Unavailable(body)
+        skip(body)
     check(status == 200, body)
 
 
@@ -88,11 +88,11 @@ def statuses(server):
 def mount_private_tracefs():
     """In a mount namespace of the test's own, which the server inherits."""
     if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
-        raise Unavailable("no mount namespace")
+        skip("no mount namespace")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
     if not os.path.exists("/sys/kernel/tracing/events"):
         if subprocess.run(["mount", "-t", "tracefs", "tracefs", "/sys/kernel/tracing"]).returncode != 0:
-            raise Unavailable("tracefs cannot be mounted")
+            skip("tracefs cannot be mounted")
 
 
 @in_namespace

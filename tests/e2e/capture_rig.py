@@ -10,22 +10,18 @@ import socket
 import subprocess
 import time
 
-from harness import Failure, Server, check, until
+from harness import Failure, Server, check, skip, until
 
 CLONE_NEWNET = 0x40000000
 CLIENT, SERVER = 1, 2
 own_namespace = None
 
 
-class Unavailable(Exception):
-    """This machine does not permit capture."""
-
-
 def enter_namespace():
     global own_namespace
     libc = ctypes.CDLL(None, use_errno=True)
     if libc.unshare(CLONE_NEWNET) != 0:
-        raise Unavailable(f"no network namespace: {os.strerror(ctypes.get_errno())}")
+        skip(f"no network namespace: {os.strerror(ctypes.get_errno())}")
     own_namespace = os.readlink("/proc/thread-self/ns/net")
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
@@ -35,11 +31,8 @@ def in_namespace(test):
 
     @functools.wraps(test)
     def run():
-        try:
-            enter_namespace()
-            test()
-        except Unavailable as reason:
-            print(f"skipped: {reason}")
+        enter_namespace()
+        test()
 
     return run
 
@@ -56,10 +49,11 @@ class CaptureServer(Server):
         sockets = until("the probes are reported", lambda: self.capture_status()["probes"])[0]
         if sockets["active"]:
             return self
-        self.__exit__(Unavailable)
+        self.__exit__(Failure)
         # A program that the verifier rejects is a bug, and not a reason to skip.
-        denied = any(word in sockets["reason"] for word in ("CAP_", "seccomp", "not permitted", "BTF"))
-        raise (Unavailable if denied else Failure)(sockets["reason"])
+        if any(word in sockets["reason"] for word in ("CAP_", "seccomp", "not permitted", "BTF")):
+            skip(sockets["reason"])
+        raise Failure(sockets["reason"])
 
     def capture_status(self):
         return json.loads(self.request("GET", "/api/v1/capture/status", headers=self.admin())[1])

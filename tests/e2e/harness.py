@@ -14,6 +14,7 @@ import urllib.parse
 
 BINARY = os.environ.get("BELFRY", "build/release/belfry")
 START_S = float(os.environ.get("BELFRY_START_S", "20"))  # three_nodes.py, and busy machines, take longer
+SKIP_STATUS = 77  # as in Automake and Meson
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]
 
@@ -25,6 +26,21 @@ class Failure(Exception):
 def check(condition, message):
     if not condition:
         raise Failure(message)
+
+
+class Skipped(SystemExit):
+    """Raised by `skip`. If nothing catches it, the process exits with SKIP_STATUS."""
+
+    def __init__(self, reason):
+        super().__init__(SKIP_STATUS)
+        self.reason = reason
+
+
+def skip(reason):
+    """Ends a test that this machine cannot run. The runners count it as skipped and list the reason."""
+    reason = " ".join(str(reason).split())
+    print(f"skipped: {reason}", flush=True)
+    raise Skipped(reason)
 
 
 def until(what, condition, seconds=20, retry=(), pause_s=0.05):

@@ -1,11 +1,19 @@
-"""Runs test programs concurrently, each in a process group of its own."""
+"""Runs test programs concurrently, each in a process group of its own, and counts their results."""
 import concurrent.futures
 import os
+import re
 import signal
 import subprocess
 import tempfile
 import time
+import traceback
 from dataclasses import dataclass, field
+
+from harness import SKIP_STATUS, Skipped
+
+# What `summary` prints
+COUNTS = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?.*\n", re.M)
+SKIP_LINE = re.compile(r"^SKIP +(.*)\n", re.M)
 
 
 @dataclass
@@ -22,6 +30,7 @@ class Done:
     ok: bool
     output: str
     seconds: float
+    skip_reason: str = ""  # a skipped job is also `ok`
 
 
 def job_count(per_core):
@@ -58,7 +67,9 @@ def run_one(job, running):
         running.discard(process.pid)
         output.seek(0)
         text = output.read().decode(errors="replace") + note
-    return Done(job.name, process.wait() == 0, text, time.monotonic() - began)
+    reasons = re.findall(r"skipped: (.+)", text) if process.wait() == SKIP_STATUS else []
+    ok = process.returncode == 0 or bool(reasons)
+    return Done(job.name, ok, text, time.monotonic() - began, reasons[-1] if reasons else "")
 
 
 def run(jobs, count):
@@ -75,9 +86,45 @@ def run(jobs, count):
             kill_group(pid)
 
 
-def summary(passed, failed):
-    """Prints the closing line and returns the exit code. A selection that matches no test is an error."""
+def call(name, test):
+    """Runs a function in this process."""
+    began, ok, output, skip_reason = time.monotonic(), True, "", ""
+    try:
+        test()
+    except Skipped as skipped:
+        skip_reason = skipped.reason
+    except Exception:
+        ok, output = False, traceback.format_exc()
+    return Done(name, ok, output, time.monotonic() - began, skip_reason)
+
+
+def report(results):
+    """Prints each result of `run` or `call` and then the summary. Returns the exit code."""
+    passed, failed, skipped = 0, [], []
+    for done in results:
+        if done.skip_reason:
+            skipped.append(f"{done.name}: {done.skip_reason}")
+        elif done.ok:
+            passed += 1
+        else:
+            failed.append(done.name)
+        verdict = "skip" if done.skip_reason else "ok" if done.ok else "FAILED"
+        print(f"{verdict:6} {done.name} ({done.seconds:.1f} s)\n{COUNTS.sub('', done.output)}", end="", flush=True)
+    return summary(passed, failed, skipped)
+
+
+def summary(passed, failed, skipped=()):
+    """Prints the closing line and returns the exit code. A selection that matches no test is an error.
+
+    `failed` holds names, and `skipped` holds "name: reason".
+    """
+    for line in skipped:
+        print(f"SKIP   {line}")
     if failed:
         print("failed: " + " ".join(failed))
-    print(f"{passed} passed, {len(failed)} failed", flush=True)
-    return 1 if failed or not passed else 0
+    print(closing_line(passed, len(failed), len(skipped)), flush=True)
+    return 1 if failed or not (passed or skipped) else 0
+
+
+def closing_line(passed, failed, skipped):
+    return f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")

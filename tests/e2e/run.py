@@ -4,7 +4,6 @@ import argparse
 import glob
 import importlib
 import os
-import re
 import sys
 
 import parallel
@@ -131,14 +130,8 @@ def main():
             command = [sys.executable, os.path.join(HERE, name + ".py"), "--rounds", str(a.crash_rounds)]
             jobs.append(parallel.Job(name, command, timeout_s=1800 + 60 * a.crash_rounds))
     jobs.sort(key=lambda job: job.name.split(".")[0] not in LOAD)
-    passed, failed = 0, []
     # most tests wait for timers and need little CPU; under --any-node each one runs three servers
-    for done in parallel.run(jobs, parallel.job_count(per_core=1 if a.any_node else 2)):
-        passed += done.ok
-        failed += [] if done.ok else [done.name]
-        output = re.sub(r"(?m)^\d+ passed, \d+ failed.*\n", "", done.output)
-        print(f"{'ok    ' if done.ok else 'FAILED'} {done.name} ({done.seconds:.1f} s)\n{output}", end="", flush=True)
-    return parallel.summary(passed, failed)
+    return parallel.report(parallel.run(jobs, parallel.job_count(per_core=1 if a.any_node else 2)))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,16 @@ SLOW_S = 10
 DURATION = re.compile(r"^(\d+\.\d+) s: (.*)\n", re.M)
 FAILURES = re.compile(r"^\[doctest\] test cases:.*\|\s*(\d+) failed", re.M)
 DECORATION = re.compile(r"^(\[doctest\] .*\n|=+\n\S+:\d+:\nTEST CASE: .*\n\n(?=\d+\.\d+ s: )|=+\n)", re.M)
+SKIP_MESSAGE = re.compile(r"MESSAGE: skipped: (.*)")
+
+
+def skipped_cases(report):
+    """A case skips itself with MESSAGE("skipped: reason"). Its duration follows its messages in the report."""
+    start = 0
+    for duration in DURATION.finditer(report):
+        messages, start = report[start : duration.start()], duration.end()
+        if (found := SKIP_MESSAGE.search(messages)) and "ERROR: " not in messages:
+            yield f"{duration[2]}: {found[1]}"
 
 
 def main():
@@ -19,7 +29,7 @@ def main():
     if not counted.ok:
         sys.exit(counted.output)
     total = int(re.search(r"current filters: (\d+)", counted.output)[1])
-    passed, failed = 0, []
+    passed, failed, skipped = 0, [], []
     # doctest reports to a file, because log lines on stderr would land in the middle of its lines
     with tempfile.TemporaryDirectory(prefix="belfry-units-") as reports:
         jobs = []
@@ -33,14 +43,16 @@ def main():
             failures = FAILURES.findall(report)
             first, last = map(int, done.name.split("-")[1:])
             if failures:  # a crash leaves no summary
-                passed += last - first + 1 - int(failures[-1])
+                skips = list(skipped_cases(report))
+                skipped += skips
+                passed += last - first + 1 - int(failures[-1]) - len(skips)
             for seconds, name in DURATION.findall(report):
                 if float(seconds) >= SLOW_S:
                     print(f"slow   {name} ({float(seconds):.0f} s)", flush=True)
             if not done.ok or not failures:  # a sanitizer fails the process, not a test case
                 failed += [done.name] * max([1, *map(int, failures)])
                 print(f"FAILED {done.name}\n{done.output}{DURATION.sub('', DECORATION.sub('', report))}", flush=True)
-    return parallel.summary(passed, failed)
+    return parallel.summary(passed, failed, skipped)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,6 @@ import subprocess
 import sys
 import tempfile
 import time
-import traceback
 from xml.etree import ElementTree
 
 import parallel
@@ -103,16 +102,8 @@ def main(weed, unit_tests):
         "errors": s3_test.check_errors_name_the_setting,
         "archive": s3_test.check_archive_survives_kill_9,
     }
-    failed = []
     with seaweedfs(weed) as bucket:
-        for name, run in checks.items():
-            try:
-                run(bucket)
-            except Exception:
-                traceback.print_exc()
-                failed.append(name)
-            print(f"{'FAILED' if name in failed else 'ok    '} {name}", flush=True)
-    return parallel.summary(len(checks) - len(failed), failed)
+        return parallel.report(parallel.call(name, lambda: run(bucket)) for name, run in checks.items())
 
 
 if __name__ == "__main__":

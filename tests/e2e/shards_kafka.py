@@ -13,7 +13,6 @@ import subprocess
 import sys
 import tempfile
 import time
-import traceback
 
 import parallel
 import shards_adoption_test
@@ -248,16 +247,8 @@ def main(weed, jars, rounds=20, only=""):
         "empty broker": lambda backends: check_recovery_from_an_empty_broker(backends, jars),  # must be last
     }
     checks = {name: run for name, run in checks.items() if re.search(only, name)}
-    failed = []
     with real_backends(weed, jars) as backends:
-        for name, run in checks.items():
-            try:
-                run(backends())
-            except Exception:
-                traceback.print_exc()
-                failed.append(name)
-            print(f"{'FAILED' if name in failed else 'ok    '} {name}", flush=True)
-    return parallel.summary(len(checks) - len(failed), failed)
+        return parallel.report(parallel.call(name, lambda: run(backends())) for name, run in checks.items())
 
 
 if __name__ == "__main__":

@@ -7,8 +7,7 @@ import subprocess
 import tempfile
 import threading
 
-from capture_rig import Unavailable
-from harness import check, until
+from harness import Skipped, check, skip, until
 
 CLONE_NEWNS = 0x20000
 SIZE = "128M"
@@ -64,7 +63,7 @@ class SmallDisk:
 def small_disk(kind):
     """`kind` is "ext4" or "tmpfs". Only this thread, and the threads and processes that it starts afterwards, see it."""
     if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
-        raise Unavailable("no mount namespace")
+        skip("no mount namespace")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
     with tempfile.TemporaryDirectory(prefix="belfry-e2e-") as directory:
         disk, source = SmallDisk(directory), ["-t", "tmpfs", "-o", f"size={SIZE}", "tmpfs"]
@@ -73,7 +72,7 @@ def small_disk(kind):
             subprocess.run(["mkfs.ext4", "-q", "-m0", "-b4096", "-N1024", image, SIZE], check=True, capture_output=True)
             source = ["-o", "loop", image]
         if subprocess.run(["mount", *source, disk.path]).returncode != 0:
-            raise Unavailable(f"{kind} cannot be mounted")
+            skip(f"{kind} cannot be mounted")
         try:
             yield disk
         finally:
@@ -81,17 +80,20 @@ def small_disk(kind):
 
 
 def on_small_disks(*kinds):
-    """Runs the test with a disk of each kind. It is skipped where mounting is denied."""
+    """Runs the test with a disk of each kind. It counts as skipped if one of them cannot be mounted."""
 
     def decorate(test):
         @functools.wraps(test)
         def run():
+            skipped = None
             for kind in kinds:
                 try:
                     with small_disk(kind) as disk:
                         test(disk)
-                except Unavailable as reason:
-                    print(f"skipped: {reason}")
+                except Skipped as e:
+                    skipped = e
+            if skipped:
+                raise skipped
 
         return run
 

@@ -3,10 +3,9 @@ import os
 import subprocess
 import sys
 
-from harness import check
+from harness import SKIP_STATUS, check, skip
 
 RUN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "torture", "run.py")
-UNAVAILABLE = 3
 FAULTS = (
     "kill -9 the leader",
     "cut the leader off",
@@ -26,9 +25,8 @@ def test_nothing_is_lost_while_nodes_die_links_are_cut_and_disks_are_full():
         stderr=subprocess.STDOUT,
         text=True,
     )
-    if done.returncode == UNAVAILABLE:
-        print("       not tested: " + done.stdout.splitlines()[-1])
-        return
+    if done.returncode == SKIP_STATUS:
+        skip(done.stdout.splitlines()[-1].removeprefix("skipped: "))
     check(done.returncode == 0, done.stdout[-20_000:])
     for line in done.stdout.splitlines()[1:]:
         print("       " + line)

@@ -14,12 +14,11 @@ import traceback
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from nodes import Cluster  # noqa: E402
 from faults import FAULTS  # noqa: E402
-from harness import Failure, check  # noqa: E402
+from harness import Failure, check, skip  # noqa: E402
 from hosts import Hosts, Unavailable  # noqa: E402
 from load import Alarms, Lines, People, Samples, Sdk  # noqa: E402
 
 LOAD_S = 2.0  # before and after each fault
-UNAVAILABLE = 3  # exit status
 
 
 def exports(cluster, number):
@@ -119,8 +118,7 @@ def main():
     try:
         rounds = torture(a.seconds, a.seed, a.fault, lambda text: print(text, flush=True))
     except Unavailable as e:
-        print(f"this machine cannot make the hosts: {e}")
-        return UNAVAILABLE
+        skip(f"cannot create the hosts: {e}")
     except (Failure, OSError) as e:
         print(f"FAILED: {e}")
         return 1

@@ -155,7 +155,10 @@ TEST_CASE("a log that was created during a restart is read completely, and a new
     f.config.history_bytes = 8;
     f.write("app.txt", "first\nsecond\n");
     const std::optional<int64_t> created_ms = ingest::files::creation_time_ms(f.directory.file("app.txt"));
-    if (!created_ms) return;  // the file system does not record it
+    if (!created_ms) {
+        MESSAGE("skipped: the file system does not record creation times");
+        return;
+    }
     // Creation times cannot be set, so the clock is placed before or after them.
     f.clock.set_ms(*created_ms - 3'600'000);
     f.kill();

@@ -42,7 +42,10 @@ TEST_CASE("every golden LogQL script passes") {
 // LOGQL_TESTDATA names a folder with Loki's public scripts (*.logqltest).
 TEST_CASE("Loki's scripts pass, where they are at hand") {
     const char* dir = std::getenv("LOGQL_TESTDATA");
-    if (dir == nullptr) return;
+    if (dir == nullptr) {
+        MESSAGE("skipped: LOGQL_TESTDATA is not set");
+        return;
+    }
     size_t passed = 0;
     size_t failed = 0;
     for (const fs::path& path : scripts_in(dir, ".logqltest")) {

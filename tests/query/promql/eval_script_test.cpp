@@ -55,7 +55,10 @@ TEST_CASE("every golden PromQL script passes with aggregations pushed down") {
 // PROMQL_TESTDATA names a folder with the public conformance scripts; PROMQL_FLOATS=1 leaves native histograms out.
 TEST_CASE("the conformance scripts pass, where they are at hand") {
     const char* dir = std::getenv("PROMQL_TESTDATA");
-    if (dir == nullptr) return;
+    if (dir == nullptr) {
+        MESSAGE("skipped: PROMQL_TESTDATA is not set");
+        return;
+    }
     const char* only = std::getenv("PROMQL_FILE");
     size_t passed = 0;
     size_t failed = 0;
