@@ -1,36 +1,43 @@
 # Real clients, proxies and peers, and the tests that run them against the server.
 
-# $(call unpack,DIRECTORY,PACKAGES): Debian packages are unpacked, not installed, so that no service starts on the machine
-unpack = mkdir -p $(1)/packages && (cd $(1)/packages && apt-get -q download $(2) >/dev/null && for p in *.deb; do dpkg -x $$p ..; done) && touch $@
+# $(call unpack,DIRECTORY,PACKAGES): Debian packages are unpacked, not installed, so that no service starts on the machine.
+# apt adds the dependencies that this machine lacks, except glibc, which must match the installed loader.
+# /lib, /bin and /sbin go below usr, where Debian 13 has them.
+unpack = rm -rf $(1)/packages && mkdir -p $(1)/packages && (cd $(1)/packages && \
+  plan=$$(apt-get install --simulate --no-install-recommends $(2)) && \
+  apt-get -q download $(2) $$(echo "$$plan" | awk '$$1 == "Inst" && $$2 !~ /^libc(6|-)/ { print $$2 }') >/dev/null && \
+  for p in *.deb; do dpkg-deb --fsys-tarfile $$p | tar x -C .. --transform 's,^\./\(lib\|s\?bin\)/,./usr/\1/,S' || exit; done) && \
+  touch $@
 
 PEERS := build/peers/usr/bin/prometheus-alertmanager
 $(PEERS): | build/deps.stamp
 	@$(call unpack,build/peers,prometheus prometheus-alertmanager prometheus-node-exporter victoria-metrics python3-prometheus-client)
 PROXIES := build/proxies/usr/sbin/nginx
 $(PROXIES): | build/deps.stamp
-	@$(call unpack,build/proxies,nginx haproxy caddy stunnel4 liblua5.3-0 libopentracing1 libopentracing-c-wrapper0 libpcre2-8-0 libwrap0)
+	@$(call unpack,build/proxies,nginx haproxy caddy stunnel4)
 RSYSLOG := build/rsyslog/usr/sbin/rsyslogd
 $(RSYSLOG): | build/deps.stamp
-	@$(call unpack,build/rsyslog,rsyslog libestr0 libfastjson4)
-JOURNAL := build/journal/lib/systemd/systemd-journal-remote
+	@$(call unpack,build/rsyslog,rsyslog)
+JOURNAL := build/journal/usr/lib/systemd/systemd-journal-remote
 $(JOURNAL): | build/deps.stamp
-	@$(call unpack,build/journal,systemd-journal-remote libmicrohttpd12)
+	@$(call unpack,build/journal,systemd-journal-remote)
 REDIS := build/redis/usr/bin/redis-server
 $(REDIS): | build/deps.stamp
-	@$(call unpack,build/redis,redis-server redis-tools libjemalloc2 liblzf1 libatomic1)
+	@$(call unpack,build/redis,redis-server redis-tools)
 
 NODE_CLIENTS := $(patsubst %,tests/clients/%/node_modules/.package-lock.json,otel-metrics otel-traces kafka logs mcp shop)
 tests/clients/otel-traces/node_modules/.package-lock.json: NPM_FLAGS := --omit=optional
 # tracers that Debian does not have
 PYTHON_TRACERS := build/python-tracers
-$(PYTHON_TRACERS)/installed: tests/clients/otel-traces/requirements.txt | build/test-deps.stamp
-	@rm -rf $(@D) && /usr/bin/python3 -m pip install -q --root-user-action=ignore --target $(@D) -r $< && touch $@
+$(PYTHON_TRACERS)/installed: tests/clients/otel-traces/requirements.txt tests/clients/otel-traces/requirements-thrift.txt | build/test-deps.stamp
+	@rm -rf $(@D) && /usr/bin/python3 -m pip install -q --root-user-action=ignore --target $(@D) -r $< && \
+	  /usr/bin/python3 -m pip install -q --root-user-action=ignore --target $(@D)/thrift -r $(word 2,$^) && touch $@
 
 .PHONY: client-test
 CLIENT_INPUTS := $(PEERS) $(NODE_CLIENTS) $(PYTHON_TRACERS)/installed $(RSYSLOG) $(JOURNAL) $(REDIS)
 CLIENT_SECONDS ?= 20
 client-test: release test-deps $(CLIENT_INPUTS)
-	@PATH="$$PWD/build/peers/usr/bin:$$PWD/build/rsyslog/usr/sbin:$$PWD/build/journal/lib/systemd:$$PATH" BELFRY=build/release/belfry \
+	@PATH="$$PWD/build/peers/usr/bin:$$PWD/build/rsyslog/usr/sbin:$$PWD/build/journal/usr/lib/systemd:$$PATH" BELFRY=build/release/belfry \
 	  PYTHON_TRACERS=$(PYTHON_TRACERS) python3 tests/e2e/run_clients.py --seconds $(CLIENT_SECONDS) $(call report,4-clients)
 
 ## clients: OpenTelemetry's SDKs and zero-code agents for Python, Java and Go, Datadog's and X-Ray's for Python, Kafka's clients, and Jaeger's and Zipkin's pages, from their own registries, against the server
@@ -80,10 +87,11 @@ pxapi-test: release $(SDKS)/pxapi/.installed
 
 ## capture-clients: eBPF capture of Go, gRPC, PostgreSQL, MariaDB and Redis in a network namespace; part of clients
 .PHONY: capture-clients
+POSTGRESQL = $(shell apt-cache depends postgresql | grep -om1 'postgresql-[0-9]\+')
 DATABASES := build/databases/usr/sbin/mariadbd
 $(DATABASES): | build/deps.stamp
-	@$(call unpack,build/databases,postgresql-15 postgresql-client-15 libpq5 mariadb-server-core mariadb-client-core libmariadb3 \
-	  redis-server redis-tools libaio1 libnuma1 liburing2 libjemalloc2 liblzf1 libatomic1 libedit2 libncurses6 libicu72 libxml2)
+	@$(call unpack,build/databases,$(POSTGRESQL) $(subst -,-client-,$(POSTGRESQL)) mariadb-server-core mariadb-client-core \
+	  redis-server redis-tools)
 build/capture-go/goshop: $(wildcard tests/clients/capture/go/*)
 	@cd tests/clients/capture/go && go build -o "$(CURDIR)/$@" .
 capture-clients: release test-deps $(DATABASES) build/capture-go/goshop

@@ -19,14 +19,18 @@ from harness import check, until
 
 GO = os.path.abspath("build/capture-go/goshop")
 DATABASES = os.path.abspath("build/databases")
-LIBRARIES = ("usr/lib/*-linux-gnu", "lib/*-linux-gnu")
 PASSWORD = "hunter2"
 
 
 def environment(root):
     """Finds the programs and libraries that are unpacked in `root` first."""
-    programs = [f"{root}/usr/lib/postgresql/15/bin", f"{root}/usr/bin", f"{root}/usr/sbin", os.environ["PATH"]]
-    libraries = [path for pattern in LIBRARIES for path in glob.glob(f"{root}/{pattern}")]
+    programs = [
+        *glob.glob(f"{root}/usr/lib/postgresql/*/bin"),
+        f"{root}/usr/bin",
+        f"{root}/usr/sbin",
+        os.environ["PATH"],
+    ]
+    libraries = glob.glob(f"{root}/usr/lib/*-linux-gnu")
     return {"PATH": ":".join(programs), "LD_LIBRARY_PATH": ":".join(libraries)}
 
 
@@ -43,7 +47,7 @@ def set_up(*words, **options):
 def postgresql():
     """PostgreSQL does not run as root, and `nobody` may not reach the build directory, so it runs from a copy."""
     with tempfile.TemporaryDirectory() as directory:
-        ignored = shutil.ignore_patterns("bitcode", "locale", "mysql", "maria*", "*.deb")
+        ignored = shutil.ignore_patterns("bitcode", "libLLVM*", "libz3*", "locale", "mysql", "maria*", "*.deb")
         shutil.copytree(DATABASES, directory, symlinks=True, ignore=ignored, dirs_exist_ok=True)
         shutil.chown(directory, "nobody")
         with open(f"{directory}/password", "w") as file:
@@ -285,13 +289,7 @@ def main():
     start = f"import sys; sys.path.insert(0, {os.path.dirname(os.path.abspath(__file__))!r}); import capture_clients"
     names = [name for name in globals() if name.startswith("test_") and wanted in name]
     jobs = [parallel.Job(name, [sys.executable, "-c", f"{start}; capture_clients.{name}()"]) for name in names]
-    failed = []
-    for done in parallel.run(jobs, parallel.job_count(per_core=1)):
-        failed += [] if done.ok else [done.name]
-        print(
-            f"{'ok    ' if done.ok else 'FAILED'} {done.name} ({done.seconds:.1f} s)\n{done.output}", end="", flush=True
-        )
-    return parallel.summary(len(jobs) - len(failed), failed)
+    return parallel.report(parallel.run(jobs, parallel.job_count(per_core=1)))
 
 
 if __name__ == "__main__":

@@ -13,7 +13,8 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Failure, Server, check, until_value  # noqa: E402
+import parallel  # noqa: E402
+from harness import Server, check, skip, until_value  # noqa: E402
 from logs_test import QUIET, lines_of  # noqa: E402
 
 CLIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "logs")
@@ -59,12 +60,12 @@ MODES = ("Message", "Forward", "PackedForward", "CompressedPackedForward")
 
 def test_files_of_a_real_journal_are_read():
     remote = shutil.which("systemd-journal-remote")
-    journalctl = shutil.which("journalctl")
-    if not remote or not journalctl:
-        print("systemd-journal-remote is not on PATH: passed over")
-        return
-    # beside it when Debian's packages were unpacked and not installed
-    libraries = ":".join(glob.glob(os.path.join(os.path.dirname(remote), "..", "..", "usr", "lib", "*")))
+    if not remote:
+        skip("systemd-journal-remote is not on PATH")
+    # Its dependencies are beside it if Debian's packages were unpacked and not installed.
+    usr = os.path.join(os.path.dirname(remote), "..", "..")
+    journalctl = shutil.which("journalctl", path=f"{usr}/bin:{os.environ['PATH']}")
+    libraries = ":".join(glob.glob(f"{usr}/lib/*-linux-gnu") + glob.glob(f"{usr}/lib/*-linux-gnu/systemd"))
     with tempfile.TemporaryDirectory() as directory:
         start_us = int(time.time() * 1e6) - 60_000_000
 
@@ -83,7 +84,7 @@ def test_files_of_a_real_journal_are_read():
         journal("one", range(10))
         command = os.path.join(directory, "journalctl")
         with open(command, "w") as f:
-            f.write(f'#!/bin/sh\nexec {journalctl} -D {directory} "$@"\n')
+            f.write(f'#!/bin/sh\nLD_LIBRARY_PATH={libraries} exec {journalctl} -D {directory} "$@"\n')
         os.chmod(command, 0o700)
         env = {**QUIET, "BELFRY_JOURNALD__COMMAND": command}
         with Server(env=env, data=os.path.join(directory, "data")) as s:
@@ -100,8 +101,7 @@ def test_files_of_a_real_journal_are_read():
 def test_rsyslog_forwards_by_udp_and_tcp():
     program = shutil.which("rsyslogd")
     if not program:
-        print("rsyslogd is not on PATH: passed over")
-        return
+        skip("rsyslogd is not on PATH")
     # beside it when Debian's packages were unpacked and not installed
     modules = glob.glob(os.path.join(os.path.dirname(program), "..", "lib", "*", "rsyslog"))[0]
     with Server(env={**QUIET, "BELFRY_SYSLOG__LISTEN": "127.0.0.1:0"}) as s, tempfile.TemporaryDirectory() as place:
@@ -135,11 +135,5 @@ def test_rsyslog_forwards_by_udp_and_tcp():
 
 
 if __name__ == "__main__":
-    tests = [v for k, v in list(globals().items()) if k.startswith("test_")]
-    try:
-        for test in tests:
-            test()
-        print(f"{len(tests)} passed, 0 failed")
-    except Failure as failure:
-        print(f"FAILED: {failure}")
-        sys.exit(1)
+    tests = [(name, test) for name, test in globals().items() if name.startswith("test_")]
+    sys.exit(parallel.report(parallel.call(name, test) for name, test in tests))

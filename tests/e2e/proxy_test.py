@@ -1,6 +1,6 @@
 """Real proxies before Belfry, each with its plainest configuration: who comes through them needs a key, programs of this machine need none.
 
-`make e2e` unpacks Debian's packages of them into build/proxies. One that is neither there nor installed is passed over with a message."""
+`make e2e` unpacks Debian's packages of them into build/proxies. One that is neither there nor installed is skipped."""
 import contextlib
 import glob
 import http.client
@@ -14,30 +14,26 @@ import tempfile
 import time
 
 from access_and_demo_test import run
-from harness import Server, check
+from harness import Server, check, skip
 from ports import free_port
 
 UNPACKED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", "proxies")
 
 
 def program(name):
-    """Path and environment of an installed or unpacked program; None with a message."""
+    """Path and environment of an installed or unpacked program. Skips the test without it."""
     found = shutil.which(name, path=os.environ.get("PATH", "") + ":/usr/sbin:/usr/local/sbin")
     if found:
         return found, dict(os.environ)
     for place in ("usr/sbin", "usr/bin"):
         path = os.path.join(UNPACKED, place, name)
         if os.path.exists(path):
-            libraries = ":".join(
-                glob.glob(os.path.join(UNPACKED, "usr/lib/*-linux-gnu")) + [os.path.join(UNPACKED, "lib")]
-            )
+            libraries = ":".join(glob.glob(os.path.join(UNPACKED, "usr/lib/*-linux-gnu")))
             env = {**os.environ, "LD_LIBRARY_PATH": libraries}
             if subprocess.run([path, "-v"], env=env, capture_output=True, timeout=20).returncode == 127:
-                print(f"       {name} in build/proxies lacks a library: passed over")
-                return None
+                skip(f"{name} in build/proxies lacks a library")
             return path, env
-    print(f"       {name} is neither installed nor in build/proxies: passed over")
-    return None
+    skip(f"{name} is neither installed nor in build/proxies")
 
 
 def nginx(directory, port, to):
@@ -79,11 +75,8 @@ def stunnel(directory, port, to):
 
 @contextlib.contextmanager
 def before(name, write, to, certificate=None):
-    """The running proxy's port; None without the program."""
+    """The running proxy's port."""
     found = program(name)
-    if not found:
-        yield None
-        return
     directory, port = tempfile.mkdtemp(prefix="belfry-proxy-"), free_port()
     text, arguments = write(directory, port, to)
     config = os.path.join(directory, "config")
@@ -128,8 +121,6 @@ def through(name, write, tls=False, flags=(), to=lambda s: s.port):
     with Server(*flags) as s:
         certificate = os.path.join(s.data, "tls")
         with before(name, write, to(s), certificate if tls else None) as port:
-            if port is None:
-                return
             read, write_path = "/api/v1/query?query=1", "/api/v1/import/prometheus"
             # who aborts, or says that he came by Belfry's own address, gains nothing
             for headers in ({}, {"Host": f"127.0.0.1:{s.port}"}, {"Host": "localhost"}):

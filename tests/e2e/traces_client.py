@@ -8,12 +8,14 @@ Python, Datadog's and AWS X-Ray's for Node.
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Failure, Server, check  # noqa: E402
+import parallel  # noqa: E402
+from harness import Server, check, skip  # noqa: E402
 from trace_answers import check_trace  # noqa: E402
 
 CLIENTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "otel-traces")
@@ -155,12 +157,20 @@ WAYS = [
 ]
 
 
+def has_ruby_client():
+    return (
+        shutil.which("ruby") and subprocess.run(["ruby", "-rjaeger/client", "-e1"], capture_output=True).returncode == 0
+    )
+
+
 def send(server, way, *address):
     program, how, receiver, expected = way
+    if program.endswith(".rb") and not has_ruby_client():
+        skip("ruby-jaeger-client is not installed; Debian 13 does not have it")
     taken = server.counter("belfry_ingest_records_total", receiver=receiver)
     durable = server.counter("belfry_ingest_spans_total")
     command = [PROGRAMS[os.path.splitext(program)[1]], os.path.join(CLIENTS, program), how, *address]
-    packages = "" if how == "V1_THRIFT" else os.environ.get("PYTHON_TRACERS", "")  # Thrift: Debian's py_zipkin
+    packages = os.path.join(os.environ.get("PYTHON_TRACERS", ""), "thrift" if how == "V1_THRIFT" else "")
     env = {**os.environ, "PYTHONPATH": packages}
     r = subprocess.run(command, capture_output=True, text=True, timeout=60, env=env)
     check(r.returncode == 0, f"exit {r.returncode}: {r.stdout[-500:]} {r.stderr[-1500:]}")
@@ -296,19 +306,7 @@ def rules():
         check(server.counter("belfry_ingest_span_secrets_total", kind="mail") == 1, "counted by kind")
 
 
-def main():
-    passed = failed = 0
-
-    def case(name, run):
-        nonlocal passed, failed
-        try:
-            run()
-            passed += 1
-            print(f"ok     {name}", flush=True)
-        except (Failure, subprocess.TimeoutExpired) as e:
-            failed += 1
-            print(f"FAILED {name}: {e}", flush=True)
-
+def results():
     env = {
         "BELFRY_SERVER__DEFAULT_ALIASES": "127.0.0.1:0",
         "BELFRY_HOST__ENABLED": "false",
@@ -328,16 +326,14 @@ def main():
         }
         for way in WAYS:
             address = datagrams[way[0]] if way[1] == "udp" else [main_port]
-            case(f"{way[0]} {way[1]}", lambda: send(server, way, *address))
-        case("gRPC to a well-known port", lambda: send(server, WAYS[2], alias))
-        case("bad requests are refused and counted", lambda: refusals(server))
-        case("clients are told their sampling", lambda: sampling(server))
-        case("Haystack's reader and blobs by gRPC", lambda: haystack_reader(server, main_port))
-        case("queries by gRPC", lambda: questions(server, main_port))
-    case("secrets and attributes are changed on the way in", rules)
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed or not passed else 0
+            yield parallel.call(f"{way[0]} {way[1]}", lambda: send(server, way, *address))
+        yield parallel.call("gRPC to a well-known port", lambda: send(server, WAYS[2], alias))
+        yield parallel.call("bad requests are refused and counted", lambda: refusals(server))
+        yield parallel.call("clients are told their sampling", lambda: sampling(server))
+        yield parallel.call("Haystack's reader and blobs by gRPC", lambda: haystack_reader(server, main_port))
+        yield parallel.call("queries by gRPC", lambda: questions(server, main_port))
+    yield parallel.call("secrets and attributes are changed on the way in", rules)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(parallel.report(results()))

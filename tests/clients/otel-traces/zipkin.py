@@ -1,6 +1,6 @@
 """One run of Yelp's Zipkin client for Python: zipkin.py <V1_THRIFT|V1_JSON|V2_JSON|V2_PROTO3> <address>
 
-Makes a trace of two spans and prints its id. Debian's version knows Thrift, newer ones protobuf."""
+Makes a trace of two spans and prints its id. Only versions before 1.0 know Thrift."""
 
 import sys
 import time
