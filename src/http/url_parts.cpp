@@ -12,8 +12,12 @@ std::string Url::authority() const {
 }
 
 Result<Url> parse_url(std::string_view text) {
-    const Error bad = make_error(Code::invalid, "not a URL like http://127.0.0.1:2353: {}", hide_url_passwords(text));
     const size_t scheme_end = text.find("://");
+    // Without its scheme, a URL can still begin with a user and password.
+    const std::string shown = scheme_end == std::string_view::npos
+                                  ? hide_url_passwords(fmt::format("://{}", text)).substr(3)
+                                  : hide_url_passwords(text);
+    const Error bad = make_error(Code::invalid, "not a URL like http://127.0.0.1:2353: {}", shown);
     if (scheme_end == std::string_view::npos || text.find_first_of("\r\n") != std::string_view::npos) return bad;
     Url url{
         .scheme = std::string(text.substr(0, scheme_end)), .host = {}, .port = scheme_end == 5 ? 443 : 80, .path = {}};
@@ -27,7 +31,7 @@ Result<Url> parse_url(std::string_view text) {
     if (authority.find('@') != std::string_view::npos)
         return make_error(Code::invalid,
                           "the URL must not contain a user and password; use the separate settings for them: {}",
-                          hide_url_passwords(text));
+                          shown);
     const size_t bracket = authority.starts_with('[') ? authority.find(']') : std::string_view::npos;
     if (authority.starts_with('[') && bracket == std::string_view::npos) return bad;
     const size_t colon = authority.find(':', bracket == std::string_view::npos ? 0 : bracket);

@@ -26,6 +26,14 @@ TEST_CASE("a URL falls into scheme, host, port and path") {
     }
 }
 
+TEST_CASE("the error about a URL does not quote its password") {
+    for (const char* url : {"http://ann:hunter@h", "http://ann:hunter/2@h", "ann:hunter@h:80", "ftp://ann:hunter?@h"}) {
+        const auto parsed = parse_url(url);
+        REQUIRE_FALSE(parsed.ok());
+        CHECK(parsed.error().message.find("ann:***@h") != std::string::npos);
+    }
+}
+
 TEST_CASE("https has its own port, other schemes are refused, and a closed port is unavailable") {
     CHECK(parse_url("https://h/x")->port == 443);
     CHECK(parse_url("https://h")->authority() == "h");
