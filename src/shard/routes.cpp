@@ -102,9 +102,13 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
                "The shards' Kafka topic, their bucket or a connection to them has a problem");
     if (std::string problem = node.span_metric_feed().problem(); !problem.empty())
         out.problems.push_back({true, std::move(problem), model::HealthCheck::shards});
-    if (facts.has_ingestion_gap)  // an error would hide a warning
+    // A shard error would hide a warning. The error of another health check must not make this one fail.
+    const auto is_shard_error = [](const api::ProblemFacts& problem) {
+        return problem.is_error && problem.check == model::HealthCheck::shards;
+    };
+    if (facts.has_ingestion_gap)
         out.problems.push_back(
-            {std::ranges::any_of(out.problems, &api::ProblemFacts::is_error),
+            {std::ranges::any_of(out.problems, is_shard_error),
              "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data.",
              model::HealthCheck::shards});
     for (const std::string& name : lossy_destinations)
