@@ -1,5 +1,6 @@
 // What can follow at the cursor in a LogQL or TraceQL query. Pure; the caller fetches names and values.
 import type { Language } from './highlight.ts';
+import { escapeRegex } from './parse/promql.ts';
 
 export interface Completion {
   /** The offset of the partial word that a choice replaces. */
@@ -95,6 +96,6 @@ export function matching(choices: readonly string[], typed: string): string[] {
 
 /** A value and its closing quote. `head` is the query up to and including the opening quote. */
 export function quotedValue(head: string, value: string): string {
-  const text = /~\s*.$/.test(head) ? value.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') : value;
+  const text = /~\s*.$/.test(head) ? escapeRegex(value) : value;
   return head.endsWith('`') ? text + '`' : JSON.stringify(text).slice(1);
 }

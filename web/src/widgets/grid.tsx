@@ -137,7 +137,7 @@ function WidgetPanel({
             table={table}
             range={range}
             size={size}
-            filter={filter}
+            kept={filtered?.rows}
             openRow={openRow}
             onRow={onRow}
           />

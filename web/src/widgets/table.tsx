@@ -4,7 +4,6 @@ import {
   cellOf,
   columnIndex,
   exactText,
-  filterRows,
   isNumeric,
   listedColumns,
   sortRows,
@@ -58,7 +57,7 @@ function columnWidths(
 
 export function TableWidget({
   table,
-  filter,
+  kept,
   width,
   height,
   nowMs,
@@ -66,7 +65,8 @@ export function TableWidget({
   onRow,
 }: {
   table: Table;
-  filter: string;
+  /** The table's rows that match the filter. */
+  kept: Table['rows'];
   width: number;
   height: number;
   nowMs: number;
@@ -84,10 +84,9 @@ export function TableWidget({
       [table, width],
     );
   const rows = useMemo(() => {
-    const kept = filterRows(table, filter),
-      column = sort ? columnIndex(table, sort.name) : -1;
+    const column = sort ? columnIndex(table, sort.name) : -1;
     return sort && column >= 0 ? sortRows(table, kept, column, sort.descending) : kept;
-  }, [table, filter, sort]);
+  }, [table, kept, sort]);
   if (!rows.length) return <Empty icon="filter" title="No rows match the filter" />;
   const shown = windowOf(rows.length, ROW_PX, scrollPx, height),
     belowPx = shown.totalPx - shown.topPx - shown.count * ROW_PX,

@@ -63,7 +63,7 @@ export function WidgetBody({
   table,
   range,
   size,
-  filter = '',
+  kept,
   openRow,
   onRow,
 }: {
@@ -71,7 +71,8 @@ export function WidgetBody({
   table: Table | undefined;
   range: Range;
   size: Size;
-  filter?: string;
+  /** The rows that a table lists. Default: all. */
+  kept?: Table['rows'];
   openRow: OpenRow | null;
   onRow: (row: OpenRow) => void;
 }) {
@@ -107,7 +108,7 @@ export function WidgetBody({
       ) : (
         <TableWidget
           table={table}
-          filter={filter}
+          kept={kept ?? table.rows}
           {...size}
           nowMs={range.toMs}
           openRow={openRow}

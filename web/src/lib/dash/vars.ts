@@ -1,7 +1,7 @@
 // Variables: which values they have, and how `$name` in a query becomes them. Pure.
 import { queryStep } from '../ticks.ts';
 import { parseDuration } from '../timespec.ts';
-import { unquote } from '../parse/promql.ts';
+import { escapeRegex, unquote } from '../parse/promql.ts';
 
 export const VARIABLE_TYPES = ['query', 'custom', 'interval', 'textbox', 'constant'] as const;
 export type VariableType = (typeof VARIABLE_TYPES)[number];
@@ -103,7 +103,6 @@ function builtin(name: string, m: Moment): string | null {
 }
 
 const REFERENCE = /\$(\w+)|\$\{(\w+)(?:\.[^:}]*)?(?::([^}]*))?\}|\[\[(\w+)(?::(\w+))?\]\]/g;
-export const escapeRegex = (s: string): string => s.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 /** A value inside a PromQL string: neither quote nor backslash may end or change it. */
 const inString = (s: string): string =>
   s.replace(/\\/g, '\\\\').replace(/"/g, '\\"').replace(/\n/g, '\\n');

@@ -2,7 +2,7 @@
 import { FIELD_REFERENCE } from '../dash/display.ts';
 import type { Look, Threshold, ValueText } from '../dash/looks.ts';
 import type { Panel } from '../dash/model.ts';
-import { escapeRegex } from '../dash/vars.ts';
+import { escapeRegex } from '../parse/promql.ts';
 import type { Unit } from '../units.ts';
 import { choice, dismiss } from './audit.ts';
 import { linksOf } from './links.ts';

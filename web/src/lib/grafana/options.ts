@@ -1,7 +1,8 @@
 // Converts the options that are specific to a panel type, the query options and the transformations. Pure.
 import { TEXT_MODES, type Calc, type Panel } from '../dash/model.ts';
 import { timeBefore } from '../dash/resolve.ts';
-import { escapeRegex, namesIn } from '../dash/vars.ts';
+import { namesIn } from '../dash/vars.ts';
+import { escapeRegex } from '../parse/promql.ts';
 import { distinct } from '../frames/frame.ts';
 import { REDUCERS, strings } from '../frames/options.ts';
 import { compile } from '../frames/transform.ts';

@@ -1,7 +1,7 @@
 // What Grafana says of single series, columns and values, in our words: overrides, aliases and styles of every version. Pure.
 import { regex, type Override } from '../dash/looks.ts';
 import type { Panel } from '../dash/model.ts';
-import { escapeRegex } from '../dash/vars.ts';
+import { escapeRegex } from '../parse/promql.ts';
 import { strings } from '../frames/options.ts';
 import { choice, dismiss, isStyling } from './audit.ts';
 import {
