@@ -1,10 +1,11 @@
 #include "capture/binary_secrets.h"
 
+#include "base/hex.h"
 #include "capture/protocol/byte_search.h"
 #include "capture/protocol/row_text.h"
 
 #include <algorithm>
-#include <charconv>
+#include <tuple>
 
 namespace belfry::capture {
 namespace {
@@ -14,16 +15,6 @@ constexpr std::string_view HEX_PREFIXES[] = {"\\x", R"($binary":")"};
 size_t next_hex_prefix(std::string_view text, size_t at) {
     if (text.size() < sizeof(ByteVector)) return text.size();  // too short for a name and a value
     return find_byte(text, at, [](ByteVector bytes) { return (bytes == '\\') | (bytes == '$'); });
-}
-
-std::string bytes_of_hex(std::string_view digits) {
-    std::string out(digits.size() / 2, '\0');
-    for (size_t index = 0; index < out.size(); ++index) {
-        uint8_t byte = 0;
-        std::from_chars(&digits[2 * index], &digits[2 * index] + 2, byte, 16);
-        out[index] = static_cast<char>(byte);
-    }
-    return out;
 }
 
 /// Also in UTF-16.
@@ -55,7 +46,8 @@ std::optional<std::string> redact_binary_secrets(std::string_view text,
             const size_t begin = at + prefix.size();
             const std::string_view digits =
                 text.substr(begin, text.find_first_not_of("0123456789abcdefABCDEF", begin) - begin);
-            const std::string bytes = bytes_of_hex(digits);
+            std::string bytes(digits.size() / 2, '\0');
+            std::ignore = hex_decode(digits, bytes.data());  // truncation can leave an unpaired digit
             if (!has_binary_secret_name(bytes) && !has_secret(bytes)) continue;
             out.append(text.substr(copied, begin - copied)).append(REDACTED_VALUE);
             copied = begin + digits.size();

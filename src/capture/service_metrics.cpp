@@ -54,11 +54,8 @@ std::string external_name(const ObservedRequest& request, const ServiceMetrics::
 
 /// Empty if the server of the edge is not a captured process.
 std::string_view captured_server_of(std::string_view edge_key) {
-    ByteReader in(edge_key);
-    std::string_view client;
-    std::string_view server;
-    std::string_view type;
-    return in.sized(&client) && in.sized(&server) && in.sized(&type) && type.empty() ? server : "";
+    const auto [client, server, connection_type, virtual_node] = trend::RowTable::leading_labels(edge_key);
+    return connection_type.empty() ? server : "";
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "catalog/secret.h"
 
+#include "base/hex.h"
 #include "base/result.h"
 
 #include <openssl/crypto.h>
@@ -14,22 +15,6 @@ const unsigned char* octets(std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-std::string hex(const uint8_t* bytes, size_t count) {
-    static constexpr char DIGITS[] = "0123456789abcdef";
-    std::string out;
-    for (size_t i = 0; i < count; ++i) {
-        out += DIGITS[bytes[i] >> 4];
-        out += DIGITS[bytes[i] & 15];
-    }
-    return out;
-}
-
-int hex_value(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    return -1;
-}
-
 }  // namespace
 
 Digest digest(std::string_view secret) {
@@ -39,12 +24,12 @@ Digest digest(std::string_view secret) {
 }
 
 std::string keyed_digest_hex(std::string_view secret, std::string_view text) {
-    unsigned char out[EVP_MAX_MD_SIZE];
+    Digest out;
     unsigned int size = 0;
-    const unsigned char* done =
-        HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()), octets(text), text.size(), out, &size);
-    INVARIANT(done != nullptr && size == 32, "HMAC-SHA-256 of bytes in memory cannot fail");
-    return hex(out, size);
+    const unsigned char* done = HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()), octets(text),
+                                     text.size(), out.data(), &size);
+    INVARIANT(done != nullptr && size == out.size(), "HMAC-SHA-256 of bytes in memory cannot fail");
+    return hex_encode(out);
 }
 
 std::string random_text(size_t letters) {
@@ -67,18 +52,11 @@ bool digests_equal(const Digest& a, const Digest& b) {
 }
 
 std::string to_hex(const Digest& value) {
-    return hex(value.data(), value.size());
+    return hex_encode(value);
 }
 
 bool from_hex(std::string_view text, Digest* out) {
-    if (text.size() != out->size() * 2) return false;
-    for (size_t i = 0; i < out->size(); ++i) {
-        const int high = hex_value(text[2 * i]);
-        const int low = hex_value(text[2 * i + 1]);
-        if (high < 0 || low < 0) return false;
-        (*out)[i] = static_cast<uint8_t>(high << 4 | low);
-    }
-    return true;
+    return text.size() == out->size() * 2 && hex_decode(text, reinterpret_cast<char*>(out->data()));
 }
 
 }  // namespace belfry::catalog

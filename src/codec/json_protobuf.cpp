@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
+#include "base/hex.h"
 #include "base/number.h"
 #include "base/utf8.h"
 
@@ -232,7 +233,10 @@ class Transcoder {
     bool bytes(const JsonField& field) {
         scratch_.clear();
         if (!text(&scratch_)) return false;
-        if (field.type == JsonField::Type::hex && !from_hex(scratch_)) return fail("expected an id in hex");
+        if (field.type == JsonField::Type::hex) {
+            if (!hex_decode(scratch_, scratch_.data())) return fail("expected an id in hex");
+            scratch_.resize(scratch_.size() / 2);
+        }
         if (field.type == JsonField::Type::base64) {
             auto decoded = decode_base64(scratch_, {.standard = true, .url = true});
             if (!decoded) return fail("expected base64");
@@ -361,30 +365,13 @@ class Transcoder {
         return true;
     }
 
-    static int digit(char c) {
-        if (c >= '0' && c <= '9') return c - '0';
-        if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-        return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-    }
     bool hex4(uint32_t* out) {
         if (end_ - at_ < 4) return false;
         for (int i = 0; i < 4; ++i) {
-            const int d = digit(*at_++);
+            const int d = hex_digit_value(*at_++);
             if (d < 0) return false;
             *out = *out << 4 | static_cast<uint32_t>(d);
         }
-        return true;
-    }
-
-    static bool from_hex(std::string& text) {
-        if (text.size() % 2 != 0) return false;
-        for (size_t i = 0; i < text.size(); i += 2) {
-            const int high = digit(text[i]);
-            const int low = digit(text[i + 1]);
-            if (high < 0 || low < 0) return false;
-            text[i / 2] = static_cast<char>(high << 4 | low);
-        }
-        text.resize(text.size() / 2);
         return true;
     }
 

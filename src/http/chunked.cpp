@@ -1,14 +1,9 @@
 #include "http/chunked.h"
 
+#include "base/hex.h"
+
 namespace belfry::http {
 namespace {
-
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
 
 bool is_control(char c) {
     return (static_cast<uint8_t>(c) < 0x20 && c != '\t') || c == 0x7f;
@@ -19,7 +14,7 @@ bool is_control(char c) {
 ChunkedDecoder::Step ChunkedDecoder::advance(char c) {
     switch (step_) {
         case Step::size:
-            if (const int digit = hex_digit(c); digit >= 0) {
+            if (const int digit = hex_digit_value(c); digit >= 0) {
                 left_bytes_ = left_bytes_ * 16 + static_cast<uint64_t>(digit);
                 return ++digits_ <= 8 ? Step::size : Step::bad;
             }

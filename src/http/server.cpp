@@ -22,6 +22,7 @@ namespace belfry::http {
 namespace {
 
 constexpr uint64_t WORKERS_MIN = 4;
+constexpr uint64_t RESERVED_WORKERS = 2;
 /// Files that are not connections: stores, segments, the log.
 constexpr uint64_t FILES_RESERVED = 1024;
 /// Fewer than this and a small fleet of agents is turned away.
@@ -45,6 +46,11 @@ bool is_ingestion(const Job& job) {
 }
 
 }  // namespace
+
+uint64_t configured_workers(const HttpConfig& config) {
+    if (config.workers > 0) return config.workers;
+    return std::max(WORKERS_MIN, uint64_t{2} * std::thread::hardware_concurrency()) + RESERVED_WORKERS;
+}
 
 Server::Server(const Parts& parts) : parts_(parts), proxies_(parts.proxy_programs, parts.clock) {}
 
@@ -72,10 +78,7 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
     out->front_->tls = parts.tls;
     out->front_->take_link = parts.take_link;
     out->front_->links_only = parts.links_only;
-    const uint64_t cores = std::max(1U, std::thread::hardware_concurrency());
-    constexpr uint64_t RESERVED_WORKERS = 2;
-    const uint64_t workers =
-        parts.config.workers > 0 ? parts.config.workers : std::max(WORKERS_MIN, 2 * cores) + RESERVED_WORKERS;
+    const uint64_t workers = configured_workers(parts.config);
     // Even with the scheduler's reserved slot in use, a worker is left for ingestion and probes.
     out->queries_ = std::make_unique<QueryScheduler>(QueryScheduler::Limits{
         .slots = workers > WORKERS_MIN ? workers - RESERVED_WORKERS : workers, .waiting_max = parts.config.queue_max});

@@ -22,6 +22,9 @@ class Runner;
 class DeferredJobs;
 class QueryScheduler;
 
+/// `http.workers`, or its default for this machine.
+[[nodiscard]] uint64_t configured_workers(const HttpConfig& config);
+
 /// The front door: listeners and connections on one loop, requests on workers. Opened, given its entrances and stopped
 /// by the main thread.
 class Server {

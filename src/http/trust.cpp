@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/clock.h"
+#include "base/hex.h"
 #include "http/openssl.h"
 
 #include <sys/stat.h>
@@ -123,10 +124,7 @@ std::string public_key_pin(x509_st* certificate) {
     i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &end);
     std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
     if (EVP_Digest(encoded.data(), encoded.size(), hash.data(), nullptr, EVP_sha256(), nullptr) != 1) return {};
-    std::string out(PIN_PREFIX);
-    for (const unsigned char byte : hash)
-        out += fmt::format("{:02x}", byte);
-    return out;
+    return std::string(PIN_PREFIX) + hex_encode(hash);
 }
 
 std::string public_key_pin_in(const std::string& certificate_file) {

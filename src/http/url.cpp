@@ -1,14 +1,9 @@
 #include "http/url.h"
 
+#include "base/hex.h"
+
 namespace belfry::http {
 namespace {
-
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
 
 bool is_unreserved(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
@@ -27,8 +22,8 @@ Result<std::string> percent_decode(std::string_view text, bool plus_is_space) {
         } else if (c != '%') {
             out.push_back(c);
         } else {
-            const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-            const int low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
+            const int high = i + 2 < text.size() ? hex_digit_value(text[i + 1]) : -1;
+            const int low = i + 2 < text.size() ? hex_digit_value(text[i + 2]) : -1;
             if (high < 0 || low < 0) return make_error(Code::invalid, "bad percent-encoding at byte {}", i);
             out.push_back(static_cast<char>(high * 16 + low));
             i += 2;

@@ -7,7 +7,6 @@
 namespace belfry::kafka {
 namespace {
 
-constexpr std::string_view INGESTION_GROUP = "belfry";
 constexpr std::string_view INGESTION_PREFIX = "belfry-ingest-";
 constexpr std::string_view FORWARDING_PREFIX = "belfry-";
 

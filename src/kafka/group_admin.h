@@ -84,6 +84,9 @@ class OffsetExpiry {
     std::optional<int64_t> leading_since_ms_;  // monotonic
 };
 
+/// The consumer group of the entries of `kafka.ingest` that are the only readers of their topic.
+inline constexpr std::string_view INGESTION_GROUP = "belfry";
+
 /// The consumer group of one entry of `kafka.ingest`. Entries that share a topic each have their own.
 [[nodiscard]] std::string ingestion_group(std::span<const TopicIntake> all, const TopicIntake& intake);
 

@@ -10,8 +10,6 @@
 #include "notify/stats.h"
 
 #include <pthread.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 namespace belfry::notify {
 namespace {
@@ -35,7 +33,6 @@ Engine::Engine(Parts parts, Networks networks, std::shared_ptr<Store> store)
       networks_(std::move(networks)),
       store_(std::move(store)),
       view_(parts_.catalog, parts_.config),
-      cancel_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       inhibition_(parts_.alarms),
       groups_(view_, inhibition_, parts_.find_alarm, parts_.refresh_texts, parts_.config),
       repeats_(view_, parts_.find_alarm, parts_.config),
@@ -45,7 +42,7 @@ Engine::Engine(Parts parts, Networks networks, std::shared_ptr<Store> store)
         parts_.external_url = own.substr(0, own.find_last_not_of('/') + 1);
     groups_.exclude([this](const model::Alarm& alarm) { return fallback_.has_sent(alarm); });
     if (!parts_.make_line)
-        parts_.make_line = [this] { return std::make_unique<NetLine>(parts_.clock, networks_, cancel_fd_); };
+        parts_.make_line = [this] { return std::make_unique<NetLine>(parts_.clock, networks_, canceled_.fd()); };
     outbox_ = std::make_unique<Outbox>(Outbox::Parts{
         .clock = parts_.clock,
         .config = parts_.config,
@@ -91,7 +88,6 @@ void Engine::restore(Store::Restored restored) {
 
 Engine::~Engine() {
     stop();
-    ::close(cancel_fd_);
 }
 
 void Engine::use_incidents(IncidentSource& incidents) {
@@ -132,8 +128,7 @@ void Engine::stop() {
         store_wake_.notify_all();
         room_.notify_all();
     }
-    const uint64_t one = 1;
-    (void)!::write(cancel_fd_, &one, sizeof one);
+    canceled_.raise();
     if (clock_thread_.joinable()) clock_thread_.join();
     outbox_->stop();
     if (store_thread_.joinable()) store_thread_.join();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/event_flag.h"
 #include "catalog/catalog.h"
 #include "model/alarm.h"
 #include "model/public_url.h"
@@ -148,7 +149,7 @@ class Engine {
     const Networks networks_;
     const std::shared_ptr<Store> store_;
     CatalogView view_;
-    int cancel_fd_ = -1;
+    EventFlag canceled_;
     LastingMemory lasting_;
     DeliveryChecks checks_{parts_.catalog, view_, lasting_, parts_.alarms};
     std::unique_ptr<Outbox> outbox_;

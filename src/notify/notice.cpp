@@ -14,12 +14,6 @@ void keep_common(model::Dimensions& common, const model::Dimensions& other) {
 
 }  // namespace
 
-std::string_view value_of(const model::Dimensions& pairs, std::string_view name) {
-    for (const auto& [key, value] : pairs)
-        if (key == name) return value;
-    return {};
-}
-
 model::Dimensions common_labels(const Notice& notice) {
     model::Dimensions out = labels_of(notice.events.front()->alarm);
     for (size_t i = 1; i < notice.events.size() && !out.empty(); ++i)

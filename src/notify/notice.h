@@ -1,6 +1,7 @@
 #pragma once
 
 #include "model/alarm.h"
+#include "model/dimensions.h"
 #include "notify/alarm_labels.h"
 
 #include <cstdint>
@@ -41,8 +42,8 @@ using RefreshTexts = std::function<void(model::Alarm& alarm)>;
 /// The event with its alarm's newest texts: for messages that are sent long after the event.
 [[nodiscard]] EventPtr with_newest_texts(const EventPtr& event, const RefreshTexts& refresh);
 
-/// "" when it is not there.
-[[nodiscard]] std::string_view value_of(const model::Dimensions& pairs, std::string_view name);
+using model::value_of;
+
 /// Without those that are meant for programs (__name).
 [[nodiscard]] model::Dimensions shown_annotations(const model::Alarm& alarm);
 /// What a group has in common.

@@ -1,5 +1,6 @@
 #include "s3/digest.h"
 
+#include "base/hex.h"
 #include "base/result.h"
 
 #include <openssl/evp.h>
@@ -28,7 +29,7 @@ void Sha256::add(std::string_view bytes) {
 std::string Sha256::finish_hex() {
     std::string digest(SHA256_BYTES, '\0');
     EVP_DigestFinal_ex(context_.get(), writable_bytes(digest), nullptr);
-    return to_hex(digest);
+    return hex_encode(digest);
 }
 
 std::string sha256_hex(std::string_view bytes) {
@@ -46,17 +47,10 @@ std::string hmac_sha256(std::string_view key, std::string_view message) {
     return out;
 }
 
-std::string to_hex(std::string_view bytes) {
-    std::string out;
-    for (const char byte : bytes)
-        fmt::format_to(std::back_inserter(out), "{:02x}", static_cast<unsigned char>(byte));
-    return out;
-}
-
 std::string random_hex(size_t bytes) {
     std::string random(bytes, '\0');
     INVARIANT(RAND_bytes(writable_bytes(random), static_cast<int>(bytes)) == 1, "the system provides random bytes");
-    return to_hex(random);
+    return hex_encode(random);
 }
 
 }  // namespace belfry::s3

@@ -24,8 +24,6 @@ class Sha256 {
 [[nodiscard]] std::string sha256_hex(std::string_view bytes);
 /// The 32 raw bytes of HMAC-SHA256 (RFC 2104).
 [[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view message);
-/// Two lower-case digits per byte.
-[[nodiscard]] std::string to_hex(std::string_view bytes);
 /// `bytes` random bytes as hex digits.
 [[nodiscard]] std::string random_hex(size_t bytes);
 

@@ -1,6 +1,7 @@
 #include "s3/signature.h"
 
 #include "base/ascii.h"
+#include "base/hex.h"
 #include "base/time.h"
 #include "http/url.h"
 #include "s3/digest.h"
@@ -69,7 +70,7 @@ Pairs sign(const UnsignedRequest& request, const Credentials& credentials, std::
     std::string key = "AWS4" + credentials.secret_access_key;
     for (const std::string_view part : std::array<std::string_view, 4>{day, region, "s3", "aws4_request"})
         key = hmac_sha256(key, part);
-    const std::string signature = to_hex(
+    const std::string signature = hex_encode(
         hmac_sha256(key, fmt::format("{}\n{}\n{}\n{}", ALGORITHM, timestamp, scope, sha256_hex(canonical_request))));
     headers.emplace_back("Authorization", fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", ALGORITHM,
                                                       credentials.access_key_id, scope, names, signature));

@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "cluster/config_files.h"
 #include "datapath/snapshot_files.h"
+#include "http/server.h"
 #include "http/url.h"
 #include "shard/bucket_markers.h"
 #include "shard/stats.h"
@@ -38,7 +39,7 @@ Status check_shard_config(const config::Config& config) {
 /// Twice what the HTTP workers and the rules of equal nodes can cause, so that queries wait in the scheduler instead of failing.
 size_t served_reads_limit(const config::Config& config) {
     constexpr uint64_t BACKGROUND_QUERIES = 16;
-    const uint64_t workers = std::max(config.http.workers, uint64_t{2} * std::thread::hardware_concurrency());
+    const uint64_t workers = http::configured_workers(config.http);
     return std::clamp<uint64_t>(2 * (workers + BACKGROUND_QUERIES) * (config.shards.count + 1), 1'024, 16'384);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/number.h"
+#include "shard/producer.h"
 #include "shard/stats.h"
 
 #include <fmt/ranges.h>
@@ -129,7 +130,6 @@ Result<std::unique_ptr<ShardTopic>> ShardTopic::open(const ShardConfig& config, 
 }
 
 Status ShardTopic::open_producer() {
-    const kafka::ExternalBroker broker{config_.brokers, config_.properties};
     const auto set_callbacks = [&](rd_kafka_conf_t& conf) {
         rd_kafka_conf_set_opaque(&conf, this);
         rd_kafka_conf_set_socket_cb(&conf, open_abortive_socket);
@@ -141,19 +141,13 @@ Status ShardTopic::open_producer() {
         (void)rd_kafka_conf_interceptor_add_on_new(&conf, "belfry", report_deliveries, nullptr);
     };
     kafka::ExternalClient opened =
-        TRY(kafka::open_client(RD_KAFKA_PRODUCER, broker,
-                               {{"enable.idempotence", "true"},
-                                {"acks", "all"},
-                                {"allow.auto.create.topics", "false"},
-                                {"message.timeout.ms", std::to_string(PRODUCE_TIMEOUT_MS)}},
-                               {{"client.id", "belfry"},
-                                {"linger.ms", "10"},
-                                {"batch.size", std::to_string(PRODUCE_BATCH_BYTES)},
-                                {"socket.nagle.disable", "true"},
-                                {"reconnect.backoff.max.ms", "2000"},
-                                {"message.max.bytes", MESSAGE_BYTES_MAX},
-                                {"queue.buffering.max.kbytes", std::to_string(REQUEST_BYTES_MAX >> 10)}},
-                               set_callbacks));
+        TRY(open_topic_producer(config_, PRODUCE_TIMEOUT_MS, {{"enable.idempotence", "true"}},
+                                {{"linger.ms", "10"},
+                                 {"batch.size", std::to_string(PRODUCE_BATCH_BYTES)},
+                                 {"socket.nagle.disable", "true"},
+                                 {"message.max.bytes", MESSAGE_BYTES_MAX},
+                                 {"queue.buffering.max.kbytes", std::to_string(REQUEST_BYTES_MAX >> 10)}},
+                                set_callbacks));
     const std::lock_guard lock(producer_mutex_);
     producer_ = std::move(opened);
     return {};

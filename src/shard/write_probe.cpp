@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "shard/producer.h"
 #include "shard/record.h"
 
 namespace belfry::shard {
@@ -33,15 +34,10 @@ Result<std::unique_ptr<WriteProbe>> WriteProbe::send(const ShardConfig& config,
         });
     };
     const kafka::ClientSettings settings{{"enable.idempotence", "false"},
-                                         {"acks", "all"},
-                                         {"allow.auto.create.topics", "false"},
                                          {"delivery.report.only.error", "false"},
                                          {"queue.buffering.max.kbytes", std::to_string(REQUEST_BYTES_MAX >> 10)},
-                                         {"queue.buffering.max.messages", "0"},
-                                         {"message.timeout.ms", std::to_string(timeout_ms)}};
-    out->client_ =
-        TRY(kafka::open_client(RD_KAFKA_PRODUCER, {config.brokers, config.properties}, settings,
-                               {{"client.id", "belfry"}, {"reconnect.backoff.max.ms", "2000"}}, set_callbacks));
+                                         {"queue.buffering.max.messages", "0"}};
+    out->client_ = TRY(open_topic_producer(config, timeout_ms, settings, {}, set_callbacks));
     for (Piece& piece : to_all_shards(config.count, RecordKind::probe, probe_payload())) {
         const rd_kafka_resp_err_t error = rd_kafka_producev(
             out->client_.get(), RD_KAFKA_VTYPE_TOPIC, config.topic.c_str(), RD_KAFKA_VTYPE_PARTITION,

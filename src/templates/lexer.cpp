@@ -1,5 +1,6 @@
 #include "templates/lexer.h"
 
+#include "base/hex.h"
 #include "base/utf8.h"
 
 namespace belfry::templates {
@@ -14,9 +15,6 @@ bool is_digit(char c) {
 bool is_name(char c) {
     return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
            static_cast<unsigned char>(c) >= 0x80;
-}
-int hex(char c) {
-    return is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
 std::string_view trim_right(std::string_view s) {
@@ -223,7 +221,7 @@ class Lexer {
         uint32_t code = 0;
         bool good = digits > 0 && at_ + digits <= s_.size();
         for (size_t i = 0; good && i < digits; ++i) {
-            const int digit = hex(s_[at_ + i]);
+            const int digit = hex_digit_value(s_[at_ + i]);
             good = digit >= 0 && (digits != 3 || digit < 8);
             code = code * (digits == 3 ? 8 : 16) + static_cast<uint32_t>(digit);
         }

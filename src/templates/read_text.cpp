@@ -1,3 +1,4 @@
+#include "base/hex.h"
 #include "base/rfc3339.h"
 #include "templates/format.h"
 
@@ -36,17 +37,16 @@ Result<Time> parse_time(std::string_view layout, const std::string& text) {
 }
 
 Result<std::string> unescape_query(std::string_view text) {
-    const auto digit = [](char c) { return c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10; };
     std::string out;
     for (size_t i = 0; i < text.size(); ++i) {
         if (text[i] != '%') {
             out += text[i] == '+' ? ' ' : text[i];
             continue;
         }
-        if (i + 2 >= text.size() || !std::isxdigit(static_cast<unsigned char>(text[i + 1])) ||
-            !std::isxdigit(static_cast<unsigned char>(text[i + 2])))
+        char byte = 0;
+        if (i + 2 >= text.size() || !hex_decode(text.substr(i + 1, 2), &byte))
             return make_error(Code::invalid, "% must be followed by two hexadecimal digits");
-        out += static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2]));
+        out += byte;
         i += 2;
     }
     return out;

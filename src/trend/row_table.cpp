@@ -35,11 +35,16 @@ RowTable::~RowTable() {
         budget_.late -= row.late.size();
 }
 
-std::string_view RowTable::owner_of(std::string_view key) const {
-    std::array<std::string_view, 4> labels;  // of an edge: client, server, connection_type, virtual_node
+std::array<std::string_view, 4> RowTable::leading_labels(std::string_view key) {
+    std::array<std::string_view, 4> labels;
     ByteReader in(key);
     for (std::string_view& label : labels)
         if (!in.sized(&label)) break;
+    return labels;
+}
+
+std::string_view RowTable::owner_of(std::string_view key) const {
+    const std::array<std::string_view, 4> labels = leading_labels(key);
     return labels[&family_ == &edge_family() && labels[3] == "client" ? 1 : 0];
 }
 

@@ -5,6 +5,7 @@
 #include "trend/family.h"
 #include "trend/latency_sketch.h"
 
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <map>
@@ -152,6 +153,8 @@ class RowTable {
     [[nodiscard]] bool takes_description(int64_t time_ms);
     /// The service whose share a row takes: of an edge, the instrumented side.
     [[nodiscard]] std::string_view owner_of(std::string_view key) const;
+    /// The first label values in a key. Those of an edge are client, server, connection_type and virtual_node.
+    [[nodiscard]] static std::array<std::string_view, 4> leading_labels(std::string_view key);
     [[nodiscard]] Rows& rows() { return rows_; }
     [[nodiscard]] const Rows& rows() const { return rows_; }
 

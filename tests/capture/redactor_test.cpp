@@ -1,4 +1,5 @@
 #include "capture/redactor.h"
+#include "base/hex.h"
 
 #include "capture/protocol/http_message.h"
 #include "capture/protocol/row_text.h"
@@ -263,7 +264,7 @@ TEST_CASE("redactor: a binary value with a secret is replaced, also in hexadecim
                                     "etokendkiwi"}) {
         CHECK(redact(bytes) == "[token]");
         CHECK(redact("1," + capture::limit_value(bytes, 99) + ",2") == "1,\\x[token],2");
-        CHECK(redact(R"({"$binary":")" + capture::hex_digits(bytes) + "\"}") == R"({"$binary":"[token]"})");
+        CHECK(redact(R"({"$binary":")" + hex_encode(bytes) + "\"}") == R"({"$binary":"[token]"})");
     }
     CHECK(redact(capture::limit_value("\xff 4111111111111111", 99)) == "\\x[token]");
     const std::string harmless = capture::limit_value("\x81\xa4name\xa4kiwi", 99);

@@ -2,6 +2,7 @@
 
 #include "alarm/rules/indicators.h"
 #include "base/ascii.h"
+#include "model/dimensions.h"
 
 #include <algorithm>
 
@@ -31,15 +32,9 @@ constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target
 // Two alarms concern different things if they have different values of one of these.
 constexpr std::string_view IDENTITY_LABELS[] = {"mountpoint", "consumergroup", "topic", "monitor"};
 
-std::string_view dimension(const model::Dimensions& pairs, std::string_view name) {
-    const auto found =
-        std::find_if(pairs.begin(), pairs.end(), [name](const auto& pair) { return pair.first == name; });
-    return found == pairs.end() ? std::string_view() : found->second;
-}
-
 std::string host_in(const std::function<std::string_view(std::string_view)>& label,
                     const model::Dimensions& annotations) {
-    if (const std::string_view host = dimension(annotations, "host"); !host.empty()) return host_of_target(host);
+    if (const std::string_view host = model::value_of(annotations, "host"); !host.empty()) return host_of_target(host);
     for (const std::string_view name : HOST_LABELS)
         if (!label(name).empty()) return host_of_target(label(name));
     return "";
@@ -53,9 +48,9 @@ bool reaches_same_receivers(const catalog::AlarmDefinition& cause, const catalog
 }
 
 bool is_of_service(const model::Alarm& alarm, const ServiceKey& service) {
-    return dimension(alarm.labels, "service") == service.name &&
-           dimension(alarm.labels, "service_namespace") == service.name_space &&
-           dimension(alarm.labels, "environment") == service.environment;
+    return model::value_of(alarm.labels, "service") == service.name &&
+           model::value_of(alarm.labels, "service_namespace") == service.name_space &&
+           model::value_of(alarm.labels, "environment") == service.environment;
 }
 
 /// What routes can match of an alarm that has not fired yet.
@@ -69,7 +64,7 @@ model::Alarm routable_alarm(const ReviewedAlarm& reviewed) {
     out.severity = definition.severity;
     out.labels = definition.labels;
     for (const model::Label& label : reviewed.labels)
-        if (dimension(definition.labels, label.name).empty()) out.labels.emplace_back(label.name, label.value);
+        if (model::value_of(definition.labels, label.name).empty()) out.labels.emplace_back(label.name, label.value);
     std::ranges::sort(out.labels);
     return out;
 }
@@ -77,7 +72,7 @@ model::Alarm routable_alarm(const ReviewedAlarm& reviewed) {
 /// The built-in alarm that reports the same symptom as a service's fast burn; empty for other definitions.
 std::string_view counterpart_of(const catalog::AlarmDefinition& definition) {
     if (!is_burn_rate_alarm(definition) || !definition.name.ends_with(": fast burn") ||
-        dimension(definition.labels, "service").empty())
+        model::value_of(definition.labels, "service").empty())
         return {};
     return definition.expression.find("outcome=\"error\"") != std::string::npos ? SERVICE_ERRORS : SERVICE_LATENCY;
 }
@@ -219,9 +214,9 @@ class Causes::Index {
         const auto siblings = built_in_.at(key).alarms.equal_range(host);
         return std::any_of(siblings.first, siblings.second, [&](const auto& entry) {
             const model::Alarm& other = *entry.second;
-            const std::string_view path = dimension(other.labels, "mountpoint");
-            const bool reports = dimension(other.labels, "device") == device &&
-                                 dimension(other.labels, "instance") == alarm.labels.get("instance") &&
+            const std::string_view path = model::value_of(other.labels, "mountpoint");
+            const bool reports = model::value_of(other.labels, "device") == device &&
+                                 model::value_of(other.labels, "instance") == alarm.labels.get("instance") &&
                                  std::pair(path.size(), path) < std::pair(own.size(), own) &&
                                  (is_early || model::rings(other));
             if (reports && model::rings(other) && alarm.cause_id != nullptr) *alarm.cause_id = other.id;
@@ -264,10 +259,11 @@ class Causes::Index {
     /// A fast burn has already reported what the built-in alarm `key` would.
     [[nodiscard]] bool is_covered_by_burn(const ReviewedAlarm& effect, std::string_view key) const {
         for (const auto& [counterpart, burn] : fast_burns_) {
-            if (counterpart != key || dimension(burn->labels, "service") != effect.labels.get("service")) continue;
+            if (counterpart != key || model::value_of(burn->labels, "service") != effect.labels.get("service"))
+                continue;
             const model::Alarm* own = service_alarm_of(*burn, key);
-            if (own != nullptr && dimension(own->labels, "environment") == effect.labels.get("environment") &&
-                dimension(own->labels, "service_namespace") == effect.labels.get("service_namespace") &&
+            if (own != nullptr && model::value_of(own->labels, "environment") == effect.labels.get("environment") &&
+                model::value_of(own->labels, "service_namespace") == effect.labels.get("service_namespace") &&
                 evidence_.notifies_receivers_of(*burn, *own) && explains(*burn, effect, COINCIDENCE_MS))
                 return true;
         }
@@ -330,11 +326,11 @@ class Causes::Index {
         const auto is_related = [&](std::string_view key, const std::string& host, const model::Alarm& cause) {
             if (key == HOST_DOWN)
                 return std::ranges::any_of(nodes, [&](const std::string& one) { return resolve(one) == host; });
-            if (dimension(cause.labels, "cluster") != effect.labels.get("cluster")) return false;
-            const std::string failed_node(dimension(cause.labels, "node"));
+            if (model::value_of(cause.labels, "cluster") != effect.labels.get("cluster")) return false;
+            const std::string failed_node(model::value_of(cause.labels, "node"));
             if (key == KUBE_NODE) return failed_node == node || nodes.contains(failed_node);
             const auto matches = [&](std::string_view name) {
-                return dimension(cause.labels, name) == owner.get(name);
+                return model::value_of(cause.labels, name) == owner.get(name);
             };
             return matches("namespace") && matches("workload") && matches("pod");
         };
@@ -359,7 +355,7 @@ class Causes::Index {
     [[nodiscard]] const model::Alarm* service_alarm_of(const model::Alarm& burn, std::string_view key) const {
         for (const auto& entry : built_in_.at(key).alarms) {
             const auto matches = [&](std::string_view name) {
-                return dimension(burn.labels, name) == dimension(entry.second->labels, name);
+                return model::value_of(burn.labels, name) == model::value_of(entry.second->labels, name);
             };
             if (std::ranges::all_of(SERVICE_IDENTITY, matches)) return entry.second;
         }
@@ -397,7 +393,7 @@ class Causes::Index {
         if (effect.since_ms - cause.started_ms > (is_onset_known ? window_ms : std::max(window_ms, UNKNOWN_ONSET_MS)))
             return false;
         const bool is_related = std::ranges::all_of(IDENTITY_LABELS, [&](std::string_view name) {
-            const std::string_view of_cause = dimension(cause.labels, name);
+            const std::string_view of_cause = model::value_of(cause.labels, name);
             const std::string_view of_effect = effect.labels.get(name);
             return of_cause.empty() || of_effect.empty() || of_cause == of_effect;
         });

@@ -20,7 +20,6 @@ void ShardBackupComponent::start() {
 // A server outside the consumer group may be a restored copy, whose backups would displace those of the bucket's owner.
 void ShardBackupComponent::tick() {
     const Status done = shared_.leadership.leads_now() && node_->has_joined() ? back_up_if_due() : Status();
-    is_failing_ = !done.ok();
     shard::shard_backup_failing.set(done.ok() ? 0 : 1);
     if (!done.ok() && !aborted_->wait(0))
         log_warn("shard", "the scheduled backup has failed; retrying", {{"error", done.error().message}});
@@ -57,7 +56,7 @@ Status ShardBackupComponent::back_up_if_due() {
 }
 
 void ShardBackupComponent::add_status(api::StatusFacts& out) const {
-    if (is_failing_)
+    if (shard::shard_backup_failing.value() != 0)
         out.problems.push_back({true, "The scheduled backup to shards.bucket is failing; see this node's log.",
                                 model::HealthCheck::backups});
 }

@@ -4,7 +4,7 @@
 #include "app/components/shards.h"
 #include "base/event_flag.h"
 
-#include <atomic>
+#include <optional>
 
 namespace belfry::app {
 
@@ -27,7 +27,6 @@ class ShardBackupComponent final : public Component {
     const shard::ShardNode* const node_;  // null without shards
     Snapshots& snapshots_;
     std::optional<EventFlag> aborted_;
-    std::atomic<bool> is_failing_{false};
     std::optional<Periodic> thread_;
 };
 

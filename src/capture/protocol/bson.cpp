@@ -1,5 +1,6 @@
 #include "capture/protocol/bson.h"
 
+#include "base/hex.h"
 #include "capture/protocol/row_text.h"
 
 #include <bit>
@@ -186,9 +187,9 @@ void BsonJson::write_value(const BsonElement& element, int depth) {
             return;
         case BsonType::date: json_.begin_object().field("$date", in.signed_le(8)).end_object(); return;
         case BsonType::timestamp: json_.begin_object().field("$timestamp", in.le(8) >> 32).end_object(); return;
-        case BsonType::object_id: return wrap("$oid", hex_digits(element.value));
-        case BsonType::decimal128: return wrap("$decimal128", hex_digits(element.value));
-        case BsonType::binary: return wrap("$binary", hex_digits(element.value.substr(0, room())));
+        case BsonType::object_id: return wrap("$oid", hex_encode(element.value));
+        case BsonType::decimal128: return wrap("$decimal128", hex_encode(element.value));
+        case BsonType::binary: return wrap("$binary", hex_encode(element.value.substr(0, room())));
         case BsonType::regex: return wrap("$regex", element.value);
         default: json_.null();
     }

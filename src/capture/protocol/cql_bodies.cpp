@@ -1,5 +1,6 @@
 #include "capture/protocol/cql_bodies.h"
 
+#include "base/hex.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "capture/protocol/row_text.h"
@@ -17,7 +18,7 @@ SqlStatement read_cql_statement(FieldReader& in, const ParserOptions& options) {
 PreparedStatement read_cql_prepared(FieldReader& in, PreparedStatements& statements, const ParserOptions& options) {
     const std::string_view id = read_cql_string(in);
     const PreparedStatement* known = statements.find(id);
-    return known != nullptr ? *known : PreparedStatement{statement_prepared_earlier(hex_digits(id), options)};
+    return known != nullptr ? *known : PreparedStatement{statement_prepared_earlier(hex_encode(id), options)};
 }
 
 /// Decodes numbers, timestamps, booleans and UUIDs. Other values stay as they are.

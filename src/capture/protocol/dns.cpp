@@ -151,7 +151,7 @@ class DnsParser final : public Parser, private FrameFormat {
         if (!fits && !echoed) std::ignore = pending_.take(header.id);  // unreadable, but not a timeout
         if (!fits) return sink.count_discarded();
         if (dns_type_name(asked->type).ends_with("XFR")) transfer_id_ = header.id;
-        header.extended_rcode = dns_extended_rcode(frame.bytes, echoed ? echoed->end : DnsHeader::BYTES);
+        header.extended_rcode = dns_extended_rcode(frame.bytes, header, echoed ? echoed->end : DnsHeader::BYTES);
 
         const std::string texts[] = {
             DnsHeader::parse(query->text).json(), asked->json(), header.json(),

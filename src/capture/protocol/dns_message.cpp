@@ -111,9 +111,8 @@ std::string DnsQuestion::json() const {
     return out.end_array().end_object().take();
 }
 
-uint8_t dns_extended_rcode(std::string_view message, size_t records_at) {
+uint8_t dns_extended_rcode(std::string_view message, const DnsHeader& header, size_t records_at) {
     constexpr uint16_t TYPE_OPT = 41;
-    const DnsHeader header = DnsHeader::parse(message);
     if (header.answers > 0 || header.additionals == 0) return 0;  // an error has no answers
     FieldReader reader(message);
     reader.bytes(records_at);

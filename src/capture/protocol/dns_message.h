@@ -41,7 +41,7 @@ struct DnsQuestion {
 };
 
 /// From the OPT record (RFC 6891, 6.1.3), or 0. `records_at` is the end of the question section.
-[[nodiscard]] uint8_t dns_extended_rcode(std::string_view message, size_t records_at);
+[[nodiscard]] uint8_t dns_extended_rcode(std::string_view message, const DnsHeader& header, size_t records_at);
 
 /// The mnemonic of a record type, or "OTHER".
 [[nodiscard]] std::string_view dns_type_name(uint16_t type);

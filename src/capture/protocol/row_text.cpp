@@ -1,6 +1,7 @@
 #include "capture/protocol/row_text.h"
 
 #include "base/ascii.h"
+#include "base/hex.h"
 #include "base/utf8.h"
 #include "capture/path_secrets.h"
 
@@ -91,22 +92,12 @@ std::string limit_value(std::string_view bytes, size_t limit, bool truncated) {
     const bool whole = bytes.size() <= limit && !truncated;
     if (!is_binary_value(whole ? bytes : without_split_character(bytes.substr(0, limit))))
         return limit_text(bytes, limit, truncated);
-    return limit_text("\\x" + hex_digits(bytes.substr(0, limit / 2)), limit, truncated || bytes.size() > limit / 2);
+    return limit_text("\\x" + hex_encode(bytes.substr(0, limit / 2)), limit, truncated || bytes.size() > limit / 2);
 }
 
 void shorten_for_backlog(std::string& text, const PendingRequests& pending) {
     const size_t limit = pending.text_limit(text.size());
     if (text.size() > limit + TRUNCATED_SUFFIX.size()) text = limit_text(text, limit);
-}
-
-std::string hex_digits(std::string_view bytes) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string out;
-    for (const char c : bytes) {
-        out += digits[static_cast<uint8_t>(c) >> 4];
-        out += digits[static_cast<uint8_t>(c) & 15];
-    }
-    return out;
 }
 
 bool is_printable(std::string_view text) {

@@ -2,6 +2,7 @@
 
 #include "capture/protocol/parser.h"
 #include "capture/protocol/pending_requests.h"
+#include "table/truncation.h"
 
 #include <initializer_list>
 #include <string>
@@ -11,7 +12,7 @@ namespace belfry::capture {
 
 // What the database and messaging parsers share to fill their columns.
 
-inline constexpr std::string_view TRUNCATED_SUFFIX = "... [TRUNCATED]";
+using table::TRUNCATED_SUFFIX;
 inline constexpr std::string_view REDACTED_VALUE = "[token]";
 /// Stands for unreadable data in a body.
 inline constexpr std::string_view BINARY_TEXT = "[binary]";
@@ -31,7 +32,6 @@ inline constexpr size_t ROW_TEXT_BYTES_MAX = 4 << 10;
 [[nodiscard]] std::string limit_value(std::string_view bytes, size_t limit, bool truncated = false);
 /// Truncates the plain text of a request that is about to join a backlog.
 void shorten_for_backlog(std::string& text, const PendingRequests& pending);
-[[nodiscard]] std::string hex_digits(std::string_view bytes);
 
 /// Whether all bytes are visible ASCII characters or spaces.
 [[nodiscard]] bool is_printable(std::string_view text);

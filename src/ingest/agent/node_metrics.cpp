@@ -8,13 +8,6 @@
 namespace belfry::ingest::agent {
 namespace {
 
-/// Even under the host's root, /proc reports the container's hostname.
-host::HostIdentity identity_of_node(const host::HostReader& reader, const host::HostConfig& config) {
-    host::HostIdentity out = reader.identity();
-    if (!config.root.empty() && !config.instance.empty()) out.node_name = config.instance;
-    return out;
-}
-
 /// Empty when no usable value is left.
 std::string dimension_value(std::string_view text) {
     text = text.substr(0, monasca::TEXT_CHARACTERS_MAX);
@@ -30,7 +23,7 @@ class NodeCheck final : public Check {
     NodeCheck(Clock& clock, const host::HostConfig& config)
         : clock_(clock),
           reader_(config.root),
-          mapper_(identity_of_node(reader_, config), config.instance),
+          mapper_(host::identity_of_node(reader_, config), config.instance),
           processes_(config.root + "/proc", config.processes_top) {}
 
     Status run(Measurements& out) override {

@@ -1,5 +1,6 @@
 #include "ingest/fluent/login.h"
 
+#include "base/hex.h"
 #include "codec/msgpack.h"
 
 #include <openssl/crypto.h>
@@ -7,6 +8,7 @@
 #include <openssl/rand.h>
 
 #include <array>
+#include <span>
 
 namespace belfry::ingest::fluent {
 namespace {
@@ -31,10 +33,7 @@ std::string Login::digest(std::string_view salt, std::string_view host) const {
     unsigned size = 0;
     INVARIANT(EVP_Digest(said.data(), said.size(), bytes.data(), &size, EVP_sha512(), nullptr) == 1,
               "SHA-512 needs memory alone");
-    std::string out;
-    for (unsigned i = 0; i < size; ++i)
-        out += fmt::format("{:02x}", bytes[i]);
-    return out;
+    return hex_encode(std::span(bytes).first(size));
 }
 
 /// ["PING", host, salt, digest, user, password] -> ["PONG", known, reason, host, digest]

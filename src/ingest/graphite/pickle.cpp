@@ -1,6 +1,7 @@
 #include "ingest/graphite/pickle.h"
 
 #include "base/bytes.h"
+#include "base/hex.h"
 #include "base/number.h"
 #include "base/utf8.h"
 
@@ -54,13 +55,9 @@ double signed_number(std::string_view raw) {
 std::optional<uint32_t> hex(std::string_view digits) {
     uint32_t out = 0;
     for (const char c : digits) {
-        const auto lower = static_cast<char>(c | 0x20);
-        if (c >= '0' && c <= '9')
-            out = out << 4 | static_cast<uint32_t>(c - '0');
-        else if (lower >= 'a' && lower <= 'f')
-            out = out << 4 | static_cast<uint32_t>(lower - 'a' + 10);
-        else
-            return std::nullopt;
+        const int digit = hex_digit_value(c);
+        if (digit < 0) return std::nullopt;
+        out = out << 4 | static_cast<uint32_t>(digit);
     }
     return out;
 }

@@ -13,6 +13,10 @@ HostIdentity under_instance_name(HostIdentity identity, const std::string& insta
 
 }  // namespace
 
+HostIdentity identity_of_node(const HostReader& reader, const HostConfig& config) {
+    return under_instance_name(reader.identity(), config.root.empty() ? "" : config.instance);
+}
+
 HostCollector::HostCollector(
     Clock& clock, HostConfig config, MetricSink sink, ReceiverStats& stats, std::function<uint64_t()> received_total)
     : clock_(clock),
@@ -21,8 +25,7 @@ HostCollector::HostCollector(
       stats_(stats),
       received_total_(std::move(received_total)),
       reader_(config_.root),
-      // Even under the host's root, /proc reports the container's hostname.
-      identity_(under_instance_name(reader_.identity(), config_.root.empty() ? "" : config_.instance)),
+      identity_(identity_of_node(reader_, config_)),
       mapper_(identity_, config_.instance.empty() ? identity_.node_name : config_.instance, config_.job),
       processes_(config_.root + "/proc", config_.processes_top),
       live_(under_instance_name(identity_, config_.instance)) {}

@@ -26,6 +26,9 @@ struct HostConfig {
     std::string job = "host";
 };
 
+/// Even under the host's root, /proc reports the container's hostname, so `config.instance` replaces it there.
+[[nodiscard]] HostIdentity identity_of_node(const HostReader& reader, const HostConfig& config);
+
 /// Reads this host once a second on a thread of its own: into memory for the live page, and every `store_interval_ms`
 /// into the log.
 class HostCollector {

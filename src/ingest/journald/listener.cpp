@@ -1,13 +1,12 @@
 #include "ingest/journald/listener.h"
 
+#include "base/hex.h"
 #include "base/number.h"
 #include "ingest/http_answer.h"
 #include "ingest/journald/map.h"
 #include "ingest/logs/line_answer.h"
 
-#include <poll.h>
 #include <pthread.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 namespace belfry::ingest::journald {
@@ -23,7 +22,7 @@ int64_t us_of(std::string_view cursor) {
     int64_t us = 0;
     if (at == std::string_view::npos) return us;
     for (const char c : cursor.substr(at + 3)) {
-        const int digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+        const int digit = hex_digit_value(c);
         if (digit < 0 || us > INT64_MAX / 32) break;
         us = us * 16 + digit;
     }
@@ -32,14 +31,12 @@ int64_t us_of(std::string_view cursor) {
 
 }  // namespace
 
-JournalReader::JournalReader(JournaldConfig config, const Parts& parts)
-    : config_(std::move(config)), parts_(parts), wake_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+JournalReader::JournalReader(JournaldConfig config, const Parts& parts) : config_(std::move(config)), parts_(parts) {
     parts_.stats.set_listens_on(config_.command.empty() ? "off" : "local systemd journal");
 }
 
 JournalReader::~JournalReader() {
     stop();
-    ::close(wake_fd_);
 }
 
 bool JournalReader::can_read(const JournaldConfig& config) {
@@ -55,13 +52,12 @@ void JournalReader::start() {
 
 void JournalReader::stop() {
     if (!thread_.joinable()) return;
-    (void)::eventfd_write(wake_fd_, 1);
+    stopping_.raise();
     thread_.join();
 }
 
 bool JournalReader::pause(int64_t ms) const {
-    pollfd wait{wake_fd_, POLLIN, 0};
-    return ::poll(&wait, 1, static_cast<int>(ms)) == 0;
+    return !stopping_.wait(ms);
 }
 
 std::vector<std::string> JournalReader::arguments() {
@@ -100,7 +96,7 @@ bool JournalReader::follow(const Child& child) {
     Written written = Written::done;
     while (true) {
         Child::Read read = Child::Read::nothing;
-        if (written != Written::later) read = child.read(waiting, WRITE_BYTES_MAX, wake_fd_, PAUSE_MS_MAX);
+        if (written != Written::later) read = child.read(waiting, WRITE_BYTES_MAX, stopping_.fd(), PAUSE_MS_MAX);
         if (read == Child::Read::ended) return wrote;
         wrote = wrote || read == Child::Read::some;
         if (!waiting.empty()) written = write(waiting);

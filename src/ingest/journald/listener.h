@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/event_flag.h"
 #include "http/router.h"
 #include "ingest/journald/child.h"
 #include "ingest/journald/journald_config.h"
@@ -63,7 +64,7 @@ class JournalReader {
         size_t bytes = 0;
     };
     std::optional<Taken> taken_;  // nobody knows yet whether the log has it
-    const int wake_fd_;           // can be read once this is to stop
+    EventFlag stopping_;
     std::thread thread_;
 };
 

@@ -30,10 +30,11 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
                                                          const RecordIntake::Send& send,
                                                          std::string_view installation,
                                                          Failing failing,
-                                                         const std::string& group) {
+                                                         std::string_view group) {
     belfry::kafka::ClientSettings required = {{"enable.auto.commit", "false"}};
     // Entries that share a topic may also share their properties, and would then split its partitions.
-    if (group != "belfry") required.emplace_back("group.id", fmt::format("{}-{}", group, installation));
+    if (group != belfry::kafka::INGESTION_GROUP)
+        required.emplace_back("group.id", fmt::format("{}-{}", group, installation));
     const std::string entry =
         fmt::format("{} {} {} {}", intake.tenant, intake.as, intake.topic, intake.external.brokers);
     std::unique_ptr<ExternalFeed> out(new ExternalFeed(
@@ -51,7 +52,7 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
     out->client_ = TRY(
         belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, required,
                                    {{"client.id", "belfry"},
-                                    {"group.id", group},
+                                    {"group.id", std::string(group)},
                                     {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},
                                     {"auto.offset.reset", "earliest"},
                                     belfry::kafka::BRIDGE_RECONNECT_BACKOFF,

@@ -3,6 +3,7 @@
 #include "ingest/kafka/record_intake.h"
 #include "kafka/bridge_checkpoint.h"
 #include "kafka/client/external_client.h"
+#include "kafka/group_admin.h"
 
 #include <atomic>
 #include <map>
@@ -20,12 +21,13 @@ class ExternalFeed {
     using Failing = std::function<void(const std::string& error)>;
     /// The broker, `send` and the intake outlive it. `installation` tells this Belfry from others, so that it has its
     /// partitions back at once after a restart.
-    [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(belfry::kafka::Broker& broker,
-                                                                    const belfry::kafka::TopicIntake& intake,
-                                                                    const RecordIntake::Send& send,
-                                                                    std::string_view installation,
-                                                                    Failing failing = nullptr,
-                                                                    const std::string& group = "belfry");
+    [[nodiscard]] static Result<std::unique_ptr<ExternalFeed>> open(
+        belfry::kafka::Broker& broker,
+        const belfry::kafka::TopicIntake& intake,
+        const RecordIntake::Send& send,
+        std::string_view installation,
+        Failing failing = nullptr,
+        std::string_view group = belfry::kafka::INGESTION_GROUP);
     ~ExternalFeed();
     ExternalFeed(const ExternalFeed&) = delete;
     ExternalFeed& operator=(const ExternalFeed&) = delete;

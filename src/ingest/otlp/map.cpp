@@ -1,6 +1,7 @@
 #include "ingest/otlp/map.h"
 
 #include "base/bytes.h"
+#include "base/hex.h"
 #include "codec/protobuf.h"
 #include "ingest/otlp/value.h"
 
@@ -20,16 +21,6 @@ constexpr uint32_t SUM = 7;
 constexpr uint32_t HISTOGRAM = 9;
 constexpr uint32_t EXPONENTIAL = 10;
 constexpr uint32_t SUMMARY = 11;
-
-std::string hex(std::string_view bytes) {
-    constexpr std::string_view DIGITS = "0123456789abcdef";
-    std::string out;
-    for (const char c : bytes) {
-        out.push_back(DIGITS[static_cast<uint8_t>(c) >> 4]);
-        out.push_back(DIGITS[static_cast<uint8_t>(c) & 15]);
-    }
-    return out;
-}
 
 model::MetricType type_of(Kind kind) {
     switch (kind) {
@@ -406,8 +397,8 @@ Status MetricsMapper::map_number(Context& c, const Metric& metric, std::string_v
 void MetricsMapper::add_exemplars(Context& c, const Point&) {
     for (const ExemplarPoint& exemplar : exemplars_) {
         model::LabelsBuilder labels;
-        const std::string trace = hex(exemplar.trace_id);
-        const std::string span = hex(exemplar.span_id);
+        const std::string trace = hex_encode(exemplar.trace_id);
+        const std::string span = hex_encode(exemplar.span_id);
         labels.set("trace_id", trace).set("span_id", span);
         size_t bytes = trace.size() + span.size() + 15;
         for (const std::string_view attribute : exemplar.attributes) {

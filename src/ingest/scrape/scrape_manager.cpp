@@ -6,9 +6,6 @@
 #include "ingest/scrape/monitor_watch.h"
 #include "ingest/scrape/stats.h"
 
-#include <sys/eventfd.h>
-#include <unistd.h>
-
 namespace belfry::ingest::scrape {
 
 constexpr int64_t POOL_ERROR_GRACE_MS = 45'000;  // longer than one DNS refresh at the default interval
@@ -36,18 +33,16 @@ struct ScrapeManager::Pool {
 
 ScrapeManager::ScrapeManager(Parts parts)
     : parts_(std::move(parts)), informers_(std::make_unique<kubernetes::Informers>(parts_.clock)) {
-    cancel_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     scraper_ = std::make_unique<Scraper>(Scraper::Parts{.clock = parts_.clock,
                                                         .config = parts_.config,
                                                         .sink = parts_.sink,
                                                         .stats = parts_.stats,
-                                                        .cancel_fd = cancel_fd_,
+                                                        .cancel_fd = canceled_.fd(),
                                                         .patience_ms = PATIENCE_MS});
 }
 
 ScrapeManager::~ScrapeManager() {
     stop();
-    if (cancel_fd_ >= 0) ::close(cancel_fd_);
 }
 
 int64_t ScrapeManager::next_turn_ms(int64_t now_ms, int64_t interval_ms, uint64_t spread) {
@@ -159,7 +154,7 @@ void ScrapeManager::set_pools(Markers markers) {
 }
 
 bool ScrapeManager::refresh(Discovery& discovery, const Pool& pool) {
-    return discovery.refresh(parts_.clock, pool.job->name, cancel_fd_);
+    return discovery.refresh(parts_.clock, pool.job->name, canceled_.fd());
 }
 
 // The targets that the discoveries of a pool come to now; known ones go on. Under reload_mutex_ only: relabeling
@@ -268,7 +263,7 @@ void ScrapeManager::stop() {
         if (std::exchange(stopping_, true)) return;
         work_.clear();
     }
-    ::eventfd_write(cancel_fd_, 1);
+    canceled_.raise();
     turn_wake_.notify_all();
     work_wake_.notify_all();
     look_wake_.notify_all();

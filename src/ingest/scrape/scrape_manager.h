@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/event_flag.h"
 #include "ingest/scrape/monitor_coverage.h"
 #include "ingest/scrape/scraper.h"
 
@@ -129,7 +130,7 @@ class ScrapeManager {
     void join_finished(std::unique_lock<std::mutex>& lock);
 
     Parts parts_;
-    int cancel_fd_ = -1;
+    EventFlag canceled_;
     std::unique_ptr<Scraper> scraper_;
 
     std::mutex reload_mutex_;  // one reload or look at a time; taken before mutex_; guards the members up to mutex_

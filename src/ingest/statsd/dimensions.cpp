@@ -1,5 +1,6 @@
 #include "ingest/statsd/dimensions.h"
 
+#include "base/hex.h"
 #include "base/utf8.h"
 
 namespace belfry::ingest::statsd {
@@ -7,13 +8,6 @@ namespace {
 
 Error malformed(std::string_view what) {
     return make_error(Code::invalid, "dimensions must look like {{'name': 'value'}}: {}", what);
-}
-
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
 }
 
 class Reader {
@@ -107,7 +101,7 @@ class Reader {
     Status code_point(size_t digits, std::string& out) {
         uint32_t value = 0;
         for (size_t i = 0; i < digits; ++i) {
-            const int digit = hex_digit(peek());
+            const int digit = hex_digit_value(peek());
             if (digit < 0 || value > 0x10FFFF) return malformed("escape sequence is not a valid character");
             value = value << 4 | static_cast<uint32_t>(digit);
             ++at_;

@@ -1,6 +1,7 @@
 #include "ingest/traces/span_check.h"
 
 #include "base/duration.h"
+#include "base/hex.h"
 #include "base/utf8.h"
 
 namespace belfry::ingest {
@@ -77,10 +78,7 @@ std::string show_span(const model::SpanBatch& batch, const model::Span& span) {
     std::string out = fmt::format("\"{}\"", cut(span.name));
     for (const model::Attribute& attribute : batch.attributes_of(batch.resource_of(span).attributes))
         if (attribute.key == "service.name") out += fmt::format(" of {}", cut(attribute.value.text));
-    out += ", trace ";
-    for (const uint8_t byte : span.trace_id)
-        out += fmt::format("{:02x}", byte);
-    return out;
+    return out + ", trace " + hex_encode(span.trace_id);
 }
 
 }  // namespace belfry::ingest

@@ -1,5 +1,6 @@
 #include "query/promql/literal.h"
 
+#include "base/hex.h"
 #include "base/number.h"
 #include "base/utf8.h"
 
@@ -20,13 +21,6 @@ bool is_digit(char c) {
 }
 bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-int digit_value(char c) {
-    if (is_digit(c)) return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return 16;
 }
 
 std::optional<double> parse_integer(std::string_view digits, int base) {
@@ -77,7 +71,7 @@ Status append_escape(std::string_view text, size_t* i, char quote_mark, std::str
     }
     for (; digits > 0; --digits) {
         if (*i >= text.size()) return make_error(Code::invalid, "escape sequence not terminated");
-        const auto digit = static_cast<uint32_t>(digit_value(text[*i]));
+        const auto digit = static_cast<uint32_t>(hex_digit_value(text[*i]));
         if (digit >= base)
             return make_error(Code::invalid, "illegal character {} in escape sequence", quote(text.substr(*i, 1)));
         value = value * base + digit;

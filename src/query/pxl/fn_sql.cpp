@@ -3,6 +3,7 @@
 #include "base/number.h"
 #include "model/sql_lexer.h"
 #include "query/pxl/row_function.h"
+#include "table/truncation.h"
 
 namespace belfry::pxl {
 namespace {
@@ -44,8 +45,7 @@ bool is_value(const SqlToken& token) {
 
 /// The truncation marker, if the statement was cut within this string or comment.
 string_view truncation_within(const SqlToken& token, string_view rest) {
-    constexpr string_view MARKER = "... [TRUNCATED]";
-    return rest.empty() && token.text.ends_with(MARKER) ? MARKER : "";
+    return rest.empty() && token.text.ends_with(table::TRUNCATED_SUFFIX) ? table::TRUNCATED_SUFFIX : "";
 }
 
 /// Recognizes the numbered names that drivers generate for prepared statements, savepoints and cursors.

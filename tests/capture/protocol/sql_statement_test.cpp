@@ -1,4 +1,5 @@
 #include "capture/protocol/sql_statement.h"
+#include "base/hex.h"
 
 #include "capture/protocol/prepared_statements.h"
 #include "capture/protocol/row_text.h"
@@ -132,7 +133,7 @@ TEST_CASE("SQL: escapes and hexadecimal digits do not hide a secret") {
     const auto text_of = [](const std::string& sql) {
         return read_sql_statement(sql, false, SqlDialect::mysql, {}).text;
     };
-    const std::string digits = hex_digits(R"({"password":"a"})");
+    const std::string digits = hex_encode(std::string_view(R"({"password":"a"})"));
     for (const std::string& literal :
          std::vector<std::string>{"X'" + digits + "'", "0x" + digits, R"('{\"otp\":\"a\"}')",
                                   R"('a\n4111111111111111')", "_binary'\x81\xa5token\xa1z'"})
