@@ -15,8 +15,7 @@ QUIET = [x for s in ["host.enabled=false", "self.enabled=false"] for x in ("--se
 
 def call(server, method, path, body=None, want=200):
     """As the owner of the data directory."""
-    key = json.load(open(os.path.join(server.data, "server.json")))["key"]
-    headers = {"Authorization": "Bearer " + key, "Content-Type": "application/json"}
+    headers = {**server.admin(), "Content-Type": "application/json"}
     status, answer, _ = server.request(method, path, None if body is None else json.dumps(body), headers)
     check(status == want, f"{method} {path}: HTTP {status} {answer[:300]!r}")
     return json.loads(answer) if answer else None

@@ -6,7 +6,7 @@ import os
 import time
 
 from harness import Server, check, until
-from rules_test import admin, put, value
+from rules_test import put, value
 
 STEP_MS = 1000
 RULE = """groups:
@@ -31,7 +31,7 @@ def call(server, method, path, body=None):
         method,
         "/api/v1/belfry/" + path,
         body=json.dumps(body).encode() if body is not None else None,
-        headers={**admin(server), "Content-Type": "application/json"},
+        headers={**server.admin(), "Content-Type": "application/json"},
     )
     return status, json.loads(answer) if answer else None
 

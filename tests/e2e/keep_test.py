@@ -13,11 +13,6 @@ from harness import BINARY, Server, check
 NOW = int(time.time())
 
 
-def admin(server):
-    with open(os.path.join(server.data, "server.json")) as f:
-        return {"Authorization": "Bearer " + json.load(f)["key"]}
-
-
 def write(server, text):
     status, answer, _ = server.request("POST", "/api/v1/import/prometheus", text)
     check(status // 100 == 2, f"write: {status} {answer}")
@@ -43,32 +38,32 @@ def test_a_range_of_a_series_is_deleted_and_the_rest_stays_also_after_kill_9():
             "it needs the right",
         )
         path = path.replace('"', "%22").replace("{", "%7B").replace("}", "%7D")
-        check(s.request("POST", path, "", admin(s))[0] == 204, "deleted")
-        check(s.request("POST", "/api/v1/admin/tsdb/delete_series", "", admin(s))[0] == 400, "without match[]")
+        check(s.request("POST", path, "", s.admin())[0] == 204, "deleted")
+        check(s.request("POST", "/api/v1/admin/tsdb/delete_series", "", s.admin())[0] == 400, "without match[]")
         for _ in range(2):
             check(value(s, 'count_over_time(d{job="a"}[5m])') == 90, "ten samples are gone")
             check(value(s, 'count_over_time(d{job="b"}[5m])') == 100, "the other series is whole")
             s.kill()
             s.start()
-        check(s.request("POST", "/api/v1/admin/tsdb/clean_tombstones", "", admin(s))[0] == 204, "clean")
+        check(s.request("POST", "/api/v1/admin/tsdb/clean_tombstones", "", s.admin())[0] == 204, "clean")
         check(value(s, 'count_over_time(d{job="a"}[5m])') == 90, "as before")
 
 
 def test_a_snapshot_is_made_listed_restored_and_removed():
     with Server() as s:
         write(s, f"m 1 {NOW * 1000}\n")
-        status, answer, _ = s.request("POST", "/api/v1/admin/tsdb/snapshot", "", admin(s))
+        status, answer, _ = s.request("POST", "/api/v1/admin/tsdb/snapshot", "", s.admin())
         check(status == 200, answer)
         name = json.loads(answer)["data"]["name"]
-        listed = json.loads(s.request("GET", "/api/v1/belfry/snapshots", None, admin(s))[1])["snapshots"]
+        listed = json.loads(s.request("GET", "/api/v1/belfry/snapshots", None, s.admin())[1])["snapshots"]
         check([x["name"] for x in listed] == [name] and listed[0]["bytes"] > 0, listed)
         to = tempfile.mkdtemp(prefix="belfry-e2e-") + "/new"
         cli("restore", os.path.join(s.data, "snapshots", name), "--data", to)
         with Server(data=to) as r:
             check(value(r, "m") == 1, "the snapshot holds the sample")
         shutil.rmtree(os.path.dirname(to))
-        check(s.request("DELETE", "/api/v1/belfry/snapshots/" + name, None, admin(s))[0] == 204, "removed")
-        check(s.request("DELETE", "/api/v1/belfry/snapshots/..", None, admin(s))[0] in (400, 404), "no such name")
+        check(s.request("DELETE", "/api/v1/belfry/snapshots/" + name, None, s.admin())[0] == 204, "removed")
+        check(s.request("DELETE", "/api/v1/belfry/snapshots/..", None, s.admin())[0] in (400, 404), "no such name")
 
 
 def test_a_backup_during_writes_holds_all_that_was_acknowledged_before_it():

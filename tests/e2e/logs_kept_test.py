@@ -6,7 +6,6 @@ import time
 import urllib.parse
 
 from harness import Server, check
-from keep_test import admin
 from logs_test import QUIET, SECOND_NS, ask, lines_of, push
 
 # Everything that takes minutes and hours otherwise.
@@ -16,7 +15,7 @@ ROUNDS = 4
 
 def delete(server, query, **params):
     path = "/loki/api/v1/delete?" + urllib.parse.urlencode({"query": query, "start": 0, **params})
-    return server.request("POST", path, headers=admin(server))
+    return server.request("POST", path, headers=server.admin())
 
 
 class Load:

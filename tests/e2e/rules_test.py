@@ -57,10 +57,6 @@ def flags(directory, *more):
     return [x for s in settings for x in ("--set", s)]
 
 
-def admin(server):
-    return {"Authorization": "Bearer " + json.load(open(os.path.join(server.data, "server.json")))["key"]}
-
-
 def test_rules_record_ring_and_follow_their_files():
     server = Server()
     directory = os.path.join(server.own_dir, "rules")
@@ -125,7 +121,7 @@ def test_rules_record_ring_and_follow_their_files():
         )
         # a wrong file is refused and shown, the rules go on
         put(f"{directory}/r.yml", "groups: 5\n")
-        status, body, _ = s.request("POST", "/-/reload", headers=admin(s))
+        status, body, _ = s.request("POST", "/-/reload", headers=s.admin())
         check(status == 400 and b"groups must be a list" in body, f"HTTP {status} {body}")
         check(s.request("POST", "/-/reload")[0] in (401, 403), "a reload is a change")
         check(len(rules(s)) == 3, "the rules before stay")

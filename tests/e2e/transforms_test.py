@@ -45,8 +45,7 @@ SPEC = (
 
 def test_a_tenants_transform_specs_are_kept_and_wrong_ones_refused_with_their_line():
     with Server() as s:
-        with open(s.data + "/server.json") as f:
-            key = {"Authorization": "Bearer " + json.load(f)["key"]}
+        key = s.admin()
         path = "/api/v1/belfry/transforms"
         put = lambda pre, specs: s.request(
             "PUT", path, json.dumps({"pre_transform_specs": pre, "transform_specs": specs}), key
