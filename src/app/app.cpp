@@ -6,8 +6,8 @@
 #include "app/components/cluster.h"
 #include "app/components/known_time.h"
 #include "app/greeting.h"
+#include "app/host_name.h"
 #include "app/memory.h"
-#include "app/node_name.h"
 #include "base/corruption.h"
 #include "base/log.h"
 #include "base/number.h"
@@ -56,7 +56,7 @@ struct App::Running {
           clock(machine, read_known_time(real_file_system(), data), kernel_clock_synchronised),
           receivers(clock),
           server{.version = std::string(VERSION),
-                 .node = cluster ? cluster->file.name : node_name(),
+                 .node = cluster ? cluster->file.name : host_name(loaded.config),
                  .address = loaded.config.server.listen,
                  .start_ms = clock.now_ms(),
                  .config = config_rows(loaded)} {}
@@ -126,10 +126,12 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
                                                                              .clock = clock,
                                                                              .config = loaded.config,
                                                                              .data = *data,
-                                                                             .host_name = node_name(),
+                                                                             .host_name = host_name(loaded.config),
                                                                              .stopped = stop_is_pending})
                                                           .prepare());
     forget_corruption_below(data->path());  // a repair may have replaced the files
+    if (const Status saved = HostName::of(loaded.config).save(real_file_system()); !saved.ok())
+        log_warn("app", "cannot save the host name", {{"error", saved.error().message}});
     config::Loaded in_effect = loaded;
     if (cluster) TRY(cluster::use_agreed_settings(in_effect, cluster->file.settings));
     in_effect = fit_to_memory(std::move(in_effect), memory_limit_bytes());

@@ -1,6 +1,6 @@
 #include "app/managed_agent.h"
 
-#include "app/node_name.h"
+#include "app/host_name.h"
 #include "base/log.h"
 #include "base/version.h"
 #include "http/connection_config.h"
@@ -11,7 +11,7 @@ namespace belfry::app {
 
 std::string agent_name(const config::Config& config) {
     if (!config.agent.hostname.empty()) return config.agent.hostname;
-    return config.host.instance.empty() ? node_name() : config.host.instance;
+    return config.host.instance.empty() ? host_name(config) : config.host.instance;
 }
 
 Status pin_server(const config::Config& config, std::string_view url) {

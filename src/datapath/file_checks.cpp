@@ -116,6 +116,7 @@ constexpr FileKind FILE_KINDS[] = {
     {"identity.key", whole_file<check_token_key>, Impact::data_loss},
     {"tls/*.pem", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"clock", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
+    {"hostname", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"transform.position", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"log_*.json", whole_file<check_text<TextFormat::json>>, Impact::recoverable},
     {"cluster.json", whole_file<check_text<TextFormat::json>>, Impact::recoverable},

@@ -47,8 +47,8 @@ Keys<HttpConfig> http_keys() {
                   "Maximum PING, SETTINGS, PRIORITY and empty DATA frames per minute on an HTTP/2 connection; "
                   "exceeding it closes the connection."),
         list_key("http.hosts", "host names", &HttpConfig::hosts,
-                 "Host names that clients may use for this server, in addition to localhost and IP addresses; others "
-                 "are rejected to prevent DNS rebinding."),
+                 "Host names that clients may use for this server, in addition to localhost, IP addresses and, for "
+                 "remote clients, names without a dot; others are rejected to prevent DNS rebinding."),
     };
 }
 

@@ -350,8 +350,11 @@ bool Dispatcher::is_from_here(const Job& job, const Request& request) const {
 }
 
 std::optional<Response> Dispatcher::check_origin(const Job& job, const Request& request) const {
+    // A container cannot know its own names. Only the local network can rebind a name without a domain, and it can
+    // already reach a server that has remote clients.
+    const bool is_network_alias = job.local_peer == nullptr && names_single_label(job.head.authority);
     // only HTTP/1.0 may leave Host out, and no browser speaks that
-    if (!job.head.authority.empty() && !hosts_.serves(job.head.authority)) {
+    if (!job.head.authority.empty() && !is_network_alias && !hosts_.serves(job.head.authority)) {
         return refuse(
             "host", 403, "forbidden",
             fmt::format("unknown host {}; add it to http.hosts if it is yours", job.head.authority.substr(0, 100)));

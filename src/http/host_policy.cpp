@@ -49,6 +49,11 @@ bool names_loopback(std::string_view authority) {
            host == "0.0.0.0" || host == "::";
 }
 
+bool names_single_label(std::string_view authority) {
+    const std::string_view host = host_of(authority);
+    return !host.empty() && host.find('.') == std::string_view::npos;
+}
+
 bool origin_fits(std::string_view origin, std::string_view authority) {
     for (const auto& [scheme, port] :
          {std::pair<std::string_view, std::string_view>{"http://", ":80"}, {"https://", ":443"}}) {

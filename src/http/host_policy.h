@@ -25,6 +25,9 @@ class HostPolicy {
 /// (HTTP/1.0)? What a proxy passes on often keeps the name or address by which others came.
 [[nodiscard]] bool names_loopback(std::string_view authority);
 
+/// Does a Host header have a name without a domain, such as the name of a container or a Compose service?
+[[nodiscard]] bool names_single_label(std::string_view authority);
+
 /// Does an Origin header name the same site as Host? "null" never does.
 [[nodiscard]] bool origin_fits(std::string_view origin, std::string_view authority);
 

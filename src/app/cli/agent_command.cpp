@@ -2,8 +2,8 @@
 #include "app/agent_checks.h"
 #include "app/cli/commands.h"
 #include "app/cli/stop_signals.h"
+#include "app/host_name.h"
 #include "app/managed_agent.h"
-#include "app/node_name.h"
 #include "base/log.h"
 #include "config/load.h"
 #include "http/connection_config.h"
@@ -72,6 +72,7 @@ Outcome agent_command(const config::CommandLine& line) {
     if (const Status pinned = pin_server(loaded->config, line.to); !pinned.ok()) return failed(pinned.error());
     AgentConfig agent = loaded->config.agent;
     agent.system_metrics = true;
+    if (agent.hostname.empty()) agent.hostname = host_name(loaded->config);
     auto to = sender_config(line, agent);
     if (!to.ok()) return failed(to.error());
     std::vector<std::string> warnings;
@@ -85,7 +86,7 @@ Outcome agent_command(const config::CommandLine& line) {
     if (!checks.ok()) return failed(checks.error());
     // A Monasca server has no use for node_exporter's names.
     if (ingest::host::HostConfig host = loaded->config.host; host.enabled && to->url.ends_with(BELFRY_MONASCA_PATH)) {
-        if (host.instance.empty()) host.instance = agent.hostname.empty() ? node_name() : agent.hostname;
+        if (host.instance.empty()) host.instance = agent.hostname;
         checks->push_back({"node", "host.enabled", std::min(agent.interval_ms, NODE_INTERVAL_MS_MAX),
                            make_node_check(system_clock(), host)});
     }

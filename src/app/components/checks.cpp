@@ -9,7 +9,7 @@ namespace belfry::app {
 Status CheckComponent::open() {
     std::vector<std::string> warnings;
     auto config = shared_.config.agent;
-    if (shared_.cluster != nullptr && config.hostname.empty()) config.hostname = shared_.server.node;
+    if (config.hostname.empty()) config.hostname = shared_.server.node;
     if (files_ != nullptr) {
         config.checks_file = files_->path("agent.checks_file", config.checks_file);
         config.checks_dir = files_->path("agent.checks_dir", config.checks_dir);

@@ -1,6 +1,7 @@
 #include "app/components/collectors.h"
 
 #include "app/components/forwarding.h"
+#include "app/node_name.h"
 
 namespace belfry::app {
 namespace {
@@ -19,8 +20,9 @@ Status CollectorComponent::open() {
         return forwarding_ == nullptr ? metrics_.sink(id) : forwarding_->with_bypass(metrics_.sink(id), id == "host");
     };
     auto config = shared_.config.host;
-    // machines of a cluster may have the same host name, its nodes have not
-    if (shared_.cluster != nullptr && config.instance.empty()) config.instance = shared_.server.node;
+    // The kernel's host name may not be unique in a cluster, nor stable in a container.
+    const bool has_own_name = shared_.cluster != nullptr || shared_.server.node != node_name();
+    if (has_own_name && config.instance.empty()) config.instance = shared_.server.node;
     host_.emplace(shared_.clock, config, sink("host"), shared_.receivers.add("host", "This host", "this machine"),
                   [this] { return received_samples(shared_.receivers); });
     host_facts_.emplace(host_->live());

@@ -1,6 +1,7 @@
 #include "app/components/socket_receivers.h"
 
 #include "app/exposure.h"
+#include "app/host_name.h"
 #include "cluster/forwarding/node_label.h"
 #include "cluster/startup.h"
 #include "ingest/statsd/stats.h"
@@ -21,7 +22,9 @@ Status SocketReceiverComponent::listen() {
     // The first node keeps the series that it wrote before it was part of a cluster.
     if (shared_.cluster != nullptr && shared_.cluster->file.node != 1)
         statsd_sink = cluster::with_node_label(std::move(statsd_sink), shared_.server.node);
-    statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, shared_.config.statsd, std::move(statsd_sink),
+    auto statsd = shared_.config.statsd;
+    if (statsd.hostname == "auto") statsd.hostname = host_name(shared_.config);
+    statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, statsd, std::move(statsd_sink),
                                                        shared_.receivers.add("statsd", "statsd", "")));
     jaeger_ = TRY(ingest::jaeger::open_agent(shared_.clock, shared_.config.jaeger, traces_.sink(),
                                              shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));

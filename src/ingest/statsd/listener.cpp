@@ -4,19 +4,7 @@
 #include "base/utf8.h"
 #include "ingest/http_answer.h"
 
-#include <unistd.h>
-
 namespace belfry::ingest::statsd {
-namespace {
-
-StatsdConfig with_hostname(StatsdConfig config) {
-    if (config.hostname != "auto") return config;
-    char name[256]{};
-    config.hostname = ::gethostname(name, sizeof name - 1) == 0 && name[0] != '\0' ? name : "localhost";
-    return config;
-}
-
-}  // namespace
 
 StatsdReceiver::StatsdReceiver(Clock& clock, const StatsdConfig& config, MetricSink sink, ReceiverStats& stats)
     : clock_(clock),
@@ -24,7 +12,7 @@ StatsdReceiver::StatsdReceiver(Clock& clock, const StatsdConfig& config, MetricS
       sink_(clock, std::move(sink), stats),
       stats_(stats),
       dialect_(config.dialect == "monasca" ? Dialect::monasca : Dialect::mixed),
-      aggregator_(with_hostname(config), clock.now_ms()) {}
+      aggregator_(config, clock.now_ms()) {}
 
 Result<std::unique_ptr<StatsdReceiver>> StatsdReceiver::open(Clock& clock,
                                                              const StatsdConfig& config,
