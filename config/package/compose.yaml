@@ -1,5 +1,5 @@
 # One server that also monitors its host.
-#   docker compose -f config/package/compose.yaml up -d
+#   COMMIT=$(git rev-parse HEAD) docker compose -f config/package/compose.yaml up -d
 #   docker compose -f config/package/compose.yaml exec belfry belfry open --data /var/lib/belfry
 name: belfry
 services:
@@ -8,6 +8,7 @@ services:
     build:
       context: ../..
       dockerfile: config/package/Dockerfile
+      args: [COMMIT]
     restart: unless-stopped
     stop_grace_period: 60s
     hostname: belfry
@@ -17,6 +18,7 @@ services:
       - 127.0.0.1:4318:4318
     environment:
       BELFRY_SERVER__DEFAULT_ALIASES: 0.0.0.0:4317,0.0.0.0:4318
+      BELFRY_SERVER__PUBLIC_URL: http://127.0.0.1:2353
       BELFRY_HOST__ROOT: /host
     volumes:
       - data:/var/lib/belfry

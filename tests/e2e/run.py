@@ -13,7 +13,7 @@ CRASH_TESTS = ("crash_test", "alarms_crash_test")  # programs of their own, with
 # These saturate the CPU. They start first, so that they do not end last.
 LOAD = ("torture_test", "any_node_test", "kafka_faults_test", "mixed_load_test")
 BUILDS = ("package_test",)  # needs what `make package-test` builds
-# Slow, so they run only by name: `make drills`, `make runbook-test` and `make test-kubernetes`.
+# Slow, so they run only by name: `make drills`, `make runbook-test`, `make test-image` and `make test-kubernetes`.
 BY_NAME = (
     "drills_belfry_test",
     "drills_causes_test",
@@ -25,6 +25,7 @@ BY_NAME = (
     "cluster_upgrade_test",
     "cluster_hosts_test",
     "cluster_outage_test",
+    "container_test",
     "kubernetes_cluster_test",
     "kubernetes_chart_test",
     "kubernetes_drills_test",
