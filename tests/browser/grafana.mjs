@@ -155,6 +155,18 @@ const PODS = dashboard(
       interval: '5m',
       targets: [{ expr: '$__range_s', instant: true }],
     },
+    ...['timeseries', 'stat', 'gauge'].map((type) => ({
+      title: `Crowded ${type}`,
+      type,
+      targets: [
+        {
+          expr: Array.from({ length: 30 }, (_, i) => sample(i, { pod: `checkout-${i}` })).join(
+            ' or ',
+          ),
+          legendFormat: '{{pod}}',
+        },
+      ],
+    })),
   ],
 );
 
@@ -205,7 +217,7 @@ export const journeys = [
       await page.getByRole('button', { name: 'Load', exact: true }).click();
       assert.match(
         await page.locator('.report').innerText(),
-        /8 panels, 3 variables; \d+ unchanged\./,
+        /11 panels: 11 unchanged\. 3 variables: 3 unchanged\./,
       );
       await page.getByRole('button', { name: 'Save', exact: true }).click();
 
@@ -217,6 +229,25 @@ export const journeys = [
       await shows('Health', /^web .*Down.* db Up /);
       await shows('Restarts', /^No data in this time range/);
       await shows('Window', /^420$/);
+      for (const type of ['timeseries', 'stat', 'gauge']) {
+        await page
+          .getByRole('region', { name: `Crowded ${type}`, exact: true })
+          .scrollIntoViewIfNeeded();
+        await until(
+          `all series of the ${type}`,
+          async () =>
+            new Set((await panel(`Crowded ${type}`).textContent())?.split('checkout-').slice(1))
+              .size >= 30,
+        );
+      }
+      assert.ok(
+        await panel('Crowded stat')
+          .locator('.stat')
+          .evaluateAll((cells) =>
+            cells.every((cell) => cell.scrollHeight <= cell.clientHeight + 1),
+          ),
+        'stats overlap',
+      );
       assert.match(await panel('Queue').getByRole('img').getAttribute('aria-label'), /logarithmic/);
       assert.match(path(page), /^\/dash\/imported-pods\?/);
       assert.deepEqual(await unspoken(page), []);

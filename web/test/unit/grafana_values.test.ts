@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { cellLinks, display, seriesOf, statesOf, statsOf } from '../../src/lib/dash/display.ts';
 import { readPanel, type Panel } from '../../src/lib/dash/model.ts';
 import { panelRange } from '../../src/lib/dash/resolve.ts';
+import { statGrid } from '../../src/lib/dash/stat_grid.ts';
 import { importGrafana, type Imported } from '../../src/lib/grafana/import.ts';
+import { reportLine } from '../../src/lib/grafana/report.ts';
 import type { Labels } from '../../src/lib/series.ts';
 import { logScale } from '../../src/lib/ticks.ts';
 import { columnsFrom, displayed, stored, type Source } from './displayed.ts';
@@ -300,6 +302,46 @@ test('a table saved by an earlier release displays as before', () => {
       ),
     ),
     ['Used|host', '20 B|b', '4 B|a'],
+  );
+});
+
+test('the report counts panels and variables apart, and names a tabular join of three tables', () => {
+  const joined = (...exprs: string[]): object => ({
+      type: 'table',
+      targets: rows(...exprs),
+      transformations: steps({ joinByField: { byField: 'host', mode: 'outerTabular' } }),
+    }),
+    { report } = imported(
+      {},
+      {
+        timezone: 'utc',
+        templating: { list: [{ name: 'pod', type: 'textbox' }] },
+        panels: [
+          { type: 'row', repeat: 'absent' },
+          joined('used', 'size'),
+          joined('used', 'size', 'info'),
+        ],
+      },
+    );
+  assert.equal(reportLine(report), '2 panels: 1 unchanged, 1 changed. 1 variable: 1 unchanged.');
+});
+
+test('stats stay readable however many share a panel', () => {
+  for (const count of [2, 3, 7, 24, 500])
+    for (const [width, height] of [
+      [150, 60],
+      [400, 180],
+      [1200, 60],
+    ] as const) {
+      const grid = statGrid({ count, width, height, isGauge: false, hasCaptions: true });
+      assert.ok(
+        grid.cellWidth >= 96 && grid.cellHeight >= (grid.isList ? 18 : 40),
+        `${count} in ${width}x${height}`,
+      );
+    }
+  assert.equal(
+    statGrid({ count: 4, width: 400, height: 180, isGauge: false, hasCaptions: true }).isList,
+    false,
   );
 });
 

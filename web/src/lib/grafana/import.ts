@@ -181,7 +181,8 @@ export function importGrafana(json: unknown, nowMs: number): Imported | Error {
     )
       n.change('the ad hoc filters are not applied');
     panels.push(one);
-    if (one.type !== 'row' || n.list.length) items.push(n.item());
+    if (one.type !== 'row') items.push(n.item());
+    else if (n.list.length) items.push({ ...n.item(), kind: 'dashboard', name: `Row ${n.name}` });
   }
   made.panels = compact(panels);
   dashboardNotes(d, whole);

@@ -359,6 +359,7 @@ function convert(
     return made;
   }
   made.transformations = transformationsOf(p, n);
+  noteTabularJoins(made, n);
   fieldDefaults(p, defaults, made, n);
   if (mine === 'timeseries') chartOptions(p, custom, made, n);
   else if (mine === 'table') tableOptions(p, made, n);
@@ -367,6 +368,22 @@ function convert(
   if (type === 'barchart' && asked.some((q) => q.format === 'table')) made.rows = ROWS_MOST;
   looks(p, made, n);
   return made;
+}
+
+/** Grafana 11 joins each pair of tables separately, and a row only with its first match. */
+function noteTabularJoins({ transformations, queries }: Panel, n: Notes): void {
+  const isTabular = (t: Json): boolean =>
+    ['joinByField', 'seriesToColumns'].includes(str(t['id'])) &&
+    obj(t['options'])['mode'] === 'outerTabular';
+  if (!transformations.some(isTabular)) return;
+  if (queries.length > 2 || queries.some((q) => q.format !== 'table'))
+    n.change(
+      'the outer join gives one complete row per match; Grafana 11 gives a partial row per pair of tables',
+    );
+  else
+    n.say(
+      'a key that repeats in both tables gives every combination of its rows; Grafana 11 gives fewer',
+    );
 }
 
 function fieldDefaults(p: Json, defaults: Json, made: Panel, n: Notes): void {

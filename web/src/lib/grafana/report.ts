@@ -1,4 +1,6 @@
 // What an import took over, changed and left, thing by thing; shown before saving and kept with the dashboard. Pure.
+import { plural } from '../units.ts';
+
 export type Verdict = 'taken' | 'changed' | 'left';
 export interface Item {
   kind: 'panel' | 'variable' | 'dashboard';
@@ -15,6 +17,9 @@ export interface Report {
   at_ms: number;
   items: Item[];
 }
+
+/** An imported panel shows further series only on request. */
+export const IMPORTED_SERIES_MAX = 500;
 
 /** Gathers the notes of one thing. A note of what is missing makes it `changed`; `leave` says that nothing of it is there. */
 export class Notes {
@@ -52,6 +57,23 @@ export class Notes {
 }
 export const countOf = (r: Report, v: Verdict, kind?: Item['kind']): number =>
   r.items.filter((i) => i.verdict === v && (!kind || i.kind === kind)).length;
+
+export const VERDICT_WORDS: Record<Verdict, string> = {
+  taken: 'unchanged',
+  changed: 'changed',
+  left: 'not converted',
+};
+/** "8 panels: 7 unchanged, 1 changed. 1 variable: 1 unchanged." */
+export const reportLine = (r: Report): string =>
+  (['panel', 'variable'] as const)
+    .flatMap((kind) => {
+      const total = r.items.filter((i) => i.kind === kind).length,
+        parts = (['taken', 'changed', 'left'] as const)
+          .filter((verdict) => countOf(r, verdict, kind))
+          .map((verdict) => `${countOf(r, verdict, kind)} ${VERDICT_WORDS[verdict]}`);
+      return total ? `${plural(total, kind)}: ${parts.join(', ')}.` : [];
+    })
+    .join(' ');
 
 // Reading JSON of unknown make without believing any of it.
 export type Json = Record<string, unknown>;

@@ -1,41 +1,22 @@
-import { countOf, type Report, type Verdict } from '../../lib/grafana/report.ts';
-import { plural } from '../../lib/units.ts';
+import {
+  IMPORTED_SERIES_MAX,
+  VERDICT_WORDS,
+  reportLine,
+  type Report,
+  type Verdict,
+} from '../../lib/grafana/report.ts';
 import { Glyph } from '../../parts/state.tsx';
 
-const WORDS: Record<Verdict, string> = {
-  taken: 'unchanged',
-  changed: 'changed',
-  left: 'not converted',
-};
 const KINDS = { panel: 'Panel', variable: 'Variable', dashboard: 'Dashboard' } as const;
 const ORDER: Record<Verdict, number> = { left: 0, changed: 1, taken: 2 };
-
-export const reportLine = (r: Report): string =>
-  [
-    `${countOf(r, 'taken')} unchanged`,
-    countOf(r, 'changed') && `${countOf(r, 'changed')} changed`,
-    countOf(r, 'left') && `${countOf(r, 'left')} not converted`,
-  ]
-    .filter(Boolean)
-    .join(', ');
 
 /** What was taken over, what differs and what is missing, the worst first. */
 export const ReportTable = ({ r }: { r: Report }) => (
   <section class="report" aria-label="Import report">
     <p class="dim small">
-      {r.schema === null ? 'Grafana' : `Grafana, schema ${r.schema}`}:{' '}
-      {plural(
-        countOf(r, 'taken', 'panel') + countOf(r, 'changed', 'panel') + countOf(r, 'left', 'panel'),
-        'panel',
-      )}
-      ,{' '}
-      {plural(
-        countOf(r, 'taken', 'variable') +
-          countOf(r, 'changed', 'variable') +
-          countOf(r, 'left', 'variable'),
-        'variable',
-      )}
-      ; {reportLine(r)}. All panels use Belfry’s styling, number formatting and resolution.
+      {r.schema === null ? 'Grafana' : `Grafana, schema ${r.schema}`}. {reportLine(r)} All panels
+      use Belfry’s styling, number formatting and resolution, and show more than{' '}
+      {IMPORTED_SERIES_MAX} series only on request.
     </p>
     <ul class="rep">
       {[...r.items]
@@ -46,7 +27,7 @@ export const ReportTable = ({ r }: { r: Report }) => (
             <span class="rep-t">
               <span class="rep-n">
                 <span class="faint">{KINDS[i.kind]}</span> <b>{i.name}</b>{' '}
-                <span class="faint small">{WORDS[i.verdict]}</span>
+                <span class="faint small">{VERDICT_WORDS[i.verdict]}</span>
               </span>
               {i.notes.map((n, j) => (
                 <span class="dim small" key={j}>

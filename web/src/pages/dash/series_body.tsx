@@ -10,7 +10,7 @@ import { display, onGrid, seriesOf, statesOf, type Column } from '../../lib/dash
 import { CALC_WORDS, reduce } from '../../lib/dash/reduce.ts';
 import { numeric } from '../../lib/frames/frame.ts';
 import { ALL_SHOWN, clicked, effective, isShown, isSingle, single } from '../../lib/shown.ts';
-import { plural, raw, type Unit } from '../../lib/units.ts';
+import { raw, type Unit } from '../../lib/units.ts';
 import { LegendButton, LegendList, type LegendEntry } from '../../parts/legend.tsx';
 import { Empty } from '../../parts/empty.tsx';
 import { unitOf } from '../../state/catalog.ts';
@@ -18,6 +18,7 @@ import { useQueryMarkers } from '../../state/markers.tsx';
 import { now, setAbsolute, setRange, spec } from '../../state/time.ts';
 import type { RangeSpec } from '../../lib/timespec.ts';
 import type { PanelData } from './panel_data.ts';
+import { useSeriesLimit } from './series_limit.tsx';
 
 const DRAWN_MOST = 20,
   LANES_MAX = 100,
@@ -51,6 +52,7 @@ export function SeriesBody({
     [chosen, setChosen] = useState(ALL_SHOWN),
     markers = useQueryMarkers(data.exprs),
     plotted = seriesOf(p, columns),
+    { limit, footer } = useSeriesLimit(p, plotted.length, DRAWN_MOST, 'Top'),
     left = plotted.find((c) => !c.right && c.unit === data.unit) ?? plotted.find((c) => !c.right),
     baseUnit: Unit = p.stack && p.share ? 'ratio' : (left?.unit ?? data.unit);
   const made = useMemo(() => {
@@ -77,17 +79,16 @@ export function SeriesBody({
       });
     const size = ({ sum }: (typeof all)[number]): number =>
         Math.max(sum.max ?? -1, -(sum.min ?? 1)),
-      highest = [...all].sort((a, b) => size(b) - size(a)).slice(0, DRAWN_MOST),
-      drawn = all.filter((s) => highest.includes(s));
+      highest = new Set([...all].sort((a, b) => size(b) - size(a)).slice(0, limit)),
+      drawn = all.filter((s) => highest.has(s));
     return {
       drawn,
       colours: palette.current.assign(
         drawn.map((s) => s.key),
         drawn.map((s) => s.look.colour),
       ),
-      hidden: all.length - drawn.length,
     };
-  }, [columns, p.stack, p.share]);
+  }, [columns, p.stack, p.share, limit]);
   const limits = useMemo(
     (): Limit[] =>
       p.thresholds.flatMap((t) =>
@@ -131,7 +132,7 @@ export function SeriesBody({
           ? LEGEND_HEAD + rows * LEGEND_LINE
           : Math.ceil(rows / perLine) * LEGEND_LINE + 4;
   const legendH = Math.min(wanted, Math.max(table ? 74 : 28, height * (table ? 0.45 : 0.3))),
-    chartH = Math.max(60, height - legendH - (made.hidden ? 18 : 0));
+    chartH = Math.max(60, height - legendH - (footer ? 18 : 0));
   // The panel's limits belong to the left axis.
   const ownLimit = (end: 'min' | 'max'): number | undefined =>
     shown.right?.[end] === p[end] ? undefined : shown.right?.[end];
@@ -178,11 +179,7 @@ export function SeriesBody({
         onBack={back}
         title={p.title || 'Panel'}
       />
-      {made.hidden > 0 && (
-        <p class="dp-more">
-          Top {DRAWN_MOST} of {plural(plotted.length, 'series', 'series')}
-        </p>
-      )}
+      {footer}
       {rows > 0 && !table && (
         <LegendList
           entries={listed.map((i) => entries[i]!)}
@@ -260,9 +257,10 @@ export function TimelineBody({
   width: number;
 }) {
   const series = seriesOf(p, columns),
+    { limit, footer } = useSeriesLimit(p, series.length, LANES_MAX),
     lanes = useMemo(
-      () => series.slice(0, LANES_MAX).map((c) => ({ name: c.name, states: statesOf(c, data.m) })),
-      [columns],
+      () => series.slice(0, limit).map((c) => ({ name: c.name, states: statesOf(c, data.m) })),
+      [columns, limit],
     );
   return (
     <>
@@ -276,11 +274,7 @@ export function TimelineBody({
         onZoom={zoom}
         onBack={back}
       />
-      {series.length > LANES_MAX && (
-        <p class="dp-more">
-          {LANES_MAX} of {plural(series.length, 'series', 'series')}
-        </p>
-      )}
+      {footer}
     </>
   );
 }

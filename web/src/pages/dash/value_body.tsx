@@ -4,19 +4,21 @@ import { BarRow, Gauge, toneClass } from '../../draw/gauge.tsx';
 import { gaugeRange, onGrid, statsOf, type Column, type Stat } from '../../lib/dash/display.ts';
 import { CALC_WORDS, toneWord } from '../../lib/dash/reduce.ts';
 import type { Panel } from '../../lib/dash/model.ts';
+import { statGrid } from '../../lib/dash/stat_grid.ts';
 import type { Values } from '../../lib/dash/vars.ts';
 import { compareCells, numeric, timeOf } from '../../lib/frames/frame.ts';
-import { bigParts, plural, raw } from '../../lib/units.ts';
+import { bigParts, raw } from '../../lib/units.ts';
 import { Mid } from '../../parts/mid.tsx';
 import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Spark } from '../../parts/spark.tsx';
 import { anchor } from './link.ts';
 import type { PanelData } from './panel_data.ts';
+import { useSeriesLimit } from './series_limit.tsx';
 
 const STATS_MOST = 24,
   BARS_MOST = 100,
-  SPARK_LEAST_PX = 96;
+  SPARK_LEAST_PX = 88;
 
 export function ValueBody({
   p,
@@ -40,9 +42,13 @@ export function ValueBody({
         p.type === 'bargauge' && !p.transformations.length && !p.queries.some((q) => q.format);
     return ranked ? all.sort((a, b) => compareCells(b.value, a.value)) : all;
   }, [p, columns]);
+  const { limit, footer } = useSeriesLimit(
+    p,
+    items.length,
+    p.type === 'bargauge' ? BARS_MOST : STATS_MOST,
+  );
   if (!items.length) return <Empty icon="metrics" title="No matching field in the result" />;
-  const most = p.type === 'bargauge' ? BARS_MOST : STATS_MOST,
-    shown = items.slice(0, most),
+  const shown = items.slice(0, limit),
     numbers = items.map((i) => i.value),
     linksOf = (i: Stat) =>
       i.links.map((link, k) => (
@@ -66,12 +72,6 @@ export function ValueBody({
       links: linksOf(i),
       ...gaugeRange(i.column, numbers),
     });
-  const more =
-    items.length > shown.length ? (
-      <p class="dp-more">
-        {most} of {plural(items.length, 'series', 'series')}
-      </p>
-    ) : null;
   if (p.type === 'bargauge')
     return (
       <>
@@ -80,75 +80,80 @@ export function ValueBody({
             <BarRow key={key} name={i.name} {...gaugeOf(i)} />
           ))}
         </ul>
-        {more}
+        {footer}
       </>
     );
-  const n = shown.length,
-    cols = Math.max(
-      1,
-      Math.min(
-        n,
-        Math.round(Math.sqrt((n * width) / Math.max(1, height) / (p.type === 'gauge' ? 1.15 : 2))),
-      ),
-    ),
-    rows = Math.ceil(n / cols),
-    cellH = height / rows,
-    cellW = width / cols;
+  const { columnCount, cellWidth, cellHeight, isList } = statGrid({
+    count: shown.length,
+    width,
+    height,
+    isGauge: p.type === 'gauge',
+    hasCaptions: shown.some((i) => i.caption),
+  });
   return (
-    <div
-      class={'values' + (p.type === 'gauge' ? ' gauges' : '')}
-      style={{ gridTemplateColumns: `repeat(${cols}, minmax(0, 1fr))` }}
-    >
-      {shown.map((i, key) => {
-        if (p.type === 'gauge') return <Gauge key={key} name={i.caption} {...gaugeOf(i)} />;
-        const [big, unit] = bigParts(i.shown),
-          px = Math.max(
-            13,
-            Math.min(40, cellH * 0.4, (cellW - 24) / Math.max(3, big.length * 0.62)),
-          ),
-          curve =
-            p.spark &&
-            !p.rows &&
-            i.column.field.type === 'number' &&
-            (timeOf(i.column.frame)?.values.length ?? 0) > 1 &&
-            cellH >= SPARK_LEAST_PX,
-          calm = i.tone === 'ok' ? '' : toneClass(i.tone); // what is well needs no colour
-        return (
-          <div class={'stat' + (curve ? ' with-c' : '')} key={key}>
-            {i.caption && (
-              <span class="label">
-                <Mid text={i.name} />
+    <>
+      <div
+        class={`values${p.type === 'gauge' ? ' gauges' : ''}${isList ? ' as-list' : ''}`}
+        style={{
+          gridTemplateColumns: `repeat(${columnCount}, minmax(0, 1fr))`,
+          gridAutoRows: `minmax(${Math.min(cellHeight, SPARK_LEAST_PX)}px, 1fr)`,
+        }}
+      >
+        {shown.map((i, key) => {
+          if (p.type === 'gauge') return <Gauge key={key} name={i.caption} {...gaugeOf(i)} />;
+          const [big, unit] = bigParts(i.shown),
+            px = Math.max(
+              13,
+              Math.min(
+                40,
+                cellHeight * 0.45,
+                cellWidth / Math.max(3, (big.length + unit.length / 2) * 0.62),
+              ),
+            ),
+            curve =
+              p.spark &&
+              !p.rows &&
+              i.column.field.type === 'number' &&
+              (timeOf(i.column.frame)?.values.length ?? 0) > 1 &&
+              cellHeight >= SPARK_LEAST_PX,
+            calm = i.tone === 'ok' ? '' : toneClass(i.tone); // what is well needs no colour
+          return (
+            <div class={'stat' + (curve ? ' with-c' : '')} key={key}>
+              {i.caption && (
+                <span class="label">
+                  <Mid text={i.name} />
+                </span>
+              )}
+              <span
+                class={'stat-v ' + calm}
+                style={{ fontSize: `${px.toFixed(0)}px` }}
+                title={
+                  i.value === null || p.textMode === 'name'
+                    ? i.text
+                    : `${raw(i.value, i.column.unit)} (${CALC_WORDS[p.calc]})`
+                }
+              >
+                {big}
+                {unit && <small>{unit}</small>}
+                {linksOf(i)}
+                {toneWord(i.tone) && <span class="vh">, {toneWord(i.tone)}</span>}
               </span>
-            )}
-            <span
-              class={'stat-v ' + calm}
-              style={{ fontSize: `${px.toFixed(0)}px` }}
-              title={
-                i.value === null || p.textMode === 'name'
-                  ? i.text
-                  : `${raw(i.value, i.column.unit)} (${CALC_WORDS[p.calc]})`
-              }
-            >
-              {big}
-              {unit && <small>{unit}</small>}
-              {linksOf(i)}
-              {toneWord(i.tone) && <span class="vh">, {toneWord(i.tone)}</span>}
-            </span>
-            {curve && (
-              <span class="stat-c">
-                <Spark
-                  v={onGrid(i.column, data.m).map(numeric)}
-                  w={200}
-                  h={36}
-                  c={calm || 's1'}
-                  fluid
-                />
-              </span>
-            )}
-          </div>
-        );
-      })}
-      {more}
-    </div>
+              {curve && (
+                <span class="stat-c">
+                  <Spark
+                    v={onGrid(i.column, data.m).map(numeric)}
+                    w={200}
+                    h={36}
+                    c={calm || 's1'}
+                    fluid
+                  />
+                </span>
+              )}
+            </div>
+          );
+        })}
+      </div>
+      {footer}
+    </>
   );
 }
