@@ -210,6 +210,22 @@ def test_an_upgrade_keeps_the_job_labels_of_an_earlier_chart() -> None:
         check(has_stock_labels({"scrape.jobLabels": "kube-prometheus"}), "the value is ignored")
 
 
+def test_rendering_without_a_cluster_keeps_the_series_of_an_earlier_chart() -> None:
+    for values in ({}, {"scrape": {"monitors": True}}):
+        manifests = render(values).stdout
+        check(re.findall(r"job_name: (\S+)", manifests) == ["pods", "cadvisor", "kubelet"], manifests)
+        for change in (
+            "node-exporter",
+            "honor_labels: true",
+            "__fallback__",
+            "target_label: job",
+            "kube-state-metrics",
+        ):
+            check(change not in manifests, change)
+    manifests = render({"scrape": {"jobLabels": "kube-prometheus", "monitors": True}}).stdout
+    check('"node-exporter"' in manifests and "KUBERNETES_RULES" in manifests, manifests)
+
+
 def test_no_secret_key_is_rendered_outside_a_secret() -> None:
     config: dict[str, dict[str, Any]] = {"scrape": {"targets": ["https://user:hunter2@shop.test/"]}}
     for path in pathlib.Path(f"{HERE}/../../src").rglob("*_keys.cpp"):

@@ -83,7 +83,7 @@ scrape:
   # The API server's /metrics. Default: true, but false with legacy job labels.
   apiServer: null
   # kube-prometheus (job="kubelet" for cAdvisor, job="node-exporter" for the agents) or legacy (job="cadvisor", job="host").
-  # Default: kube-prometheus, but `helm upgrade` keeps the installed labels.
+  # Default: `helm install` chooses kube-prometheus, `helm upgrade` the installed labels, and `helm template` (Argo CD) legacy.
   jobLabels: ""
   # Pods with the annotation prometheus.io/scrape: "true".
   annotatedPods: true

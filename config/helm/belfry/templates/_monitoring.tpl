@@ -1,10 +1,16 @@
-{{/* "kube-prometheus" or "legacy". An upgrade keeps the installed labels, which saved queries select. */}}
+{{/* "kube-prometheus" or "legacy". Saved queries select the installed labels, so only a new release gets the former.
+     `helm template` cannot look anything up, and so cannot tell an installation from an upgrade. */}}
 {{- define "belfry.jobLabels" -}}
-{{- $installed := "kube-prometheus" }}
+{{- if .Values.scrape.jobLabels }}
+{{- .Values.scrape.jobLabels }}
+{{- else }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-scrape" (include "belfry.name" .)) }}
-{{- $installed = dig "metadata" "annotations" "belfry.internal/job-labels" "legacy" . }}
+{{- dig "metadata" "annotations" "belfry.internal/job-labels" "legacy" . }}
+{{- else }}
+{{- /* Any list, even an empty one, shows that lookups work. */}}
+{{- ternary "legacy" "kube-prometheus" (empty (lookup "v1" "ServiceAccount" .Release.Namespace "")) }}
 {{- end }}
-{{- .Values.scrape.jobLabels | default $installed }}
+{{- end }}
 {{- end }}
 
 {{/* "true" or empty. Stock rules would report the legacy jobs as missing. */}}

@@ -1,5 +1,7 @@
 {{- $scrape := .Values.scrape }}
 {{- $jobLabels := include "belfry.jobLabels" . }}
+{{- $isStock := ne $jobLabels "legacy" }}
+{{- $hasStateJob := and $isStock $scrape.objectState }}
 {{- $account := "/var/run/secrets/kubernetes.io/serviceaccount" }}
 apiVersion: v1
 kind: ConfigMap
@@ -14,7 +16,7 @@ data:
     scrape_configs:
       {{- if $scrape.annotatedPods }}
       {{- /* kube-state-metrics describes other pods. With its own labels, it replaces Belfry's object state. */}}
-      {{- range $isState := ternary (list false) (list false true) (not $scrape.objectState) }}
+      {{- range $isState := ternary (list false true) (list false) (not (empty $hasStateJob)) }}
       - job_name: {{ ternary "belfry/kube-state-metrics" "pods" $isState }}
         honor_labels: {{ $isState }}
         kubernetes_sd_configs: [{role: pod{{ if $isState }}, selectors: [{role: pod, label: app.kubernetes.io/name=kube-state-metrics}]{{ end }}}]
@@ -28,15 +30,17 @@ data:
             replacement: $1:$2
             target_label: __address__
           {{- if $isState }}
-          - {target_label: job, replacement: {{ ternary "pods" "kube-state-metrics" (eq $jobLabels "legacy") }}}
+          - {target_label: job, replacement: kube-state-metrics}
           {{- else }}
-          {{- if $scrape.objectState }}
+          {{- if $hasStateJob }}
           - {source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_name], regex: kube-state-metrics, action: drop}
           {{- end }}
           - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
           - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
           {{- end }}
+          {{- if $isStock }}
           - {target_label: __fallback__, replacement: "true"}
+          {{- end }}
       {{- end }}
       {{- end }}
       {{- if $scrape.kubelet }}
@@ -51,14 +55,14 @@ data:
           insecure_skip_verify: {{ $scrape.kubeletInsecureSkipVerify }}
         {{- /* cAdvisor sets timestamps, so the series of a restarted container would otherwise last five more minutes. */}}
         track_timestamps_staleness: true
-        honor_labels: {{ ne $jobLabels "legacy" }}
+        {{- if $isStock }}
+        honor_labels: true
         relabel_configs:
           - {target_label: __fallback__, replacement: "true"}
-          {{- if ne $jobLabels "legacy" }}
           - {target_label: job, replacement: kubelet}
           - {source_labels: [__metrics_path__], target_label: metrics_path}
           - {source_labels: [__meta_kubernetes_node_name], target_label: node}
-          {{- end }}
+        {{- end }}
       {{- end }}
       {{- end }}
       {{- if include "belfry.scrapesApiServer" . }}
