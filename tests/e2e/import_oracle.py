@@ -27,7 +27,7 @@ from ports import free_port
 from prometheus_client import wait_for
 from ways_out_client import Prometheus
 
-STEP_MS, STEPS = 30_000, 720
+STEP_MS, STEPS, NEW_COUNTER_STEP = 30_000, 720, 100
 BEGIN_MS = NOW_MS - STEPS * STEP_MS - 600_000
 CONFIG = "global:\n  external_labels: {cluster: prod.eu, replica: a}\n"
 FLAGS = (
@@ -42,8 +42,6 @@ OVER_TIME = "avg min max sum count last present stddev stdvar".split()
 RANGE_FUNCTIONS = "rate irate increase delta idelta deriv changes resets".split() + [
     f"{f}_over_time" for f in OVER_TIME
 ]
-# Belfry follows Prometheus 3. Version 2.42 returns 0 for last_over_time of a histogram, and extrapolates the rate of a series that
-# starts near zero inside the range differently, so those are not compared.
 QUERIES = [
     *(f"{f}({series})" for f in RANGE_FUNCTIONS for series in ("requests_total[7m]", "duration_bucket[1h]")),
     *(f"{f}_over_time(memory_bytes[1h])" for f in OVER_TIME),
@@ -88,6 +86,8 @@ def scrape(step: int, rng: random.Random) -> bytes:
     if step and step % 15 == 0:
         rows.append(("memory_bytes", {"pod": f"web-{step // 15 - 1}"}, STALE))
     rows.append(("special", {"text": 'ü "\n'}, rng.choice([math.nan, math.inf, -math.inf, 1e-300, STALE])))
+    if step >= NEW_COUNTER_STEP:
+        rows.append(("new_total", {}, step - NEW_COUNTER_STEP + 0.9))
     for i in range(4):
         instance = {"instance": f"h{i}"}
         rows.append(("temperature", instance, rng.uniform(-20, 20)))
@@ -137,6 +137,24 @@ def compare_queries(prometheus: Prometheus, server: Server) -> None:
             different.append(query)
     print(f"{len(QUERIES) - len(different)} of {len(QUERIES)} range queries have equal, non-empty results")
     check(not different, different)
+
+
+def check_engine_differences(prometheus: Prometheus, server: Server) -> None:
+    """Belfry follows Prometheus 3. From equal samples, version 2.42 computes these results differently."""
+    at_s = (BEGIN_MS + (NEW_COUNTER_STEP + 3) * STEP_MS) / 1000 + 0.5
+
+    def both(query: str) -> list[dict]:
+        return [prometheus.query("query", query=query, time=at_s)[0], server.query(query, at_s)[0]]
+
+    old, new = both('last_over_time(latency{instance="h0"}[1h])')
+    check(old["value"][1] == "0" and new["histogram"] == both('latency{instance="h0"}')[1]["histogram"], (old, new))
+
+    # A counter that starts inside the range: version 2 extrapolates to its zero point, and version 3 half an interval at most.
+    (first_s, first), *_, (last_s, last) = samples = both("new_total[7m]")[0]["values"]
+    slope = (float(last) - float(first)) / (last_s - first_s)
+    extrapolated_s = (float(first) / slope, (last_s - first_s) / (len(samples) - 1) / 2)
+    for result, extra_s in zip(both("increase(new_total[7m])"), extrapolated_s):
+        check(math.isclose(float(result["value"][1]), slope * (extra_s + at_s - first_s), rel_tol=1e-6), result)
 
 
 def check_selection(prometheus: Prometheus, work: str) -> None:
@@ -235,10 +253,11 @@ def main() -> None:
             belfry(work, flaky, "import", prometheus.url, code=1)
             print(belfry(work, flaky, "import", prometheus.url), end="")
         compare_queries(prometheus, server)
+        check_engine_differences(prometheus, server)
         check_selection(prometheus, work)
         check_tls_and_password(prometheus, work)
         check_victoria_metrics(server, work)
-    print("4 passed, 0 failed")
+    print("5 passed, 0 failed")
 
 
 if __name__ == "__main__":
