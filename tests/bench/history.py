@@ -57,8 +57,13 @@ def measure(name: str, work: str, server: Server, *words: str) -> None:
     )
 
 
-def run(scale: int) -> None:
-    with tempfile.TemporaryDirectory() as work, Server(env=QUIET) as source:
+def head_limits(mib: int | None) -> dict[str, str]:
+    stores = ("METRIC", "LOGS", "TRACE") if mib else ()
+    return {f"BELFRY_{store}__HEAD_BYTES_MAX": f"{mib}MiB" for store in stores}
+
+
+def run(scale: int, env: dict[str, str]) -> None:
+    with tempfile.TemporaryDirectory() as work, Server(env=env) as source:
         for day in range(scale, 0, -1):
             write_day(source, NOW_MS - day * 24 * HOUR_MS)
         source.stop(120)
@@ -68,7 +73,7 @@ def run(scale: int) -> None:
             with gzip.open(f"{work}/export/{signal}.jsonl.gz") as file:
                 check(sum(line.count(marker) for line in file) == scale * count, f"wrong number of {signal}")
         for name, words in (("import", ["export"]), ("remote read", [url(source), "--keep-external-labels"])):
-            with Server(env={**QUIET, "BELFRY_QUERY__SAMPLES_MAX": "10000000000"}) as target:
+            with Server(env={**env, "BELFRY_QUERY__SAMPLES_MAX": "10000000000"}) as target:
                 measure(f"scale {scale}, {name}", work, target, "import", *words)
                 stored = float(target.query("sum(count_over_time(load[90d]))")[0]["value"][1])
                 check(stored == scale * SERIES * SAMPLES, f"{stored} samples")
@@ -77,5 +82,7 @@ def run(scale: int) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--scales", type=int, nargs="+", default=[4, 12])
-    for one in parser.parse_args().scales:
-        run(one)
+    parser.add_argument("--head-mib", type=int, help="limit each store's head, so that every scale fills it")
+    options = parser.parse_args()
+    for one in options.scales:
+        run(one, {**QUIET, **head_limits(options.head_mib)})

@@ -1,8 +1,12 @@
-"""The memory and CPU time that Kubernetes object state and events add to an idle server, against a mock API server."""
+"""The memory and CPU time that Kubernetes object state and events add to an idle server, against a mock API server.
+
+Memory is anonymous RSS, because the program's code and mapped store files are reclaimable page cache."""
 import argparse
+import contextlib
 import os
 import random
 import sys
+import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
@@ -33,6 +37,13 @@ def populate(api: MockCluster, count: int) -> list[Json]:
     return pods
 
 
+def track_peaks(peaks: dict[Server, float], done: threading.Event) -> None:
+    while not done.wait(0.02):
+        for server in peaks:
+            with contextlib.suppress(OSError, StopIteration):  # it is restarting
+                peaks[server] = max(peaks[server], server.memory_mb("RssAnon"))
+
+
 def measure(options: argparse.Namespace) -> None:
     with MockCluster() as api:
         pods = populate(api, options.pods)
@@ -41,7 +52,13 @@ def measure(options: argparse.Namespace) -> None:
         with Server(env=QUIET) as idle, Server(env=env) as full, Server(
             env={**env, "BELFRY_SCRAPE__KUBERNETES_STATE": "false"}
         ) as watching:
+            peaks, done = {full: 0.0, watching: 0.0}, threading.Event()
+            threading.Thread(target=track_peaks, args=(peaks, done), daemon=True).start()
             time.sleep(WARM_UP_S)
+            if options.restart:
+                full.stop(60)
+                full.start(60)
+                time.sleep(WARM_UP_S)
             start_s, start_cpu_s = time.monotonic(), {server: server.cpu_s() for server in (idle, full, watching)}
             while time.monotonic() < start_s + options.seconds:
                 for pod in random.sample(pods, 5):
@@ -54,8 +71,9 @@ def measure(options: argparse.Namespace) -> None:
             cores = {
                 server: (server.cpu_s() - cpu_s) / (time.monotonic() - start_s) for server, cpu_s in start_cpu_s.items()
             }
+            done.set()
             for name, server in (("watches and events", watching), ("with stored metrics and alarms", full)):
-                rss, peak = (server.memory_mb(key) - idle.memory_mb() for key in ("VmRSS", "VmHWM"))
+                rss, peak = (mb - idle.memory_mb("RssAnon") for mb in (server.memory_mb("RssAnon"), peaks[server]))
                 print(f"{name}: {rss:.0f} MiB (peak {peak:.0f}), {cores[server] - cores[idle]:.1%} of a core")
             series = full.query('count({job="kube-state-metrics"})')[0]["value"][1]
             print(
@@ -68,4 +86,5 @@ if __name__ == "__main__":
     parser.add_argument("--pods", type=int, default=5000)
     parser.add_argument("--seconds", type=float, default=180)
     parser.add_argument("--interval", default="15s")
+    parser.add_argument("--restart", action="store_true", help="restart the server after the warm-up")
     measure(parser.parse_args())

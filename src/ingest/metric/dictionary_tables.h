@@ -15,7 +15,7 @@
 
 namespace belfry::ingest {
 
-/// hash -> 32-bit place, open addressing, 16 bytes a slot, at most 60 % full. Equal hashes are told apart by the caller.
+/// hash -> 32-bit place, open addressing, 8 bytes a slot, at most 60 % full. Equal hashes are told apart by the caller.
 class FlatTable {
   public:
     static constexpr uint32_t NONE = UINT32_MAX;
@@ -26,12 +26,12 @@ class FlatTable {
         for (size_t at = hash & mask_;; at = (at + 1) & mask_) {
             const Slot& slot = slots_[at];
             if (slot.place == NONE) return NONE;
-            if (slot.hash == hash && same(slot.place)) return slot.place;
+            if (slot.hash == static_cast<uint32_t>(hash) && same(slot.place)) return slot.place;
         }
     }
     void insert(uint64_t hash, uint32_t place) {
         if ((count_ + 1) * 10 > slots_.size() * 6) grow();
-        put(hash, place);
+        put(static_cast<uint32_t>(hash), place);
         ++count_;
     }
     void prefetch(uint64_t hash) const {
@@ -41,10 +41,10 @@ class FlatTable {
 
   private:
     struct Slot {
-        uint64_t hash = 0;
+        uint32_t hash = 0;  // the low half
         uint32_t place = NONE;
     };
-    void put(uint64_t hash, uint32_t place) {
+    void put(uint32_t hash, uint32_t place) {
         size_t at = hash & mask_;
         while (slots_[at].place != NONE)
             at = (at + 1) & mask_;

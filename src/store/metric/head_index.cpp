@@ -241,7 +241,18 @@ std::shared_ptr<const Arena> HeadIndex::share_labels(std::span<const Slot> slots
     out.clear();
     out.reserve(slots.size());
     std::string bytes;
-    const std::lock_guard lock(shared_labels_mutex_);
+    std::unique_lock lock(shared_labels_mutex_);
+    // A one-time scan, such as an export, would otherwise pin the labels of every series.
+    if (shared_labels_.first_slots.insert(slots.front()).second) {
+        lock.unlock();
+        auto arena = std::make_shared<Arena>();
+        for (const Slot slot : slots) {
+            bytes.clear();
+            append_labels(slot, false, bytes);
+            out.emplace_back(arena->copy(bytes));
+        }
+        return arena;
+    }
     for (const Slot slot : slots) {
         std::string_view& text = shared_labels_.texts.at(slot);
         if (text.data() == nullptr) {

@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 namespace belfry::store {
@@ -64,7 +65,7 @@ class HeadIndex : public PostingSource {
     void sort_by_labels(std::vector<Slot>& slots) const;
     void for_each(const std::function<void(Slot)>& visit) const;
     /// Views of the slots' canonical bytes without the tenant label, in their order; valid while the answer is held. The bytes
-    /// are kept for later calls until `drop_shared_labels`.
+    /// of a repeated selection are kept for later calls until `drop_shared_labels`. `slots` is not empty.
     [[nodiscard]] std::shared_ptr<const Arena> share_labels(std::span<const Slot> slots,
                                                             std::vector<model::LabelsView>& out) const;
     void drop_shared_labels();
@@ -174,6 +175,7 @@ class HeadIndex : public PostingSource {
     struct SharedLabels {
         std::shared_ptr<Arena> arena = std::make_shared<Arena>();
         PagedArray<std::string_view, 1024> texts;  // by slot; no data: not made yet
+        std::unordered_set<Slot> first_slots;      // of earlier selections
     };
     mutable std::mutex shared_labels_mutex_;  // guards shared_labels_
     mutable SharedLabels shared_labels_;
