@@ -13,6 +13,12 @@ std::string exporter_of(model::LabelsView labels) {
     return fmt::format("{} {} {}", labels.get("cluster"), labels.get("job"), labels.get("instance"));
 }
 
+/// Without `honor_labels`, the exporter's own namespace and pod displace those of the object.
+std::string_view object_label(model::LabelsView labels, std::string_view name) {
+    const std::string_view displaced = labels.get(fmt::format("exported_{}", name));
+    return displaced.empty() ? labels.get(name) : displaced;
+}
+
 /// The label sets of some objects, as hashes.
 class SeriesHashes {
   public:
@@ -92,7 +98,7 @@ Status StateWriter::write(std::map<Kind, Objects> objects, int64_t now_ms) {
 Status StateWriter::find_exporters(const Objects& pods) {
     std::set<std::string> found;
     const auto visit = [&](model::LabelsView labels) {
-        const auto pod = pods.find(object_key(labels.get("namespace"), labels.get("pod")));
+        const auto pod = pods.find(object_key(object_label(labels, "namespace"), object_label(labels, "pod")));
         if (pod != pods.end() && pod->second->uid == labels.get("uid")) found.insert(exporter_of(labels));
     };
     TRY(live_("kube_pod_info", true, visit));
@@ -105,7 +111,8 @@ Status StateWriter::find_exported(const StateKind& kind) {
     const bool namespaced = resource_of(kind.kind).namespaced;
     const auto visit = [&](model::LabelsView labels) {
         if (exporters_.contains(exporter_of(labels)))
-            found.insert(object_key(namespaced ? labels.get("namespace") : "", labels.get(kind.label)));
+            found.insert(
+                object_key(namespaced ? object_label(labels, "namespace") : "", object_label(labels, kind.label)));
     };
     if (!exporters_.empty()) TRY(live_(kind.metrics.front().name, true, visit));
     written_[kind.kind].exported = std::move(found);

@@ -110,3 +110,17 @@ TEST_CASE("an exporter's objects keep only their status messages, and others wai
     REQUIRE(rig.write(two, 3'600'000 + StateWriter::EXPORTER_DELAY_MS));
     CHECK(rig.count("kube_pod_info") == 2);
 }
+
+TEST_CASE("an exporter that is scraped without honor_labels is not duplicated") {
+    StateRig rig;
+    const model::Labels scraped{{"__name__", "kube_pod_info"},
+                                {"exported_namespace", "shop"},
+                                {"exported_pod", "a"},
+                                {"instance", "exporter:8080"},
+                                {"namespace", "monitoring"},
+                                {"pod", "exporter"},
+                                {"uid", "1"}};
+    rig.live.insert(scraped.bytes());
+    REQUIRE(rig.write(PULLING_POD));
+    CHECK(rig.count("kube_pod_info") == 1);
+}
