@@ -6,6 +6,7 @@
 #include "catalog/alarm_rows.h"
 #include "catalog/alarm_stats.h"
 #include "codec/alarm_record.h"
+#include "model/control_alert.h"
 
 #include <unordered_map>
 
@@ -212,6 +213,7 @@ Status AlarmStore::Impl::add_history(const AlarmEvent& event, Pending& p) {
 void AlarmStore::Impl::count_watches() {
     watches.clear();
     for (const auto& [id, held] : alarms) {
+        if (model::is_control_alert(*held.alarm)) continue;
         Watch& watch = watches[held.alarm->tenant];
         ++watch.counts[static_cast<size_t>(held.alarm->state)];
         if (!watch.worst || *watch.worst < held.alarm->state) watch.worst = held.alarm->state;
@@ -222,6 +224,7 @@ Status AlarmStore::Impl::move_watch(const AlarmEvent& event,
                                     std::optional<model::AlarmState> from,
                                     std::optional<model::AlarmState> to,
                                     const Alarm& alarm) {
+    if (model::is_control_alert(alarm)) return {};
     Watch& watch = watches[alarm.tenant];
     if (from) --watch.counts[static_cast<size_t>(*from)];
     if (to) ++watch.counts[static_cast<size_t>(*to)];

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "incident/stats.h"
+#include "model/control_alert.h"
 #include "notify/notice.h"
 
 #include <algorithm>
@@ -50,6 +51,7 @@ FiringPtr Tracker::latest_of(const std::string& tenant, const std::string& alarm
 }
 
 void Tracker::begin_firing(const model::Alarm& alarm, int64_t fired_ms) {
+    if (model::is_control_alert(alarm)) return;
     Correlator& correlator = correlator_of(alarm.tenant);
     if (const FiringPtr latest = correlator.latest_of(alarm.id); latest && latest->is_firing()) return;
     const std::string id = notify::fingerprint({{alarm.tenant, alarm.id}, {"fired_ms", std::to_string(fired_ms)}});

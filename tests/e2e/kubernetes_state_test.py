@@ -3,7 +3,8 @@ from cluster_test import Cluster
 from events_test import attributes, expect, now_ms, read, titles
 from harness import Server, check
 from insights_test import post
-from kubernetes_mock import MockCluster, api_object, cluster_event, replica_set, running_pod, timestamp
+from kubernetes_mock import Json, MockCluster, api_object, cluster_event, replica_set, running_pod, timestamp
+from kubernetes_rig import until
 from scrape_test import Exporter
 from shards_rig import make_span, send_spans
 
@@ -191,3 +192,30 @@ def test_a_forbidden_secret_names_the_chart_value() -> None:
 def test_a_container_reports_its_node_as_nodename() -> None:
     with Server("--set", "host.root=/", "--set", "host.instance=node-7", "--set", "host.store_interval=1s") as server:
         expect(lambda: label_values(server, "node_uname_info", "nodename"), ["node-7"])
+
+
+def test_stock_alerts_add_no_second_alarm_and_watchdog_is_no_failure() -> None:
+    watchdog = {"alert": "Watchdog", "expr": "vector(1)", "labels": {"severity": "none"}}
+    failed = {"alert": "KubeJobFailed", "expr": 'kube_job_failed{condition="true"} > 0'}
+    with MockCluster() as api, Server(env={**api.env(), "BELFRY_SCRAPE__KUBERNETES_RULES": "true"}) as server:
+
+        def set_rules(*rules: object) -> None:
+            api.put(
+                "prometheusrules",
+                api_object("stock", spec={"groups": [{"name": "g", "interval": "1s", "rules": rules}]}),
+            )
+
+        def alarms(**params: str) -> dict[str, Json]:
+            return {alarm["name"]: alarm for alarm in read(server, "alarms", **params)["alarms"]}
+
+        api.put("pods", running_pod("cart", f"ReplicaSet/{CART}"))
+        api.put("jobs", api_object("backup", status={"conditions": [FAILED]}))
+        set_rules(watchdog)
+        until("both fire", lambda: {"Watchdog", "Job has failed"} <= set(alarms(state="ALARM")), 180)
+        set_rules(watchdog, failed)
+        stock = until("it is covered", lambda: alarms(pending_rules="true").get("KubeJobFailed", {}).get("covered_by"))
+        check("Job has failed" in str(stock), stock)
+        check(server.query('ALERTS{alertname="KubeJobFailed",alertstate="firing"}'), "the rule's state has changed")
+        check(set(alarms(state="ALARM", control_alerts="false")) == {"Job has failed"}, alarms(state="ALARM"))
+        check("Watchdog" not in str(read(server, "incidents")), "Watchdog has opened an incident")
+        check(b"Watchdog" in server.request("GET", "/api/v2/alerts")[1], "Watchdog is not routed")

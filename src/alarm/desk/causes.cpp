@@ -1,5 +1,6 @@
 #include "alarm/desk/causes.h"
 
+#include "alarm/desk/stock_alerts.h"
 #include "alarm/rules/indicators.h"
 #include "base/ascii.h"
 #include "model/dimensions.h"
@@ -27,6 +28,7 @@ constexpr std::string_view KUBE_NODE = "kube_node";
 constexpr int64_t POD_VERDICT_MS = 360'000;    // by then, the alarm of a crash loop or an unready node has fired
 constexpr int64_t OOM_VERDICT_MS = 90'000;     // by then, a pod's status shows its OOM kill
 constexpr int64_t DRAIN_VERDICT_MS = 600'000;  // by then, a drained node has been deleted or has rebooted
+constexpr int64_t ALERT_VERDICT_MS = 150'000;  // by then, a built-in alarm with a short `for` has fired too
 constexpr int64_t EVIDENCE_MS = 1'000;
 constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
 // Two alarms concern different things if they have different values of one of these.
@@ -306,6 +308,32 @@ class Causes::Index {
 
     /// An alarm of the effect's workload or node reports the cause, or is about to.
     [[nodiscard]] bool is_covered_in_kubernetes(const ReviewedAlarm& effect, const ReadyMade& entry) const {
+        return is_covered_in_kubernetes(effect, entry, effect.labels);
+    }
+
+    /// A built-in alarm reports the failure of a kube-prometheus alert, or is about to.
+    [[nodiscard]] bool is_alert_covered(const ReviewedAlarm& effect, const StockAlerts& stock) const {
+        const model::Labels subject = with_workload(effect.labels);
+        const ReadyMade entry{.watches = Watches::kubernetes, .covered_by = stock.covered_by};
+        if (stock.equal_labels.empty()) return is_covered_in_kubernetes(effect, entry, subject.view());
+        const std::vector<std::string_view> names = split_at_spaces(stock.equal_labels);
+        for (const std::string_view key : causes_of(entry)) {
+            if (!may_cover(key, effect)) continue;
+            for (const auto& [host, cause] : built_in_.at(key).alarms) {
+                const model::Dimensions& labels = cause->labels;
+                const auto is_equal = [&](std::string_view name) {
+                    return model::value_of(labels, name) == subject.get(name);
+                };
+                if (std::ranges::all_of(names, is_equal) && reports_alert(*cause, key, effect, stock)) return true;
+            }
+        }
+        return false;
+    }
+
+    /// Likewise, where `subject` names the workload, pod or node.
+    [[nodiscard]] bool is_covered_in_kubernetes(const ReviewedAlarm& effect,
+                                                const ReadyMade& entry,
+                                                model::LabelsView subject) const {
         const std::vector<std::string_view> keys = causes_of(entry);
         const bool is_own = entry.watches == Watches::kubernetes;
         const auto applies = [&](std::string_view key) {
@@ -313,7 +341,7 @@ class Causes::Index {
         };
         if (std::ranges::none_of(keys, applies)) return false;
         const KubernetesEvidence& state = kubernetes();
-        const std::string node = state.node_of(effect.labels);
+        const std::string node = state.node_of(subject);
         const int64_t pending_ms = now_ms_ - effect.since_ms;
         // The kernel also counts the kills at a container's limit.
         if (entry.key == "host_oom")
@@ -321,12 +349,12 @@ class Causes::Index {
         if (entry.key == KUBE_NODE) return is_covered(effect, resolve(node), HOST_DOWN);
         // The pods that a failed node evicts may fit nowhere else.
         const bool is_unplaced = entry.key == "kube_unschedulable";
-        const std::set<std::string> nodes = is_unplaced ? state.unready_nodes : state.unready_nodes_of(effect.labels);
-        const model::Labels owner = state.owner_of(effect.labels);
+        const std::set<std::string> nodes = is_unplaced ? state.unready_nodes : state.unready_nodes_of(subject);
+        const model::Labels owner = state.owner_of(subject);
         const auto is_related = [&](std::string_view key, const std::string& host, const model::Alarm& cause) {
             if (key == HOST_DOWN)
                 return std::ranges::any_of(nodes, [&](const std::string& one) { return resolve(one) == host; });
-            if (model::value_of(cause.labels, "cluster") != effect.labels.get("cluster")) return false;
+            if (model::value_of(cause.labels, "cluster") != subject.get("cluster")) return false;
             const std::string failed_node(model::value_of(cause.labels, "node"));
             if (key == KUBE_NODE) return failed_node == node || nodes.contains(failed_node);
             const auto matches = [&](std::string_view name) {
@@ -342,7 +370,7 @@ class Causes::Index {
         }
         if (is_own || node.empty()) return false;
         return is_covered(effect, resolve(node), HOST_DOWN) ||
-               (pending_ms < POD_VERDICT_MS && state.is_unready(effect.labels));
+               (pending_ms < POD_VERDICT_MS && state.is_unready(subject));
     }
 
   private:
@@ -350,6 +378,28 @@ class Causes::Index {
         const catalog::AlarmDefinition* definition = nullptr;
         std::multimap<std::string, const model::Alarm*> alarms;  // by host
     };
+
+    /// `cause` is an alarm of the built-in definition `key`, and has the alert's subject.
+    [[nodiscard]] bool reports_alert(const model::Alarm& cause,
+                                     std::string_view key,
+                                     const ReviewedAlarm& alert,
+                                     const StockAlerts& stock) const {
+        if (explains(cause, alert, INT64_MAX)) return true;
+        if (stock.outlasts_failure && cause.started_ms != 0 && cause.state_updated_ms >= alert.since_ms &&
+            has_receivers_of(cause, alert)) {
+            *alert.cause_id = cause.id;
+            return true;
+        }
+        if (key != "scrape_target_down")
+            return now_ms_ - alert.since_ms < ALERT_VERDICT_MS && has_receivers_of(cause, alert);
+        // What covers a target covers the alert about its job.
+        model::LabelsBuilder target;
+        for (const auto& [name, value] : cause.labels)
+            target.set(name, value);
+        const ReadyMade entry{.watches = Watches::kubernetes,
+                              .covered_by = find_ready_made(*built_in_.at(key).definition)->covered_by};
+        return is_covered_in_kubernetes(alert, entry, target.build().view());
+    }
 
     /// The built-in alarm of the SLO's service.
     [[nodiscard]] const model::Alarm* service_alarm_of(const model::Alarm& burn, std::string_view key) const {
@@ -473,6 +523,29 @@ bool Causes::is_service_covered(const Index& index, const ReviewedAlarm& alarm, 
         has_suspect = has_suspect || index.is_routed_alike(alarm, key, service);
     }
     return has_suspect && clock_.now_ms() - alarm.since_ms < alarm.definition.for_ms + SERVICE_VERDICT_MS;
+}
+
+std::optional<std::string> Causes::cause_of_alert(const model::Alarm& alert, int64_t since_ms) {
+    catalog::AlarmDefinition definition;
+    definition.tenant = alert.tenant;
+    definition.name = alert.name;
+    definition.severity = alert.severity;
+    model::LabelsBuilder builder;
+    for (const auto& [name, value] : alert.labels)
+        builder.set(name, value);
+    const model::Labels labels = builder.build();
+    std::string cause_id;
+    const ReviewedAlarm effect{.definition = definition,
+                               .labels = labels.view(),
+                               .annotations = alert.annotations,
+                               .has_data = true,
+                               .since_ms = since_ms,
+                               .cause_id = &cause_id};
+    for (const StockAlerts& stock : stock_alerts())
+        if (std::ranges::count(split_at_spaces(stock.names), alert.name) > 0 &&
+            index_of(alert.tenant)->is_alert_covered(effect, stock))
+            return cause_id;
+    return std::nullopt;
 }
 
 Review Causes::review(const ReviewedAlarm& alarm) {

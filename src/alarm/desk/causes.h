@@ -70,6 +70,9 @@ class Causes {
         : clock_(clock), collect_(std::move(collect)), started_ms_(clock.now_ms()) {}
 
     [[nodiscard]] Review review(const ReviewedAlarm& alarm);
+    /// For the firing alert of a PrometheusRule: the ID of the built-in alarm that reports its failure, "" if one is
+    /// about to, and nothing if the alert must be sent.
+    [[nodiscard]] std::optional<std::string> cause_of_alert(const model::Alarm& alert, int64_t since_ms);
     /// The host's agent was retired, so its alarms are removed once they have no data.
     void retire(const std::string& tenant, std::string_view host);
 

@@ -35,11 +35,15 @@ const ReadyMade* find_ready_made(const catalog::AlarmDefinition& definition) {
     return definition.ready_made && found != all.end() ? &*found : nullptr;
 }
 
-std::vector<std::string_view> causes_of(const ReadyMade& entry) {
+std::vector<std::string_view> split_at_spaces(std::string_view list) {
     std::vector<std::string_view> out;
-    for (size_t at = 0; at < entry.covered_by.size(); at += out.back().size() + 1)
-        out.push_back(entry.covered_by.substr(at, entry.covered_by.find(' ', at) - at));
+    for (size_t at = 0; at < list.size(); at += out.back().size() + 1)
+        out.push_back(list.substr(at, list.find(' ', at) - at));
     return out;
+}
+
+std::vector<std::string_view> causes_of(const ReadyMade& entry) {
+    return split_at_spaces(entry.covered_by);
 }
 
 catalog::AlarmDefinition to_definition(const ReadyMade& entry) {

@@ -52,6 +52,7 @@ struct ReadyMade {
 [[nodiscard]] catalog::AlarmDefinition to_definition(const ReadyMade& entry);
 /// Null for a user's definition, and for a built-in one that was renamed.
 [[nodiscard]] const ReadyMade* find_ready_made(const catalog::AlarmDefinition& definition);
+[[nodiscard]] std::vector<std::string_view> split_at_spaces(std::string_view list);
 [[nodiscard]] std::vector<std::string_view> causes_of(const ReadyMade& entry);
 /// Brings the built-in definitions that nobody has edited up to date, in all tenants.
 [[nodiscard]] Status upgrade_ready_made(Definitions& definitions, const catalog::Catalog& catalog);

@@ -1,6 +1,7 @@
 #include "alarm/rules/rule_alarms.h"
 
 #include "alarm/rules/rule.h"
+#include "alarm/rules/rule_book.h"
 #include "base/ascii.h"
 
 #include <algorithm>
@@ -10,6 +11,12 @@ namespace {
 
 using model::AlarmEvent;
 using model::AlarmState;
+
+constexpr int64_t HELD_REVIEW_MS = 30'000;  // the interval of the built-in Kubernetes alarms
+
+std::string alarm_id_of(const Transition& t) {
+    return stable_uuid({t.tenant, t.file, t.group, t.rule, t.alert.labels.bytes()});
+}
 
 std::string find_text(const Pairs& pairs, std::string_view name) {
     for (const auto& [key, value] : pairs)
@@ -49,7 +56,7 @@ std::string RuleAlarms::definition_id(std::string_view file, std::string_view gr
 
 model::Alarm RuleAlarms::alarm_of(const Transition& t) const {
     model::Alarm out;
-    out.id = stable_uuid({t.tenant, t.file, t.group, t.rule, t.alert.labels.bytes()});
+    out.id = alarm_id_of(t);
     out.tenant = t.tenant;
     out.source = model::AlarmSource::rule;
     out.definition_id = definition_id(t.file, t.group, t.rule);
@@ -98,10 +105,68 @@ void RuleAlarms::ring(const Transition& t, std::vector<AlarmEvent>& out) {
     event.old_state = rings ? AlarmState::ok : AlarmState::alarm;
 }
 
+bool RuleAlarms::is_raised(const Transition& t) {
+    const std::string id = alarm_id_of(t);
+    const auto stored = outbox_.stored().find ? outbox_.stored().find(t.tenant, id) : nullptr;
+    const std::lock_guard lock(mutex_);
+    const auto told = told_.find(id);
+    return told != told_.end() ? told->second == AlarmState::alarm : stored && model::rings(*stored);
+}
+
+void RuleAlarms::ring_or_hold(const Transition& t, std::vector<AlarmEvent>& out) {
+    if (t.file.starts_with(KUBERNETES_PATH)) {
+        const std::lock_guard lock(held_mutex_);
+        if (t.to == AlertState::firing && !is_raised(t)) {
+            held_.try_emplace(alarm_id_of(t), Held{t});
+            return;
+        }
+        if (held_.erase(alarm_id_of(t)) > 0 && t.to != AlertState::firing) return;
+    }
+    ring(t, out);
+}
+
+std::vector<RuleAlarms::Held> RuleAlarms::held() const {
+    const std::lock_guard lock(held_mutex_);
+    std::vector<Held> out;
+    out.reserve(held_.size());
+    for (const auto& [id, one] : held_)
+        out.push_back(one);
+    return out;
+}
+
+void RuleAlarms::review_held(const FindCause& find_cause) {
+    const int64_t now_ms = clock_.monotonic_ms();
+    std::unique_lock lock(held_mutex_);
+    std::map<std::string, Transition> due;
+    for (const auto& [id, one] : held_)
+        if (one.next_review_ms <= now_ms) due.emplace(id, one.transition);
+    lock.unlock();
+    std::map<std::string, std::optional<std::string>> causes;
+    for (auto& [id, transition] : due) {
+        transition.external_labels.clear();  // the cause lacks them too; routing adds them to both
+        causes[id] = find_cause(alarm_of(transition), transition.alert.active_at_ms);
+    }
+    std::vector<AlarmEvent> events;
+    lock.lock();
+    for (const auto& [id, cause_id] : causes) {
+        const auto found = held_.find(id);
+        if (found == held_.end()) continue;
+        if (cause_id) {
+            found->second.cause_id = *cause_id;
+            found->second.next_review_ms = now_ms - now_ms % HELD_REVIEW_MS + HELD_REVIEW_MS;  // all share one review
+            continue;
+        }
+        found->second.transition.at_ms = clock_.now_ms();
+        ring(found->second.transition, events);
+        held_.erase(found);
+    }
+    outbox_.put(std::move(events));  // under the lock, so that no resolution overtakes its firing
+}
+
 void RuleAlarms::changed(const std::vector<Transition>& transitions) {
     std::vector<AlarmEvent> events;
     for (const Transition& t : transitions) {
-        if (t.to == AlertState::firing || t.from == AlertState::firing) ring(t, events);
+        if (t.to == AlertState::firing || t.from == AlertState::firing) ring_or_hold(t, events);
     }
     outbox_.put(std::move(events));
 }
@@ -114,7 +179,14 @@ void RuleAlarms::settled(const std::string& tenant, const RuleGroup& group, cons
         if (rule->alerting) alerting.insert(definition_id(group.file, group.name, rule->name));
     std::map<std::string, const Transition*> firing_by_id;
     for (const Transition& t : firing)
-        firing_by_id.emplace(stable_uuid({t.tenant, t.file, t.group, t.rule, t.alert.labels.bytes()}), &t);
+        firing_by_id.emplace(alarm_id_of(t), &t);
+    {
+        const std::lock_guard lock(held_mutex_);
+        std::erase_if(held_, [&](const auto& entry) {
+            const Transition& t = entry.second.transition;
+            return alerting.contains(definition_id(t.file, t.group, t.rule)) && !firing_by_id.contains(entry.first);
+        });
+    }
     const int64_t now_ms = clock_.now_ms();
     const std::string prefix = definition_id(group.file, group.name, "");
     std::vector<AlarmEvent> events;
@@ -154,12 +226,19 @@ void RuleAlarms::settled(const std::string& tenant, const RuleGroup& group, cons
             const auto known = told_.find(id);
             told = known != told_.end() && known->second == AlarmState::alarm;
         }
-        if (!told) ring(*t, events);
+        if (!told) ring_or_hold(*t, events);
     }
     outbox_.put(std::move(events));
 }
 
 void RuleAlarms::sweep(const std::optional<std::set<std::string>>& definitions) {
+    if (definitions) {
+        const std::lock_guard lock(held_mutex_);
+        std::erase_if(held_, [&](const auto& entry) {
+            const Transition& t = entry.second.transition;
+            return !definitions->contains(definition_id(t.file, t.group, t.rule));
+        });
+    }
     if (!outbox_.flush() || !outbox_.settled() || !outbox_.stored().all) return;
     const int64_t now_ms = clock_.now_ms();
     std::vector<AlarmEvent> events;

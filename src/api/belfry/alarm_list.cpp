@@ -4,6 +4,7 @@
 #include "api/belfry/alarm_routes.h"
 #include "base/ascii.h"
 #include "http/route_table.h"
+#include "model/control_alert.h"
 
 #include <unordered_set>
 
@@ -21,6 +22,7 @@ struct Filter {
     uint32_t states = ALL;  // a bit each
     uint32_t severities = ALL;
     uint32_t sources = ALL;
+    bool has_control_alerts = true;
     std::string definition_id;
     std::vector<std::string> words;  // lower case; each must be somewhere
     std::optional<model::EntityType> entity_type;
@@ -50,6 +52,7 @@ Result<Filter> filter_of(const http::Request& request) {
     out.states = TRY(bits_param(request, "state", model::parse_alarm_state));
     out.severities = TRY(bits_param(request, "severity", model::parse_severity));
     out.sources = TRY(bits_param(request, "source", model::parse_alarm_source));
+    out.has_control_alerts = request.query.get("control_alerts") != "false";
     out.definition_id = request.query.get("definition_id").value_or("");
     if (const std::string type = request.query.get("entity_type").value_or(""); !type.empty()) {
         out.entity_type = model::parse_entity_type(type);
@@ -90,6 +93,7 @@ bool has_word(const Alarm& a, std::string_view word) {
 bool accepts(const Filter& filter, const Alarm& a) {
     if ((filter.severities & (1U << static_cast<uint32_t>(a.severity))) == 0) return false;
     if ((filter.sources & (1U << static_cast<uint32_t>(a.source))) == 0) return false;
+    if (!filter.has_control_alerts && model::is_control_alert(a)) return false;
     if (!filter.definition_id.empty() && a.definition_id != filter.definition_id) return false;
     return std::all_of(filter.words.begin(), filter.words.end(), [&](const auto& word) { return has_word(a, word); });
 }

@@ -27,10 +27,11 @@ std::vector<api::NotifiedFacts> notified(notify::Engine& engine, const api::Noti
 
 api::PendingRules pending_alerts_of(const RuleComponent& rules, std::string_view tenant) {
     api::PendingRules out;
-    rules.visit_pending(tenant, [&out](model::Alarm record, int64_t for_ms) {
+    rules.visit_pending(tenant, [&out](model::Alarm record, int64_t for_ms, const std::string& covered_by) {
         api::PendingRule& entry = out[record.id];
         entry.pending.since_ms = record.state_updated_ms;
         entry.pending.until_ms = record.state_updated_ms + for_ms;
+        entry.pending.covered_by = covered_by;
         entry.record = std::make_shared<const model::Alarm>(std::move(record));
     });
     return out;

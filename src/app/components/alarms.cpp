@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "consumer/decode_or_wait.h"
 #include "datapath/missing_data.h"
+#include "model/control_alert.h"
 #include "resource/service.h"
 
 namespace belfry::app {
@@ -62,7 +63,7 @@ void AlarmComponent::add_status(api::StatusFacts& out) const {
                                 .subject = "alarms.max",
                                 .alerts = true});
     for (const auto& alarm : store_->alarms("")) {
-        if (alarm->state != model::AlarmState::alarm) continue;
+        if (alarm->state != model::AlarmState::alarm || model::is_control_alert(*alarm)) continue;
         ++out.alarms_ringing[alarm->tenant];
         int64_t& newest_ms = out.newest_alarm_ms[alarm->tenant];
         newest_ms = std::max(newest_ms, alarm->state_updated_ms);

@@ -95,8 +95,8 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
         *TRY(all.open_at_leader<EventComponent>(shared, EventComponent::Uses{data_path, catalog, queries, entities}));
     auto& keeper = *TRY(all.open_at_leader<AlarmKeeperComponent>(shared, catalog, alarms, queries, &notifications));
     auto& schedule = *TRY(all.open_at_leader<AlarmScheduleComponent>(shared, alarms));
-    auto& rules =
-        *TRY(all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule, &files));
+    auto& rules = *TRY(
+        all.open_at_leader<RuleComponent>(shared, metrics, catalog, queries, notifications, schedule, keeper, &files));
     auto& anomalies = *TRY(all.open_at_leader<AnomalyComponent>(shared, metrics, catalog, queries, traces, schedule));
     auto& query_alarms = *TRY(all.open_at_leader<QueryAlarmComponent>(shared, catalog, queries, traces, notifications,
                                                                       schedule, keeper, rules, anomalies));

@@ -11,6 +11,7 @@
 #include "incident/stats.h"
 #include "insight/analyzer.h"
 #include "insight/topology.h"
+#include "model/control_alert.h"
 #include "notify/demo_alarms.h"
 #include "notify/message.h"
 
@@ -108,10 +109,10 @@ std::vector<incident::PendingAlarm> IncidentComponent::alarms_about_to_fire() co
                 out.push_back({std::move(stored), since_ms - (indicator != nullptr ? indicator->lag_ms : 0),
                                cause == view->covered_by.end() ? "" : cause->second});
         }
-    uses_.rules.visit_pending("", [&](model::Alarm record, int64_t for_ms) {
+    uses_.rules.visit_pending("", [&](model::Alarm record, int64_t for_ms, const std::string& covered_by) {
         const int64_t since_ms = record.state_updated_ms;
-        if (since_ms + for_ms <= horizon_ms)
-            out.push_back({std::make_shared<const model::Alarm>(std::move(record)), since_ms});
+        if (since_ms + for_ms <= horizon_ms && !model::is_control_alert(record))
+            out.push_back({std::make_shared<const model::Alarm>(std::move(record)), since_ms, covered_by});
     });
     return out;
 }

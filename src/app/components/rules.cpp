@@ -82,6 +82,7 @@ Status RuleComponent::open() {
     notifications_.take_texts_from(model::AlarmSource::rule,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });
     schedule_.each_second([this](int64_t turn) {
+        alarms_->review_held(std::bind_front(&alarm::Causes::cause_of_alert, &keeper_.causes()));
         if (turn % SWEEP_TURNS != 0) return;
         if (files_) share_files();
         alarms_->sweep(rule_definitions(*book_));
@@ -121,8 +122,15 @@ std::optional<catalog::AlarmDefinition> RuleComponent::definition_of(const model
     return std::nullopt;
 }
 
-void RuleComponent::visit_pending(std::string_view tenant,
-                                  const std::function<void(model::Alarm, int64_t for_ms)>& visit) const {
+void RuleComponent::visit_pending(std::string_view tenant, const PendingVisitor& visit) const {
+    for (alarm::RuleAlarms::Held& held : alarms_->held()) {
+        alarm::Transition& transition = held.transition;
+        if (!tenant.empty() && transition.tenant != tenant) continue;
+        transition.at_ms = transition.alert.active_at_ms;
+        model::Alarm record = alarms_->alarm_of(transition);
+        record.state = model::AlarmState::ok;
+        visit(std::move(record), transition.alert.fired_at_ms - transition.alert.active_at_ms, held.cause_id);
+    }
     for (const auto& view : book_->groups()) {
         if (!tenant.empty() && view->tenant != tenant) continue;
         for (const alarm::RuleView& evaluated : view->rules) {
@@ -139,7 +147,7 @@ void RuleComponent::visit_pending(std::string_view tenant,
                                                          .alert = alert,
                                                          .external_labels = view->group->defaults.external_labels});
                 record.state = model::AlarmState::ok;
-                visit(std::move(record), evaluated.rule->for_ms);
+                visit(std::move(record), evaluated.rule->for_ms, "");
             }
         }
     }

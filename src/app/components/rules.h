@@ -4,6 +4,7 @@
 #include "alarm/rules/rule_book.h"
 #include "api/loki/rules.h"
 #include "app/component.h"
+#include "app/components/alarm_keeper.h"
 #include "app/components/alarm_schedule.h"
 #include "app/components/catalog.h"
 #include "app/components/config_files.h"
@@ -30,6 +31,7 @@ class RuleComponent final : public Component {
                   QueryComponent& queries,
                   NotifyComponent& notifications,
                   AlarmScheduleComponent& schedule,
+                  AlarmKeeperComponent& keeper,
                   ConfigFileComponent* config_files = nullptr)
         : shared_(shared),
           metrics_(metrics),
@@ -37,6 +39,7 @@ class RuleComponent final : public Component {
           queries_(queries),
           notifications_(notifications),
           schedule_(schedule),
+          keeper_(keeper),
           config_files_(config_files) {}
 
     void load_if_changed() { book_->load_if_changed(); }
@@ -44,9 +47,10 @@ class RuleComponent final : public Component {
     [[nodiscard]] model::Dimensions external_labels() { return prometheus_->last_external_labels(); }
     /// The rule that decides an alarm, as a definition of its own would say it. Any thread.
     [[nodiscard]] std::optional<catalog::AlarmDefinition> definition_of(const model::Alarm& alarm) const;
-    /// Visits each pending alert as the alarm that it will become, with its rule's `for` period. An empty tenant means
-    /// all. Any thread.
-    void visit_pending(std::string_view tenant, const std::function<void(model::Alarm, int64_t for_ms)>& visit) const;
+    /// Visits each pending or covered alert as the alarm that it will become, with its rule's `for` period. An empty
+    /// tenant means all. Any thread.
+    using PendingVisitor = std::function<void(model::Alarm, int64_t for_ms, const std::string& covered_by)>;
+    void visit_pending(std::string_view tenant, const PendingVisitor& visit) const;
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
@@ -69,6 +73,7 @@ class RuleComponent final : public Component {
     QueryComponent& queries_;
     NotifyComponent& notifications_;
     AlarmScheduleComponent& schedule_;
+    AlarmKeeperComponent& keeper_;
     ConfigFileComponent* const config_files_;
     std::optional<PrometheusFile> prometheus_;
     std::unique_ptr<SharedFiles> files_;  // of a cluster

@@ -313,3 +313,49 @@ TEST_CASE("a crash loop covers only the rollout and the targets of its workload"
     state.has_state = false;  // the API server is unreachable, which is no recovery
     CHECK(fleet.review("kube_crash_loop", cart, since_ms, true) == Review::hold);
 }
+
+TEST_CASE("built-in alarms cover the kube-prometheus alerts about the same failure") {
+    Fleet fleet;
+    KubernetesEvidence state{.has_state = true};
+    state.pods[{"shop", "cart-1"}] = {"n1", "cart", false};
+    state.pods[{"shop", "web-1"}] = {"n2", "web", false};
+    state.nodes = {"n1", "n2"};
+    state.unready_nodes = {"n2"};
+    fleet.evidence.kubernetes = [&] { return state; };
+    const auto fire = [&](const std::string& key, model::Dimensions labels) {
+        const auto alarm = fleet.add(key, std::move(labels));
+        alarm->id = key;
+        fleet.set(*alarm, model::AlarmState::alarm);
+        return alarm;
+    };
+    const int64_t since_ms = fleet.wait(1);
+    const auto cause_of = [&](const std::string& name, model::Dimensions labels) {
+        fleet.clock.advance_ms(2'000);
+        const model::Alarm alert{.name = name, .labels = std::move(labels)};
+        return fleet.causes.cause_of_alert(alert, since_ms).value_or("none");
+    };
+    const model::Dimensions volume = {{"namespace", "shop"}, {"persistentvolumeclaim", "db"}};
+    fleet.add("kube_volume", volume);
+    CHECK(cause_of("KubePersistentVolumeFillingUp", volume).empty());  // waits for the built-in alarm
+    fire("kube_crash_loop", {{"namespace", "shop"}, {"workload", "cart"}});
+    fire("kube_node", {{"node", "n2"}});
+    fleet.add("scrape_target_down", {{"job", "pods"}, {"namespace", "shop"}, {"pod", "cart-1"}});
+    const auto job = fire("kube_job", {{"namespace", "shop"}, {"workload", "backup"}});
+    fleet.wait(5);
+    fleet.set(*job, model::AlarmState::ok);
+    fleet.wait(10);
+    const model::Dimensions pod = {{"namespace", "shop"}, {"pod", "cart-1"}};
+    CHECK(cause_of("KubePodCrashLooping", pod) == "kube_crash_loop");
+    CHECK(cause_of("KubeDeploymentReplicasMismatch", {{"deployment", "cart"}, {"namespace", "shop"}, {"pod", "ksm"}}) ==
+          "kube_crash_loop");
+    CHECK(cause_of("TargetDown", {{"job", "pods"}, {"namespace", "shop"}}) == "kube_crash_loop");
+    CHECK(cause_of("KubeNodeUnreachable", {{"node", "n2"}}) == "kube_node");
+    CHECK(cause_of("KubePodNotReady", {{"namespace", "shop"}, {"pod", "web-1"}}) == "kube_node");
+    CHECK(cause_of("KubeJobFailed", {{"job_name", "backup-29000000"}, {"namespace", "shop"}}) == "kube_job");
+    CHECK(cause_of("KubePersistentVolumeFillingUp", volume) == "none");
+    CHECK(cause_of("KubeNodeNotReady", {{"node", "n1"}}) == "none");
+    CHECK(cause_of("KubeDeploymentReplicasMismatch", {{"deployment", "cart"}, {"namespace", "test"}}) == "none");
+    CHECK(cause_of("CartIsSlow", pod) == "none");
+    fleet.evidence.has_receivers_of = [](const model::Alarm&, const model::Alarm&) { return false; };
+    CHECK(cause_of("KubePodCrashLooping", pod) == "none");
+}

@@ -56,6 +56,30 @@ RuleGroup group_with(std::string_view name) {
 
 }  // namespace
 
+TEST_CASE("a PrometheusRule's alert becomes an alarm only once nothing covers it") {
+    World w;
+    std::optional<std::string> cause = "built-in";
+    const auto change = [&](std::string_view host, AlertState from, AlertState to) {
+        Transition transition = World::transition(host, from, to);
+        transition.file = "kubernetes:monitoring/rules";
+        w.rules->changed({transition});
+        w.clock.advance_ms(30'000);
+        w.rules->review_held([&](const model::Alarm&, int64_t) { return cause; });
+        return w.alarms.take();
+    };
+    CHECK(change("a", AlertState::pending, AlertState::firing).empty());
+    CHECK(change("b", AlertState::pending, AlertState::firing).empty());
+    CHECK(w.rules->held().at(0).cause_id == "built-in");
+    cause.reset();
+    CHECK(change("a", AlertState::firing, AlertState::inactive) ==
+          Lines{"created Down OK b", "transition Down OK->ALARM b"});
+    cause = "built-in";
+    CHECK(change("b", AlertState::firing, AlertState::inactive) == Lines{"transition Down ALARM->OK b"});
+    CHECK(change("b", AlertState::pending, AlertState::firing).empty());
+    w.rules->sweep(std::set<std::string>());  // the rule was deleted
+    CHECK(w.rules->held().empty());
+}
+
 TEST_CASE("an alert becomes an alarm when it fires first, and is OK when it is resolved") {
     World w;
     w.rules->changed({World::transition("a", AlertState::inactive, AlertState::pending)});

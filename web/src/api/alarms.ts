@@ -32,7 +32,13 @@ export const listAlarms = (
     limit?: number;
   },
   s?: AbortSignal,
-): Promise<AlarmList> => get(A + qs({ ...p, pending_rules: 'true' }), s);
+): Promise<AlarmList> =>
+  // Watchdog and its like report no failure, so only a search lists them.
+  get(
+    A +
+      qs({ ...p, pending_rules: 'true', control_alerts: String(Boolean(p.q || p.definition_id)) }),
+    s,
+  );
 export function alarmsOfEntity(
   e: EntityRef & { alternatives?: readonly EntityRef[] },
   s?: AbortSignal,
