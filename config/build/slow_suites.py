@@ -56,7 +56,7 @@ def main() -> int:
     for suite in affected(args.since) if args.since else SUITES:
         if time.monotonic() + 60 * suite.minutes > deadline:
             skipped += 1
-            print(f"skipped make {suite.goal}: needs about {suite.minutes} minutes, more than the budget has left")
+            print(f"SKIP   make {suite.goal}: needs about {suite.minutes} minutes, more than the budget has left")
         elif subprocess.run(["make", *suite.goal.split()], stdout=sys.stderr).returncode == 0:
             passed += 1
             print(f"ok     make {suite.goal}")

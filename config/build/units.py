@@ -18,16 +18,11 @@ import private_names
 from private_names import Names, reaches
 
 INCLUDE = re.compile(r"^#include [<\"].*?[>\"]", re.M)
+# Includes in such a block, like those of one architecture's intrinsics, must stay under their condition.
+CONDITIONAL = re.compile(r"^#if.*?^#endif", re.M | re.S)
 UNKNOWN_NAMES = re.compile(r"^(#define|using enum) ", re.M)
 # libraries that take long to compile, and zlib, which defines the macro FAR
-ISOLATED_HEADERS = (
-    "<httplib.h>",
-    "<CLI/CLI.hpp>",
-    "<nlohmann/json.hpp>",
-    "<fmt/format-inl.h>",
-    "<zlib.h>",
-    "<arm_acle.h>",
-)
+ISOLATED_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>", "<zlib.h>")
 # argument-dependent lookup prefers their std::quoted to a function of ours with that name
 DECLARE_QUOTED = {"#include <filesystem>", "#include <iomanip>", "#include <CLI/CLI.hpp>"}
 INCLUDE_ROOTS = ("src", "tests")
@@ -93,7 +88,7 @@ def from_root(include: str, path: str) -> str:
 
 def read_source(path: str) -> Source:
     text = Path(path).read_text(encoding="utf-8")
-    includes = [from_root(line, path) for line in INCLUDE.findall(text)]
+    includes = [from_root(line, path) for line in INCLUDE.findall(CONDITIONAL.sub("", text))]
     alone = bool(UNKNOWN_NAMES.search(text)) or any(line.endswith(ISOLATED_HEADERS) for line in includes)
     names = private_names.scan(text)
     wrapped = path.endswith(("_test.cpp", FUZZ_SUFFIX)) and not re.search(r"^namespace \w[\w:]* \{", text, re.M)

@@ -76,4 +76,4 @@ package: package-program
 .PHONY: package-test
 package-test: release
 	@$(MAKE) package PKG=build/package-test PACKAGE_OPTIMIZE=hot
-	@umask 022 && python3 tests/e2e/package_test.py build/package-test --clone $(call report,6-package)
+	@umask 022 && python3 tests/e2e/package_test.py build/package-test $(call report,6-package)

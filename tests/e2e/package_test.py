@@ -1,5 +1,5 @@
-"""The package and an installation from a clone, each in a folder of its own, do the main job: take samples, keep them over
-a restart and an upgrade, answer. `make package-test` builds both first; --clone makes the clone from this checkout."""
+"""The packages and an installation from a source archive, each in a directory of its own, ingest samples and keep them
+over a restart and an upgrade. package_test.py [DIRECTORY]: `make package-test` builds the packages there first."""
 import glob
 import os
 import re
@@ -13,13 +13,21 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path.insert(0, HERE)
 
 import harness  # noqa: E402
-from harness import Server, check  # noqa: E402
+import parallel  # noqa: E402
+from harness import Server, check, skip  # noqa: E402
+
+PACKAGES = os.path.abspath(sys.argv[1] if sys.argv[1:] else ROOT + "/build/package")
 
 
 def run(*command, **more):
     done = subprocess.run(command, capture_output=True, text=True, **more)
     check(done.returncode == 0, f"{' '.join(command)}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
     return done.stdout
+
+
+def package(pattern):
+    (path,) = glob.glob(f"{PACKAGES}/{pattern}")
+    return path
 
 
 def main_job(program, config, folder):
@@ -36,7 +44,7 @@ def main_job(program, config, folder):
 
 
 def test_package(folder):
-    deb = max(glob.glob(ROOT + "/build/package/*.deb"), key=os.path.getmtime)
+    deb = package("*.deb")
     run("dpkg-deb", "-x", deb, folder)
     listed = run("dpkg-deb", "-I", deb)
     check("conffiles" in listed and "postinst" in listed, listed)
@@ -46,7 +54,7 @@ def test_package(folder):
     check(not glob.glob(folder + "/**/belfry.service.d", recursive=True), "the package activates no drop-in")
     if shutil.which("man"):
         run("man", "-l", folder + "/usr/share/man/man1/belfry.1.gz")
-    archive = max(glob.glob(ROOT + "/build/package/*.tar.zst"), key=os.path.getmtime)
+    archive = package("*.tar.zst")
     run("tar", "--zstd", "-C", folder, "-xf", archive)
     check(run(folder + "/belfry", "version").startswith("belfry "), "the archive has the program")
     for path in ("/THIRD-PARTY-NOTICES", "/usr/share/doc/belfry/THIRD-PARTY-NOTICES"):
@@ -68,10 +76,9 @@ def test_package(folder):
 
 
 def test_install_upgrade_and_removal(folder):
-    deb = max(glob.glob(ROOT + "/build/package/*.deb"), key=os.path.getmtime)
+    deb = package("*.deb")
     if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "true"]).returncode != 0:
-        print("       needs root and namespaces: passed over")
-        return
+        skip("needs root and namespaces")
     run("dpkg-deb", "-R", deb, folder + "/next")
     with open(folder + "/next/DEBIAN/control", encoding="utf-8") as f:
         control = f.read()
@@ -81,26 +88,57 @@ def test_install_upgrade_and_removal(folder):
     run(HERE + "/package_life.sh", deb, folder + "/next.deb", timeout=120)
 
 
-def test_clone(folder):
-    run("git", "clone", "-q", "--no-hardlinks", "file://" + ROOT, folder + "/clone")
-    run("make", "-C", folder + "/clone", "install", f"PREFIX={folder}/installed", timeout=1500)
-    shutil.rmtree(folder + "/clone")
+def test_checksums_and_library_versions(_):
+    listed = re.findall(r"(?m)^(\S+): OK$", run("sha256sum", "--check", "SHA256SUMS", cwd=PACKAGES))
+    shipped = [os.path.basename(path) for path in glob.glob(PACKAGES + "/belfry[_-]*")]
+    check(len(shipped) == 4 and sorted(listed) == sorted(shipped), f"{listed} have checksums, of {shipped}")
+    with open(package("*.libraries.txt"), encoding="utf-8") as f:
+        versions = dict(line.split() for line in f)
+    for name in ("openssl", "sqlite3", "raft", "cpp-httplib", "librdkafka", "preact"):
+        check(re.match(r"\d", versions.get(name, "")), f"no version of {name}: {versions}")
+
+
+def test_the_program_is_hardened_and_has_separate_symbols(folder):
+    run("tar", "--zstd", "-C", folder, "-xf", package("*.tar.zst"))
+    run("zstd", "-q", "-d", package("*.debug.zst"), "-o", folder + "/belfry.debug")
+    elf = run("readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", "--notes", folder + "/belfry")
+    for name, pattern in {
+        "position-independent code": r"Flags:.* PIE",
+        "full RELRO": r"(?s)GNU_RELRO.*BIND_NOW",
+        "a stack that is not executable": r"GNU_STACK.* RW +0x",
+        "the stack protector": r"__stack_chk_fail",
+        "_FORTIFY_SOURCE": r"__memcpy_chk",
+    }.items():
+        check(re.search(pattern, elf), f"the program lacks {name}")
+    check(".symtab" not in run("readelf", "--sections", folder + "/belfry"), "the program is not stripped")
+    check(
+        re.search(r"Build ID: \w+", elf)[0] in run("readelf", "--notes", folder + "/belfry.debug"), "another build ID"
+    )
+    address = re.search(r"(?m)^(\w+) T main$", run("nm", folder + "/belfry.debug"))[1]
+    check(run("addr2line", "-fe", folder + "/belfry.debug", address).startswith("main\n"), "addr2line resolves nothing")
+
+
+def test_install_from_a_source_archive(folder):
+    if not os.path.exists(ROOT + "/.git"):
+        skip("needs a Git checkout")
+    run("git", "archive", "--prefix=source/", "-o", folder + "/source.tar", "HEAD", cwd=ROOT)
+    run("tar", "-xf", "source.tar", cwd=folder)
+    run("make", "-C", folder + "/source", "install", f"PREFIX={folder}/installed", timeout=2400)
+    shutil.rmtree(folder + "/source")
+    version = run(folder + "/installed/bin/belfry", "version")
+    check(run("git", "rev-parse", "HEAD", cwd=ROOT)[:8] in version, f"the commit is missing: {version}")
     main_job(folder + "/installed/bin/belfry", folder + "/installed/etc/belfry/belfry.toml", folder)
 
 
+def in_temporary_directory(test):
+    with tempfile.TemporaryDirectory(prefix="belfry-package-") as folder:
+        return parallel.call(test.__name__, lambda: test(folder))
+
+
 def main():
-    passed, failed = 0, 0
-    for test in (test_package, test_install_upgrade_and_removal, *([test_clone] if "--clone" in sys.argv else [])):
-        with tempfile.TemporaryDirectory(prefix="belfry-package-") as folder:
-            try:
-                test(folder)
-                passed += 1
-                print(f"ok     {test.__name__}", flush=True)
-            except Exception as e:
-                failed += 1
-                print(f"FAILED {test.__name__}: {e}", flush=True)
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+    return parallel.report(
+        in_temporary_directory(test) for name, test in list(globals().items()) if name.startswith("test_")
+    )
 
 
 if __name__ == "__main__":
