@@ -8,6 +8,7 @@
 #include "app/greeting.h"
 #include "app/host_name.h"
 #include "app/memory.h"
+#include "app/support/diagnostics.h"
 #include "base/corruption.h"
 #include "base/log.h"
 #include "base/number.h"
@@ -112,6 +113,9 @@ Status App::Running::begin_log(config::Loaded loaded, Clock& clock, DataDir data
 Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clock) {
     const auto hold = [&] { return DataDir::hold(real_file_system(), loaded.config.server.data_dir); };
     std::optional<DataDir> data = TRY(hold());
+    const Status prepared =
+        Diagnostics(real_file_system(), *data).begin_run(startup_json(clock.now_ms(), config_rows(loaded)));
+    if (!prepared.ok()) log_warn("app", "cannot save diagnostics", {{"error", prepared.error().message}});
     const cluster::ClusterConfig& wanted = loaded.config.cluster;
     TRY(cluster::restore_lost_node_file(real_file_system(), *data));
     const bool is_member = real_file_system().exists(data->node_file());

@@ -1,6 +1,7 @@
 #include "app/managed_agent.h"
 
 #include "app/host_name.h"
+#include "base/build_info.h"
 #include "base/log.h"
 #include "base/version.h"
 #include "http/connection_config.h"
@@ -39,6 +40,7 @@ Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& 
         .name = name,
         .site = config.agent.site,
         .version = std::string(VERSION),
+        .commit = std::string(build_commit()),
         .asid = options.asid,
         .runs_scripts = static_cast<bool>(options.handler),
         .runs_monitors = config.agent.monitors};

@@ -1,8 +1,11 @@
 #include "app/app.h"
 #include "app/cli/config_check.h"
 #include "app/managed_agent.h"
+#include "base/crash_handler.h"
 #include "base/hide_passwords.h"
 #include "base/log.h"
+#include "base/log_tail.h"
+#include "base/scope_exit.h"
 #include "cluster/startup.h"
 #include "http/trust.h"
 
@@ -65,6 +68,11 @@ int report_failed_start(const Error& error, const std::string& data_dir) {
         log_info("app", "stopping during startup", {{"reason", hide_url_passwords(error.message)}});
         return 0;
     }
+    append_to_log_tail({.time_ms = system_clock().now_ms(),
+                        .level = LogLevel::error,
+                        .folder = "app",
+                        .message = "startup failed",
+                        .fields = {{"error", hide_url_passwords(error.message)}}});
     fmt::print(stderr, "belfry: {}{}{}\n", hide_url_passwords(error.message), full_disk_hint(data_dir),
                ownership_hint(error, data_dir));
     return 2;
@@ -84,6 +92,8 @@ int serve(const config::Loaded& loaded) {
     raise_file_limit();
     set_log_level(level_of(loaded.config.server.log_level));
     set_log_json(loaded.config.server.log_format == "json");
+    set_crash_output_json(loaded.config.server.log_format == "json");
+    const ScopeExit save_log(save_log_tail);
     http::set_ca_file(loaded.config.server.ca_file);
     if (const Status pinned = pin_server(loaded.config, loaded.config.forward.to); !pinned.ok()) {
         fmt::print(stderr, "belfry: {}\n", pinned.error().message);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/hide_passwords.h"
+#include "base/log_tail.h"
 
 #include <unistd.h>
 
@@ -91,6 +92,7 @@ void write_line(LogLevel level,
     if (json) line = "{" + line + "}";
     line += '\n';
     (void)!::write(STDERR_FILENO, line.data(), line.size());
+    append_to_log_tail(kept);
     const std::lock_guard lock(log.mutex);
     log.recent.push_back(std::move(kept));
     if (log.recent.size() > LOG_LINES_KEPT) log.recent.pop_front();

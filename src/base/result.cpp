@@ -1,6 +1,10 @@
 #include "base/result.h"
 
+#include "base/crash_handler.h"
 #include "base/log.h"
+#include "base/log_tail.h"
+
+#include <unistd.h>
 
 namespace belfry {
 
@@ -63,7 +67,9 @@ Error errno_error(std::string_view what, int err) {
 }
 
 void invariant_failed(const char* file, int line, const char* condition, const char* why) {
-    fmt::print(stderr, "BUG {}:{}: {} is false: {}\n", file, line, condition, why);
+    const std::string reason = fmt::format("BUG {}:{}: {} is false: {}", file, line, condition, why);
+    set_crash_reason(reason);
+    fmt::print(stderr, "{}\n", reason);
     std::fflush(stderr);
     std::abort();
 }
@@ -71,6 +77,8 @@ void invariant_failed(const char* file, int line, const char* condition, const c
 void fatal(const Error& error) {
     log_error("fatal", error.message, {{"code", to_string(error.code)}});
     std::fflush(stderr);
+    ::alarm(5);  // ends the process if the disk has stalled
+    save_log_tail();
     std::_Exit(2);
 }
 

@@ -45,6 +45,14 @@ void FlagTree::add_status() {
     add_client_flags(sub);
 }
 
+void FlagTree::add_support_bundle() {
+    CLI::App* sub = command(app, "support-bundle", Command::support_bundle,
+                            "Write status, configuration, crash reports and the server's log to a redacted archive");
+    sub->add_option("FILE", line.file,
+                    "A new .tar.gz file, or - for standard output; default: belfry-support-TIME.tar.gz");
+    add_client_flags(sub);
+}
+
 void FlagTree::add_open() {
     add_client_flags(command(app, "open", Command::open, "Print a new login link for a running server"));
 }

@@ -46,6 +46,7 @@ struct FlagTree {
     void add_logs();
     void add_why();
     void add_status();
+    void add_support_bundle();
     void add_open();
     void add_import();
     void add_export();

@@ -12,6 +12,7 @@ FlagTree::FlagTree() {
     add_logs();
     add_why();
     add_status();
+    add_support_bundle();
     add_open();
     add_import();
     add_export();
@@ -32,7 +33,7 @@ FlagTree::FlagTree() {
     add_restore();
     add_verify();
     add_cluster();
-    CLI::App* version = command(app, "version", Command::version, "Print the version");
+    CLI::App* version = command(app, "version", Command::version, "Print the version and the commit");
     version->add_flag("--json", line.json, "Print JSON output");
     CLI::App* completion = command(app, "completion", Command::completion,
                                    "Print a shell completion script: eval \"$(belfry completion bash)\"");

@@ -66,7 +66,8 @@ enum class Command {
     get,
     apply,
     schema,
-    why
+    why,
+    support_bundle
 };
 
 /// How to reach an s3:// URL. An empty field falls back to AWS's environment variable.
@@ -105,7 +106,7 @@ struct CommandLine {
     uint64_t limit = 100;  // logs: lines
     bool follow = false;   // logs: until a signal ends it
 
-    // import, export, backup, restore, verify
+    // import, export, backup, restore, verify, support-bundle
     std::string file;                    // "-" = standard input or output
     std::vector<std::string> selectors;  // export
     bool dry_run = false;                // import: shows what would be stored

@@ -89,6 +89,7 @@ inline constexpr Entry REPAIR_COPY{.name = "repair", .scope = Scope::rebuilt};
 inline constexpr Entry SHARDS{.name = "shards", .scope = Scope::rebuilt};
 inline constexpr Entry CHECKSUMS{.name = "checksums", .scope = Scope::rebuilt};
 inline constexpr Entry CORRUPT_FILES{.name = "corrupt-files.txt", .scope = Scope::rebuilt};
+inline constexpr Entry DIAGNOSTICS{.name = "diagnostics", .scope = Scope::rebuilt};
 }  // namespace entry
 
 /// A resync that needs disk space deletes the directories in this order.
@@ -126,7 +127,8 @@ inline constexpr Entry ENTRIES[] = {entry::WAL,
                                     entry::REPAIR_COPY,
                                     entry::SHARDS,
                                     entry::CHECKSUMS,
-                                    entry::CORRUPT_FILES};
+                                    entry::CORRUPT_FILES,
+                                    entry::DIAGNOSTICS};
 
 [[nodiscard]] std::vector<Entry> entries_of(Entry::Kind kind);
 /// The row of a path that is relative to the data directory. It also covers a marker, a spare copy, a temporary file and

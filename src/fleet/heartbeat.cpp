@@ -48,7 +48,7 @@ void write_checks(JsonWriter& json, const std::vector<CheckResult>& checks) {
 
 void AgentFacts::write(JsonWriter& json) const {
     json.field("id", id).field("name", name).field("site", site).field("version", version).field("asid", asid);
-    json.field("scripts", runs_scripts).field("monitors", runs_monitors);
+    json.field("commit", commit).field("scripts", runs_scripts).field("monitors", runs_monitors);
 }
 
 Result<AgentFacts> AgentFacts::read(const JsonView& json) {
@@ -58,6 +58,7 @@ Result<AgentFacts> AgentFacts::read(const JsonView& json) {
     out.name = TRY(name_field(json));
     out.site = TRY(line_field(json, "site", NAME_BYTES_MAX));
     out.version = TRY(line_field(json, "version", NAME_BYTES_MAX));
+    out.commit = TRY(line_field(json, "commit", NAME_BYTES_MAX));
     out.asid = static_cast<uint32_t>(TRY(number_field(json, "asid", {.max = UINT32_MAX})));
     out.runs_scripts = json.bool_or("scripts", false);
     out.runs_monitors = json.bool_or("monitors", false);

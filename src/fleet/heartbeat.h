@@ -21,6 +21,7 @@ struct AgentFacts {
     std::string name;
     std::string site;
     std::string version;
+    std::string commit;  // empty before version 0.2.0
     uint32_t asid = 0;
     bool runs_scripts = false;
     bool runs_monitors = false;

@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import shutil
+import signal
 import sqlite3
 
 from cluster_operations_test import lagging, start_together
@@ -13,6 +14,7 @@ from drill_clock import preload_library
 from drill_rig import Endpoint, drill
 from harness import check
 from shards_rig import own_backends, wait_for_shards
+from support_test import crash
 
 
 def push_line(site):
@@ -221,6 +223,31 @@ def test_the_clock_is_set_back(site):
     fired = site.expect({"Belfry: its clock was set back": "set back"})
     site.clock.shift_wall("monitor-1", 7200)
     site.expect_resolved(*fired)
+
+
+@drill(step_s=5)
+def test_the_server_crashes_repeatedly(site):
+    site.install(agent=False)
+    crash(site.server, signal.SIGSEGV)
+    site.server.start(60)
+    fired = site.expect({"Belfry: it has crashed": "after a crash.*SIGSEGV"})
+    for _ in range(2):
+        crash(site.server, signal.SIGABRT)
+        site.server.start(60)
+        site.stay_silent(120)
+    site.stay_silent(1500)
+    site.expect_resolved(*fired, within_s=600)
+    site.server.stop()
+    site.server.start(60)
+    site.stay_silent(120)
+
+
+@drill()
+def test_an_agent_crashes(site):
+    site.install()
+    crash(site.agent, signal.SIGSEGV)
+    site.agent.start(60)
+    site.expect({"Belfry: it has crashed": "web-1 has restarted after a crash"})
 
 
 def install_cluster(site):

@@ -31,7 +31,7 @@ import fill  # noqa: E402
 BEGIN_S = int(time.time()) // 3600 * 3600 - 7200
 # These hold no data, or are written anew by every start.
 NOT_STORED = re.compile(
-    r"lock|server\.json|.*\.created|.*\.tmp|(snapshots|config_files|reserve)/.*|.*/spare-(N|reserve)"
+    r"lock|server\.json|.*\.created|.*\.tmp|(snapshots|config_files|diagnostics|reserve)/.*|.*/spare-(N|reserve)"
 )
 # These have padding, or a last write that may be incomplete. In all other files, `verify` must find every wrong byte.
 PARTLY_UNUSED = re.compile(r".*\.(seg|arc|sqlite-wal|sqlite-shm)|.*/raft-vote")

@@ -208,6 +208,15 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .covered_by = "belfry_disk host_disk_space belfry_storage belfry_stopped belfry_clock *shard_failing",
      .failure = "is rejecting data",
      .what_to_do = "The Rejected panel of the Status page shows the error returned to the client."},
+    {.check = model::HealthCheck::crash,
+     .id = "crash",
+     .title = "Crashes",
+     .alarm_key = "belfry_crash",
+     .alarm_name = "Belfry: it has crashed",
+     .for_ms = 0,
+     .failure = "has restarted after a crash",
+     .what_to_do = "Run `belfry support-bundle` on that host and attach the archive to a bug report. This resolves "
+                   "after 30 minutes without a restart."},
 };
 
 }  // namespace

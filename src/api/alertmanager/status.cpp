@@ -1,4 +1,5 @@
 #include "api/alertmanager/alertmanager_api.h"
+#include "base/build_info.h"
 #include "base/version.h"
 #include "notify/matchers.h"
 
@@ -34,7 +35,7 @@ http::Response status(const AlertmanagerParts& parts, const http::Request& reque
         .field("original", routing ? notify::shown_yaml(notify::routing_source(*routing).yaml) : "")
         .end_object();
     json.field("uptime", start).key("versionInfo").begin_object().field("branch", "").field("buildDate", "");
-    json.field("buildUser", "").field("goVersion", "").field("revision", "").field("version", VERSION);
+    json.field("buildUser", "").field("goVersion", "").field("revision", build_commit()).field("version", VERSION);
     json.end_object().end_object();
     return http::json_response(json.take());
 }

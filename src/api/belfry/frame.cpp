@@ -1,5 +1,6 @@
 // The status line and the live page of this host: polled every second or two, so cheap.
 #include "api/belfry/routes.h"
+#include "base/build_info.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "http/access.h"
@@ -20,6 +21,7 @@ http::Response frame(const BelfryParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object()
         .field("version", parts.server.version)
+        .field("commit", build_commit())
         .field("node", parts.server.node)
         .field("role", parts.server.role);
     json.field("now_ms", now_ms)

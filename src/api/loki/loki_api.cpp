@@ -2,6 +2,7 @@
 
 #include "api/loki/handlers.h"
 #include "api/trace_api.h"
+#include "base/build_info.h"
 #include "base/json.h"
 #include "http/route_table.h"
 
@@ -15,7 +16,7 @@ http::Response build_info(const LokiParts& /*parts*/, const http::Request& /*req
     JsonWriter json;
     json.begin_object()
         .field("version", VERSION)
-        .field("revision", "belfry")
+        .field("revision", emulated_revision())
         .field("branch", "")
         .field("buildUser", "")
         .field("buildDate", "")

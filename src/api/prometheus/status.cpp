@@ -3,6 +3,7 @@
 #include "api/prometheus/prometheus_api.h"
 #include "api/prometheus/render.h"
 #include "api/query_context.h"
+#include "base/build_info.h"
 #include "base/json.h"
 #include "base/number.h"
 #include "http/access.h"
@@ -39,7 +40,7 @@ PrometheusApi::Answer PrometheusApi::build_info(const http::Request&) const {
     JsonWriter json;
     json.begin_object()
         .field("version", COMPATIBLE_VERSION)
-        .field("revision", "belfry " + options_.version)
+        .field("revision", "belfry " + describe_version(options_.version, build_commit()))
         .field("branch", "");
     json.field("buildUser", "").field("buildDate", "").field("goVersion", "").end_object();
     return success(json.text());

@@ -7,6 +7,7 @@
 #include "api/tempo/trace_part.h"
 #include "api/trace_memory.h"
 #include "api/unique_span_ids.h"
+#include "base/build_info.h"
 #include "codec/otlp_spans.h"
 #include "codec/protobuf.h"
 #include "http/route_table.h"
@@ -25,7 +26,10 @@ Answer echo(const TraceApiParts&, const http::Request&) {
 
 /// The Tempo whose API this is: Grafana switches features by it.
 Answer build_info(const TraceApiParts&, const http::Request&) {
-    return http::json_response(R"({"version":"2.9.0","revision":"belfry","branch":"","buildDate":"","goVersion":""})");
+    JsonWriter json;
+    json.begin_object().field("version", "2.9.0").field("revision", emulated_revision());
+    json.field("branch", "").field("buildDate", "").field("goVersion", "").end_object();
+    return http::json_response(json.take());
 }
 
 /// The trace alone, whose list JSON calls `batches`.

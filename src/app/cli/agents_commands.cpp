@@ -1,6 +1,7 @@
 // `belfry agents`: the agent registry of a server.
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
+#include "base/build_info.h"
 #include "base/duration.h"
 #include "base/plural.h"
 #include "fleet/routes.h"
@@ -34,7 +35,8 @@ Outcome agents_list_command(const config::CommandLine& line, const Remote& remot
         const int64_t age_ms = agent.int_or("heartbeat_age_ms", 0);
         rows.push_back({name, site.empty() ? "-" : site, agent.string_or("state", ""),
                         format_duration_ms(age_ms - age_ms % 1'000) + " ago",
-                        agent.string_or("version", "") + (agent.bool_or("outdated", false) ? " (outdated)" : ""),
+                        describe_version(agent.string_or("version", ""), agent.string_or("commit", "")) +
+                            (agent.bool_or("outdated", false) ? " (outdated)" : ""),
                         plural(agent.int_or("backlog_records", 0), "record"), capture_summary(agent.get("probes")),
                         agent.string_or("id", "")});
         if (const std::string problem = agent.string_or("problem", ""); !problem.empty())

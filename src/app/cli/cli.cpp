@@ -103,6 +103,7 @@ int run_cli(const std::vector<std::string>& arguments, const Serve& serve) {
         case config::Command::kubernetes_operator: return print(operator_command(line));
         case config::Command::cluster_dissolve: return print(cluster_dissolve_command(line));
         case config::Command::version: return print(version_command(line));
+        case config::Command::support_bundle: return print(support_bundle_command(line, stdout));
         case config::Command::completion:
             return print({.status = 0, .out = config::completion_script(line.shell), .err = {}});
         default: return print(run_with_server(line));

@@ -2,6 +2,7 @@
 #include "app/cli/commands.h"
 #include "app/cli/table.h"
 #include "app/data_dir.h"
+#include "base/build_info.h"
 #include "base/plural.h"
 #include "cluster/membership/dissolve.h"
 
@@ -21,11 +22,12 @@ std::string render_nodes(const JsonView& answer) {
         const bool answers = node.bool_or("answers", false);
         const JsonView link = node.get("link");
         const std::string error = link.is_null() ? "" : link.string_or("error", "");
-        rows.push_back(
-            {std::to_string(node.int_or("node", 0)), node.string_or("name", ""), node.string_or("address", ""),
-             node.string_or("role", ""), answers ? plural(node.int_or("behind", 0), "record") : "unreachable",
-             answers ? format_size(node.double_or("disk_free_bytes", 0)) : "-",
-             answers ? node.string_or("version", "") : "-", error.empty() ? node.string_or("if_lost", "") : error});
+        rows.push_back({std::to_string(node.int_or("node", 0)), node.string_or("name", ""),
+                        node.string_or("address", ""), node.string_or("role", ""),
+                        answers ? plural(node.int_or("behind", 0), "record") : "unreachable",
+                        answers ? format_size(node.double_or("disk_free_bytes", 0)) : "-",
+                        answers ? describe_version(node.string_or("version", ""), node.string_or("commit", "")) : "-",
+                        error.empty() ? node.string_or("if_lost", "") : error});
     }
     return format_table(rows) + problems;
 }

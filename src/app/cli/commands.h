@@ -14,6 +14,8 @@ namespace belfry::app {
 [[nodiscard]] Outcome check_config_command(const config::CommandLine& line);
 [[nodiscard]] Outcome check_rules_command(const config::CommandLine& line, std::FILE* input);
 [[nodiscard]] Outcome version_command(const config::CommandLine& line);
+/// Reads the data directory if the server does not respond.
+[[nodiscard]] Outcome support_bundle_command(const config::CommandLine& line, std::FILE* output);
 
 [[nodiscard]] Outcome query_command(const config::CommandLine& line, const Remote& remote, std::FILE* input);
 /// With `follow` it writes to `output` until that is closed or a signal ends it.

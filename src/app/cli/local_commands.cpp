@@ -3,6 +3,8 @@
 
 #include "app/cli/config_check.h"
 #include "app/cli/table.h"
+#include "app/support/diagnostics.h"
+#include "base/build_info.h"
 #include "base/version.h"
 #include "config/report.h"
 
@@ -43,10 +45,8 @@ Outcome check_config_command(const config::CommandLine& line) {
 }
 
 Outcome version_command(const config::CommandLine& line) {
-    if (!line.json) return {.out = fmt::format("belfry {}\n", VERSION)};
-    JsonWriter json;
-    json.begin_object().field("version", VERSION).field("compiler", "g++ " __VERSION__).end_object();
-    return {.out = json.take() + "\n"};
+    if (line.json) return {.out = build_json() + "\n"};
+    return {.out = fmt::format("belfry {} (commit {}, linux/{})\n", VERSION, build_commit(), build_architecture())};
 }
 
 }  // namespace belfry::app

@@ -36,7 +36,8 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
     if (url.empty()) url = DEFAULT_URL;
     if (auto parsed = http::parse_url(url); !parsed.ok()) return parsed.error();
     http::ClientOptions options{.base_url = url, .proxy = {.environment = http::ProxyEnvironment::automatic}};
-    if (line.command == config::Command::status || line.command == config::Command::cluster_status)
+    if (line.command == config::Command::status || line.command == config::Command::cluster_status ||
+        line.command == config::Command::support_bundle)
         options.read_timeout_ms = STATUS_TIMEOUT_MS;
     const std::string key_dir = key == line.key ? "" : line.data_dir;
     auto send = [options = std::move(options), key, key_dir](const http::ClientRequest& request) {

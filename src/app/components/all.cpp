@@ -16,6 +16,7 @@
 #include "app/components/data_path.h"
 #include "app/components/demo.h"
 #include "app/components/demo_topic.h"
+#include "app/components/diagnostics.h"
 #include "app/components/entities.h"
 #include "app/components/events.h"
 #include "app/components/fleet.h"
@@ -158,6 +159,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     TRY(all.open_at_leader<KubernetesDashboardComponent>(shared, catalog));
     TRY(all.open<ConfigurationComponent>(shared));
     TRY(all.open<IntegrityComponent>(shared));
+    TRY(all.open<DiagnosticsComponent>(shared));
     TRY(all.open<HealthComponent>(shared, all, HealthComponent::Uses{catalog, alarms, queries}));
     TRY(all.open<OwnPagesComponent>(shared, all, OwnPagesComponent::Uses{catalog, identity, collectors}));
     return &front_door;

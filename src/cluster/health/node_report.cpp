@@ -43,7 +43,7 @@ void write_link(JsonWriter& out, const LinkState* link) {
 void write_facts(JsonWriter& out, const NodeFacts& facts) {
     out.field("version", facts.version).field("log_end", facts.log_end).field("start_ms", facts.start_ms);
     out.field("disk_free_bytes", facts.disk_free_bytes).field("disk_total_bytes", facts.disk_total_bytes);
-    out.field("disk_full", facts.disk_full);
+    out.field("disk_full", facts.disk_full).field("commit", facts.commit);
 }
 
 void write_health(JsonWriter& out, const NodeHealth& health) {
@@ -89,6 +89,7 @@ Result<NodeFacts> decode_facts(std::string_view json) {
         return static_cast<uint64_t>(std::max<int64_t>(0, facts.int_or(name, 0)));
     };
     return NodeFacts{.version = facts.string_or("version", ""),
+                     .commit = facts.string_or("commit", ""),
                      .log_end = count("log_end"),
                      .disk_free_bytes = count("disk_free_bytes"),
                      .disk_total_bytes = count("disk_total_bytes"),

@@ -27,6 +27,7 @@ struct NodeHealth {
 /// What a node tells the others about itself, once one of them is asked for the page of nodes.
 struct NodeFacts {
     std::string version;
+    std::string commit;    // empty before version 0.2.0
     uint64_t log_end = 0;  // committed and known here: the index behind it
     uint64_t disk_free_bytes = 0;
     uint64_t disk_total_bytes = 0;

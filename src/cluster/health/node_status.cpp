@@ -1,5 +1,6 @@
 #include "cluster/health/node_status.h"
 
+#include "base/build_info.h"
 #include "base/log.h"
 #include "base/version.h"
 #include "cluster/health/node_health.h"
@@ -68,6 +69,7 @@ NodeFacts NodeStatus::own_facts() const {
     health.copying = snapshots_.readers();
     health.clock_ms = context_.clock.now_ms();
     return {.version = std::string(VERSION),
+            .commit = std::string(build_commit()),
             .log_end = context_.wal().high_watermark(),
             .disk_free_bytes = disk.ok() ? disk->free_bytes : 0,
             .disk_total_bytes = disk.ok() ? disk->total_bytes : 0,

@@ -5,6 +5,8 @@ export type Agent = {
   name: string;
   site: string;
   version: string;
+  /** Empty or absent before version 0.2.0. */
+  commit?: string;
   /** It captures traffic and runs its share of PxL scripts. */
   scripts: boolean;
   /** It runs the uptime monitors that are assigned to it. */
@@ -572,6 +574,8 @@ export type ClusterNode = {
   role: "leader" | "follower" | "learner" | "joining";
   answers: boolean;
   version?: string;
+  /** Empty or absent before version 0.2.0. */
+  commit?: string;
   start_ms?: number;
   disk_free_bytes?: number;
   disk_total_bytes?: number;
@@ -828,6 +832,8 @@ export type FoundExporter = {
 
 export type Frame = {
   version: string;
+  /** Absent before version 0.2.0. */
+  commit?: string;
   node: string;
   role: string;
   now_ms: number;
@@ -1477,6 +1483,9 @@ export type Responses = {
     deliveries: Delivery[];
   };
   "GET demo": Demo;
+  "GET diagnostics": {
+    files: { [key: string]: string };
+  };
   "GET entities": EntityList;
   "GET entities/aliases": {
     aliases: { [key: string]: string[] };

@@ -1,6 +1,7 @@
 import { link } from '../api/http.ts';
 import { fmt, show, THIN } from '../lib/units.ts';
 import { clock, fullTime } from '../lib/timespec.ts';
+import { describeVersion } from '../lib/version.ts';
 import { frame } from '../state/live.ts';
 import { paused, skewMs } from '../state/time.ts';
 
@@ -60,7 +61,7 @@ export function StatusLine() {
             {f.node}
             {f.role && f.role !== 'single' ? ` · ${f.role}` : ''}
           </span>
-          <span>Belfry {f.version}</span>
+          <span title={describeVersion(f)}>Belfry {f.version}</span>
         </>
       )}
     </footer>

@@ -5,6 +5,7 @@ import { can } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
+import { describeVersion } from '../../lib/version.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -113,7 +114,9 @@ export default function AgentsPage() {
                 <List
                   noun="Agent"
                   rows={agents.filter(
-                    (a) => (!filter || urgency(a)) && isFound(a.name, a.site, a.version, a.address),
+                    (a) =>
+                      (!filter || urgency(a)) &&
+                      isFound(a.name, a.site, describeVersion(a), a.address),
                   )}
                   stateOf={(a) => STATES[a.state]}
                   columns={selected ? COLUMNS.filter((c) => !IN_DRAWER.includes(c.title)) : COLUMNS}
@@ -188,7 +191,9 @@ function AgentDetails({
           'Last heartbeat': heartbeat(a),
           Backlog: backlog(a) || (running && 'None'),
           Site: a.site,
-          Version: a.version + (a.outdated ? ` (outdated: the server runs ${serverVersion})` : ''),
+          Version:
+            describeVersion(a) +
+            (a.outdated ? ` (outdated: the server runs ${serverVersion})` : ''),
           Address: a.address,
           'PxL scripts': a.scripts ? 'Enabled' : 'Disabled',
           'Uptime monitors': a.monitors ? 'Enabled' : 'Disabled',

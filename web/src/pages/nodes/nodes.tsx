@@ -4,6 +4,7 @@ import { getNodes, getShards, lead, removeNode, type Node, type Nodes } from '..
 import { can } from '../../api/session.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
+import { describeVersion } from '../../lib/version.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Panel } from '../../parts/empty.tsx';
@@ -242,7 +243,7 @@ function List(all: Rows) {
                     />
                   )}
                 </td>
-                <td class="faint">{x.version}</td>
+                <td class="faint">{describeVersion(x)}</td>
                 <td class="faint" title={x.start_ms ? fullTime(x.start_ms) : undefined}>
                   {x.start_ms ? ago(x.start_ms, now) : ''}
                 </td>

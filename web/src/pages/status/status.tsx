@@ -9,6 +9,7 @@ import { refreshMs } from '../../state/time.ts';
 import { frame } from '../../state/live.ts';
 import { copy } from '../../state/toast.ts';
 import { plural } from '../../lib/units.ts';
+import { describeVersion } from '../../lib/version.ts';
 import { Flow } from './flow.tsx';
 import { HealthChecks } from './health_checks.tsx';
 import { Consumers, Receivers, Refusals } from './pipeline_tables.tsx';
@@ -87,7 +88,7 @@ export default function StatusPage() {
 function report(s: Status): string {
   const f = frame.value.data;
   return [
-    `Belfry ${f?.version ?? '?'} on ${f?.node ?? '?'} (${f?.role ?? '?'}), ${new Date(s.now_ms).toISOString()}`,
+    `Belfry ${f ? describeVersion(f) : '?'} on ${f?.node ?? '?'} (${f?.role ?? '?'}), ${new Date(s.now_ms).toISOString()}`,
     s.judgement.sentence,
     '',
     JSON.stringify({ ...s, own_log: s.own_log.slice(0, 50) }, null, 1),
