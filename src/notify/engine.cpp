@@ -617,23 +617,35 @@ Engine::Quiet Engine::quiet(const model::Alarm& alarm) {
     return out;
 }
 
-bool Engine::notifies_receivers_of(model::Alarm cause, model::Alarm effect) {
+namespace {
+
+/// Routes both alarms as if they fired now.
+void assume_firing(model::Alarm& cause, model::Alarm& effect) {
     cause.state = effect.state = model::AlarmState::alarm;
     effect.annotations = cause.annotations;  // for the external labels, which may be outdated in an alarm that is OK
+}
+
+bool includes_receivers(const std::vector<MethodPtr>& notified, const std::vector<MethodPtr>& wanted) {
+    return std::ranges::all_of(wanted, [&](const MethodPtr& one) { return std::ranges::count(notified, one) > 0; });
+}
+
+}  // namespace
+
+bool Engine::notifies_receivers_of(model::Alarm cause, model::Alarm effect) {
+    assume_firing(cause, effect);
     const Quiet held = quiet(cause);
     if (!cause.actions_enabled || !held.silenced_by.empty() || !held.inhibited_by.empty()) return false;
     const AlarmNames names(cause);
     for (const RoutingPtr routing = view_.routing(cause.tenant); const Route* route : routing->find(names))
         if (!routing->muted_by(*route, parts_.clock.now_ms()).empty()) return false;
-    return !view_.receivers_of(effect, AlarmNames(effect)).empty() && has_receivers_of(cause, effect);
+    const std::vector<MethodPtr> wanted = view_.receivers_of(effect, AlarmNames(effect));
+    return !wanted.empty() && includes_receivers(view_.receivers_of(cause, names), wanted);
 }
 
 bool Engine::has_receivers_of(model::Alarm cause, model::Alarm effect) {
-    cause.state = effect.state = model::AlarmState::alarm;
-    effect.annotations = cause.annotations;
-    const std::vector<MethodPtr> notified = view_.receivers_of(cause, AlarmNames(cause));
-    return std::ranges::all_of(view_.receivers_of(effect, AlarmNames(effect)),
-                               [&](const MethodPtr& one) { return std::ranges::count(notified, one) > 0; });
+    assume_firing(cause, effect);
+    return includes_receivers(view_.receivers_of(cause, AlarmNames(cause)),
+                              view_.receivers_of(effect, AlarmNames(effect)));
 }
 
 Status Engine::copy_to(const std::string& path) {
