@@ -18,11 +18,8 @@ constexpr int64_t EARLY_REFRESH_MS = 30'000;
 constexpr int64_t SHARED_WINDOW_MS = 120'000;
 /// A condition holds some time after the failure began.
 constexpr int64_t DETECTION_LAG_MS = 60'000;
-/// Unless request metrics show the onset, the baseline may include the failure. These gaps before the analyzed window
-/// suit a rule over five minutes, a new host with little history, and a gradual failure or a late alarm.
-constexpr std::array<int64_t, 3> BASELINE_GAPS_MS = {240'000, 0, 1'740'000};
-/// No further gap is tried after a cause with this confidence.
-constexpr double CLEAR_CAUSE = 0.8;
+/// Unless metrics show the onset, the baseline ends this long before the analyzed window, which suits a rule over five minutes.
+constexpr int64_t BASELINE_GAP_MS = 240'000;
 constexpr int64_t ANALYZED_WINDOW_MS_MAX = 3'600'000;
 /// Lets the alarms of a storm accumulate.
 constexpr int64_t EXAMINATION_PAUSE_MS = 2'000;
@@ -80,26 +77,6 @@ std::vector<FiringPtr> AnalysisScheduler::next_batch(int64_t now_ms) {
     return out;
 }
 
-std::optional<insight::Findings> AnalysisScheduler::examine(const Firing& lead, const insight::Windows& windows) const {
-    std::optional<insight::Findings> best;
-    std::pair<double, size_t> best_rank;  // confidence, then findings: a baseline without data yields few
-    for (const int64_t gap_ms : BASELINE_GAPS_MS) {
-        insight::Windows with_gap = windows;
-        with_gap.baseline_start_ms -= gap_ms;
-        with_gap.baseline_end_ms -= gap_ms;
-        std::optional<insight::Findings> findings = parts_.examine(lead, with_gap);
-        if (!findings) return std::nullopt;
-        const std::optional<insight::Cause> cause = claimed_cause(lead, Explainer(*findings).report(lead));
-        const std::pair rank(cause ? cause->confidence : 0, findings->all.size());
-        if (!best || rank > best_rank) {
-            best = std::move(findings);
-            best_rank = rank;
-        }
-        if (best_rank.first >= CLEAR_CAUSE) break;
-    }
-    return best;
-}
-
 void AnalysisScheduler::analyze(const std::vector<FiringPtr>& batch, int64_t now_ms) {
     model::TimeRange range = analyzed_range(*batch.front(), now_ms);
     std::map<std::tuple<std::optional<model::EntityRef>, std::string, std::string>, std::vector<FiringPtr>> by_scope;
@@ -107,7 +84,10 @@ void AnalysisScheduler::analyze(const std::vector<FiringPtr>& batch, int64_t now
         range.from_ms = std::min(range.from_ms, analyzed_range(*firing, now_ms).from_ms);
         by_scope[{firing->subject(), firing->about.environment, firing->name}].push_back(firing);
     }
-    const auto findings = examine(*batch.front(), insight::windows_of(range.from_ms, range.to_ms));
+    insight::Windows windows = insight::windows_of(range.from_ms, range.to_ms);
+    windows.baseline_start_ms -= BASELINE_GAP_MS;
+    windows.baseline_end_ms -= BASELINE_GAP_MS;
+    const auto findings = parts_.examine(*batch.front(), windows);
     if (!findings) return;
     examinations_total.add();
     Explainer explainer(*findings);

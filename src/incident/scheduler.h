@@ -20,7 +20,7 @@ class AnalysisScheduler {
         const Clock& clock;  // the references outlive this
         const insight::InsightConfig& config;
         Tracker& tracker;
-        /// Aligns the windows to the onset in the alarm's service. Returns nothing if it was canceled.
+        /// Aligns the windows to the onset in the alarm's subject. Returns nothing if it was canceled.
         std::function<std::optional<insight::Findings>(const Firing& lead, const insight::Windows&)> examine;
         /// Returns the report's ID.
         std::function<std::string(const Firing&, int64_t at_ms, insight::Report)> store;
@@ -36,7 +36,6 @@ class AnalysisScheduler {
   private:
     /// The most urgent alarm, then those that can share its examination.
     [[nodiscard]] std::vector<FiringPtr> next_batch(int64_t now_ms);
-    [[nodiscard]] std::optional<insight::Findings> examine(const Firing& lead, const insight::Windows& windows) const;
     void analyze(const std::vector<FiringPtr>& batch, int64_t now_ms);
 
     const Parts parts_;

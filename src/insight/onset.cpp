@@ -6,6 +6,7 @@
 #include "query/promql/parser.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <span>
 
@@ -31,11 +32,6 @@ struct RequestStep {
 };
 using RequestSteps = std::span<const RequestStep>;
 using StepField = double RequestStep::*;
-
-struct Onset {
-    int64_t at_ms = 0;
-    int64_t healthy_until_ms = 0;
-};
 
 double mean_per_request(RequestSteps steps, StepField field) {
     Proportion sum;
@@ -129,41 +125,60 @@ struct RequestStepReader {
     }
 };
 
-}  // namespace
-
-Result<Windows> align_to_onset(const CollectorInput& input,
-                               query::Context& context,
-                               const std::optional<model::EntityRef>& scope,
-                               std::string_view environment) {
-    Windows out = input.windows;
-    const bool is_own = scope && serves_requests(*scope);
-    if (scope && !scope->environment.empty()) environment = scope->environment;
-    std::vector<Onset> onsets;
-    int64_t data_start_ms = out.end_ms;
+Result<Onsets> find_request_onsets(const CollectorInput& input,
+                                   query::Context& context,
+                                   const std::optional<model::EntityRef>& scope,
+                                   std::string_view environment) {
+    Onsets out{.all = {}, .are_own = scope && serves_requests(*scope)};
     for (const RequestFamily& family : find_request_families(TRY(list_metric_names(input, context)))) {
-        RequestStepReader reader{input, family, is_own ? std::string_view(scope->name) : "", environment};
+        RequestStepReader reader{input, family, out.are_own ? std::string_view(scope->name) : "", environment};
         TRY(reader.read(context, family.count, &RequestStep::requests));
         TRY(reader.read(context, family.failures, &RequestStep::failures));
         TRY(reader.read(context, family.duration_sum, &RequestStep::seconds));
         for (auto& [callee, steps] : reader.callees) {
             TRY(context.check());
             std::erase_if(steps, [](const RequestStep& step) { return step.requests <= 0; });
-            if (!steps.empty()) data_start_ms = std::min(data_start_ms, steps.front().start_ms);
+            if (!steps.empty()) out.data_start_ms = std::min(out.data_start_ms, steps.front().start_ms);
             for (const StepField field : {&RequestStep::failures, &RequestStep::seconds})
-                if (const auto found = find_onset(steps, field, out.start_ms)) onsets.push_back(*found);
+                if (const auto found = find_onset(steps, field, input.windows.start_ms)) out.all.push_back(*found);
         }
     }
-    if (onsets.empty()) return out;
+    return out;
+}
+
+}  // namespace
+
+Result<Windows> align_to_onset(const CollectorInput& input,
+                               query::Context& context,
+                               const std::optional<model::EntityRef>& scope,
+                               std::string_view environment) {
+    if (scope && !scope->environment.empty()) environment = scope->environment;
+    std::array searches = {find_request_onsets, find_resource_onsets};
+    if (scope && !serves_requests(*scope)) std::swap(searches[0], searches[1]);
+    Windows out = input.windows;
+    Onsets onsets;
+    int64_t data_start_ms = INT64_MAX;
+    for (const auto search : searches) {
+        onsets = TRY(search(input, context, scope, environment));
+        if (!onsets.all.empty()) break;
+        data_start_ms = std::min(data_start_ms, onsets.data_start_ms);
+    }
+    const auto end_baseline_at = [&out](int64_t end_ms) {
+        out.baseline_start_ms += end_ms - out.baseline_end_ms;
+        out.baseline_end_ms = end_ms;
+    };
+    const int64_t usable_from_ms = out.baseline_end_ms - USABLE_BASELINE_MS_MIN;
+    if (onsets.all.empty()) {
+        if (data_start_ms != INT64_MAX && data_start_ms > usable_from_ms) end_baseline_at(out.start_ms);
+        return out;
+    }
     // A change in the requested window takes precedence over an older failure that continues.
-    const Onset onset = std::ranges::min(onsets, {}, [&](const Onset& one) {
+    const Onset onset = std::ranges::min(onsets.all, {}, [&](const Onset& one) {
         return std::pair(one.at_ms < out.start_ms - ONSET_RECOVERY_MS, one.at_ms);
     });
-    const bool lacks_baseline = out.baseline_end_ms - data_start_ms < USABLE_BASELINE_MS_MIN;
-    if (is_own || lacks_baseline) out.start_ms = onset.at_ms;
-    if (lacks_baseline || onset.healthy_until_ms < out.baseline_end_ms) {
-        out.baseline_start_ms += onset.healthy_until_ms - out.baseline_end_ms;
-        out.baseline_end_ms = onset.healthy_until_ms;
-    }
+    const bool lacks_baseline = onsets.data_start_ms > usable_from_ms;
+    if (onsets.are_own || lacks_baseline) out.start_ms = onset.at_ms;
+    if (lacks_baseline || onset.healthy_until_ms < out.baseline_end_ms) end_baseline_at(onset.healthy_until_ms);
     return out;
 }
 

@@ -33,6 +33,10 @@ struct ResourceMetric {
     bool is_remainder = false;  // it measures the free or idle part
     bool is_percent = false;
     bool is_per_process = false;  // by process name, for the largest processes of a host
+
+    [[nodiscard]] bool groups_by(std::string_view label) const {
+        return by.empty() ? label != model::METRIC_NAME : is_listed(label, by);
+    }
 };
 
 [[nodiscard]] bool is_resource_counter(std::string_view name);

@@ -4,7 +4,7 @@
 #include "base/hash.h"
 #include "insight/collector.h"
 #include "insight/metric_timeline.h"
-#include "insight/resource_metrics.h"
+#include "insight/resource_groups.h"
 #include "insight/resource_outages.h"
 #include "insight/resource_owner.h"
 #include "insight/wording.h"
@@ -18,11 +18,8 @@
 namespace belfry::insight {
 namespace {
 
-constexpr double SATURATION_STRENGTH = 0.93;
-constexpr double NEARLY_FULL_SEVERITY = 0.3;  // a disk works until its last block is used
-constexpr double CHRONIC_DISCOUNT = 0.85;     // for the severity that the baseline already had
-constexpr double NO_HISTORY_WEIGHT = 0.7;     // new containers and processes are busy while they start
-constexpr ptrdiff_t NEW_SERIES_DIVISOR = 4;   // a new series has at most a quarter of the longest history
+constexpr double NO_HISTORY_WEIGHT = 0.7;    // new containers and processes are busy while they start
+constexpr ptrdiff_t NEW_SERIES_DIVISOR = 4;  // a new series has at most a quarter of the longest history
 constexpr double NAMED_CONSUMER_STRENGTH = 0.3;
 
 /// These name a part of an entity, in order of precedence.
@@ -32,32 +29,6 @@ constexpr std::string_view RESOURCE_PART_LABELS[] = {"mountpoint", "mount_point"
 /// These differ between the replicas of a workload.
 constexpr std::string_view REPLICA_LABELS =
     "pod k8s_pod_name k8s_pod_uid uid instance node k8s_node_name id container_id image version service_version";
-
-/// The series of one metric that describe the same resource.
-struct ResourceGroup {
-    model::Labels labels;
-    Timeline timeline;
-
-    [[nodiscard]] ptrdiff_t baseline_steps() const {
-        return std::ranges::count_if(timeline.baseline(), [](double value) { return !std::isnan(value); });
-    }
-};
-
-/// From 0, harmless, to 1, exhausted. 0 for NaN.
-double saturation_severity(const ResourceScale& scale, double ratio) {
-    if (ratio >= scale.exhausted) return 1;
-    const double severity = ratio > scale.floor ? (ratio - scale.floor) / (scale.exhausted - scale.floor) : 0;
-    return scale.resource == "disk" ? severity * NEARLY_FULL_SEVERITY : severity;
-}
-
-double resource_strength(const ResourceScale& scale, const LevelShift& shift, double chance) {
-    if (scale.unit != ResourceUnit::ratio)
-        return scale.weight * growth_strength(shift.high, shift.level, scale.floor, chance);
-    // A disk that filled up just before the incident is no chronic state.
-    const double before = scale.resource == "disk" ? shift.usual : shift.high;
-    return scale.weight * SATURATION_STRENGTH *
-           (saturation_severity(scale, shift.level) - CHRONIC_DISCOUNT * saturation_severity(scale, before));
-}
 
 std::string format_resource(ResourceUnit unit, double value) {
     if (unit == ResourceUnit::ratio)
@@ -87,60 +58,15 @@ class ResourceComparison {
 
     /// Returns whether the metric has data.
     Result<bool> run(query::Context& context) {
-        groups_ = TRY(read_groups(context, metric_.value));
-        if (!metric_.limit.name.empty()) divide_by(TRY(read_groups(context, metric_.limit)));
-        for (auto& [key, group] : groups_) {
-            normalize(group);
+        groups_ = TRY(read_resource_groups(input_, context, metric_));
+        for (const auto& [key, group] : groups_)
             baseline_steps_ = std::max(baseline_steps_, group.baseline_steps());
-        }
         for (const auto& [key, group] : groups_)
             compare(group);
         return !groups_.empty();
     }
 
   private:
-    using Groups = std::unordered_map<uint64_t, ResourceGroup>;
-    using Aggregation = ResourceMetric::Aggregation;
-
-    [[nodiscard]] bool groups_by(std::string_view label) const {
-        return metric_.by.empty() ? label != model::METRIC_NAME : is_listed(label, metric_.by);
-    }
-
-    Result<Groups> read_groups(query::Context& context, const MetricSelector& selector) const {
-        Groups groups;
-        std::unordered_map<uint64_t, Timeline> series_counts;
-        const bool is_counter = is_resource_counter(selector.name);
-        TRY(read_metric(input_, context, selector, [&](model::LabelsView labels, const model::SampleColumns& samples) {
-            uint64_t key = 0;
-            for (const model::Label& label : labels)
-                if (groups_by(label.name)) key = hash64(label.value, hash64(label.name, key));
-            ResourceGroup& group = groups[key];
-            if (group.labels.empty()) group.labels = model::Labels(labels);
-            const Timeline timeline = resample(samples, is_counter, input_.windows);
-            if (metric_.aggregation == Aggregation::max)
-                group.timeline.keep_larger(timeline);
-            else
-                group.timeline.add(timeline);
-            if (metric_.aggregation == Aggregation::avg) series_counts[key].count(timeline);
-        }));
-        for (const auto& [key, count] : series_counts)
-            groups[key].timeline = groups[key].timeline.divided_by(count);
-        return groups;
-    }
-
-    void divide_by(const Groups& limits) {
-        std::erase_if(groups_, [&](const auto& entry) { return !limits.contains(entry.first); });
-        for (auto& [key, group] : groups_)
-            group.timeline = group.timeline.divided_by(limits.at(key).timeline);
-    }
-
-    void normalize(ResourceGroup& group) const {
-        if (metric_.is_percent) group.timeline.scale(0.01);
-        if (!metric_.is_remainder) return;
-        for (double& value : group.timeline.values)
-            value = std::max(1 - value, 0.0);
-    }
-
     /// Equal for the replicas of a workload.
     [[nodiscard]] static uint64_t workload_key(model::LabelsView labels) {
         const bool is_in_pod = !labels.get("pod").empty();  // there, `name` is the ID of the container
@@ -201,9 +127,7 @@ class ResourceComparison {
     }
 
     void report(const ResourceGroup& group, const LevelShift& shift, double strength, const std::string& comparison) {
-        const entity::Graph& graph = input_.entities.graph;
-        const auto owner = metric_.is_per_process ? process_owner(graph, group.labels)
-                                                  : resource_owner(graph, metric_.value.name, group.labels);
+        const auto owner = owner_of_group(input_.entities.graph, metric_, group);
         if (!owner) return;
         const bool is_saturation = scale_.unit == ResourceUnit::ratio || scale_.unit == ResourceUnit::items;
         const std::string level = format_resource(scale_.unit, shift.level);
@@ -229,7 +153,7 @@ class ResourceComparison {
 
     [[nodiscard]] std::string subject(const ResourceGroup& group, const ResourceOwner& owner) const {
         for (const std::string_view label : RESOURCE_PART_LABELS)
-            if (const std::string_view part = group.labels.get(label); !part.empty() && groups_by(label))
+            if (const std::string_view part = group.labels.get(label); !part.empty() && metric_.groups_by(label))
                 return fmt::format("{} {} {}", part, owner.entity.type == model::EntityType::host ? "on" : "in",
                                    owner.name);
         return owner.name;
@@ -238,7 +162,7 @@ class ResourceComparison {
     [[nodiscard]] std::string operand_query(const MetricSelector& operand, const ResourceGroup& group) const {
         MetricSelector selector = metric_.by.empty() ? MetricSelector{operand.name} : operand;
         for (const model::Label& label : group.labels.view())
-            if (groups_by(label.name)) selector = selector.with(promql_matcher(label.name, "=", label.value));
+            if (metric_.groups_by(label.name)) selector = selector.with(promql_matcher(label.name, "=", label.value));
         const std::string text =
             is_resource_counter(operand.name) ? selector.rate(group.timeline.interval_ms) : selector.text();
         constexpr std::string_view functions[] = {"sum", "avg", "max"};
@@ -257,7 +181,7 @@ class ResourceComparison {
     const ResourceScale& scale_;
     TopConsumers& consumers_;
     Findings& out_;
-    Groups groups_;
+    ResourceGroups groups_;
     ptrdiff_t baseline_steps_ = 0;  // of the longest history
     bool has_baseline_index_ = false;
     std::unordered_map<uint64_t, Timeline> replicas_;  // by workload_key

@@ -20,7 +20,7 @@ class IncidentFixture : public NotifyFixture {
         const auto examine = [this](const incident::Firing&, const insight::Windows& windows) {
             examined.push_back(windows);
             cpu_ms += examination_cpu_ms;
-            return std::optional(windows.baseline_end_ms <= failure_began_ms ? findings : insight::Findings{});
+            return std::optional(findings);
         };
         scheduler.emplace(incident::AnalysisScheduler::Parts{clock, insights, *tracker, examine,
                                                              [](const auto&...) { return "report"; },
@@ -61,7 +61,6 @@ class IncidentFixture : public NotifyFixture {
     insight::InsightConfig insights;
     insight::Findings findings;
     std::vector<insight::Windows> examined;
-    int64_t failure_began_ms = INT64_MAX;
     int64_t examination_cpu_ms = 0;
     int64_t cpu_ms = 0;
     std::optional<incident::Tracker> tracker;

@@ -30,15 +30,12 @@ TEST_CASE_FIXTURE(IncidentFixture, "an analysis is refreshed three times against
     CHECK_FALSE(scheduler->is_due());
 }
 
-TEST_CASE_FIXTURE(IncidentFixture, "other baselines are tried if the first one includes the failure") {
-    slow_down_db();
-    failure_began_ms = START_MS - 600'000;
+TEST_CASE_FIXTURE(IncidentFixture,
+                  "an alarm without a cause is examined once, against a baseline before its rule's range") {
     fire("db");
     work();
-    REQUIRE(examined.size() == 3);
+    REQUIRE(examined.size() == 1);
     CHECK(examined[0].baseline_end_ms == START_MS - 300'000);
-    CHECK(examined[1].baseline_end_ms == START_MS - 60'000);
-    CHECK(tracker->context_of(*alarms.at("db")).cause == SLOW_DB);
 }
 
 TEST_CASE_FIXTURE(IncidentFixture, "analyses stay within their share of the CPU") {

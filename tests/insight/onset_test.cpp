@@ -15,6 +15,23 @@ struct OnsetMetrics : test::MetricFindings {
         metrics.clear();
         add("http_requests_total{service='cart'}", [&](int64_t at_s) { return failures(at_s) == ABSENT ? ABSENT : 5; });
         add("http_requests_total{service='cart', code='500'}", failures);
+        return aligned(scope);
+    }
+
+    Seconds align_cpu(const Values& usage, const std::optional<model::EntityRef>& scope = host("web")) {
+        interval_s = 10;
+        metrics.clear();
+        add("node_cpu_seconds_total{instance='web:9100', mode='idle'}",
+            [&](int64_t at_s) { return usage(at_s) == ABSENT ? ABSENT : 1 - usage(at_s); });
+        return aligned(scope);
+    }
+
+    static model::EntityRef host(const char* name) { return {.type = model::EntityType::host, .name = name}; }
+    static Values saturated_after(int64_t onset_s) {
+        return [onset_s](int64_t at_s) { return at_s > onset_s ? 0.99 : 0.2; };
+    }
+
+    Seconds aligned(const std::optional<model::EntityRef>& scope) {
         Windows out;
         collect([&](const CollectorInput& input, query::Context& context, Findings&) {
             out = align_to_onset(input, context, scope, "").value();
@@ -40,6 +57,25 @@ TEST_CASE_FIXTURE(OnsetMetrics, "a recovery, a spike, chronic errors and another
     CHECK(align([](int64_t at_s) { return at_s == 590; }) == Seconds(0, 0));
     CHECK(align([](int64_t at_s) { return at_s % 70 == 0; }) == Seconds(0, 0));
     CHECK(align([](int64_t at_s) { return at_s >= 400; }, model::EntityRef{.name = "car"}) == Seconds(0, 0));
+}
+
+TEST_CASE_FIXTURE(OnsetMetrics, "a fault that only shows in host metrics has an onset") {
+    CHECK(align_cpu(saturated_after(-720)) == Seconds(-720, -720));
+    CHECK(align_cpu(saturated_after(-720), std::nullopt) == Seconds(-720, 0));
+    CHECK(align_cpu(saturated_after(-210)) == Seconds(-210, -210));
+    CHECK(align_cpu(saturated_after(400)) == Seconds(0, 400));
+    CHECK(align_cpu([](int64_t at_s) { return at_s < -150 ? ABSENT : saturated_after(-60)(at_s); }) ==
+          Seconds(-60, -60));
+    const auto ramp = [](int64_t at_s) { return std::clamp(1 + static_cast<double>(at_s) / 1'000, 0.2, 1.0); };
+    CHECK(align_cpu(ramp).first <= -600);
+}
+
+TEST_CASE_FIXTURE(OnsetMetrics, "harmless, short, chronic and past load, and that of another host, are no onset") {
+    CHECK(align_cpu([](int64_t at_s) { return at_s > 200 ? 0.6 : 0.1; }) == Seconds(0, 0));
+    CHECK(align_cpu([](int64_t at_s) { return at_s > 220 && at_s < 280 ? 1 : 0.2; }) == Seconds(0, 0));
+    CHECK(align_cpu(saturated_after(-9'000)) == Seconds(0, 0));
+    CHECK(align_cpu([](int64_t at_s) { return at_s > -600 && at_s < 0 ? 1 : 0.2; }) == Seconds(0, 0));
+    CHECK(align_cpu(saturated_after(-720), host("db")) == Seconds(0, 0));
 }
 
 }  // namespace

@@ -51,8 +51,7 @@ incident::Tracker::Parts IncidentComponent::tracker_parts() {
 incident::AnalysisScheduler::Parts IncidentComponent::scheduler_parts(const insight::Analyzer& analyzer) {
     const auto examine = [this, &analyzer](const incident::Firing& lead, const insight::Windows& windows) {
         std::optional<insight::OnsetScope> onset;
-        if (const auto subject = lead.subject(); subject && insight::serves_requests(*subject))
-            onset = {subject, lead.about.environment};
+        if (const auto subject = lead.subject()) onset = {subject, lead.about.environment};
         std::optional findings =
             analyzer.examine(lead.tenant, windows, uses_.queries.own_limits(), {.disconnected = stopping_}, onset);
         if (*stopping_) findings.reset();
