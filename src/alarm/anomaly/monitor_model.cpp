@@ -24,6 +24,7 @@ MonitorModel::MonitorModel(const MonitorQuery& query,
       cadence_(cadence),
       first_ms_(first_ms),
       is_count_(counts_events(monitor_.parsed)),
+      reports_missing_(monitor_.has_default_detector() && monitor_.parsed.whole && !is_filtered(monitor_.parsed)),
       next_ms_(first_ms - monitor_.training_steps(cadence.step_ms) * cadence.step_ms),
       slice_steps_(SLICE_STEPS_MAX),
       initial_({.step_ms = cadence.step_ms, .sensitivity = monitor_.sensitivity, .tail = monitor_.detector.tail}) {}
@@ -93,62 +94,106 @@ void MonitorModel::start_counting(const Rows& rows, int64_t last_ms) {
         (void)initial_.see(next_ms_ - before * cadence_.step_ms, 0);
 }
 
+MonitorModel::Tracked& MonitorModel::track(const model::Labels& labels) {
+    if (const auto found = series_.find(labels.bytes()); found != series_.end()) return found->second;
+    if (!is_training() && !new_series_ms_) new_series_ms_ = next_ms_;
+    Tracked fresh{.model = {monitor_, cadence_.step_ms, initial_},
+                  .first_seen_ms = next_ms_,
+                  .replica_group = replica_group_of(labels.view())};
+    return series_.emplace(labels.bytes(), std::move(fresh)).first->second;
+}
+
+MonitorModel::GroupTimes MonitorModel::group_times(const Rows& rows, int64_t last_ms) {
+    GroupTimes out;
+    const auto note = [&](const Tracked& series, int64_t time_ms) {
+        std::vector<int64_t>& times = out[series.replica_group];
+        times.resize(static_cast<size_t>((last_ms - next_ms_) / cadence_.step_ms + 1));
+        int64_t& seen_ms = times[static_cast<size_t>(std::max<int64_t>(0, time_ms - next_ms_) / cadence_.step_ms)];
+        seen_ms = std::max(seen_ms, time_ms);
+    };
+    for (const auto& [labels, series] : series_)
+        note(series, series.presence.last_ms());
+    for (const query::ResultSeries& row : rows) {
+        const Tracked& series = track(row.labels);
+        for (size_t i = 0; i < row.samples.size(); ++i)
+            if (std::isfinite(row.samples.values[i])) note(series, std::min(row.samples.times_ms[i], last_ms));
+    }
+    for (auto& [group, times] : out)
+        for (size_t i = 1; i < times.size(); ++i)
+            times[i] = std::max(times[i], times[i - 1]);
+    return out;
+}
+
 void MonitorModel::evaluate(const Rows& rows, int64_t last_ms, const Observer& observe) {
     if (is_count_ && zeros_from_ms_ == INT64_MAX) start_counting(rows, last_ms);
-    for (const query::ResultSeries& row : rows) {
-        auto found = series_.find(row.labels.bytes());
-        if (found == series_.end()) {
-            Tracked fresh{.model = {monitor_, cadence_.step_ms, initial_}, .first_seen_ms = next_ms_};
-            found = series_.emplace(row.labels.bytes(), std::move(fresh)).first;
-            if (!is_training() && !new_series_ms_) new_series_ms_ = next_ms_;
-        }
-        found->second.last_seen_ms = row.samples.times_ms.back();
-        feed(found->second, row, last_ms, observe);
-    }
-    if (!is_count_) return;
+    const GroupTimes groups = reports_missing_ && !is_training() ? group_times(rows, last_ms) : GroupTimes();
+    for (const query::ResultSeries& row : rows)
+        feed(track(row.labels), row, last_ms, groups, observe);
+    if (!is_count_ && groups.empty()) return;
     for (auto& [labels, series] : series_) {
-        if (series.model.last().at_ms == last_ms) continue;
+        if (series.presence.last_ms() >= next_ms_) continue;
         query::ResultSeries empty;
         empty.labels = model::Labels(model::LabelsView(labels));
-        feed(series, empty, last_ms, observe);
+        feed(series, empty, last_ms, groups, observe);
     }
+    if (!is_count_) return;
     for (int64_t time_ms = std::max(next_ms_, zeros_from_ms_); time_ms <= last_ms; time_ms += cadence_.step_ms)
         (void)initial_.see(time_ms, 0);
 }
 
-void MonitorModel::feed(Tracked& series, const query::ResultSeries& row, int64_t last_ms, const Observer& observe) {
+void MonitorModel::feed(Tracked& series,
+                        const query::ResultSeries& row,
+                        int64_t last_ms,
+                        const GroupTimes& groups,
+                        const Observer& observe) {
     std::vector<EvaluatedValue> observed;
-    const auto see = [&](int64_t time_ms, double value) {
-        // Rows that differ only in their metric name share a model.
-        if (!std::isfinite(value) || time_ms <= series.model.last().at_ms) return;
-        series.model.see({.time_ms = time_ms, .value = value}, is_training());
-        if (observe && !is_training()) observed.push_back(series.model.last());
-    };
     const auto& times = row.samples.times_ms;
-    if (is_count_) {
-        for (int64_t time_ms = std::max(next_ms_, zeros_from_ms_); time_ms <= last_ms; time_ms += cadence_.step_ms) {
-            const auto at = static_cast<size_t>(std::ranges::lower_bound(times, time_ms) - times.begin());
-            see(time_ms, at < times.size() && times[at] == time_ms ? row.samples.values[at] : 0);
+    size_t at = 0;
+    for (int64_t time_ms = next_ms_; time_ms <= last_ms; time_ms += cadence_.step_ms) {
+        while (at < times.size() && times[at] < time_ms)
+            ++at;
+        const bool is_present = at < times.size() && times[at] == time_ms && std::isfinite(row.samples.values[at]);
+        const double value = is_present ? row.samples.values[at] : 0;
+        if (is_present) series.presence.note_value(time_ms, cadence_.step_ms);
+        if (time_ms <= series.model.last().at_ms) continue;  // rows that differ only in their metric name share a model
+        if (is_count_ ? time_ms >= zeros_from_ms_ : is_present) {
+            series.model.see({.time_ms = time_ms, .value = value}, is_training());
+        } else {
+            if (groups.empty()) continue;
+            const auto step = static_cast<size_t>((time_ms - next_ms_) / cadence_.step_ms);
+            const auto level = series.presence.judge_absence(series.model.last().verdict,
+                                                             {.time_ms = time_ms,
+                                                              .step_ms = cadence_.step_ms,
+                                                              .replica_seen_ms = groups.at(series.replica_group)[step],
+                                                              .usual_lifetime_ms = lifetimes_.usual_ms(time_ms),
+                                                              .ingested_from_ms = ingested_from_ms_,
+                                                              .retired_after_ms = config_.forget_ms});
+            if (!level) continue;
+            series.model.see_missing(time_ms, *level);
         }
-    } else {
-        for (size_t i = 0; i < times.size(); ++i)
-            see(times[i], row.samples.values[i]);
+        if (observe && !is_training()) observed.push_back(series.model.last());
     }
     if (!observed.empty()) observe(row.labels.view(), series.model, observed);
 }
 
 void MonitorModel::forget_series() {
     const int64_t forget_ms = is_count_ ? std::max(config_.forget_ms, COUNT_FORGET_MS) : config_.forget_ms;
-    int64_t oldest_ms = next_ms_ - cadence_.step_ms - forget_ms;
+    const int64_t retired_ms = next_ms_ - cadence_.step_ms - forget_ms;
+    int64_t displaced_ms = 0;
     if (series_.size() > config_.series_max) {  // those that have been gone longest make room
         std::vector<int64_t> times;
         times.reserve(series_.size());
         for (const auto& [labels, series] : series_)
-            times.push_back(series.last_seen_ms);
+            times.push_back(series.presence.last_ms());
         std::ranges::sort(times, std::greater());
-        oldest_ms = std::max(oldest_ms, times[config_.series_max - 1]);
+        displaced_ms = times[config_.series_max - 1];
     }
-    std::erase_if(series_, [&](const auto& entry) { return entry.second.last_seen_ms < oldest_ms; });
+    std::erase_if(series_, [&](const auto& entry) {
+        const Presence& presence = entry.second.presence;
+        const bool has_ended = presence.last_ms() < std::max(displaced_ms, presence.is_reported() ? 0 : retired_ms);
+        if (has_ended) lifetimes_.add(next_ms_, presence.lifetime_ms());
+        return has_ended;
+    });
 }
 
 bool MonitorModel::finds_backfill() {

@@ -1,12 +1,15 @@
 #pragma once
 
+#include "alarm/anomaly/absence.h"
 #include "alarm/anomaly/anomaly_config.h"
 #include "alarm/anomaly/monitor_query.h"
 #include "alarm/anomaly/series_model.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 namespace belfry::alarm {
@@ -31,26 +34,37 @@ class MonitorModel {
     /// Evaluates the next slice of the steps up to `until_ms`, or shortens the slice if it exceeds a query limit. After an
     /// error that a retry cannot fix, `next_ms` has skipped the slice.
     [[nodiscard]] Status advance(int64_t until_ms, const Observer& observe = {});
-    /// Treats the steps up to `until_ms` as missing.
+    /// Leaves out the steps up to `until_ms`.
     void skip(int64_t until_ms);
+    /// Until then, ingestion may have been down, so a series without values was not missing.
+    void expect_values_from(int64_t time_ms) { ingested_from_ms_ = std::max(ingested_from_ms_, time_ms); }
     /// Whether a series that has appeared since the last call has older samples, which need a new training.
     [[nodiscard]] bool finds_backfill();
-    /// The series that had a value at the last step.
+    /// The series that had a value at the last step, or are reported as missing.
     [[nodiscard]] std::vector<MonitoredSeries> current() const;
 
   private:
     struct Tracked {
         SeriesModel model;
         int64_t first_seen_ms = 0;
-        int64_t last_seen_ms = 0;
+        uint64_t replica_group = 0;
+        Presence presence = {};
     };
     using Rows = std::vector<query::ResultSeries>;
+    /// By replica group and step of a slice: the time of the group's last value.
+    using GroupTimes = std::unordered_map<uint64_t, std::vector<int64_t>>;
 
     [[nodiscard]] Result<Rows> read(int64_t from_ms, int64_t last_ms) const;
     [[nodiscard]] Status handle_failure(Error error, int64_t steps, int64_t until_ms);
     void start_counting(const Rows& rows, int64_t last_ms);
     void evaluate(const Rows& rows, int64_t last_ms, const Observer& observe);
-    void feed(Tracked& series, const query::ResultSeries& row, int64_t last_ms, const Observer& observe);
+    [[nodiscard]] Tracked& track(const model::Labels& labels);
+    [[nodiscard]] GroupTimes group_times(const Rows& rows, int64_t last_ms);
+    void feed(Tracked& series,
+              const query::ResultSeries& row,
+              int64_t last_ms,
+              const GroupTimes& groups,
+              const Observer& observe);
     void forget_series();
 
     const MonitorQuery& query_;
@@ -59,7 +73,10 @@ class MonitorModel {
     const Cadence cadence_;
     const int64_t first_ms_;
     const bool is_count_;  // of log lines or spans: a missing value is 0
+    const bool reports_missing_;
     int64_t next_ms_;
+    int64_t ingested_from_ms_ = 0;
+    RecurringDuration lifetimes_;  // of the forgotten series
     int64_t slice_steps_;
     size_t probed_series_ = 0;
     int64_t zeros_from_ms_ = INT64_MAX;      // of a count; before it, nothing may have been ingested

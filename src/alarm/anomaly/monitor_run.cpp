@@ -62,7 +62,8 @@ MonitorRun::MonitorRun(const MonitorParts& parts, std::shared_ptr<const Monitor>
       query_(background_sources(parts, stopped_), *monitor_),
       tick_ms_(std::min(monitor_->step_ms.value_or(MONITOR_STEP_MS_DEFAULT), MONITOR_STEP_MS_DEFAULT)),
       delay_ms_(tick_ms_ / 12 + static_cast<int64_t>(hash64(monitor_->id) % static_cast<uint64_t>(tick_ms_ / 4))),
-      next_turn_in_ms_(tick_ms_) {
+      next_turn_in_ms_(tick_ms_),
+      ingested_from_ms_(parts.clock.now_ms()) {
     status_.monitor = monitor_;
     status_.step_ms = monitor_->step_ms.value_or(MONITOR_STEP_MS_DEFAULT);
     publish();
@@ -92,6 +93,7 @@ Status MonitorRun::plan_training(int64_t data_ms) {
     const int64_t first_ms = data_ms - data_ms % cadence.step_ms;
     auto trainee = std::make_unique<MonitorModel>(query_, parts_.config, cadence, first_ms);
     TRY(trainee->probe(first_ms));
+    trainee->expect_values_from(ingested_from_ms_);
     trainee_ = std::move(trainee);
     status_.training_error.clear();
     return {};
@@ -127,7 +129,11 @@ Status MonitorRun::catch_up(int64_t data_ms) {
     const int64_t due_ms = model_->next_ms();
     if (due_ms > data_ms) return step_status_;
     // An ingestion outage is not a drop in traffic.
-    if (parts_.gaps != nullptr && parts_.gaps->affects(monitor_->parsed.whole.get())) model_->skip(data_ms);
+    if (parts_.gaps != nullptr && parts_.gaps->affects(monitor_->parsed.whole.get())) {
+        model_->skip(data_ms);
+        ingested_from_ms_ = data_ms;
+    }
+    model_->expect_values_from(ingested_from_ms_);
     step_status_ = {};
     while (step_status_.ok() && model_->next_ms() <= data_ms)
         step_status_ = model_->advance(data_ms);
@@ -195,11 +201,13 @@ void MonitorRun::clock_was_set(int64_t by_ms) {
     model_.reset();
     trainee_.reset();
     written_ms_ = 0;
+    ingested_from_ms_ += by_ms;
 }
 
 void MonitorRun::take_over(MonitorRun& before) {
     written_ = std::move(before.written_);
     written_ms_ = before.written_ms_;
+    ingested_from_ms_ = before.ingested_from_ms_;
 }
 
 void MonitorRun::end(int64_t at_ms) {

@@ -77,6 +77,7 @@ class MonitorRun final : public Turn {
     const int64_t tick_ms_;   // between writes, which must not exceed the lookback of their readers
     const int64_t delay_ms_;  // after a step: waits for late samples, and spreads the monitors
     int64_t next_turn_in_ms_;
+    int64_t ingested_from_ms_;  // the end of the last ingestion outage, or the start, which may follow a downtime
     std::unique_ptr<MonitorModel> model_;
     std::unique_ptr<MonitorModel> trainee_;  // replaces `model_` when it has caught up
     bool has_partial_history_ = false;       // `model_` lacks slices that could not be read

@@ -34,6 +34,8 @@ constexpr double RELATIVE_MARGIN = 0.01;    // of the limit's root, so 2% of a c
 // Until it has seen a whole day, a series that varies at all may drift by about 30%.
 constexpr double FIRST_DAY_RELATIVE_MARGIN = 0.15;
 constexpr double FIRST_DAY_MARGIN_MAX = 5;
+constexpr double TREND_RELATIVE_MARGIN = 0.05;  // so 10%, which allows a trend to end
+constexpr double TREND_SPREAD_MARGIN = 0.5;
 constexpr std::array<double, 3> SENSITIVITY_FACTORS = {2, 1, 0.5};
 
 /// The model works on square roots, which makes the noise of counts and rates independent of their level.
@@ -107,6 +109,7 @@ void RobustDetector::start_segment(int64_t time_ms) {
     const int64_t hour = time_ms / SEGMENT_MS_MAX;
     segment_end_ms_ = std::min((hour + 1) * SEGMENT_MS_MAX, time_ms + age_ms() / SEGMENTS_PER_AGE);
     range_.move_to(hour);
+    overdue_peak_ = range_.overdue_peak();
     update_bands();
 }
 
@@ -136,7 +139,24 @@ void RobustDetector::update_bands() {
     bands_ = single_band(bound(Extremes::low), bound(Extremes::high));
     sustained_bands_ = single_band(bound(Extremes::sustained_low), bound(Extremes::sustained_high));
     expected_ = from_root_scale(center);
+    if (const auto trend = range_.trend_limit()) follow_trend(*trend, factor);
     period_ms_ = usual.period_hours * SEGMENT_MS_MAX;
+}
+
+void RobustDetector::follow_trend(const Seasons::TrendLimit& trend, double margin_factor) {
+    const double margin =
+        margin_factor * (TREND_RELATIVE_MARGIN * std::fabs(trend.limit) + TREND_SPREAD_MARGIN * trend.spread);
+    const double lower = sustained_bands_.lower_strong, upper = sustained_bands_.upper_strong;
+    const double predicted = std::min(std::max(from_root_scale(trend.limit), lower), upper);
+    if (trend.is_rising) {
+        expected_ = std::max(expected_, predicted);
+        sustained_bands_ =
+            single_band(std::max(lower, std::min(predicted, from_root_scale(trend.limit - margin))), upper);
+    } else {
+        expected_ = std::min(expected_, predicted);
+        sustained_bands_ =
+            single_band(lower, std::min(upper, std::max(predicted, from_root_scale(trend.limit + margin))));
+    }
 }
 
 // The narrower band of the median applies while the median is outside it.
@@ -144,8 +164,14 @@ Verdict RobustDetector::compare(double value, double median) const {
     const bool is_sustained = std::min(value, median) > sustained_bands_.upper_strong ||
                               std::max(value, median) < sustained_bands_.lower_strong;
     const Verdict single = judge(value, expected_, bands_, options_.tail);
-    return is_sustained && single.level == Level::normal ? judge(value, expected_, sustained_bands_, options_.tail)
-                                                         : single;
+    if (single.level != Level::normal) return single;
+    if (overdue_peak_ && options_.tail != Tail::right) {
+        const Bands reached = single_band(from_root_scale(overdue_peak_->threshold()), INFINITY);
+        Verdict out = judge(value, from_root_scale(overdue_peak_->height), reached, options_.tail);
+        out.lacks_peak = true;
+        return out;
+    }
+    return is_sustained ? judge(value, expected_, sustained_bands_, options_.tail) : single;
 }
 
 Level RobustDetector::confirm(const Verdict& verdict) {
@@ -174,6 +200,7 @@ Verdict RobustDetector::see(int64_t time_ms, double value) {
     const float root = to_root_scale(value);
     const float median = moving_median(root);
     segment_.extremes.include({{root, -root, median, -median}});
+    if (overdue_peak_ && root >= overdue_peak_->threshold()) overdue_peak_.reset();
     segment_sum_ += root;
     ++segment_.values;
     if (values_ <= WARMUP_VALUES) return WARMING_UP;

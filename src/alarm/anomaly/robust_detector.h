@@ -41,6 +41,7 @@ class RobustDetector {
     [[nodiscard]] float moving_median(float value);
     void start_segment(int64_t time_ms);
     void update_bands();
+    void follow_trend(const Seasons::TrendLimit& trend, double margin_factor);
     [[nodiscard]] Verdict compare(double value, double median) const;
     [[nodiscard]] Level confirm(const Verdict& verdict);
 
@@ -63,6 +64,7 @@ class RobustDetector {
     Bands bands_;
     Bands sustained_bands_;
     int64_t period_ms_ = 0;
+    std::optional<Seasons::Peak> overdue_peak_;
 
     uint32_t outliers_ = 0;                 // one bit for each of the last values
     int64_t firing_values_ = 0;             // normal values until the anomaly ends

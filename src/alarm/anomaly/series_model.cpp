@@ -2,6 +2,8 @@
 
 #include "alarm/anomaly/until.h"
 
+#include <cmath>
+
 namespace belfry::alarm {
 namespace {
 
@@ -23,6 +25,12 @@ void SeriesModel::see(model::Sample sample, bool is_training) {
         record(sample, robust_->see(sample.time_ms, sample.value));
     else
         see_configured(sample, is_training);
+}
+
+void SeriesModel::see_missing(int64_t time_ms, Level level) {
+    Verdict verdict = judge(0, last_.verdict.expected, last_.verdict.bands, Tail::two);
+    verdict.level = level;
+    record({.time_ms = time_ms, .value = NAN}, verdict);
 }
 
 // Configured detectors count their seasons in steps, so they must see the missing ones.
@@ -60,8 +68,8 @@ void SeriesModel::record(model::Sample sample, const Verdict& verdict) {
     if (filter_) last_.verdict.level = filter_->pass(verdict.level, sample.time_ms);
     if (last_.verdict.level <= Level::normal) return;
     if (was_normal) onset_ms_ = sample.time_ms;
-    if (was_normal || sample.value < verdict.bands.lower_weak || sample.value > verdict.bands.upper_weak)
-        outlier_ = last_;
+    const bool is_in_range = sample.value >= verdict.bands.lower_weak && sample.value <= verdict.bands.upper_weak;
+    if (was_normal || !is_in_range) outlier_ = last_;
 }
 
 void SeriesModel::keep_for_forecast(model::Sample sample) {

@@ -15,7 +15,7 @@ namespace belfry::alarm {
 
 struct EvaluatedValue {
     int64_t at_ms = 0;
-    double value = 0;
+    double value = 0;  // NaN if the series is missing
     Verdict verdict = {};
 };
 
@@ -40,6 +40,8 @@ class SeriesModel {
 
     /// Times ascend by whole steps. A configured detector is fitted to all training values at the first other value.
     void see(model::Sample sample, bool is_training);
+    /// Reports a step without a value, from which the detector learns nothing.
+    void see_missing(int64_t time_ms, Level level);
     [[nodiscard]] const EvaluatedValue& last() const { return last_; }
     [[nodiscard]] Choice choice() const;
     [[nodiscard]] Learning learning() const;

@@ -13,6 +13,7 @@ constexpr int64_t CALIBRATION_DAYS = 14;
 constexpr size_t RECURRENCES = 3;  // an anomaly that occurred in this many blocks is normal
 constexpr int64_t CALIBRATION_HOURS_MIN = 48;
 constexpr int64_t LEVEL_SHIFT_HOURS = 4 * Seasons::DAY_HOURS;  // longer than a holiday weekend
+constexpr int64_t RETURN_HOURS = 2;                            // in the old range, which end a level shift
 constexpr size_t TREND_BLOCKS = 8;
 constexpr std::array<int64_t, 3> MODEL_PERIOD_HOURS = {0, Seasons::DAY_HOURS, Seasons::WEEK_HOURS};
 
@@ -27,6 +28,9 @@ float width_of_limits(const Extremes& limits) {
 
 void UsualRange::move_to(int64_t hour) {
     if (std::exchange(hour_, hour) == hour) return;
+    trend_limit_ = seasons_.trend_limit(hour);
+    overdue_peak_ = seasons_.missing_peak(hour - 2);
+    if (overdue_peak_) seasons_.mark_anomalous(hour - 3, hour);  // so that the peak's return is normal
     for (const Model model : {daily, weekly}) {
         typical_[model] = seasons_.typical(hour, MODEL_PERIOD_HOURS[model]);
         if (!typical_[model]) continue;
@@ -68,23 +72,36 @@ void UsualRange::commit(bool is_normal) {
 
 void UsualRange::accept_anomaly() {
     if (!pending_) return;
+    Block& block = blocks_.back();
+    const Model model = narrowest_model();
+    const float center = model == flat ? center_ : typical_[model]->mean;
+    shift_ = LevelShift{.hour = hour_,
+                        .block = block,
+                        .old_usual = usual_,
+                        .old_model = model,
+                        .side = pending_->mean > center ? Extremes::sustained_high : Extremes::sustained_low,
+                        .last_shifted_hour = hour_};
     commit(true);
     pending_->is_anomalous = false;
-    Block& block = blocks_.back();
     block.normal = block.all;
     block.has_accepted_anomaly = block.is_provisional = true;
-    shift_ = LevelShift{hour_, block.age_ms, center_, pending_->mean > center_};
     calibrate();
 }
 
 // The old level stays normal at first, so that the recovery from a long outage raises no alarm.
 void UsualRange::follow_level_shift(const Extremes& segment) {
-    const bool has_returned = shift_->is_upward ? -segment.of[Extremes::low] <= shift_->old_center
-                                                : segment.of[Extremes::high] >= shift_->old_center;
-    if (has_returned) shift_.reset();
-    if (!shift_ || hour_ - shift_->hour < LEVEL_SHIFT_HOURS || blocks_.back().age_ms == shift_->block_age_ms) return;
+    const std::optional<Seasons::Hour>& typical = typical_[shift_->old_model];
+    const float old_limit =
+        shift_->old_usual[shift_->old_model].of[shift_->side] + (typical ? typical->extremes.of[shift_->side] : 0);
+    if (segment.of[shift_->side] > old_limit) shift_->last_shifted_hour = hour_;
+    if (hour_ - shift_->last_shifted_hour >= RETURN_HOURS) {
+        revoke_level_shift(*shift_);
+        shift_.reset();
+        return;
+    }
+    if (hour_ - shift_->hour < LEVEL_SHIFT_HOURS || blocks_.back().age_ms == shift_->block.age_ms) return;
     seasons_.forget_before(shift_->hour);
-    std::erase_if(blocks_, [&](const Block& block) { return block.age_ms <= shift_->block_age_ms; });
+    std::erase_if(blocks_, [&](const Block& block) { return block.age_ms <= shift_->block.age_ms; });
     for (const Model model : {daily, weekly}) {
         predicted_hours_[model] = 0;
         typical_[model].reset();
@@ -92,6 +109,16 @@ void UsualRange::follow_level_shift(const Extremes& segment) {
             block.all[model] = block.normal[model] = {};
     }
     shift_.reset();
+}
+
+// The change was one anomaly after all, however many blocks it spanned.
+void UsualRange::revoke_level_shift(const LevelShift& shift) {
+    Block whole = shift.block;
+    for (; !blocks_.empty() && blocks_.back().age_ms >= whole.age_ms; blocks_.pop_back())
+        for (size_t model = 0; model < model_count; ++model)
+            whole.all[model].include(blocks_.back().all[model]);
+    blocks_.push_back(whole);
+    seasons_.mark_anomalous(shift.hour, shift.last_shifted_hour + 1);
 }
 
 float UsualRange::usual_excess(size_t model, size_t index) const {
@@ -129,20 +156,32 @@ bool UsualRange::is_calibrated(Model model) const {
     return predicted_hours_[model] > CALIBRATION_HOURS_MIN && !usual_[model].empty();
 }
 
-UsualRange::Estimate UsualRange::estimate() const {
-    Estimate out{.limits = usual_[flat], .center = center_};
+bool UsualRange::predicts(Model model) const {
+    return typical_[model] && !typical_[model]->is_anomalous && is_calibrated(model);
+}
+
+UsualRange::Model UsualRange::narrowest_model() const {
+    Model out = flat;
     // The daily median lags a trend by more each day, until it spans a week.
     if (is_trending_ && predicted_hours_[weekly] == 0) return out;
-    float narrowest = width_of_limits(out.limits);
+    float narrowest = width_of_limits(usual_[flat]);
     for (const Model model : {daily, weekly}) {
-        const std::optional<Seasons::Hour>& typical = typical_[model];
-        if (!typical || typical->is_anomalous || !is_calibrated(model)) continue;
+        if (!predicts(model)) continue;
         const float width = mean_width_[model] + width_of_limits(usual_[model]);
         if (width >= narrowest) continue;
         narrowest = width;
-        out = {.limits = typical->extremes, .center = typical->mean, .period_hours = MODEL_PERIOD_HOURS[model]};
+        out = model;
+    }
+    return out;
+}
+
+UsualRange::Estimate UsualRange::estimate() const {
+    const Model model = narrowest_model();
+    Estimate out{.limits = usual_[model], .center = center_, .period_hours = MODEL_PERIOD_HOURS[model]};
+    if (model != flat) {
+        out.center = typical_[model]->mean;
         for (size_t i = 0; i < Extremes::count; ++i)
-            out.limits.of[i] += usual_[model].of[i];
+            out.limits.of[i] += typical_[model]->extremes.of[i];
     }
     // A weekly job or a weekend is too rare to widen the other models.
     if (typical_[weekly]) out.limits.include(typical_[weekly]->extremes);

@@ -29,7 +29,8 @@ struct Verdict {
     Level level = Level::warmup;
     double expected = 0;  // NaN where nothing is
     Bands bands;
-    double score = 0;  // 0: as expected; 1: at the strong limit
+    double score = 0;         // 0: as expected; 1: at the strong limit
+    bool lacks_peak = false;  // the bands are those of a recurring peak that is overdue
 };
 
 /// By plain comparison with the limits of the sides that count; `score` is the distance from `expected` in parts of

@@ -210,6 +210,10 @@ bool counts_events(const Condition& condition) {
     return function == traceql::SpanFunction::rate || function == traceql::SpanFunction::count_over_time;
 }
 
+bool is_filtered(const Condition& condition) {
+    return condition.whole && filters_series(*condition.whole);
+}
+
 catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language) {
     using catalog::NoData;
     const bool is_logql = language == catalog::AlarmLanguage::logql;

@@ -50,6 +50,9 @@ struct Condition {
 /// Whether it is a count or rate of log lines or spans, for which a missing series means 0.
 [[nodiscard]] bool counts_events(const Condition& condition);
 
+/// Whether it is PromQL whose series come and go with their values, as with `topk` or a comparison.
+[[nodiscard]] bool is_filtered(const Condition& condition);
+
 /// The `no_data` policy of a definition that sets none. A series of TraceQL, LogQL or filtering PromQL disappears when nothing
 /// matches, which is OK unless a value of 0 would fire the alarm. A count of log lines then fires.
 [[nodiscard]] catalog::NoData default_no_data(std::string_view text, catalog::AlarmLanguage language);

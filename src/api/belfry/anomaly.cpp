@@ -195,7 +195,9 @@ Result<http::Response> preview(const AnomalyApi& api, const http::Request& reque
     const int64_t now_ms = api.clock.now_ms();
     int64_t to_ms = std::max<int64_t>(0, body.int_or("to_ms", now_ms));
     if (alarm::counts_events(monitor.parsed)) to_ms = std::min(to_ms, now_ms);  // the future would count as 0
-    const int64_t from_ms = body.int_or("from_ms", to_ms - PREVIEW_MS);
+    int64_t from_ms = body.int_or("from_ms", to_ms - PREVIEW_MS);
+    if (body.bool_or("shorten", false) && monitor.step_ms)
+        from_ms = std::max(from_ms, to_ms - alarm::TRAINING_STEPS_MAX * *monitor.step_ms);
     const alarm::MonitorParts& parts = api.book.parts();
     const alarm::MonitorSources sources{.stores = {api.engine, parts.traces, parts.lines},
                                         .clock = api.clock,

@@ -33,6 +33,22 @@ std::string value_with_range(const alarm::EvaluatedValue& point, std::string_vie
     return fmt::format("{} (expected {})", value, lower == upper ? lower : lower + " to " + upper);
 }
 
+/// What is unusual, as the end of a summary and as a sentence.
+std::pair<std::string, std::string> describe_outlier(const alarm::EvaluatedValue& point, std::string_view unit) {
+    const alarm::Verdict& verdict = point.verdict;
+    const std::string expected = notify::format_in_unit(verdict.expected, unit);
+    if (std::isnan(point.value))
+        return {fmt::format("no data (expected about {})", expected),
+                fmt::format("The series has stopped reporting (expected about {})", expected)};
+    if (verdict.lacks_peak)
+        return {fmt::format("no peak (expected about {})", expected),
+                fmt::format("A peak of about {} that usually occurs two hours earlier is missing", expected)};
+    const bool is_low = point.value < verdict.expected || point.value < verdict.bands.lower_weak;
+    const std::string finding =
+        fmt::format("unusually {} at {}", is_low ? "low" : "high", value_with_range(point, unit));
+    return {finding, "The value is " + finding};
+}
+
 }  // namespace
 
 std::string anomaly_condition(const alarm::Monitor& monitor) {
@@ -100,14 +116,12 @@ void explain_anomaly(const alarm::MonitorBook& book, model::LabelsView series, m
         return;
     }
     if (subject.state != model::AlarmState::alarm || found.onset_ms == 0) {
-        subject.reason = "The value is " + value_with_range(found, unit);
+        subject.reason =
+            std::isnan(found.value) ? "The series has no data" : "The value is " + value_with_range(found, unit);
         return;
     }
-    const alarm::EvaluatedValue& point = found.outlier;
-    const bool is_low = point.value < point.verdict.expected || point.value < point.verdict.bands.lower_weak;
-    const std::string finding =
-        fmt::format("unusually {} at {}", is_low ? "low" : "high", value_with_range(point, unit));
-    subject.reason = "The value is " + finding;
+    const auto [finding, reason] = describe_outlier(found.outlier, unit);
+    subject.reason = reason;
     const auto entity = model::identify(found.labels.view()).subject();
     const std::string where = entity ? " on " + entity->display_name() : "";
     if (!add_missing_annotation(subject.annotations, "summary", fmt::format("{}{}: {}", subject.name, where, finding)))

@@ -152,6 +152,72 @@ TEST_CASE("an outage stays anomalous across a restart and an edit, as in its bac
     CHECK(preview->series.at(0).values.size() == 31);
 }
 
+TEST_CASE("a series that vanishes fires until it returns or is retired, also after a restart") {
+    for (const bool returns : {false, true}) {
+        World w;
+        w.config.forget_ms = 30 * MINUTE;
+        w.level("a", -90, 1, 10);
+        if (returns) w.level("a", 20, 60, 10);
+        w.define(monitor(R"({"query":"y"})"));
+        w.open();
+        w.minutes(10);
+        CHECK(w.value("belfry_anomaly_level", "a") == 2);
+        CHECK(std::isnan(w.book->views().at("m1")->series.at(0).outlier.value));
+        w.written.clear();
+        w.open();
+        w.minutes(9);
+        CHECK(w.value("belfry_anomaly_level", "a") == 2);
+        w.minutes(returns ? 3 : 18);
+        CHECK(w.value("belfry_anomaly_level", "a") == 0);
+        w.minutes(6);
+        CHECK(w.book->views().at("m1")->series.empty() != returns);
+    }
+}
+
+TEST_CASE("the server's own downtime does not make a series missing") {
+    World w;
+    w.level("a", -120, -30, 10);
+    w.level("a", 2, 10, 10);
+    w.define(monitor(R"({"query":"y"})"));
+    w.open();
+    for (int minute = 0; minute < 6; ++minute) {
+        w.minutes(1);
+        CHECK(w.value("belfry_anomaly_level", "a") != 2);
+    }
+    CHECK(w.value("belfry_anomaly_level", "a") == 0);
+}
+
+TEST_CASE("series churn, usual gaps and a series that may be 0 raise no alarm by vanishing") {
+    struct Span {
+        const char* name;
+        int64_t from, to;
+        double value = 10;
+    };
+    const auto alarms = [](const char* label, const std::vector<Span>& spans, const char* json = R"({"query":"y"})") {
+        World w;
+        w.config.forget_ms = 60 * MINUTE;
+        for (const Span& span : spans)
+            for (int64_t minute = span.from; minute < span.to; ++minute)
+                w.source.add(model::Labels{{"__name__", "y"}, {label, span.name}}, START_MS + minute * MINUTE,
+                             span.value);
+        const Monitor m = monitor(json);
+        return preview_monitor({.stores = {w.engine}, .clock = w.clock}, {m, {START_MS, START_MS + 59 * MINUTE}, 1})
+            .value()
+            .alarms;
+    };
+    const std::vector<Span> one_ends = {{"a", -90, 10}, {"b", -90, 60}};
+    CHECK(alarms("job", one_ends) == 1);
+    CHECK(alarms("pod", one_ends) == 0);
+    CHECK(alarms("instance", {{"a", -90, 10}, {"b", 12, 60}}) == 0);
+    CHECK(alarms("pod", {{"a", -90, 0}, {"b", -90, 30}}) == 1);
+    CHECK(alarms("job", one_ends, R"({"query":"y","tail":"right"})") == 0);
+    CHECK(alarms("job", one_ends, R"({"query":"y > 5"})") == 0);
+    CHECK(alarms("job", {{"a", -90, 10, 0}}) == 0);
+    CHECK(alarms("job", {{"a", -200, -150}, {"a", -120, -70}, {"a", -40, 10}, {"a", 40, 60}}) == 0);
+    CHECK(alarms("job", {{"a", -200, -70}, {"a", -40, 10}, {"a", 40, 60}}) == 1);
+    CHECK(alarms("build", {{"a", -290, -190}, {"b", -190, -90}, {"c", -90, 10}, {"d", 10, 60}}) == 0);
+}
+
 TEST_CASE("a monitor takes its step from the data, and writes its level every minute") {
     World w;
     w.level("a", -3'000, 60, 10, 30);

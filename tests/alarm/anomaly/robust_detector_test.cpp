@@ -153,6 +153,65 @@ TEST_CASE("a nightly job is normal only at night") {
     CHECK(feed.hold(30, 90).alarms == 1);
 }
 
+TEST_CASE("a skipped nightly job is an anomaly, but a late one is not") {
+    for (const int start : {120, 150}) {
+        const auto job_at = [](int from) {
+            return
+                [from](int minute) { return (minute + DetectorFeed::DAY - from) % DetectorFeed::DAY < 60 ? 90 : 10; };
+        };
+        DetectorFeed feed(5);
+        feed.run(9 * feed.DAY, job_at(start));
+        CHECK(feed.run(feed.DAY, job_at(start + 50)).alarms == 0);
+        CHECK(feed.run(8 * feed.DAY, job_at(start)).alarms == 0);
+        for (int skipped = 0; skipped < 2; ++skipped) {
+            CHECK(feed.hold(4 * feed.HOUR + 30, 10).alarms == 1);
+            CHECK(feed.last.lacks_peak);
+            CHECK(feed.hold(19 * feed.HOUR + 30, 10).alarms == 0);
+        }
+        CHECK(feed.run(8 * feed.DAY, job_at(start)).alarms == 0);
+    }
+}
+
+TEST_CASE("a job is not expected on its day off") {
+    DetectorFeed feed(5);
+    const auto load = [](int minute) {
+        return minute % DetectorFeed::DAY / 60 == 2 && minute / DetectorFeed::DAY % 7 < 6 ? 90 : 10;
+    };
+    feed.run(8 * feed.DAY, load);
+    CHECK(feed.run(22 * feed.DAY, load).alarms == 0);
+}
+
+TEST_CASE("a moderate change that was accepted and then ended does not hide its repeat") {
+    for (const double factor : {0.5, 3.0})
+        for (const int hours : {8, 30, 60})
+            for (const int hours_later : {5, 24, 168 - hours}) {
+                INFO("x", factor, " for ", hours, " h, again after ", hours_later, " h");
+                const auto normal = [](int minute) { return 1'000 + DetectorFeed::daily(minute); };
+                const auto changed = [&](int minute) { return factor * normal(minute); };
+                DetectorFeed feed(15);
+                feed.run(22 * feed.DAY, normal);
+                CHECK(feed.run(hours * feed.HOUR, changed).alarms == 1);
+                CHECK(feed.run(hours_later * feed.HOUR, normal).alarms == 0);
+                CHECK(feed.run(feed.HOUR, changed).alarms == 1);
+            }
+}
+
+TEST_CASE("a drop of 40% in a growing series is an anomaly") {
+    for (const int days : {6, 10, 17, 24, 38}) {
+        CAPTURE(days);
+        const auto size = [](int minute) { return 5'000 + minute; };
+        DetectorFeed feed(15);
+        CHECK(feed.run(days * feed.DAY, size).alarms == 0);
+        CHECK(feed.run(2 * feed.HOUR, [&](int minute) { return 0.6 * size(minute); }).alarms == 1);
+    }
+}
+
+TEST_CASE("the end of growth is no anomaly") {
+    DetectorFeed feed(15);
+    const auto size = [](int minute) { return 5'000 + std::min(minute, 20 * DetectorFeed::DAY); };
+    CHECK(feed.run(32 * feed.DAY, size).alarms == 0);
+}
+
 TEST_CASE("recurring bursts are normal, but one that does not end is an anomaly") {
     DetectorFeed feed;
     const auto bursts = [](int minute) { return minute % 97 < 5 ? 80 : 0; };

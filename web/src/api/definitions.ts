@@ -93,18 +93,13 @@ export async function saveMonitor(m: Monitor): Promise<Monitor> {
   const path = m.id ? `${M}/${encodeURIComponent(m.id)}` : M;
   return (await ask<Monitor>(path, { method: m.id ? 'PUT' : 'POST', body: m })).body;
 }
-/** The server's limit. A short interval therefore gets only the end of the range. */
-const BACKTEST_STEPS_MAX = 50_000;
+/** A short interval gets only the end of the range. */
 export async function previewMonitor(
   monitor: Monitor,
   r: Range,
   signal?: AbortSignal,
 ): Promise<BandPreview> {
-  const fromMs = Math.max(
-      r.fromMs,
-      r.toMs - BACKTEST_STEPS_MAX * (Number(monitor.step_ms) || Infinity),
-    ),
-    body = { monitor, from_ms: Math.round(fromMs), to_ms: Math.round(r.toMs) };
+  const body = { monitor, from_ms: Math.round(r.fromMs), to_ms: Math.round(r.toMs), shorten: true };
   return (await ask<BandPreview>(`${M}/preview`, { method: 'POST', body, signal })).body;
 }
 export const deleteMonitor = async (id: string): Promise<void> => {

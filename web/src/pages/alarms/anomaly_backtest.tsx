@@ -88,8 +88,7 @@ function Result({ result, unit }: { result: BandPreview; unit: Unit }) {
       </div>
       <BandChart s={shown} stepMs={step_ms} whole={{ fromMs, toMs: to_ms }} unit={unit} />
       <p class="small dim">
-        The band is the expected range. A metric that stops reporting shows NO DATA and does not
-        fire. {shown.learning && LEARNING[shown.learning]}
+        The band is the expected range. {shown.learning && LEARNING[shown.learning]}
         {series_count > series.length &&
           ` The list has the ${series.length} series that fired longest.`}
       </p>
