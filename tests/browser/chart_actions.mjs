@@ -1,5 +1,6 @@
 // "Alert when unusual" and "What changed?" on charts, against the real server.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { checkLayouts, onNewServer, press } from './alarm_forms.mjs';
 import { sendShop } from './entity_data.mjs';
@@ -26,6 +27,30 @@ async function importLatency(call) {
       values: ages.map((age) => usual(age) * (isSlow(age) ? factor : 1)),
     });
 }
+
+const TIME_VARIABLES = ['start_time', 'end_time', 'step'];
+const LATENCY_SCRIPT = {
+  script: `import px
+
+def latency(start_time: str, end_time: str, step: str):
+    df = px.DataFrame('spans', start_time=start_time, end_time=end_time)
+    df.time_ = px.bin(df.time_, px.DurationNanos(px.parse_duration(step)))
+    return df.groupby(['time_', 'service']).agg(latency=('latency', px.max))
+`,
+  vis: {
+    variables: TIME_VARIABLES.map((name) => ({ name, type: 'PX_STRING', defaultValue: '-5m' })),
+    widgets: [
+      {
+        name: 'Latency',
+        func: { name: 'latency', args: TIME_VARIABLES.map((name) => ({ name, variable: name })) },
+        displaySpec: {
+          '@type': 'types.px.dev/px.vispb.TimeseriesChart',
+          timeseries: [{ value: 'latency', series: 'service' }],
+        },
+      },
+    ],
+  },
+};
 
 const dialog = (p) => p.getByRole('dialog', { name: 'Alert when unusual' });
 async function create(p, call) {
@@ -137,6 +162,106 @@ async function everyChart(p, base, call) {
   await selectRanges(p, base, `/dash/${id}?`);
 }
 
+async function otherCharts(p, base, call) {
+  const nowMs = Date.now(),
+    offer = async (path, within = 'main') => {
+      await p.goto(base + path);
+      await p
+        .locator(within)
+        .first()
+        .getByRole('button', { name: 'Alert when unusual' })
+        .first()
+        .press('Enter');
+      await dialog(p)
+        .getByText(/^Last |no history to backtest/)
+        .waitFor();
+      return create(p, call);
+    };
+  for (const [name, value] of Object.entries({
+    load1: 1,
+    memory_MemAvailable_bytes: 1,
+    memory_MemTotal_bytes: 4,
+  }))
+    for (const instance of ['db.1:9100', 'db.2:9100'])
+      await call('POST', '/api/v1/import', {
+        metric: { __name__: `node_${name}`, instance },
+        timestamps: [nowMs - 2 * MINUTE_MS, nowMs - MINUTE_MS],
+        values: [value, value],
+      });
+  const ofHost = await offer('/hosts', 'tr:has-text("db.2")'),
+    read = async (query) =>
+      (await call('GET', `/api/v1/query?${new URLSearchParams({ query })}`)).data.result;
+  assert.deepEqual(
+    (await read(ofHost.query)).map((s) => s.metric.instance),
+    ['db.2:9100'],
+  );
+
+  await call('POST', '/loki/api/v1/push', {
+    streams: ['1', '+Inf'].map((le) => ({
+      stream: { app: 'sizes', le },
+      values: [[`${nowMs - 2 * MINUTE_MS}000000`, 'x']],
+    })),
+  });
+  const expr = 'sum by (le) (count_over_time({app="sizes"}[5m]))',
+    { id } = await call('POST', 'dashboards', {
+      format: 1,
+      title: 'Sizes',
+      panels: [
+        {
+          id: 1,
+          type: 'heatmap',
+          title: 'Sizes',
+          x: 0,
+          y: 0,
+          w: 12,
+          h: 8,
+          queries: [{ expr, logs: true }],
+        },
+      ],
+    }),
+    ofBuckets = await offer(`/dash/${id}`);
+  assert.deepEqual([ofBuckets.query, ofBuckets.language], [expr, 'logql']);
+
+  const sendSpan = (ageMs) => {
+    const startNs = BigInt(Date.now() - ageMs) * 1_000_000n,
+      span = {
+        traceId: randomBytes(16).toString('hex'),
+        spanId: randomBytes(8).toString('hex'),
+        name: 'pay',
+        startTimeUnixNano: String(startNs),
+        endTimeUnixNano: String(startNs + 250_000_000n),
+      },
+      resource = { attributes: [{ key: 'service.name', value: { stringValue: 'till' } }] };
+    return call('POST', '/v1/traces', {
+      resourceSpans: [{ resource, scopeSpans: [{ spans: [span] }] }],
+    });
+  };
+  await sendSpan(2 * MINUTE_MS);
+  await call('PUT', '/api/v1/pxl/script?name=latency', LATENCY_SCRIPT);
+  const live = await offer('/live/latency'),
+    [schedule] = (await call('GET', '/api/v1/pxl/schedules')).schedules;
+  assert.deepEqual([schedule.name, live.unit, live.tail], [live.query, 'seconds', 'right']);
+  // A short window saves the wait for the first export.
+  await call('PUT', `/api/v1/pxl/schedules/${schedule.id}`, {
+    name: schedule.name,
+    script: schedule.script,
+    interval_ms: 2000,
+    delay_ms: 2000,
+  });
+  const exported = await until(
+    'the chart is exported',
+    async () => {
+      await sendSpan(300);
+      return (await read(live.query))[0];
+    },
+    90_000,
+  );
+  assert.deepEqual(
+    [exported.metric.service, Number(exported.value[1]).toFixed(3)],
+    ['till', '0.250'],
+  );
+}
+
 /** Each selects a part of a chart that has this box. */
 const GESTURES = {
   async mouse(p, { x, y, width, height }) {
@@ -200,4 +325,5 @@ async function selectRanges(p, base, dashboard) {
 export const journeys = [
   onNewServer('Chart actions: from a chart to a firing anomaly alarm', fromChartToAlarm),
   onNewServer('Chart actions: every kind of chart and gesture', everyChart),
+  onNewServer('Chart actions: sparklines, LogQL heatmaps and Live charts', otherCharts),
 ];

@@ -20,8 +20,9 @@ const LEFT = 64,
   TOP = 8,
   RIGHT = 12;
 
-const percentileOf = ({ query, language = 'promql' }: ChartQuery): ChartQuery[] =>
-  language === 'promql' ? [{ query: p95OfHistogram(query) }] : [];
+/** LogQL cannot take a quantile of buckets, so its alarm watches the count in each. */
+const ofBuckets = (q: ChartQuery, countUnit: Unit): ChartQuery =>
+  q.language === 'logql' ? { unit: countUnit, ...q } : { query: p95OfHistogram(q.query) };
 
 export function HeatMap({
   m,
@@ -142,9 +143,9 @@ export function HeatMap({
       />
       {selection.overlay}
       <UnusualButton
-        title={buckets ? `${title} p95` : title}
+        title={buckets && queries?.[0]?.language !== 'logql' ? `${title} p95` : title}
         unit={axis}
-        queries={buckets ? queries?.flatMap(percentileOf) : queries}
+        queries={buckets ? queries?.map((q) => ofBuckets(q, unit)) : queries}
       />
       {tip && (
         <div

@@ -11,6 +11,8 @@ export interface ChartQuery {
   language?: 'promql' | 'logql' | 'traceql';
   /** The chart's unit by default. */
   unit?: Unit;
+  /** Of a PxL chart: the script to schedule, which exports the metric that `query` reads. */
+  exportScript?: string;
 }
 
 /** Replaces a rate window that grows with the time range. */

@@ -7,6 +7,7 @@ import { ALL_SHOWN, effective, isShown, single } from '../lib/shown.ts';
 import type { Range } from '../lib/timespec.ts';
 import { fmt, plural, whole } from '../lib/units.ts';
 import { LegendList } from '../parts/legend.tsx';
+import type { ChartQuery } from '../state/chart_actions.ts';
 import { setAbsolute, zoomOut } from '../state/time.ts';
 import { SCROLLABLE } from '../parts/scrollable.ts';
 
@@ -18,12 +19,14 @@ export function TimeSeriesWidget({
   data,
   title,
   range,
+  queries,
   width,
   height,
 }: {
   data: TimeSeries;
   title: string;
   range: Range;
+  queries: readonly ChartQuery[];
   width: number;
   height: number;
 }) {
@@ -62,6 +65,7 @@ export function TimeSeriesWidget({
         onZoom={setAbsolute}
         onBack={zoomOut}
         title={title}
+        queries={queries}
       />
       {notes.map((note) => (
         <p key={note} class="dp-more">

@@ -9,7 +9,6 @@ import {
   type Table,
 } from '../lib/pxl/table.ts';
 import { widgetsFor, type Widget } from '../lib/pxl/vis.ts';
-import type { Range } from '../lib/timespec.ts';
 import { plural } from '../lib/units.ts';
 import { Empty } from '../parts/empty.tsx';
 import { Ico } from '../parts/icon.tsx';
@@ -43,7 +42,7 @@ export function Grid({ run, stale, ...shared }: Shared & { run: Run; stale: bool
           key={`${i} ${w.name} ${w.kind}`}
           widget={w}
           table={run.tables.find((t) => t.name === w.table)}
-          range={run.range}
+          run={run}
           {...shared}
         />
       ))}
@@ -68,11 +67,11 @@ function downloadCsv(t: Table): void {
 function WidgetPanel({
   widget,
   table,
-  range,
+  run,
   stored,
   openRow,
   onRow,
-}: Shared & { widget: Widget; table: Table | undefined; range: Range }) {
+}: Shared & { widget: Widget; table: Table | undefined; run: Run }) {
   const body = useRef<HTMLDivElement>(null),
     [size, setSize] = useState({ width: 0, height: 0 }),
     [filter, setFilter] = useState(''),
@@ -135,7 +134,7 @@ function WidgetPanel({
           <WidgetBody
             widget={widget}
             table={table}
-            range={range}
+            run={run}
             size={size}
             kept={filtered?.rows}
             openRow={openRow}

@@ -12,6 +12,7 @@ import { environment, param } from '../state/url.ts';
 
 export interface Run extends ScriptResult {
   source: Source;
+  args: Arguments;
   /** The time that the script covered. */
   range: ChartRange;
   elapsedMs: number;
@@ -57,6 +58,7 @@ async function run(
   return {
     ...result,
     source,
+    args,
     range: { ...time.range, sinceMs: millisecondsOf(result.since) },
     elapsedMs: performance.now() - began,
   };

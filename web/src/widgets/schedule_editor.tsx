@@ -11,7 +11,7 @@ import {
   type ScheduleSettings,
 } from '../api/schedules.ts';
 import { inert } from '../lib/logs/line.ts';
-import { advice, scheduledScript } from './schedule_settings.ts';
+import { advice, NEW_SCHEDULE, scheduledScript } from './schedule_settings.ts';
 import { parseVis } from '../lib/pxl/vis.ts';
 import { Fld } from '../parts/ask.tsx';
 import { Duration } from '../parts/field.tsx';
@@ -20,16 +20,6 @@ import { param } from '../state/url.ts';
 import { Code } from './code.tsx';
 import { argumentsInUrl } from './links.tsx';
 import type { ScriptError } from './run.ts';
-
-export const NEW_SCHEDULE: ScheduleSettings = {
-  name: '',
-  script: '',
-  enabled: true,
-  interval_ms: 60_000,
-  delay_ms: 5000,
-  destination: '',
-  alarm: false,
-};
 
 /** Without `id`, the URL's `from` names a stored script. `script` and `vis` are unsaved edits, as on the Live page. */
 export async function loadSchedule(

@@ -1,7 +1,21 @@
 // A schedule's lag and state, and the conversion of a Live script to one that reads a window. Pure.
 import type { Schedule, ScheduleSettings } from '../api/schedules.ts';
+import { hash32 } from '../lib/color.ts';
+import { requiredColumn } from '../lib/pxl/charts.ts';
 import { objectOf, objectsOf, textOf, type JsonObject } from '../lib/pxl/json.ts';
-import type { Arguments, Source } from '../lib/pxl/vis.ts';
+import { measureOf, type Measure, type Table } from '../lib/pxl/table.ts';
+import { hasSideEffects, type Arguments, type Source, type Widget } from '../lib/pxl/vis.ts';
+import type { ChartQuery } from '../state/chart_actions.ts';
+
+export const NEW_SCHEDULE: ScheduleSettings = {
+  name: '',
+  script: '',
+  enabled: true,
+  interval_ms: 60_000,
+  delay_ms: 5000,
+  destination: '',
+  alarm: false,
+};
 
 /** The name of the built-in alarm. */
 export const ROWS_ALARM = 'Scheduled script found rows';
@@ -66,12 +80,12 @@ function annotationsOf(script: string, name: string): Map<string, string> {
   );
 }
 
-/** A schedule has no layout, so each function that the layout calls becomes a `px.display` call for the window. */
-export function scheduledScript({ script, vis }: Source, args: Arguments): string {
+/** The expression behind each table of a layout, for the window of a schedule. */
+function tableCalls({ script, vis }: Source, args: Arguments): [table: string, call: string][] {
   const defaults = new Map(
     objectsOf(vis?.['variables']).map((v) => [textOf(v['name']), String(v['defaultValue'] ?? '')]),
   );
-  const call = (entry: JsonObject): string[] => {
+  const call = (entry: JsonObject): [string, string][] => {
     const func = objectOf(entry['func']),
       name = textOf(func['name']),
       annotations = annotationsOf(script, name);
@@ -85,13 +99,55 @@ export function scheduledScript({ script, vis }: Source, args: Arguments): strin
       return `${parameter}=${WINDOW.get(variable) ?? literal(value, annotations.get(parameter))}`;
     });
     const table = textOf(entry['outputName']) || textOf(entry['name']) || name;
-    return [`px.display(${name}(${list.join(', ')}), ${stringLiteral(table)})`];
+    return [[table, `${name}(${list.join(', ')})`]];
   };
-  const calls = [...objectsOf(vis?.['globalFuncs']), ...objectsOf(vis?.['widgets'])].flatMap(call);
-  if (!calls.length) return script;
+  return [...objectsOf(vis?.['globalFuncs']), ...objectsOf(vis?.['widgets'])].flatMap(call);
+}
+
+function withStatements(script: string, statements: readonly string[]): string {
   // The window's bounds are not strings, and the compiler checks annotations.
   const untyped = script.replace(/^def \w+\([^)]*\)/gm, (head) =>
     head.replace(/\b(start_time|end_time)\s*:\s*str\b/g, '$1'),
   );
-  return `${untyped.trimEnd()}\n\n\n${calls.join('\n')}\n`;
+  return `${untyped.trimEnd()}\n\n\n${statements.join('\n')}\n`;
+}
+
+/** A schedule has no layout, so each function that the layout calls becomes a `px.display` call for the window. */
+export function scheduledScript(source: Source, args: Arguments): string {
+  const displays = tableCalls(source, args).map(
+    ([table, call]) => `px.display(${call}, ${stringLiteral(table)})`,
+  );
+  return displays.length ? withStatements(source.script, displays) : source.script;
+}
+
+/** For each line of a time series widget: a metric, and the script that exports it. Equal charts get the same metric. */
+export function exportedQueries(
+  source: Source,
+  args: Arguments,
+  widget: Widget,
+  table: Table,
+): ChartQuery[] {
+  const step = `${NEW_SCHEDULE.interval_ms / 1000}s`,
+    call = new Map(tableCalls(source, { ...args, step })).get(widget.table);
+  if (!call || hasSideEffects(source.script)) return [];
+  return objectsOf(widget.spec['timeseries']).map((line) => {
+    const column = table.columns[requiredColumn(table, line['value'])]!,
+      series = textOf(line['series']),
+      measure = measureOf(column),
+      // Notifications cannot format nanoseconds.
+      { unit, factor }: Measure =
+        measure.unit === 'nanoseconds' ? { unit: 'seconds', factor: 1e-9 } : measure,
+      id = hash32([source.script, call, column.name, series].join('\n')).toString(36),
+      query = `live_${widget.name}_${column.name}_${id}`.toLowerCase().replace(/[^a-z0-9]+/g, '_'),
+      attributes =
+        series && `, attributes={${stringLiteral(series)}: chart[${stringLiteral(series)}]}`,
+      exportScript = withStatements(source.script, [
+        `chart = ${call}`,
+        `chart.exported_value = chart[${stringLiteral(column.name)}] * ${factor.toExponential()}`,
+        "chart.exported_by = 'belfry-live'",
+        "px.export(chart, px.otel.Data(resource={'service.name': chart.exported_by}, data=[",
+        `    px.otel.metric.Gauge(name='${query}', value=chart.exported_value${attributes})]))`,
+      ]);
+    return { query, unit, exportScript };
+  });
 }

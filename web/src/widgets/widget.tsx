@@ -1,17 +1,19 @@
 // The content of one widget, chosen by its kind. Used by the Live page and by PxL panels on dashboards.
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { can } from '../api/session.ts';
 import { barsOf, histogramOf, timeSeriesOf } from '../lib/pxl/charts.ts';
 import { graphOf } from '../lib/pxl/graph.ts';
 import { profileOf } from '../lib/pxl/stacks.ts';
 import type { Table } from '../lib/pxl/table.ts';
 import type { Widget } from '../lib/pxl/vis.ts';
-import type { Range } from '../lib/timespec.ts';
 import { plural } from '../lib/units.ts';
 import { Empty } from '../parts/empty.tsx';
 import { asTables } from '../state/keyboard.ts';
 import { BarWidget, HistogramWidget, TimeSeriesWidget } from './charts.tsx';
 import { FlameWidget, GraphWidget } from './graphs.tsx';
+import type { Run } from './run.ts';
+import { exportedQueries } from './schedule_settings.ts';
 import { TableWidget, type OpenRow } from './table.tsx';
 
 const SERIES_MAX = 20,
@@ -22,14 +24,14 @@ interface Size {
   height: number;
 }
 /** Converts a table once, and returns the function that renders it at a size. Throws if a column is missing. */
-type Prepare = (t: Table, w: Widget, range: Range) => (size: Size) => JSX.Element;
+type Prepare = (t: Table, w: Widget, run: Run) => (size: Size) => JSX.Element;
 
 const graph: Prepare = (t, w) => {
   const data = graphOf(t, w.kind, w.spec);
   return () => <GraphWidget data={data} />;
 };
 const KINDS: Record<string, Prepare> = {
-  TimeseriesChart: (t, w, range) => {
+  TimeseriesChart: (t, w, { range, source, args }) => {
     const data = timeSeriesOf(t, w.spec, range, SERIES_MAX);
     if (!data.matrix.timesMs.length)
       return () => (
@@ -37,7 +39,10 @@ const KINDS: Record<string, Prepare> = {
           A shorter time range has shorter intervals.
         </Empty>
       );
-    return (size) => <TimeSeriesWidget data={data} title={w.name} range={range} {...size} />;
+    const queries = can('pxl.write') ? exportedQueries(source, args, w, t) : [];
+    return (size) => (
+      <TimeSeriesWidget data={data} title={w.name} range={range} queries={queries} {...size} />
+    );
   },
   HistogramChart: (t, w) => {
     const data = histogramOf(t, w.spec);
@@ -61,7 +66,7 @@ export const showsTable = (w: Widget): boolean => asTables.value || !Object.hasO
 export function WidgetBody({
   widget,
   table,
-  range,
+  run,
   size,
   kept,
   openRow,
@@ -69,7 +74,7 @@ export function WidgetBody({
 }: {
   widget: Widget;
   table: Table | undefined;
-  range: Range;
+  run: Run;
   size: Size;
   /** The rows that a table lists. Default: all. */
   kept?: Table['rows'];
@@ -79,7 +84,7 @@ export function WidgetBody({
   const asTable = showsTable(widget);
   const render = useMemo(() => {
     try {
-      return table?.rows.length && !asTable ? KINDS[widget.kind]!(table, widget, range) : null;
+      return table?.rows.length && !asTable ? KINDS[widget.kind]!(table, widget, run) : null;
     } catch (e) {
       return e as Error;
     }
@@ -110,7 +115,7 @@ export function WidgetBody({
           table={table}
           kept={kept ?? table.rows}
           {...size}
-          nowMs={range.toMs}
+          nowMs={run.range.toMs}
           openRow={openRow}
           onRow={onRow}
         />

@@ -1,16 +1,23 @@
 // "Alert when unusual": creates an anomaly alarm without leaving the chart.
 import { useState } from 'preact/hooks';
 import { listDefinitions, listMonitors } from '../../api/definitions.ts';
+import { deleteSchedule, listSchedules, saveSchedule } from '../../api/schedules.ts';
 import { displayName } from '../../lib/entity.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
 import { Choose } from '../../parts/choose.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
-import { anomalyRequest, chartSelection, type AnomalyRequest } from '../../state/chart_actions.ts';
+import {
+  anomalyRequest,
+  chartSelection,
+  type AnomalyRequest,
+  type ChartQuery,
+} from '../../state/chart_actions.ts';
 import { entityInUrl } from '../../state/entity_links.ts';
 import { useAsk } from '../../state/live.ts';
 import { useQueryEntity } from '../../state/markers.tsx';
 import { toast } from '../../state/toast.ts';
-import { go, href } from '../../state/url.ts';
+import { environment, go, href } from '../../state/url.ts';
+import { NEW_SCHEDULE } from '../../widgets/schedule_settings.ts';
 import { AnomalyBacktest } from './anomaly_backtest.tsx';
 import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
 import {
@@ -24,6 +31,23 @@ import {
 function close(): void {
   anomalyRequest.value = null;
   chartSelection.value = null;
+}
+
+/** Schedules the export that a query needs, unless it is running. It is undone if `save` fails. */
+async function withExport<T>(
+  { query, exportScript: script }: ChartQuery,
+  save: () => Promise<T>,
+): Promise<T> {
+  if (!script) return save();
+  const existing = (await listSchedules()).find((s) => s.name === query);
+  if (existing?.enabled) return save();
+  const { id } = await saveSchedule({ ...NEW_SCHEDULE, name: query, script }, existing?.id);
+  try {
+    return await save();
+  } catch (e) {
+    if (!existing) await deleteSchedule(id);
+    throw e;
+  }
 }
 
 export default function AnomalyDialog({ title, queries }: AnomalyRequest) {
@@ -41,7 +65,7 @@ export default function AnomalyDialog({ title, queries }: AnomalyRequest) {
     editor = useAnomalyEditor(newMonitor(name, source)),
     duplicate = monitors.find((m) => m.alarm && m.query === editor.m.query.trim());
   const create = async (): Promise<void> => {
-    const saved = await editor.save();
+    const saved = await withExport(source, editor.save);
     toast({
       kind: 'ok',
       text: `“${saved.name}” created`,
@@ -83,7 +107,16 @@ export default function AnomalyDialog({ title, queries }: AnomalyRequest) {
           <span class="label">Fires when</span>
           <p>{anomalyCondition(editor.m)}</p>
         </div>
-        <AnomalyBacktest monitor={editor.m} />
+        {source.exportScript && !duplicate ? (
+          <p class="small dim break">
+            This also creates a schedule that exports the chart every minute as the metric{' '}
+            {source.query}
+            {environment.value && ', for all environments'}. There is no history to backtest, and
+            the alarm can fire after 30 minutes.
+          </p>
+        ) : (
+          <AnomalyBacktest monitor={editor.m} />
+        )}
       </Ask>
     </FormFields>
   );

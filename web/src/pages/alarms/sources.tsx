@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Monitor } from '../../api/definitions.ts';
 import { saveMonitor } from '../../api/uptime.ts';
-import { isRestricted, ROWS_ALARM } from '../../widgets/schedule_settings.ts';
+import { isRestricted, NEW_SCHEDULE, ROWS_ALARM } from '../../widgets/schedule_settings.ts';
 import { durationText } from '../../lib/timespec.ts';
 import {
   DOWN_ALARM,
@@ -18,12 +18,7 @@ import { href, param, type go } from '../../state/url.ts';
 import { AnomalyBacktest } from './anomaly_backtest.tsx';
 import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
 import { anomalyCondition, newMonitor, pageOfMonitor } from './anomaly_settings.ts';
-import {
-  loadSchedule,
-  NEW_SCHEDULE,
-  ScheduleFields,
-  useScheduleEditor,
-} from '../../widgets/schedule_editor.tsx';
+import { loadSchedule, ScheduleFields, useScheduleEditor } from '../../widgets/schedule_editor.tsx';
 import { UptimeFields } from '../../widgets/uptime_fields.tsx';
 import { ScriptBacktest, UptimeBacktest } from './source_backtests.tsx';
 

@@ -68,7 +68,7 @@ function ScriptWidget({ query, width, height }: Props) {
               key={widget.name}
               widget={widget}
               table={run.tables.find((t) => t.name === widget.table)}
-              range={run.range}
+              run={run}
               size={{ width, height: height - (isPartial(run) ? NOTICE_PX : 0) }}
               openRow={openRow}
               onRow={setOpenRow}

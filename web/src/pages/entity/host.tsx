@@ -11,6 +11,7 @@ import { ago, clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Spark } from '../../parts/spark.tsx';
+import { UnusualButton } from '../../parts/unusual_button.tsx';
 import { StateBadge } from '../../parts/state.tsx';
 import { filtered, filtersSaid } from '../../state/filter.ts';
 import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
@@ -268,8 +269,9 @@ export function Processes({ entity }: TabProps) {
               </thead>
               <tbody>
                 {rows.slice(0, PROCESSES).map((p) => {
-                  const to = (metric: string): string =>
-                    href('/metrics', { q: `${metric}{name=${quote(p.name)}, ${m}}` });
+                  const queryOf = (metric: string): string =>
+                      `${metric}{name=${quote(p.name)}, ${m}}`,
+                    to = (metric: string): string => href('/metrics', { q: queryOf(metric) });
                   return (
                     <tr key={p.name}>
                       <td class="cut">
@@ -282,12 +284,22 @@ export function Processes({ entity }: TabProps) {
                           <Spark v={p.cpu} w={76} h={18} c="s1" />
                           <span class="hc-v">{fmt(lastOf(p.cpu), 'ratio')}</span>
                         </a>
+                        <UnusualButton
+                          title={`CPU of ${p.name}`}
+                          unit="ratio"
+                          queries={[{ query: queryOf('belfry_process_cpu_ratio') }]}
+                        />
                       </td>
                       <td class="num hc">
                         <a class="hc-i" href={to('belfry_process_memory_bytes')}>
                           <Spark v={p.memory} w={76} h={18} c="s5" />
                           <span class="hc-v">{fmt(lastOf(p.memory), 'bytes')}</span>
                         </a>
+                        <UnusualButton
+                          title={`Memory of ${p.name}`}
+                          unit="bytes"
+                          queries={[{ query: queryOf('belfry_process_memory_bytes') }]}
+                        />
                       </td>
                     </tr>
                   );

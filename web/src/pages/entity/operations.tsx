@@ -10,6 +10,8 @@ import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Spark } from '../../parts/spark.tsx';
+import { UnusualButton } from '../../parts/unusual_button.tsx';
+import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
 import { useAsk, type Loaded } from '../../state/live.ts';
 import { range, serverNow } from '../../state/time.ts';
 import { href, setParams } from '../../state/url.ts';
@@ -102,6 +104,7 @@ export function Operations({
                       <Row
                         key={o.name + o.kind}
                         o={o}
+                        entity={entity}
                         on={o.name !== '' && o.name === chosen}
                         curve={curves.get(`${o.name} ${o.kind}`)}
                       />
@@ -126,10 +129,12 @@ export function Operations({
 }
 
 const Row = ({
+  entity,
   o,
   on,
   curve,
 }: {
+  entity: EntityRef;
   o: Operation;
   on: boolean;
   curve: (number | null)[] | undefined;
@@ -158,6 +163,13 @@ const Row = ({
         {curve && <Spark v={curve} w={76} h={18} c="s1" />}
         <span class="hc-v">{rate(o)}</span>
       </span>
+      {curve && o.name && (
+        <UnusualButton
+          title={`Requests of ${o.name}`}
+          unit="per_s"
+          queries={[{ query: operationsQuery(entity, `${ALARM_WINDOW_S}s`, o.name) }]}
+        />
+      )}
     </td>
     <Failed c={o} />
     <td class="num" data-head="p50">

@@ -106,5 +106,5 @@ export function dependencyQueries(
 }
 
 /** A curve for each operation, including client and internal ones. */
-export const operationsQuery = (e: EntityRef, window: string): string =>
-  `sum by (span_name, span_kind) (rate(${SPANS}_calls_total{${spanMatchers(e, '', false)}}[${window}]))`;
+export const operationsQuery = (e: EntityRef, window: string, operation = ''): string =>
+  `sum by (span_name, span_kind) (rate(${SPANS}_calls_total{${spanMatchers(e, operation, false)}}[${window}]))`;

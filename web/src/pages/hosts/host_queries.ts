@@ -56,6 +56,12 @@ export const COLUMNS: readonly Column[] = [
 const POINTS = 60,
   STEP_MS = 10_000;
 
+export const columnQuery = (c: Column, more: string, window: string): string =>
+  c.query
+    .replaceAll('%w', window)
+    .replaceAll('{%m}', more ? `{${more}}` : '')
+    .replaceAll('%m', more ? `, ${more}` : '');
+
 export type Curves = Map<string, (number | null)[]>; // by host
 /** One column for every host over the range. */
 export async function curvesOf(
@@ -69,11 +75,7 @@ export async function curvesOf(
     start = Math.floor(fromMs / stepMs) * stepMs,
     end = Math.floor(toMs / stepMs) * stepMs,
     window = `${Math.max(120, Math.ceil((stepMs * 2) / 1000))}s`;
-  const q = c.query
-    .replaceAll('%w', window)
-    .replaceAll('{%m}', more ? `{${more}}` : '')
-    .replaceAll('%m', more ? `, ${more}` : '');
-  const r = await queryRange(q, start, end, stepMs, signal),
+  const r = await queryRange(columnQuery(c, more, window), start, end, stepMs, signal),
     grid = toGrid(
       r.data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
       start,

@@ -3,6 +3,7 @@ import { listAlarms, type Alarm } from '../../api/alarms.ts';
 import { resolveEntities } from '../../api/entities.ts';
 import { listHosts } from '../../api/hosts.ts';
 import { hostOfLabels, type HostRow } from '../../lib/hosts.ts';
+import { escapeRegex, quote } from '../../lib/parse/promql.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
@@ -11,19 +12,24 @@ import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { Spark } from '../../parts/spark.tsx';
+import { UnusualButton } from '../../parts/unusual_button.tsx';
 import { Glyph } from '../../parts/state.tsx';
+import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
 import { useEntities } from '../../state/entities.ts';
 import { hostMatchers } from '../../state/filter.ts';
 import { useAsk, usePoll } from '../../state/live.ts';
 import { range, refreshMs, serverNow } from '../../state/time.ts';
 import { chips, href, param, setParams } from '../../state/url.ts';
-import { COLUMNS, curvesOf, type Column, type Curves } from './host_queries.ts';
+import { COLUMNS, columnQuery, curvesOf, type Column, type Curves } from './host_queries.ts';
 
 const CURVES_MS = 15_000,
   ALARMS_MOST = 1000,
   ROWS_MOST = 200;
 const last = (v: readonly (number | null)[] | undefined): number | null =>
   v?.findLast((x) => x != null) ?? null;
+
+const ofInstances = (h: HostRow): string =>
+  `instance=~${quote(h.instances.map(escapeRegex).join('|'))}`;
 
 /** Hosts that only logs, traces or application metrics name. */
 function OtherHosts({ measured }: { measured: readonly HostRow[] }) {
@@ -248,6 +254,13 @@ const Table = ({
                         {v && h.up ? fmt(last(v), c.unit) : '–'}
                       </span>
                     </span>
+                    {v && (
+                      <UnusualButton
+                        title={`${c.title} of ${h.host}`}
+                        unit={c.unit}
+                        queries={[{ query: columnQuery(c, ofInstances(h), `${ALARM_WINDOW_S}s`) }]}
+                      />
+                    )}
                   </td>
                 );
               })}

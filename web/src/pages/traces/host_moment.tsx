@@ -6,6 +6,8 @@ import { ofHost } from '../../lib/hosts.ts';
 import { toGrid } from '../../lib/series.ts';
 import { fmt } from '../../lib/units.ts';
 import { Spark } from '../../parts/spark.tsx';
+import { UnusualButton } from '../../parts/unusual_button.tsx';
+import { ALARM_WINDOW_S } from '../../state/chart_actions.ts';
 import { useAsk } from '../../state/live.ts';
 import { toHost } from '../../state/url.ts';
 
@@ -26,14 +28,15 @@ export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
     toMs = fromMs + 2 * AROUND_MS,
     entity = useAsk((s) => getEntity({ type: 'host', name: host }, s), [host], host).value.data,
     matcher = entity ? ofHost(entity) : '',
+    queryOf = (id: string, window: string): string =>
+      SHAPE[id]!.stored!.replaceAll('%h', matcher).replaceAll('%w', window),
     curves = useAsk(
       !matcher
         ? null
         : (s) =>
             Promise.all(
               CHARTS.map(async ({ id }): Promise<Curve> => {
-                const q = SHAPE[id]!.stored!.replaceAll('%h', matcher).replaceAll('%w', '2m'),
-                  { data } = await queryRange(q, fromMs, toMs, STEP_MS, s),
+                const { data } = await queryRange(queryOf(id, '2m'), fromMs, toMs, STEP_MS, s),
                   grid = toGrid(
                     data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
                     fromMs,
@@ -74,6 +77,11 @@ export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
                   c={'s' + SHAPE[id]!.colour}
                   max={share ? 1 : undefined}
                   fluid
+                />
+                <UnusualButton
+                  title={`${SHAPE[id]!.title} of ${host}`}
+                  unit={unit}
+                  queries={[{ query: queryOf(id, `${ALARM_WINDOW_S}s`) }]}
                 />
               </span>
             </div>
