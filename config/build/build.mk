@@ -55,7 +55,7 @@ WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-g
   -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-deprecated-declarations -Wno-unused-result
 INCLUDES := -iquote . -Isrc -Itests -isystem $(TP) $(CROSS_INCLUDES)
 # Without fused multiply-add, queries return the same values on every architecture.
-COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off -D_GLIBCXX_ASSERTIONS \
+COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off $(ASSERTIONS) \
   $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 
 # Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.

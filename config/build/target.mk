@@ -32,4 +32,6 @@ IS_OPTIMIZED := $(filter all,$(OPTIMIZE))
 
 # For releases and the libraries that are built from source. Ubuntu's compilers predefine another level of _FORTIFY_SOURCE.
 HARDENING := -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
+# Bounds checks in the standard library, in every build
+ASSERTIONS := -D_GLIBCXX_ASSERTIONS
 FULL_RELRO := -Wl,-z,relro,-z,now
