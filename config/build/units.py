@@ -23,8 +23,6 @@ CONDITIONAL = re.compile(r"^#if.*?^#endif", re.M | re.S)
 UNKNOWN_NAMES = re.compile(r"^(#define|using enum) ", re.M)
 # libraries that take long to compile, and zlib, which defines the macro FAR
 ISOLATED_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>", "<zlib.h>")
-# argument-dependent lookup prefers their std::quoted to a function of ours with that name
-DECLARE_QUOTED = {"#include <filesystem>", "#include <iomanip>", "#include <CLI/CLI.hpp>"}
 INCLUDE_ROOTS = ("src", "tests")
 LINES_STEP = 100  # sizes are rounded, so that a small edit does not move files between units
 FUZZ_SUFFIX = "_fuzz.cpp"
@@ -133,13 +131,8 @@ def find_rivals(sources: list[Source], headers: dict[str, Source]) -> None:
         for namespace, name in header.names.declared:
             declaring.setdefault(name, {}).setdefault(namespace, set()).add(path)
     ambiguous = {name for name, namespaces in declaring.items() if sum(map(len, namespaces.values())) > 1}
-    declare_quoted = DECLARE_QUOTED | {
-        path for path, header in headers.items() if DECLARE_QUOTED & set(header.includes)
-    }
     for source in sources:
-        source.headers = included(source) | DECLARE_QUOTED.intersection(source.includes)
-        if "quoted" in source.names.used:
-            source.rivals |= declare_quoted
+        source.headers = included(source)
         for name, namespaces in source.names.private.items():
             source.rivals.update(*(declaring.get(name, {}).get(namespace, ()) for namespace in namespaces))
         for name in ambiguous.intersection(source.names.used):

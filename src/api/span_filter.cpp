@@ -9,7 +9,7 @@
 namespace belfry::api {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string string_literal(std::string_view text) {
     std::string out;
     query::append_quoted(out, text);
     return out;
@@ -24,8 +24,8 @@ std::string equals(const std::string& attribute, std::string_view value) {
         typed = std::to_string(*integer);
     else if (const auto real = parse_double(value); real && std::isfinite(*real))
         typed = format_double(*real);
-    if (typed.empty()) return fmt::format("{} = {}", attribute, quoted(value));
-    return fmt::format("({0} = {1} || {0} = {2})", attribute, quoted(value), typed);
+    if (typed.empty()) return fmt::format("{} = {}", attribute, string_literal(value));
+    return fmt::format("({0} = {1} || {0} = {2})", attribute, string_literal(value), typed);
 }
 
 std::string tag_condition(std::string_view key, std::string_view value) {
@@ -41,13 +41,14 @@ std::string tag_condition(std::string_view key, std::string_view value) {
     if (key == "error" && value == "false") return "status != error";
     if (key == "span.kind" && std::find(std::begin(KINDS), std::end(KINDS), value) != std::end(KINDS))
         return fmt::format("kind = {}", value);
-    std::string attribute = equals("." + quoted(key), value);
+    std::string attribute = equals("." + string_literal(key), value);
     if (value.starts_with('[') || value.starts_with('{'))
-        return fmt::format("({} || json(.{}) = {})", attribute, quoted(key), quoted(value));
+        return fmt::format("({} || json(.{}) = {})", attribute, string_literal(key), string_literal(value));
     if (key == "otel.status_code" && (value == "OK" || value == "ERROR"))
         return fmt::format("(status = {} || {})", value == "OK" ? "ok" : "error", attribute);
     for (const auto& [tag, intrinsic] : INTRINSICS)
-        if (key == tag && !value.empty()) return fmt::format("({} = {} || {})", intrinsic, quoted(value), attribute);
+        if (key == tag && !value.empty())
+            return fmt::format("({} = {} || {})", intrinsic, string_literal(value), attribute);
     return attribute;
 }
 
@@ -73,11 +74,11 @@ SpanFilter& SpanFilter::add(std::string_view condition) {
 }
 
 SpanFilter& SpanFilter::service(std::string_view name) {
-    return add("resource.service.name = " + quoted(name));
+    return add("resource.service.name = " + string_literal(name));
 }
 
 SpanFilter& SpanFilter::name(std::string_view name) {
-    return add("name = " + quoted(name));
+    return add("name = " + string_literal(name));
 }
 
 SpanFilter& SpanFilter::attribute(std::string_view key, std::string_view value) {
@@ -87,15 +88,15 @@ SpanFilter& SpanFilter::attribute(std::string_view key, std::string_view value) 
 SpanFilter& SpanFilter::tag_or_log_field(std::string_view key, std::string_view value, const IsEventKey& is_event_key) {
     std::string any = tag_condition(key, value);
     const size_t tag_bytes = any.size();
-    if (key == "event" || key == "message") any += " || event:name = " + quoted(value);  // see ingest::add_log
-    if (!is_event_key || is_event_key(key)) any += " || " + equals("event." + quoted(key), value);
+    if (key == "event" || key == "message") any += " || event:name = " + string_literal(value);  // see ingest::add_log
+    if (!is_event_key || is_event_key(key)) any += " || " + equals("event." + string_literal(key), value);
     return add(any.size() == tag_bytes ? any : "(" + any + ")");
 }
 
 SpanFilter& SpanFilter::attribute_or_event(std::string_view key) {
     if (key == "error") return add("(status = error || .error != nil)");
     if (key == "otel.status_code") return add("(status != unset || .otel.status_code != nil)");
-    return add(fmt::format("(.{0} != nil || event:name = {0})", quoted(key)));
+    return add(fmt::format("(.{0} != nil || event:name = {0})", string_literal(key)));
 }
 
 SpanFilter& SpanFilter::duration(std::string_view comparison, int64_t ns) {
@@ -118,7 +119,7 @@ std::vector<std::string> spellings(const std::vector<query::TraceSource::Seen>& 
 std::string is_one_of(std::string_view field, const std::vector<std::string>& values) {
     std::string out;
     for (const std::string& value : values)
-        out += fmt::format("{}{} = {}", out.empty() ? "" : " || ", field, quoted(value));
+        out += fmt::format("{}{} = {}", out.empty() ? "" : " || ", field, string_literal(value));
     return "(" + out + ")";
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t REMEMBERED = 400;
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
     std::string out;
     query::append_quoted(out, text);
     return out;
@@ -224,14 +224,15 @@ std::string RandomLogs::selector() {
 std::string RandomLogs::line_filter() {
     const std::string part = part_of_line();
     switch (below(10)) {
-        case 0: return " != " + quoted(part);
-        case 1: return " |~ " + quoted(escaped_regex(part));
-        case 2: return " |~ " + quoted("(?i)" + escaped_regex(part));
-        case 3: return " |~ " + quoted(escaped_regex(part) + one_of<const char*>({".*", "[0-9]+", "\\d", "|x", "?"}));
-        case 4: return " !~ " + quoted(escaped_regex(part));
-        case 5: return " |= " + quoted(part) + " or " + quoted(part_of_line());
-        case 6: return " |> " + quoted("<_>" + part + "<_>");
-        default: return " |= " + quoted(part);
+        case 0: return " != " + in_quotes(part);
+        case 1: return " |~ " + in_quotes(escaped_regex(part));
+        case 2: return " |~ " + in_quotes("(?i)" + escaped_regex(part));
+        case 3:
+            return " |~ " + in_quotes(escaped_regex(part) + one_of<const char*>({".*", "[0-9]+", "\\d", "|x", "?"}));
+        case 4: return " !~ " + in_quotes(escaped_regex(part));
+        case 5: return " |= " + in_quotes(part) + " or " + in_quotes(part_of_line());
+        case 6: return " |> " + in_quotes("<_>" + part + "<_>");
+        default: return " |= " + in_quotes(part);
     }
 }
 
@@ -257,10 +258,10 @@ std::string RandomLogs::condition(int depth) {
         case 1: return fmt::format("{} {} {}", name, comparison, one_of<const char*>({"5", "0.5", "1e3", "7"}));
         case 2: return fmt::format("{} {} {}ms", name, comparison, below(900));
         case 3: return fmt::format("{} {} {}KB", name, comparison, below(900));
-        case 4: return fmt::format("{}!={}", name, quoted(chance(3) ? "" : field.value));
-        case 5: return fmt::format("{}=~{}", name, quoted(escaped_regex(field.value) + (chance(2) ? ".*" : "")));
+        case 4: return fmt::format("{}!={}", name, in_quotes(chance(3) ? "" : field.value));
+        case 5: return fmt::format("{}=~{}", name, in_quotes(escaped_regex(field.value) + (chance(2) ? ".*" : "")));
         case 6: return chance(3) ? name + R"(=ip("10.0.1.0/24"))" : fmt::format("{}=\"\"", name);
-        default: return fmt::format("{}={}", name, quoted(field.value));
+        default: return fmt::format("{}={}", name, in_quotes(field.value));
     }
 }
 
@@ -271,7 +272,7 @@ std::string RandomLogs::rewriting() {
         case 1: return fmt::format(" | line_format \"{{{{.{}}}}} {{{{__line__ | upper}}}}\"", name);
         case 2: return fmt::format(" | label_format x={}", name);
         case 3: return fmt::format(" | label_format status=\"{{{{.{}}}}}!\"", name);
-        case 4: return fmt::format(" | drop {}, {}={}", name, label(), quoted(seen().value));
+        case 4: return fmt::format(" | drop {}, {}={}", name, label(), in_quotes(seen().value));
         case 5: return fmt::format(" | keep {}, app", name);
         case 6: return " | decolorize";
         default: return fmt::format(" | drop {}", name);

@@ -47,7 +47,7 @@ struct Comparison {
 constexpr Comparison COMPARISONS[] = {{"eq", "=", "="},    {"ne", "!=", "!="},  {"gt", ">", "<"},   {"lt", "<", ">"},
                                       {"gte", ">=", "<="}, {"lte", "<=", ">="}, {"regex", "=~", ""}};
 
-std::string quoted(std::string_view text) {
+std::string string_literal(std::string_view text) {
     std::string out;
     query::append_quoted(out, text);
     return out;
@@ -60,7 +60,7 @@ Result<Reference> reference_of(const JsonView& term) {
     const std::string name = given.string_or(attribute ? "key" : "name", "");
     if (attribute && !name.empty())
         for (const auto& [known, prefix] : LEVELS)
-            if (known == level) return Reference{std::string(prefix) + quoted(name), Kind::any};
+            if (known == level) return Reference{std::string(prefix) + string_literal(name), Kind::any};
     for (const Field& field : FIELDS)
         if (!attribute && field.level == level && field.name == name)
             return Reference{std::string(field.traceql), field.kind};
@@ -89,7 +89,7 @@ Result<std::vector<std::string>> literals_of(const std::string& value, const std
     if (type == "bool" && !boolean) return refuse("bool");
     if ((type == "int" || type == "double") && !is_number) return refuse("number");
     std::vector<std::string> out;
-    if (kind == Kind::text || type.empty() || type == "string") out.push_back(quoted(value));
+    if (kind == Kind::text || type.empty() || type == "string") out.push_back(string_literal(value));
     if (kind == Kind::text || type == "string") return out;
     if (boolean) out.push_back(value);
     if (is_number) out.push_back(parse_int(value) ? value : format_double(*number));
@@ -116,7 +116,7 @@ Text comparison(const Comparison& found, const JsonView& args) {
                           found.op);
     const Reference reference = TRY(reference_of(args.at(swap ? 1 : 0)));
     const std::string value = constant.string_or("value", "");
-    if (op == "=~") return compared(reference, op, {quoted(value)}, "");
+    if (op == "=~") return compared(reference, op, {string_literal(value)}, "");
     const auto literals = TRY(literals_of(value, constant.string_or("type", ""), reference.kind));
     return compared(reference, op, literals, op == "!=" ? " && " : " || ");
 }
