@@ -35,7 +35,7 @@ RULES = """groups:
     annotations:
       text: '{{ $labels.host }} of {{ .Labels.job }} has {{ $value }} ({{ $value | humanize }}, {{ printf "%.3f" $value }}, {{ humanizePercentage 0.1234 }})'
       list: '{{ range query "sort(load)" }}{{ .Labels.host }}={{ .Value | humanize1024 }} {{ end }}'
-      first: '{{ with query "job:load:sum" }}{{ . | first | value | humanizeDuration }}{{ end }}'
+      first: '{{ with query "job:load:sum" }}{{ . | sortByLabel "job" | first | value | humanizeDuration }}{{ end }}'
       regex: '{{ reReplaceAll "(.*)-(.*)" "$2-$1" $labels.instance }} {{ stripPort $labels.instance }} {{ if match "^edge" $labels.instance }}edge{{ end }}'
       parts: '{{ define "x" }}{{ .arg0 }}+{{ .arg1 }}{{ end }}{{ template "x" (args 1 "b") }} {{ title "one two" }} {{ 1435065584.128 | humanizeTimestamp }}'
       wrong: '{{ $labels.nope }}|{{ 1234567.0 }}|{{ 0.00001 }}|{{ 3661.5 | humanizeDuration }}|{{ 0.0005 | humanizeDuration }}'

@@ -367,8 +367,9 @@ def case_export(directory):
         )
         check(r.returncode == 0, r.stdout[-300:] + r.stderr[-300:])
         os.makedirs(f"{directory}/blocks/wal", exist_ok=True)  # this promtool opens no database without one
+        os.makedirs(f"{directory}/data", exist_ok=True)  # promtool 2.53 creates its sandbox in ./data
         dump = subprocess.run(
-            ["promtool", "tsdb", "dump", f"{directory}/blocks"], capture_output=True, text=True, timeout=120
+            ["promtool", "tsdb", "dump", "blocks"], cwd=directory, capture_output=True, text=True, timeout=120
         )
         got = sorted(dump.stdout.splitlines())
         check(len(got) == SERIES * SAMPLES, f"{len(got)} samples in the blocks: {dump.stderr[-200:]}")
