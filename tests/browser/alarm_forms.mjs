@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { startBinary } from './server.mjs';
 import { noSideways, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
-export const onNewServer = (name, steps, expect = []) => ({
+export const onNewServer = (name, steps, expect = [], flags = []) => ({
   name,
   async run({ browser }) {
-    const server = await startBinary();
+    const server = await startBinary(flags);
     try {
       const { page, done } = await watched(browser, server.base, { expect });
       await signIn(page, server);
       const api = `${server.base}/api/v1/belfry/`,
         { csrf } = await (await page.request.get(`${api}session`)).json();
-      await steps(page, server.base, async (method, path, data) => {
+      const call = async (method, path, data) => {
         const r = await page.request.fetch(new URL(path, api).href, {
           method,
           data,
@@ -20,7 +20,8 @@ export const onNewServer = (name, steps, expect = []) => ({
         });
         assert.ok(r.ok(), await r.text());
         return r.json().catch(() => null);
-      });
+      };
+      await steps(page, server.base, call, server);
       await done();
     } finally {
       await server.stop();

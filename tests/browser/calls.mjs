@@ -39,7 +39,7 @@ const exception = (type, message) => ({
   ],
 });
 
-async function send(base) {
+export async function sendExceptions(base) {
   const spans = [
     span(1, exception('TypeError', `${HOSTILE} 1`)),
     span(2, exception('TypeError', `${HOSTILE} 2`)),
@@ -64,7 +64,7 @@ export const journeys = [
     name: 'Dependencies: exceptions and database queries of a service, with their trace',
     run: async ({ browser, server }) => {
       needsRealServer(server);
-      await send(server.base);
+      await sendExceptions(server.base);
       const w = await watched(browser, server.base);
       await signIn(w.page, server);
       await w.page.goto(server.base + ERRORS_TAB);

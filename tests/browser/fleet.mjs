@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
-import { startBinary } from './server.mjs';
+import { QUIET, startBinary } from './server.mjs';
 import { noSideways, path, picture, signIn, text, unspoken, until, watched } from './tools.mjs';
 
 const HOSTILE = '<img src=x> "a\\b"',
@@ -66,7 +66,7 @@ async function startTarget() {
 }
 
 /** Runs the command that the page shows, with a free port and without the host's logs. */
-function startAgent(command, name) {
+export function startAgent(command, name) {
   const [assignment, , ...args] = command.replace('127.0.0.1:2353', '127.0.0.1:0').split(' '),
     cwd = mkdtempSync(join(tmpdir(), 'belfry-agent-')),
     child = spawn(
@@ -77,9 +77,7 @@ function startAgent(command, name) {
         stdio: 'ignore',
         env: {
           BELFRY_KEY: assignment.split('=')[1],
-          BELFRY_SERVER__DEFAULT_ALIASES: '',
-          BELFRY_FILES__PATHS: '',
-          BELFRY_JOURNALD__COMMAND: '',
+          ...QUIET,
         },
       },
     ),

@@ -20,40 +20,28 @@ const mock = (name, options, run) => ({
 });
 
 export const journeys = [
-  mock(
-    'Nodes: who leads, what the loss of each means, and both changes',
-    {},
-    async (w, m, browser) => {
-      const p = w.page;
-      await signIn(p, m);
-      await p.goto(m.base + '/nodes');
-      await until('the rows', async () => (await rows(p).count()) === 3);
-      assert.match(
-        await text(p, '.head'),
-        /3 nodes up, tower-1 is the leader\. The cluster tolerates 1 node failure/,
-      );
-      assert.match(
-        await rows(p).nth(1).innerText(),
-        /10\.0\.0\.2:2353[\s\S]*the other nodes keep quorum/,
-      );
-      assert.deepEqual(await unspoken(p), [], 'for a screen reader');
-      await picture(p, 'nodes-dark');
-      await p.getByRole('button', { name: 'Make leader: tower-2' }).click();
-      await p.getByRole('button', { name: 'Make leader', exact: true }).last().click();
-      await until('the new leader', async () =>
-        /tower-2 is the leader/.test(await text(p, '.head')),
-      );
-      await p.getByRole('button', { name: 'Remove tower-3' }).click();
-      await p.getByRole('button', { name: 'Remove node' }).click();
-      await until('two are left', async () => (await rows(p).count()) === 2);
-      const narrow = await watched(browser, m.base, { narrow: true });
-      await narrow.page.goto(m.base + '/nodes');
-      await until('the cards', async () => (await narrow.page.locator('.card').count()) === 2);
-      await noSideways(narrow.page, 'Nodes at 390 px');
-      await picture(narrow.page, 'nodes-390');
-      await narrow.done();
-    },
-  ),
+  mock('Nodes: who leads, and what the loss of each means', {}, async (w, m, browser) => {
+    const p = w.page;
+    await signIn(p, m);
+    await p.goto(m.base + '/nodes');
+    await until('the rows', async () => (await rows(p).count()) === 3);
+    assert.match(
+      await text(p, '.head'),
+      /3 nodes up, tower-1 is the leader\. The cluster tolerates 1 node failure/,
+    );
+    assert.match(
+      await rows(p).nth(1).innerText(),
+      /10\.0\.0\.2:2353[\s\S]*the other nodes keep quorum/,
+    );
+    assert.deepEqual(await unspoken(p), [], 'for a screen reader');
+    await picture(p, 'nodes-dark');
+    const narrow = await watched(browser, m.base, { narrow: true });
+    await narrow.page.goto(m.base + '/nodes');
+    await until('the cards', async () => (await narrow.page.locator('.card').count()) === 3);
+    await noSideways(narrow.page, 'Nodes at 390 px');
+    await picture(narrow.page, 'nodes-390');
+    await narrow.done();
+  }),
   mock(
     'Nodes: each shard has its owner, lag and checkpoint',
     { sharded: true },

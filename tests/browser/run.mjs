@@ -17,6 +17,7 @@ import { journeys as dashboards } from './dashboards.mjs';
 import { journeys as entities } from './entities.mjs';
 import { journeys as kubernetes } from './kubernetes.mjs';
 import { journeys as fleet } from './fleet.mjs';
+import { journeys as forms } from './forms.mjs';
 import { journeys as grafana } from './grafana.mjs';
 import { journeys as guide } from './guide.mjs';
 import { journeys as live } from './live.mjs';
@@ -69,6 +70,7 @@ const all = [
   ...kubernetes,
   ...causes,
   ...grafana,
+  ...forms,
 ].filter((j) => !only.length || only.some((part) => j.name.includes(part)));
 const browser = await launch();
 const skipped = [];

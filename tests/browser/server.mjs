@@ -7,6 +7,12 @@ import { startMock } from '../../web/dev/mock.mjs';
 import { needsBinary } from './tools.mjs';
 
 const START_MS = Number(process.env.BELFRY_START_S ?? 60) * 1000;
+/** Opens no well-known HTTP ports, and reads none of the host's logs. */
+export const QUIET = {
+  BELFRY_SERVER__DEFAULT_ALIASES: '',
+  BELFRY_FILES__PATHS: '',
+  BELFRY_JOURNALD__COMMAND: '',
+};
 
 /** {base, login, link, stop, real}: `login` is the printed link, which works once; `link()` gives another. */
 export async function startServer() {
@@ -22,11 +28,11 @@ export async function startServer() {
 }
 
 /** A server on an empty directory. The test is skipped without a binary. */
-export async function startBinary(args = []) {
+export async function startBinary(args = [], program = process.env.BELFRY) {
   needsBinary();
   const dir = mkdtempSync(join(tmpdir(), 'belfry-journeys-'));
   const child = spawn(
-    process.env.BELFRY,
+    program,
     [
       'serve',
       '--data',
@@ -39,9 +45,8 @@ export async function startBinary(args = []) {
     {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
-        BELFRY_SERVER__DEFAULT_ALIASES: '',
-        BELFRY_FILES__PATHS: '',
-        BELFRY_JOURNALD__COMMAND: '',
+        BELFRY_PROGRAM: process.env.BELFRY, // for three_nodes.py
+        ...QUIET,
         ...process.env,
       },
     },
@@ -78,7 +83,7 @@ export async function startBinary(args = []) {
       setTimeout(() => child.kill('SIGKILL'), 10_000).unref();
     });
   const link = () =>
-    execFileSync(process.env.BELFRY, ['open', '--data', dir], { encoding: 'utf8' })
+    execFileSync(program, ['open', '--data', dir], { encoding: 'utf8' })
       .trim()
       .split(/\s+/)
       .find((w) => w.includes('#t=')) ?? login;

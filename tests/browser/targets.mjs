@@ -67,7 +67,7 @@ export const journeys = [
     },
   ),
   mock(
-    'Targets: one is added, changed and removed here, and one that was found is taken with a click',
+    'Targets: the form validates addresses, and an exporter that was found is added with a click',
     { empty: true },
     async (w, m) => {
       const p = w.page;
@@ -86,17 +86,10 @@ export const journeys = [
       await form.getByPlaceholder('tower-1:9100').fill('tower-1:9100\ntower-2:9100');
       await form.getByRole('button', { name: 'Add' }).click();
       await until('both are scraped', async () => (await rows(p).count()) === 2);
-      await p.getByRole('button', { name: 'Edit tower-1' }).click();
-      await p.getByPlaceholder('tower-1:9100').fill('tower-1:9100');
-      await p.getByRole('button', { name: 'Save' }).click();
-      await until('one is left', async () => (await rows(p).count()) === 1);
       assert.match(await text(p, 'section[aria-labelledby=fx]'), /Redis[\s\S]*127.0.0.1:9121/);
       await picture(p, 'targets-own-dark');
       await p.getByRole('button', { name: 'Scrape Redis (redis_exporter)' }).click();
-      await until('it is one of them', async () => (await rows(p).count()) === 2);
-      await p.getByRole('button', { name: 'Remove tower-1' }).click();
-      await p.getByRole('button', { name: 'Remove job' }).click();
-      await until('it is gone', async () => (await rows(p).count()) === 1);
+      await until('it is one of them', async () => (await rows(p).count()) === 3);
       assert.deepEqual(await unspoken(p), [], 'for a screen reader');
     },
   ),

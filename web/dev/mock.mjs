@@ -320,7 +320,6 @@ export function startMock(o = {}) {
     traces = mockTraces(o, hostile),
     logs = mockLogs(o),
     fleet = mockFleet(o, hostile, { ok, fail }),
-    nodes = mockNodes(o, hostile),
     pxl = mockPxl(o, hostile, { ok, fail });
   const number = (v) => (v === Infinity ? '+Inf' : v === -Infinity ? '-Inf' : String(v));
 
@@ -638,12 +637,12 @@ export function startMock(o = {}) {
       };
       return ok({ blobs: o.empty ? [] : [body], more: 0 });
     }
-    const managed = fleet.api(method, path, p, body);
+    const managed = fleet.api(method, path, p);
     if (managed) return managed;
     if (/^\/api\/v1\/(pxl|capture)/.test(path)) return pxl(method, path, p, body);
     if (path === B + 'rules') return ok(mockRules(o, hostile));
     if (path === B + 'shards') return { status: 200, json: mockShards(o, hostile) };
-    if (path.startsWith(B + 'nodes')) return nodes(method, path.slice((B + 'nodes').length));
+    if (path === B + 'nodes') return ok(mockNodes(o, hostile));
     if (path === B + 'cardinality') return ok(mockCardinality(o, hostile));
     if (path === B + 'host/live') {
       const now = Math.floor(Date.now() / 1000) * 1000,
@@ -708,16 +707,10 @@ export function startMock(o = {}) {
                 ],
           })
         : fail(403, 'This needs a sign-in.', 'forbidden');
-    if (path.startsWith(B + 'scrape-jobs')) {
-      const id = path.slice((B + 'scrape-jobs/').length),
-        at = ownJobs.findIndex((j) => j.id === id);
-      if (method === 'POST') ownJobs.push({ ...JSON.parse(body), id: `j${ownJobs.length + 1}` });
-      else if (method === 'PUT') ownJobs[at] = { ...JSON.parse(body), id };
-      else if (method === 'DELETE') {
-        ownJobs.splice(at, 1);
-        return { status: 204 };
-      }
-      return ok(method === 'GET' ? { jobs: ownJobs } : (ownJobs[at] ?? ownJobs.at(-1)));
+    if (path === B + 'scrape-jobs') {
+      if (method === 'GET') return ok({ jobs: ownJobs });
+      ownJobs.push({ ...JSON.parse(body), id: `j${ownJobs.length + 1}` });
+      return ok(ownJobs.at(-1));
     }
     if (path === '/api/v1/targets') return success(scraping().targets);
     if (path === B + 'status') return ok(status());

@@ -2,8 +2,7 @@
 import { hash } from './mock_data.mjs';
 
 const SITES = ['fra', 'ams', 'iad'],
-  MINUTE = 60_000,
-  NO_CONTENT = { status: 204 };
+  MINUTE = 60_000;
 const PRESET = `# Requests of each HTTP service, as metrics.
 import px
 
@@ -150,22 +149,6 @@ export function mockFleet(o, hostile, { ok, fail }) {
     ]),
   };
   const status = { monitors: monitorStatus, schedules: scheduleStatus };
-  let made = 0;
-
-  function save(kind, id, body) {
-    if (kind === 'schedules' && !body.script.includes('import px')) {
-      const refusal = fail(400, "name 'px' is not defined");
-      return { ...refusal, json: { ...refusal.json, line: 1, column: 1 } };
-    }
-    const before = store[kind].find((x) => x.id === id),
-      header_names = body.headers ? Object.keys(body.headers) : (before?.header_names ?? []),
-      item =
-        kind === 'destinations'
-          ? { id, name: id, url: body.url, header_names }
-          : { ...body, id: id || `new${made++}` };
-    store[kind] = [...store[kind].filter((x) => x !== before), item];
-    return status[kind] ? ok({ ...item, status: status[kind](item, hostile) }) : NO_CONTENT;
-  }
 
   function install(p) {
     if (/[^\w.:/@-]/.test(p.get('site') ?? ''))
@@ -183,7 +166,7 @@ export function mockFleet(o, hostile, { ok, fail }) {
     };
   }
 
-  function api(method, path, params, body) {
+  function api(method, path, params) {
     if (path === '/api/v1/belfry/agents/install') return install(params);
     if (path === '/api/v1/pxl/presets') {
       const description = 'Requests of each HTTP service, as metrics.';
@@ -200,17 +183,13 @@ export function mockFleet(o, hostile, { ok, fail }) {
       /^\/api\/v1\/(?:belfry\/(agents|monitors)|pxl\/(schedules|destinations))(?:\/(.+))?$/.exec(
         path,
       );
-    if (!route) return null;
+    if (!route || method !== 'GET') return null;
     const kind = route[1] ?? route[2],
       id = decodeURIComponent(route[3] ?? ''),
       shown = store[kind].map((x) => ({ ...x, status: status[kind]?.(x, hostile) }));
-    if (method === 'POST' || method === 'PUT') return save(kind, id, JSON.parse(body));
     if (!id) return ok({ server_version: '0.1.0', [kind]: shown });
     const found = shown.find((x) => x.id === id);
-    if (!found) return fail(404, `There is nothing at ${path}.`, 'not_found');
-    if (method === 'GET') return ok(found);
-    store[kind] = store[kind].filter((x) => x.id !== id);
-    return NO_CONTENT;
+    return found ? ok(found) : fail(404, `There is nothing at ${path}.`, 'not_found');
   }
 
   const evaluate = (query) =>

@@ -1,58 +1,50 @@
 // The nodes of the development server's cluster: three, or none. With `lost` the last one does not answer.
 export function mockNodes(o, hostile) {
-  let leader = 1,
+  const leader = 1,
     nodes = [1, 2, 3];
-  const report = () => {
-    if (o.empty || o.alone) return { cluster: null, nodes: [] };
-    const there = (n) => !(o.lost && n === 3),
-      voters = nodes.length,
-      answering = nodes.filter(there).length;
-    return {
-      cluster: 'q2t7w1',
-      self: 1,
-      leader,
-      term: 4,
-      voters,
-      voters_there: answering,
-      nodes: nodes.map((n) => ({
-        node: n,
-        name: hostile(`tower-${n}`, n),
-        address: hostile(`10.0.0.${n}:2353`, n + 1),
-        role: n === leader ? 'leader' : 'follower',
-        answers: there(n),
-        ...(there(n)
-          ? {
-              version: '0.1.0',
-              log_end: 918204112 - (n === leader ? 0 : n),
-              start_ms: Date.now() - n * 7_200_000,
-              disk_free_bytes: 78.4e9 / n,
-              disk_total_bytes: 120e9,
-              behind: n === leader ? 0 : n,
-            }
-          : {}),
-        ...(n === 1
-          ? {}
-          : {
-              link: {
-                open: there(n),
-                error: there(n) ? '' : hostile('Connection refused', n),
-                round_trip_ms: there(n) ? 1 : -1,
-                clock_ahead_ms: 3,
-              },
-            }),
-        if_lost: !there(n)
-          ? 'already down'
-          : answering > voters / 2 + 1
-            ? 'no impact: the other nodes keep quorum'
-            : 'writes stop until quorum is restored',
-      })),
-    };
-  };
-  return (method, rest) => {
-    const node = Number(rest.split('/')[1]);
-    if (method === 'POST') leader = node;
-    if (method === 'DELETE') nodes = nodes.filter((n) => n !== node);
-    return method === 'GET' ? { status: 200, json: report() } : { status: 204 };
+  if (o.empty || o.alone) return { cluster: null, nodes: [] };
+  const there = (n) => !(o.lost && n === 3),
+    voters = nodes.length,
+    answering = nodes.filter(there).length;
+  return {
+    cluster: 'q2t7w1',
+    self: 1,
+    leader,
+    term: 4,
+    voters,
+    voters_there: answering,
+    nodes: nodes.map((n) => ({
+      node: n,
+      name: hostile(`tower-${n}`, n),
+      address: hostile(`10.0.0.${n}:2353`, n + 1),
+      role: n === leader ? 'leader' : 'follower',
+      answers: there(n),
+      ...(there(n)
+        ? {
+            version: '0.1.0',
+            log_end: 918204112 - (n === leader ? 0 : n),
+            start_ms: Date.now() - n * 7_200_000,
+            disk_free_bytes: 78.4e9 / n,
+            disk_total_bytes: 120e9,
+            behind: n === leader ? 0 : n,
+          }
+        : {}),
+      ...(n === 1
+        ? {}
+        : {
+            link: {
+              open: there(n),
+              error: there(n) ? '' : hostile('Connection refused', n),
+              round_trip_ms: there(n) ? 1 : -1,
+              clock_ahead_ms: 3,
+            },
+          }),
+      if_lost: !there(n)
+        ? 'already down'
+        : answering > voters / 2 + 1
+          ? 'no impact: the other nodes keep quorum'
+          : 'writes stop until quorum is restored',
+    })),
   };
 }
 

@@ -133,14 +133,6 @@ export function mockPxl(o, hostile, { ok, fail }) {
       scripts.has(name)
         ? ok(scripts.get(name))
         : fail(404, `There is no script ${name}.`, 'not_found'),
-    'PUT pxl/script': (name, body) => {
-      scripts.set(name, { vis: {}, ...JSON.parse(body), name, saved: true });
-      return ok(scripts.get(name));
-    },
-    'DELETE pxl/script': (name) => {
-      scripts.delete(name);
-      return { status: 204 };
-    },
     'GET pxl/schema': () =>
       ok({
         tables: [{ name: 'http_events', description: 'HTTP requests', columns: REQUEST_COLUMNS }],

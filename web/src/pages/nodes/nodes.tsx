@@ -128,6 +128,9 @@ interface Rows {
   onAsk: (node: Node, what: 'lead' | 'remove') => void;
 }
 
+/** The server refuses to shrink a cluster to two voters. */
+const needsEveryNode = (n: Nodes): boolean => n.voters === 3 && n.nodes.length === 3;
+
 const Actions = ({ x, n, may, onAsk }: Rows & { x: Node }) =>
   may && x.node !== n.leader ? (
     <span class="prow">
@@ -145,6 +148,12 @@ const Actions = ({ x, n, may, onAsk }: Rows & { x: Node }) =>
         type="button"
         class="ctl sm ghost"
         aria-label={`Remove ${x.name}`}
+        disabled={needsEveryNode(n)}
+        title={
+          needsEveryNode(n)
+            ? 'Add another node first. Two voters cannot tolerate a failure.'
+            : undefined
+        }
         onClick={() => onAsk(x, 'remove')}
       >
         Remove
