@@ -67,11 +67,11 @@ deps: $(PINNED)/unpacked
 $(PINNED)/unpacked: | build/deps.stamp
 	@bash config/build/debian_source.sh $(@D) cpp-httplib fmtlib raft
 	@rm -rf $(TP)/fmt && cp -R $(@D)/cpp-httplib/httplib.h $(@D)/fmtlib/include/fmt $(@D)/raft/include/raft.h $(TP)/ && touch $@
-# Only the state machine: src/raft has its own storage and transport.
+# Only the state machine, because src/raft has its own storage and transport. Its assertions assume its own entry buffers.
 $(RAFT): $(PINNED)/unpacked
 	@$(call progress,libraft)
 	@cd $(@D)/raft && rm -f src/uv* src/fixture.c src/syscall.c src/compress.c && \
-	  for file in src/*.c; do $(CCACHE) $(CC) -std=c11 -D_GNU_SOURCE -O2 -w $(HARDENING) -c $$file || exit; done
+	  for file in src/*.c; do $(CCACHE) $(CC) -std=c11 -D_GNU_SOURCE -DNDEBUG -O2 -w $(HARDENING) -c $$file || exit; done
 	@rm -f $@ && $(AR) rcs $@ $(@D)/raft/*.o
 endif
 
