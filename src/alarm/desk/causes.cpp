@@ -131,7 +131,8 @@ class Causes::Index {
         for (const AlarmPtr& alarm : evidence_.alarms)
             if (const auto found = by_id.find(alarm->definition_id); found != by_id.end())
                 found->second->alarms.emplace(
-                    host_in(std::bind_front(dimension, std::cref(alarm->labels)), alarm->annotations), alarm.get());
+                    host_in(std::bind_front(model::value_of, std::cref(alarm->labels)), alarm->annotations),
+                    alarm.get());
         std::map<std::string_view, std::string_view> counterparts;  // by definition ID
         for (const Definitions::Ptr& definition : evidence_.definitions)
             if (const std::string_view key = counterpart_of(*definition); built_in_.contains(key))
