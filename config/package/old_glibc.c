@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -99,6 +100,35 @@ int _dl_find_object(void* address, struct dl_find_object* result) {
     struct Search search = {(uintptr_t)address, result};
     memset(result, 0, sizeof *result);
     return dl_iterate_phdr(look_into, &search) == 1 ? 0 : -1;
+}
+
+/* 2.38: the headers redirect to C23's variants, which also accept the prefix 0b. The labels bypass that redirection. */
+#define C23_CONVERSION(type, name)                                      \
+    extern type original_##name(const char*, char**, int) __asm__(#name); \
+    type __isoc23_##name(const char* text, char** end, int base) { return original_##name(text, end, base); }
+C23_CONVERSION(long, strtol)
+C23_CONVERSION(long long, strtoll)
+C23_CONVERSION(unsigned long, strtoul)
+C23_CONVERSION(unsigned long long, strtoull)
+#define C23_SCAN(source, name)                                                          \
+    extern int original_v##name(source, const char*, va_list) __asm__("__isoc99_v" #name); \
+    int __isoc23_##name(source from, const char* format, ...) {                         \
+        va_list arguments;                                                              \
+        va_start(arguments, format);                                                    \
+        const int count = original_v##name(from, format, arguments);                    \
+        va_end(arguments);                                                              \
+        return count;                                                                   \
+    }
+C23_SCAN(const char*, sscanf)
+C23_SCAN(FILE*, fscanf)
+
+/* 2.38 */
+size_t strlcpy(char* restrict out, const char* restrict text, size_t size) {
+    return (size_t)snprintf(out, size, "%s", text);
+}
+size_t __strlcpy_chk(char* restrict out, const char* restrict text, size_t size, size_t capacity) {
+    if (size > capacity) abort();
+    return strlcpy(out, text, size);
 }
 
 /* 2.36 */
