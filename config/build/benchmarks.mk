@@ -97,9 +97,9 @@ $(BENCH_OBJECTS): $(call pch,$(HOT))
 $(OUT)/bench-promql: $(OUT)/tests/support/memory_source.o
 $(OUT)/bench-logs: $(OUT)/tests/support/temp_dir.o
 $(OUT)/bench-trace_store $(OUT)/bench-trace_read $(OUT)/bench-trace_load $(OUT)/bench-traceql $(OUT)/bench-trend: $(OUT)/tests/support/shop_spans.o
-$(OUT)/bench-%_load: $(OUT)/tests/bench/%_load.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
+$(OUT)/bench-%_load: $(OUT)/tests/bench/%_load.o $(OBJECTS) $(OUT)/web.o | $(BUILT_LIBRARIES)
 	@$(LINK) -o $@ $^ $(LDLIBS)
-$(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(RDKAFKA)
+$(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(BUILT_LIBRARIES)
 	@$(LINK) -o $@ $^ $(LDLIBS)
 
 ## bench-events: the CPU time that events and error tracking add to ingestion (ARGS="--exceptions 20")

@@ -72,7 +72,7 @@ archives = $(patsubst lib%.a,-l%,$(notdir $(wildcard $(LIBRARY_DIRECTORY)/lib$(1
 # libuv_a was renamed in 1.45. RE2 has needed Abseil since 2023.
 UV := $(if $(findstring /,$(shell $(CC) -print-file-name=libuv_a.a 2>/dev/null))$(call archives,uv_a),-luv_a,-luv)
 ABSEIL := $(if $(shell grep -ls absl/ $(SYSROOT)/usr/include/re2/re2.h),$(call archives,absl_*))
-LDLIBS := $(CROSS_LIBRARIES) $(BUILT_LIBRARIES) -Wl,-Bstatic -lbpf -lelf -lyaml $(if $(RAFT),,-lraft) -lsqlite3 -llmdb $(UV) -lre2 \
+LDLIBS := $(CROSS_LIBRARIES) -Wl,-Bstatic -lbpf -lelf $(BUILT_LIBRARIES) -lyaml $(if $(RAFT),,-lraft) -lsqlite3 -llmdb $(UV) -lre2 \
   $(if $(ABSEIL),-Wl$(comma)--start-group $(ABSEIL) -Wl$(comma)--end-group) \
   -lsnappy -llz4 -lssl -lcrypto -lzstd -lz -llzma -lbz2 -lnghttp2 -lcares -Wl,-Bdynamic -lm -ldl
 

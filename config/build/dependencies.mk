@@ -113,4 +113,10 @@ $(RDKAFKA): $(RDKAFKA_SOURCE) config/build/target.mk
 	  --enable-ssl --enable-zlib --enable-zstd --enable-lz4-ext --disable-debug-symbols --disable-optimization \
 	  --CFLAGS='$(if $(IS_OPTIMIZED),-O2,-Og) -w -ffunction-sections -fdata-sections $(HARDENING)' >build.log 2>&1 && \
 	  MAKEFLAGS= make -C src --eval='$(RDKAFKA_HOT): CFLAGS += -O2' librdkafka.a >>build.log 2>&1 || { tail -n 40 build.log; exit 1; }
-BUILT_LIBRARIES := $(RDKAFKA) $(RAFT)
+
+# An archive, so that the linker uses it only where libelf needs it.
+LIBELF_MISSING := $(TP)/libelf_missing.a
+$(LIBELF_MISSING): config/build/libelf_missing.c | build/deps.stamp
+	@mkdir -p $(@D) && $(CC) -O2 -c $< -o $(@:.a=.o) && $(AR) rcs $@ $(@:.a=.o)
+
+BUILT_LIBRARIES := $(RDKAFKA) $(RAFT) $(LIBELF_MISSING)
