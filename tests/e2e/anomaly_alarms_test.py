@@ -48,6 +48,24 @@ def test_an_outage_notifies_with_its_values_and_survives_a_restart():
     hook.stop()
 
 
+def test_a_series_that_vanishes_notifies_and_resolves_when_it_returns():
+    hook = Hook()
+    with Server(*QUIET, "--set", "alarm.hold_back=0s") as server:
+        labels = {"__name__": "orders", "service": "checkout"}
+        now = int(time.time()) * 1000
+        check(server.write([(labels, [(now - i * 1000, 40) for i in range(900, 300, -1)])])[0] == 204, "it is stored")
+        receiver = call(server, "POST", METHODS, {"name": "chat", "type": "SLACK", "address": hook.url}, 201)
+        monitor = {"name": "Orders", "query": "orders", "step_ms": 1000, "alarm": {}, "receivers": [receiver["id"]]}
+        call(server, "POST", MONITORS, monitor, 201)
+        firing = json.dumps(until("it notifies", hook.bodies)[0])
+        check("Orders on checkout: no data (expected about 40)" in firing, firing)
+        backtest = call(server, "POST", MONITORS + "/preview", {"monitor": monitor, "shorten": True})
+        check(backtest["alarms"] == 1 and backtest["series"][0]["values"][-1] is None, "the back-test agrees")
+        server.write([(labels, [(int(time.time() * 1000), 40)])])
+        until("it resolves", lambda: any("RESOLVED" in json.dumps(body) for body in hook.bodies()), 60)
+    hook.stop()
+
+
 def test_a_monitor_and_its_alarm_are_saved_and_deleted_together():
     with Server(*QUIET) as server:
         monitor = {"name": "load", "query": "load", "sensitivity": "high", "alarm": {"severity": "high"}}

@@ -163,3 +163,22 @@ def test_a_shared_database_is_blamed_from_its_onset_and_only_for_its_slow_caller
         words = ["why", "blog", "--start", str(onset), "--end", str(onset + 360), "--data", server.data]
         text = subprocess.run([BINARY, *words], capture_output=True, text=True).stdout
         check("No likely cause found" in text and "no known connection" in text and "Possible" not in text, text)
+
+
+def test_a_fault_that_only_shows_in_host_metrics_is_found_after_it_began() -> None:
+    with Server("--set", "host.enabled=false") as server:
+        now = int(time.time())
+        onset = now - 1500
+        times = range(now - 5400, now, 15)
+        for name, value_at in {
+            "node_load1": lambda s: 1,
+            "node_memory_MemTotal_bytes": lambda s: 100,
+            "node_memory_MemAvailable_bytes": lambda s: 1 if s > onset else 60,
+        }.items():
+            server.write([({"__name__": name, "instance": "db-1"}, [(s * 1000, value_at(s)) for s in times])])
+        for scope in {"kind": "host", "name": "db-1"}, None:
+            request = {"start": now - 300, "scope": scope}
+            wait("a cause", lambda: confident(server, request))
+            report = post(server, "/api/v1/insights", request)
+            check(report["causes"][0]["summary"] == "Memory utilization of db-1 is 99 %, up from 40 %", report)
+            check(onset - 240 <= report["baseline_end"] <= onset + 15, report)
