@@ -146,6 +146,21 @@ Result<Onsets> find_request_onsets(const CollectorInput& input,
     return out;
 }
 
+Result<bool> has_logs(const CollectorInput& input,
+                      query::Context& context,
+                      const std::optional<model::EntityRef>& scope,
+                      model::TimeRange range) {
+    query::LogScan scan;
+    scan.from_ns = range.from_ms * 1'000'000;
+    scan.to_ns = range.to_ms * 1'000'000;
+    const std::vector<model::Labels> streams = TRY(input.sources.logs.streams(context, scan));
+    return std::ranges::any_of(streams, [&](const model::Labels& stream) {
+        if (!scope) return true;
+        const std::optional<model::EntityRef> sender = model::identify(stream.view()).entity(scope->type);
+        return sender && sender->name == scope->name;
+    });
+}
+
 }  // namespace
 
 Result<Windows> align_to_onset(const CollectorInput& input,
@@ -169,7 +184,9 @@ Result<Windows> align_to_onset(const CollectorInput& input,
     };
     const int64_t usable_from_ms = out.baseline_end_ms - USABLE_BASELINE_MS_MIN;
     if (onsets.all.empty()) {
-        if (data_start_ms != INT64_MAX && data_start_ms > usable_from_ms) end_baseline_at(out.start_ms);
+        if (out.baseline_end_ms == out.start_ms || data_start_ms <= usable_from_ms) return out;
+        if (!TRY(has_logs(input, context, scope, {out.baseline_start_ms, usable_from_ms})))
+            end_baseline_at(out.start_ms);
         return out;
     }
     // A change in the requested window takes precedence over an older failure that continues.
