@@ -237,6 +237,7 @@ def test_the_server_crashes_repeatedly(site):
         site.stay_silent(120)
     site.stay_silent(1500)
     site.expect_resolved(*fired, within_s=600)
+    site.run(400, until=lambda: os.path.exists(site.server.data + "/diagnostics/reported"))
     site.server.stop()
     site.server.start(60)
     site.stay_silent(120)

@@ -142,7 +142,7 @@ def test_a_bundle_has_no_secrets_and_no_telemetry():
         "forward.to_key": PLANTED + "C",
         "notify.smtp_password": PLANTED + "D",
         "alarms.heartbeat_url": f"{destination.url}/{PLANTED}E",
-        "scrape.targets": f"{destination.address}/metrics?token={PLANTED}F",
+        "notify.external_url": f"{destination.url}/?token={PLANTED}F",
         "span.secret_patterns": PLANTED + "G",
         "rules.external_url": f"http://{PLANTED}H:{PLANTED}I@{destination.address}/",
     }

@@ -9,7 +9,7 @@ namespace belfry::app {
 namespace {
 
 // A crash is reported until one run has lasted this long. So a crash loop is one alarm, and downtime cannot hide a crash.
-constexpr int CRASH_REPORT_MINUTES = 30;
+constexpr int64_t CRASH_REPORT_MS = 1'800'000;
 
 }  // namespace
 
@@ -48,8 +48,12 @@ Result<http::Response> DiagnosticsComponent::download() const {
     return http::json_response(json.end_object().end_object().take());
 }
 
+void DiagnosticsComponent::ready() {
+    report_until_ms_ = shared_.clock.monotonic_ms() + CRASH_REPORT_MS;
+}
+
 void DiagnosticsComponent::add_status(api::StatusFacts& out) const {
-    if (!crashes_ || minutes_ready_ >= CRASH_REPORT_MINUTES) return;
+    if (!crashes_ || !is_reporting()) return;
     std::string sentence = "Belfry has restarted after ";
     sentence += crashes_->count == 1 ? "a crash" : fmt::format("{} crashes", crashes_->count);
     if (!crashes_->last_time.empty())
@@ -60,7 +64,7 @@ void DiagnosticsComponent::add_status(api::StatusFacts& out) const {
 
 void DiagnosticsComponent::every_minute() {
     save_log_tail();
-    if (!crashes_ || is_marked_reported_ || ++minutes_ready_ < CRASH_REPORT_MINUTES) return;
+    if (!crashes_ || is_marked_reported_ || is_reporting()) return;
     is_marked_reported_ = diagnostics_.mark_reported(*crashes_).ok();  // a failing disk has its own check
 }
 
