@@ -67,11 +67,13 @@ deps: $(PINNED)/unpacked
 $(PINNED)/unpacked: | build/deps.stamp
 	@bash config/build/debian_source.sh $(@D) cpp-httplib fmtlib raft
 	@rm -rf $(TP)/fmt && cp -R $(@D)/cpp-httplib/httplib.h $(@D)/fmtlib/include/fmt $(@D)/raft/include/raft.h $(TP)/ && touch $@
-# Only the state machine, because src/raft has its own storage and transport. Its assertions assume its own entry buffers.
-$(RAFT): $(PINNED)/unpacked
+# Only the state machine, because src/raft has its own storage and transport.
+# These are the flags of its own build: it aliases pointers, and its assertions assume its own entry buffers.
+RAFT_FLAGS := -std=c11 -D_GNU_SOURCE -DNDEBUG -O2 -fno-strict-aliasing -fexceptions -w
+$(RAFT): $(PINNED)/unpacked config/build/dependencies.mk
 	@$(call progress,libraft)
 	@cd $(@D)/raft && rm -f src/uv* src/fixture.c src/syscall.c src/compress.c && \
-	  for file in src/*.c; do $(CCACHE) $(CC) -std=c11 -D_GNU_SOURCE -DNDEBUG -O2 -w $(HARDENING) -c $$file || exit; done
+	  for file in src/*.c; do $(CCACHE) $(CC) $(RAFT_FLAGS) $(HARDENING) -c $$file || exit; done
 	@rm -f $@ && $(AR) rcs $@ $(@D)/raft/*.o
 endif
 
