@@ -196,8 +196,10 @@ def test_a_container_reports_its_node_as_nodename() -> None:
 
 def test_stock_alerts_add_no_second_alarm_and_watchdog_is_no_failure() -> None:
     watchdog = {"alert": "Watchdog", "expr": "vector(1)", "labels": {"severity": "none"}}
-    failed = {"alert": "KubeJobFailed", "expr": 'kube_job_failed{condition="true"} > 0'}
-    with MockCluster() as api, Server(env={**api.env(), "BELFRY_SCRAPE__KUBERNETES_RULES": "true"}) as server:
+    # The stock rule waits 15 minutes. Any wait must exceed the second for which the evidence of causes is cached.
+    failed = {"alert": "KubeJobFailed", "expr": 'kube_job_failed{condition="true"} > 0', "for": "5s"}
+    env = {"BELFRY_SCRAPE__KUBERNETES_RULES": "true", "BELFRY_ALARMS__READY_MADE": "true"}
+    with MockCluster() as api, Server(env={**api.env(), **env}) as server:
 
         def set_rules(*rules: object) -> None:
             api.put(
