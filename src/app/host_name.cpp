@@ -7,6 +7,8 @@
 #include "datapath/layout.h"
 #include "ingest/host/proc_file.h"
 
+#include <cstdlib>
+
 namespace belfry::app {
 namespace {
 
@@ -15,6 +17,11 @@ constexpr uint64_t SAVED_NAME_BYTES_MAX = 4096;
 
 bool is_container_id(std::string_view name) {
     return name.size() == CONTAINER_ID_DIGITS && name.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+/// Docker creates the file. Podman sets the variable; its /run/.containerenv is missing in a read-only container.
+bool runs_in_container() {
+    return real_file_system().exists("/.dockerenv") || std::getenv("container") != nullptr;
 }
 
 /// A device can be named after its MAC address, which looks the same.
@@ -47,9 +54,8 @@ std::string read_etc_hostname(const std::string& root) {
 }  // namespace
 
 HostName HostName::of(const config::Config& config) {
-    FileSystem& files = real_file_system();
     return {.kernel_name = node_name(),
-            .in_container = files.exists("/.dockerenv") || files.exists("/run/.containerenv"),
+            .in_container = runs_in_container(),
             .host_root = config.host.root,
             .data_dir = config.server.data_dir};
 }
