@@ -5,28 +5,17 @@
 #include "base/checksummed_file.h"
 #include "config/config.h"
 #include "datapath/layout.h"
+#include "ingest/host/container.h"
 #include "ingest/host/proc_file.h"
-
-#include <cstdlib>
 
 namespace belfry::app {
 namespace {
 
-constexpr size_t CONTAINER_ID_DIGITS = 12;  // as Docker and Podman abbreviate it
 constexpr uint64_t SAVED_NAME_BYTES_MAX = 4096;
-
-bool is_container_id(std::string_view name) {
-    return name.size() == CONTAINER_ID_DIGITS && name.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
-
-/// Docker creates the file. Podman sets the variable; its /run/.containerenv is missing in a read-only container.
-bool runs_in_container() {
-    return real_file_system().exists("/.dockerenv") || std::getenv("container") != nullptr;
-}
 
 /// A device can be named after its MAC address, which looks the same.
 bool is_generated(const HostName& name) {
-    return name.in_container && is_container_id(name.kernel_name);
+    return name.in_container && ingest::host::is_container_id(name.kernel_name);
 }
 
 std::string saved_name_path(const HostName& name) {
@@ -36,7 +25,7 @@ std::string saved_name_path(const HostName& name) {
 /// Empty if the file is missing or corrupt.
 std::string read_saved_id(FileSystem& files, const std::string& path) {
     const Result<std::string> saved = read_checksummed_file(files, path, SAVED_NAME_BYTES_MAX, TextFormat::text);
-    return saved.ok() && is_container_id(*saved) ? *saved : "";
+    return saved.ok() && ingest::host::is_container_id(*saved) ? *saved : "";
 }
 
 /// hostname(5) allows comments and empty lines.
@@ -55,7 +44,7 @@ std::string read_etc_hostname(const std::string& root) {
 
 HostName HostName::of(const config::Config& config) {
     return {.kernel_name = node_name(),
-            .in_container = runs_in_container(),
+            .in_container = ingest::host::runs_in_container(),
             .host_root = config.host.root,
             .data_dir = config.server.data_dir};
 }

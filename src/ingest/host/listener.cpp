@@ -1,5 +1,6 @@
 #include "ingest/host/listener.h"
 
+#include "ingest/host/container.h"
 #include "ingest/http_answer.h"
 
 namespace belfry::ingest::host {
@@ -14,7 +15,9 @@ HostIdentity under_instance_name(HostIdentity identity, const std::string& insta
 }  // namespace
 
 HostIdentity identity_of_node(const HostReader& reader, const HostConfig& config) {
-    return under_instance_name(reader.identity(), config.root.empty() ? "" : config.instance);
+    const HostIdentity identity = reader.identity();
+    const bool names_container = !config.root.empty() || (is_container_id(identity.node_name) && runs_in_container());
+    return under_instance_name(identity, names_container ? config.instance : "");
 }
 
 HostCollector::HostCollector(
