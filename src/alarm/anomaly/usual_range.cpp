@@ -90,12 +90,16 @@ void UsualRange::accept_anomaly() {
 
 // The old level stays normal at first, so that the recovery from a long outage raises no alarm.
 void UsualRange::follow_level_shift(const Extremes& segment) {
-    const std::optional<Seasons::Hour>& typical = typical_[shift_->old_model];
+    // The daily median adopts the new level within days, so it is taken as of the acceptance.
+    const int64_t days = (hour_ - shift_->hour + Seasons::DAY_HOURS - 1) / Seasons::DAY_HOURS;
+    const std::optional<Seasons::Hour> typical =
+        shift_->old_model == daily ? seasons_.typical(hour_ - days * Seasons::DAY_HOURS, Seasons::DAY_HOURS)
+                                   : typical_[shift_->old_model];
     const float old_limit =
         shift_->old_usual[shift_->old_model].of[shift_->side] + (typical ? typical->extremes.of[shift_->side] : 0);
     if (segment.of[shift_->side] > old_limit) shift_->last_shifted_hour = hour_;
     if (hour_ - shift_->last_shifted_hour >= RETURN_HOURS) {
-        revoke_level_shift(*shift_);
+        if (knows_weeks()) revoke_level_shift(*shift_);  // before that, it may have been the first weekend
         shift_.reset();
         return;
     }

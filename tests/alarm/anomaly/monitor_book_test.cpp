@@ -201,7 +201,8 @@ TEST_CASE("series churn, usual gaps and a series that may be 0 raise no alarm by
                 w.source.add(model::Labels{{"__name__", "y"}, {label, span.name}}, START_MS + minute * MINUTE,
                              span.value);
         const Monitor m = monitor(json);
-        return preview_monitor({.stores = {w.engine}, .clock = w.clock}, {m, {START_MS, START_MS + 59 * MINUTE}, 1})
+        return preview_monitor({.stores = {w.engine}, .clock = w.clock},
+                               {m, {START_MS, START_MS + 59 * MINUTE}, 1, w.config})
             .value()
             .alarms;
     };
