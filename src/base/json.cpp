@@ -17,6 +17,8 @@ std::string cause_of(std::string_view text, size_t byte, std::string_view said) 
     const std::string_view before = text.substr(0, byte == 0 ? 0 : std::min(byte - 1, text.size()));
     const size_t line_begin = before.rfind('\n') + 1;  // npos + 1 is 0
     if (const size_t cause = said.find(" - "); cause != std::string_view::npos) said.remove_prefix(cause + 3);
+    if (said.find("an empty input") != std::string_view::npos)  // the library's wording since 3.11.3
+        said = "unexpected end of input; expected a value";
     std::string why(said);
     if (const size_t read = why.find("; last read: "); read != std::string::npos) {
         const size_t rest = why.find("; expected", read);
