@@ -119,8 +119,8 @@ Status RuleBook::load() {
         if (group.interval_ms == 0) group.interval_ms = defaults_.interval_ms;
         if (!group.query_offset_ms) group.query_offset_ms = defaults_.query_offset_ms;
     }
-    for (const std::string& warning : view.warnings)
-        log_warn("alarm", "suspicious rule", {{"what", warning}});
+    for (const std::string& warning : view.warnings)  // valid rules, often upstream's, which need no attention on Home
+        log_info("alarm", "suspicious rule", {{"what", warning}});
     for (const std::string& error : view.errors)
         log_error("alarm", "invalid rule file", {{"error", error}});
     const bool take = view.ok || !loaded_ || (is_incomplete_ && restores_);  // the first load is still in progress

@@ -81,6 +81,7 @@ Outcome alarms_list_command(const config::CommandLine& line, const Remote& remot
     if (!line.state.empty()) query += "&state=" + http::percent_encode(line.state);
     if (!line.severity.empty()) query += "&severity=" + http::percent_encode(line.severity);
     if (!line.expression.empty()) query += "&q=" + http::percent_encode(line.expression);
+    if (line.expression.empty() && !line.json) query += "&control_alerts=false";  // as in the UI
     auto answer = remote.call("GET", ALARMS + query);
     if (!answer.ok()) return failed(answer.error());
     if (line.json) return {.out = answer->dump() + "\n"};

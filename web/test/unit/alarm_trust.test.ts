@@ -176,7 +176,12 @@ test('the filter service= also finds what OpenTelemetry stores as job', () => {
 test('"Send all alarms here" changes only a configuration that it wrote', () => {
   for (const names of [[], ['ops'], ['a: "b" #c', 'phone']])
     assert.deepEqual(defaultReceivers(defaultRouteYaml(names)), names);
-  const released = defaultRouteYaml(['ops']).replace(/ {2}group_(wait|interval): .*\n/g, '');
+  const unfiltered = defaultRouteYaml(['ops']).replace(
+    /.*(severity="none"|"null"|^receivers:).*\n/gm,
+    '',
+  );
+  assert.deepEqual(defaultReceivers(unfiltered), ['ops']);
+  const released = unfiltered.replace(/ {2}group_(wait|interval): .*\n/g, '');
   assert.notEqual(released, defaultRouteYaml(['ops']));
   assert.deepEqual(defaultReceivers(released), ['ops']);
   assert.equal(defaultReceivers('route: {receiver: ops}'), null);

@@ -54,7 +54,7 @@ Status ImportSession::resume(std::string_view source_id) {
         positions_[input] = saved->get("positions").int_or(input, 0);
     rejected_batches_ = saved->int_or("rejected_batches", 0);
     first_rejection_ = saved->string_or("first_rejection", "");
-    has_checkpoint_ = true;
+    has_checkpoint_ = is_resumed_ = true;
     progress_.note(fmt::format("resuming from {}; delete it to start over", path_));
     return {};
 }
@@ -138,7 +138,8 @@ Outcome ImportSession::finish(const Status& imported, uint64_t sent, std::string
         out = failed(make_error(Code::exhausted, "the import is incomplete: data was rejected in {}; the first: {}",
                                 plural(rejected_batches_, "request"), first_rejection_));
     out.out = line_.json ? fmt::format("{{\"sent_{}s\":{},\"rejected_batches\":{}}}\n", unit, sent, rejected_batches_)
-                         : fmt::format("{} {}\n", plural(sent, unit), rejected_batches_ > 0 ? "sent" : "imported");
+                         : fmt::format("{} {}{}\n", plural(sent, unit), rejected_batches_ > 0 ? "sent" : "imported",
+                                       is_resumed_ ? " since resuming" : "");
     return out;
 }
 

@@ -44,6 +44,7 @@ class ImportSession {
     int64_t rejected_batches_ = 0;
     std::string first_rejection_;
     bool has_checkpoint_ = false;
+    bool is_resumed_ = false;
     bool has_save_failed_ = false;
 };
 
