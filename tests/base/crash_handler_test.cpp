@@ -113,7 +113,9 @@ TEST_CASE("a corrupt return address does not prevent the report" * doctest::skip
         std::abort();
     });
     CHECK(crash.signal == SIGABRT);
-    CHECK(crash.says(" 0xf\nTo resolve it"));
+    INFO(crash.report);
+    CHECK(crash.says(" belfry+0x"));  // the frames up to the corrupt one
+    CHECK(crash.says("addr2line -Cfipe belfry.debug 0x"));
 }
 
 TEST_CASE("a stack overflow is reported on any thread" * doctest::skip(HAS_NO_HANDLER)) {
