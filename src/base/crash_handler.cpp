@@ -293,7 +293,7 @@ void on_fatal_signal(int number, siginfo_t* cause, void* context) {
     const long thread = ::syscall(SYS_gettid);
     if (long reporter = 0; !crash.thread.compare_exchange_strong(reporter, thread)) {
         while (reporter != thread)  // NOLINT(bugprone-infinite-loop): the reporter ends the process
-            ::pause();  // until the reporting thread ends the process
+            ::pause();
         if (crash.is_unwinding) siglongjmp(crash.after_unwinding, 1);
         die_by_signal(crash.signal);
     }
