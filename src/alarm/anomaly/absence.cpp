@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "model/entity.h"
+#include "query/promql/functions.h"
 
 #include <algorithm>
 
@@ -16,6 +17,16 @@ bool names_replica(std::string_view label) {
     using enum model::EntityField;
     const std::optional<model::EntityField> field = model::entity_field_of(label);
     return field == instance || field == host || field == pod || field == container || field == version;
+}
+
+int64_t longest_rate_range_ms(const promql::Expr& expr) {
+    const auto* call = promql::try_as<promql::Call>(expr);
+    if (call != nullptr && (call->function->name == "rate" || call->function->name == "increase"))
+        if (const auto* range = promql::try_as<promql::MatrixSelector>(*call->args.front())) return range->range_ms;
+    int64_t out = 0;
+    for (const promql::Expr* child : promql::children(expr))
+        out = std::max(out, longest_rate_range_ms(*child));
+    return out;
 }
 
 }  // namespace
@@ -49,6 +60,12 @@ uint64_t replica_group_of(model::LabelsView labels) {
         if (!is_runtime_id && !names_replica(label.name)) out = hash64(label.value, hash64(label.name, out));
     }
     return out;
+}
+
+int64_t replica_fade_ms(const promql::Expr& query, model::LabelsView labels) {
+    for (const model::Label& label : labels)
+        if (names_replica(label.name)) return longest_rate_range_ms(query);
+    return 0;
 }
 
 void Presence::note_value(int64_t time_ms, int64_t step_ms) {

@@ -2,6 +2,7 @@
 
 #include "alarm/anomaly/verdict.h"
 #include "model/labels.h"
+#include "query/promql/ast.h"
 
 #include <cstdint>
 #include <optional>
@@ -28,6 +29,10 @@ class RecurringDuration {
 
 /// Equal for series that differ only in their instance, host, pod, container or version, and so replace each other.
 [[nodiscard]] uint64_t replica_group_of(model::LabelsView labels);
+
+/// How long a query's value falls after a replica has ended: the longest range of its `rate` and `increase` calls. 0 for a
+/// series that names no replica.
+[[nodiscard]] int64_t replica_fade_ms(const promql::Expr& query, model::LabelsView labels);
 
 /// Decides whether it is an anomaly that a series has no value.
 class Presence {

@@ -97,7 +97,8 @@ void MonitorModel::start_counting(const Rows& rows, int64_t last_ms) {
 MonitorModel::Tracked& MonitorModel::track(const model::Labels& labels) {
     if (const auto found = series_.find(labels.bytes()); found != series_.end()) return found->second;
     if (!is_training() && !new_series_ms_) new_series_ms_ = next_ms_;
-    Tracked fresh{.model = {monitor_, cadence_.step_ms, initial_},
+    const int64_t fade_ms = reports_missing_ ? replica_fade_ms(*monitor_.parsed.whole, labels.view()) : 0;
+    Tracked fresh{.model = {monitor_, cadence_.step_ms, initial_, fade_ms},
                   .first_seen_ms = next_ms_,
                   .replica_group = replica_group_of(labels.view())};
     return series_.emplace(labels.bytes(), std::move(fresh)).first->second;

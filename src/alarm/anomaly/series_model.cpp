@@ -13,8 +13,8 @@ constexpr double FORECAST_TREND_WEIGHT = 0.1;
 
 }  // namespace
 
-SeriesModel::SeriesModel(const Monitor& monitor, int64_t step_ms, const RobustDetector& initial)
-    : monitor_(monitor), step_ms_(step_ms) {
+SeriesModel::SeriesModel(const Monitor& monitor, int64_t step_ms, const RobustDetector& initial, int64_t fade_ms)
+    : monitor_(monitor), step_ms_(step_ms), fade_ms_(fade_ms) {
     if (monitor.has_default_detector()) robust_ = initial;
     if (monitor.filter.n > 1 || monitor.filter.from_hour != monitor.filter.to_hour) filter_.emplace(monitor.filter);
 }
@@ -64,10 +64,13 @@ void SeriesModel::fit_configured(int64_t now_ms) {
 
 void SeriesModel::record(model::Sample sample, const Verdict& verdict) {
     const bool was_normal = last_.verdict.level <= Level::normal;
+    const bool was_strong = last_.verdict.level == Level::strong;
     last_ = {.at_ms = sample.time_ms, .value = sample.value, .verdict = verdict};
     if (filter_) last_.verdict.level = filter_->pass(verdict.level, sample.time_ms);
     if (last_.verdict.level <= Level::normal) return;
     if (was_normal) onset_ms_ = sample.time_ms;
+    if (!was_strong && sample.value < verdict.expected && sample.time_ms - onset_ms_ < fade_ms_)
+        last_.verdict.level = Level::weak;
     const bool is_in_range = sample.value >= verdict.bands.lower_weak && sample.value <= verdict.bands.upper_weak;
     if (was_normal || !is_in_range) outlier_ = last_;
 }

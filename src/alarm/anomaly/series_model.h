@@ -35,8 +35,9 @@ struct MonitoredSeries : EvaluatedValue {
 /// The detector, filter and forecast of one series.
 class SeriesModel {
   public:
-    /// `monitor` outlives this. `initial` is the state of the default detector, if the monitor uses that.
-    SeriesModel(const Monitor& monitor, int64_t step_ms, const RobustDetector& initial);
+    /// `monitor` outlives this. `initial` is the state of the default detector, if the monitor uses that. A drop
+    /// stays weak for `fade_ms`, in which it looks like the end of the series.
+    SeriesModel(const Monitor& monitor, int64_t step_ms, const RobustDetector& initial, int64_t fade_ms);
 
     /// Times ascend by whole steps. A configured detector is fitted to all training values at the first other value.
     void see(model::Sample sample, bool is_training);
@@ -55,6 +56,7 @@ class SeriesModel {
 
     const Monitor& monitor_;
     const int64_t step_ms_;
+    const int64_t fade_ms_;
     std::optional<RobustDetector> robust_;
     History history_;  // until `configured_` exists
     Choice choice_;

@@ -219,6 +219,27 @@ TEST_CASE("series churn, usual gaps and a series that may be 0 raise no alarm by
     CHECK(alarms("build", {{"a", -290, -190}, {"b", -190, -90}, {"c", -90, 10}, {"d", 10, 60}}) == 0);
 }
 
+TEST_CASE("the rate of a replica that ends raises no alarm, and that of one without traffic does") {
+    const auto alarms = [](int64_t last_minute) {
+        World w;
+        for (int64_t minute = -90; minute < 60; ++minute) {
+            const auto add = [&](const char* pod, int64_t minutes_of_traffic) {
+                w.source.add(model::Labels{{"__name__", "y"}, {"pod", pod}}, START_MS + minute * MINUTE,
+                             600.0 * static_cast<double>(100 + minutes_of_traffic));
+            };
+            add("b", minute);
+            if (minute <= last_minute) add("a", std::min<int64_t>(minute, 10));
+        }
+        const Monitor m = monitor(R"json({"query":"sum by (pod) (rate(y[10m]))"})json");
+        return preview_monitor({.stores = {w.engine}, .clock = w.clock},
+                               {m, {START_MS, START_MS + 59 * MINUTE}, 1, w.config})
+            .value()
+            .alarms;
+    };
+    CHECK(alarms(10) == 0);
+    CHECK(alarms(60) == 1);
+}
+
 TEST_CASE("a monitor takes its step from the data, and writes its level every minute") {
     World w;
     w.level("a", -3'000, 60, 10, 30);
