@@ -77,13 +77,15 @@ class MarkdownExport {
     }
 
     void write_alarms() {
-        out_ += "\n## Alarms\n\n| Alarm | Entity | Fired | Resolved | Relation |\n|---|---|---|---|---|\n";
+        out_ +=
+            "\n## Alarms\n\n| Alarm | Entity | Summary | Fired | Resolved | Relation |\n|---|---|---|---|---|---|\n";
         for (const FiringPtr& firing : incident_.firings()) {
             const auto subject = firing->subject();
-            out_ += fmt::format(
-                "| {} | {} | {} | {} | {} |\n", link(firing->name, "/alarms/" + firing->alarm_id),
-                subject ? markdown_text(subject->display_name()) : "", notify::readable_time(firing->fired_ms),
-                firing->is_firing() ? "" : notify::readable_time(firing->resolved_ms), markdown_text(firing->relation));
+            out_ += fmt::format("| {} | {} | {} | {} | {} | {} |\n", link(firing->name, "/alarms/" + firing->alarm_id),
+                                subject ? markdown_text(subject->display_name()) : "",
+                                markdown_text(firing->about.summary), notify::readable_time(firing->fired_ms),
+                                firing->is_firing() ? "" : notify::readable_time(firing->resolved_ms),
+                                markdown_text(firing->relation));
         }
     }
 

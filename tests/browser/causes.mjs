@@ -99,6 +99,16 @@ async function incident(page, base, post) {
   await page.getByRole('button', { name: 'Export Markdown' }).click();
   assert.match(readFileSync(await (await download).path(), 'utf8'), /^# [^]*payments[^]*Timeline/);
 
+  // Without a cause, the page leads with what the alarm says.
+  const detail = /belfry\/incidents\/[^/]+$/;
+  await page.route(detail, async (route) =>
+    route.fulfill({ json: { ...(await (await route.fetch()).json()), cause: null } }),
+  );
+  await page.reload();
+  await shows(page, /web/, '.alarm-lead');
+  await shows(page, /Timeline[^]*No likely cause found/, '.cause-page');
+  await page.unroute(detail);
+
   await link(page, /^Incidents/).click();
   await shows(page, /OPEN[^]*Likely cause: .*payments/, '.incident-list');
   await page.goto(`${base}/incidents?env=staging`);

@@ -154,7 +154,8 @@ def test_an_interrupted_round_trip_preserves_every_signal() -> None:
         with proxy(target, faults("/loki", [None, 503, None, 403])) as flaky:
             output = belfry(work, flaky, "import", "first", code=1)
             check("retrying" in output and "again to resume" in output, output)
-            check("resuming" in belfry(work, flaky, "import", "first"), "the import started over")
+            output = belfry(work, flaky, "import", "first")
+            check("resuming from" in output and "imported since resuming" in output, output)
         check(os.listdir(work) == ["first"], "the checkpoint remains")
         belfry(work, url(target), "export", "--dir", "second")
         copied = {}

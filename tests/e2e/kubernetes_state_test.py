@@ -1,7 +1,11 @@
 """Kubernetes object state and events against a mock API server."""
+import re
+import subprocess
+
 from cluster_test import Cluster
 from events_test import attributes, expect, now_ms, read, titles
 from harness import Server, check
+from history_test import PROGRAM, url
 from insights_test import post
 from kubernetes_mock import Json, MockCluster, api_object, cluster_event, replica_set, running_pod, timestamp
 from kubernetes_rig import until
@@ -219,5 +223,10 @@ def test_stock_alerts_add_no_second_alarm_and_watchdog_is_no_failure() -> None:
         check("Job has failed" in str(stock), stock)
         check(server.query('ALERTS{alertname="KubeJobFailed",alertstate="firing"}'), "the rule's state has changed")
         check(set(alarms(state="ALARM", control_alerts="false")) == {"Job has failed"}, alarms(state="ALARM"))
-        check("Watchdog" not in str(read(server, "incidents")), "Watchdog has opened an incident")
+        listed = subprocess.check_output([PROGRAM, "alarms", "list", "--url", url(server)], text=True)
+        check("Job has failed" in listed and "Watchdog" not in listed, listed)
+        incidents = until("the incident", lambda: read(server, "incidents")["incidents"])
+        check("Watchdog" not in str(incidents), "Watchdog has opened an incident")
+        markdown = server.request("GET", f"/api/v1/belfry/incidents/{incidents[0]['id']}/markdown")[1].decode()
+        check(re.search(r"\| The job .*backup has failed", markdown), markdown)
         check(b"Watchdog" in server.request("GET", "/api/v2/alerts")[1], "Watchdog is not routed")

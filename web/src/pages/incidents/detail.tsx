@@ -57,11 +57,16 @@ export function IncidentPage({ id }: { id: string }) {
         {(incident) => (
           <>
             <Summary incident={incident} />
-            <Analysis incident={incident} />
+            {incident.cause ? (
+              <Analysis incident={incident} />
+            ) : (
+              <p class="alarm-lead">{incident.alarms[0]?.summary}</p>
+            )}
             <div class="entity-columns">
               <Alarms incident={incident} />
               <Timeline incident={incident} />
             </div>
+            {!incident.cause && <Analysis incident={incident} />}
           </>
         )}
       </Panel>
