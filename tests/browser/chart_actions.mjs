@@ -260,6 +260,14 @@ async function otherCharts(p, base, call) {
     [exported.metric.service, Number(exported.value[1]).toFixed(3)],
     ['till', '0.250'],
   );
+
+  await p.goto(`${base}/alarms/definitions?tab=anomalies`);
+  await p.getByRole('button', { name: `Delete ${live.name}`, exact: true }).click();
+  await press(p, 'Delete monitor');
+  await until(
+    'the export is deleted with its monitor',
+    async () => !(await call('GET', '/api/v1/pxl/schedules')).schedules.length,
+  );
 }
 
 /** Each selects a part of a chart that has this box. */

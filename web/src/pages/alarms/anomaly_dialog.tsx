@@ -1,23 +1,16 @@
 // "Alert when unusual": creates an anomaly alarm without leaving the chart.
 import { useState } from 'preact/hooks';
 import { listDefinitions, listMonitors } from '../../api/definitions.ts';
-import { deleteSchedule, listSchedules, saveSchedule } from '../../api/schedules.ts';
 import { displayName } from '../../lib/entity.ts';
 import { Ask, Fld } from '../../parts/ask.tsx';
 import { Choose } from '../../parts/choose.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
-import {
-  anomalyRequest,
-  chartSelection,
-  type AnomalyRequest,
-  type ChartQuery,
-} from '../../state/chart_actions.ts';
+import { anomalyRequest, chartSelection, type AnomalyRequest } from '../../state/chart_actions.ts';
 import { entityInUrl } from '../../state/entity_links.ts';
 import { useAsk } from '../../state/live.ts';
 import { useQueryEntity } from '../../state/markers.tsx';
 import { toast } from '../../state/toast.ts';
 import { environment, go, href } from '../../state/url.ts';
-import { NEW_SCHEDULE } from '../../widgets/schedule_settings.ts';
 import { AnomalyBacktest } from './anomaly_backtest.tsx';
 import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
 import {
@@ -27,27 +20,11 @@ import {
   querySettings,
   unusedName,
 } from './anomaly_settings.ts';
+import { withExport } from './chart_export.ts';
 
 function close(): void {
   anomalyRequest.value = null;
   chartSelection.value = null;
-}
-
-/** Schedules the export that a query needs, unless it is running. It is undone if `save` fails. */
-async function withExport<T>(
-  { query, exportScript: script }: ChartQuery,
-  save: () => Promise<T>,
-): Promise<T> {
-  if (!script) return save();
-  const existing = (await listSchedules()).find((s) => s.name === query);
-  if (existing?.enabled) return save();
-  const { id } = await saveSchedule({ ...NEW_SCHEDULE, name: query, script }, existing?.id);
-  try {
-    return await save();
-  } catch (e) {
-    if (!existing) await deleteSchedule(id);
-    throw e;
-  }
 }
 
 export default function AnomalyDialog({ title, queries }: AnomalyRequest) {

@@ -25,6 +25,7 @@ import { toast } from '../../state/toast.ts';
 import { href, param, setParams } from '../../state/url.ts';
 import { Head } from '../../parts/alarms_head.tsx';
 import { draftOf } from './draft.ts';
+import { withoutUnusedExports } from './chart_export.ts';
 import { Monitors } from './monitors.tsx';
 import { MonascaText } from './rings_when.tsx';
 import { splitCondition } from '../../lib/parse/condition.ts';
@@ -274,7 +275,8 @@ function List() {
           danger
           onClose={() => setGone(null)}
           run={async () => {
-            await deleteDefinition(gone.id);
+            const remove = () => deleteDefinition(gone.id);
+            await (owningMonitor(gone) ? withoutUnusedExports(remove) : remove());
             toast({ kind: 'ok', text: `Definition “${gone.name}” deleted` });
             setTurn((n) => n + 1);
           }}

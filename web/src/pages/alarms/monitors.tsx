@@ -18,6 +18,7 @@ import { href, param } from '../../state/url.ts';
 import { AnomalyBacktest, TrainingNote } from './anomaly_backtest.tsx';
 import { AnomalyFields, useAnomalyEditor } from './anomaly_fields.tsx';
 import { anomalyCondition, newMonitor } from './anomaly_settings.ts';
+import { withoutUnusedExports } from './chart_export.ts';
 import { MonitorChart, queryOfMonitor } from './monitor_chart.tsx';
 import { pageOf } from './value_chart.tsx';
 
@@ -147,7 +148,7 @@ export function Monitors() {
           danger
           onClose={() => setGone(null)}
           run={async () => {
-            await deleteMonitor(gone.id ?? gone.name);
+            await withoutUnusedExports(() => deleteMonitor(gone.id ?? gone.name));
             toast({ kind: 'ok', text: `Monitor “${gone.name}” deleted` });
             again();
           }}
