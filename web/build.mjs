@@ -29,7 +29,7 @@ const pagePaths = () =>
 const deepPaths = () =>
   [
     ...readFileSync(join(root, 'src/routes.ts'), 'utf8').matchAll(
-      /deep: true[^{}]*?\n\s*path: '(\/[^']*)'/g,
+      /(?:deep: true[^{}]*?\n\s*path|alias): '(\/[^']*)'/g,
     ),
   ].map((m) => m[1] + '/*');
 const hash = (bytes) => createHash('sha256').update(bytes).digest('hex').slice(0, 12);

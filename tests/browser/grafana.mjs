@@ -265,6 +265,12 @@ export const journeys = [
       await panel('Memory').getByRole('link', { name: 'web,1' }).click();
       await shows('Name', /^web,1$/);
       assert.doesNotMatch(path(page), /datasource/);
+
+      await page.goto(
+        new URL(`/d/${POD.uid}/pod?orgId=1&from=now-3h&to=now&var-pod=db,2`, page.url()).href,
+      );
+      await shows('Name', /^db,2$/);
+      assert.match(path(page), /^\/dash\/.*t=now-3h\.\.now/);
       await w.done();
     },
   },

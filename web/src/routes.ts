@@ -24,6 +24,8 @@ export interface Page {
   tab?: boolean;
   /** There are addresses below the path (`/dash/<id>`); the server answers them with the same file. Written before `path`. */
   deep?: boolean;
+  /** Another program's path for the same things. The page converts the addresses below it. */
+  alias?: string;
   /** The paths on which the filters of the search bar act; without it they only wait there for the next page. */
   filters?: RegExp;
   /** The labels that things on the page have, when they are few: filters by others wait. */
@@ -280,6 +282,7 @@ const TABLE = [
     keys: 'g d',
     range: HOUR,
     refreshMs: 10_000,
+    alias: '/d',
     deep: true,
     path: '/dash',
   },
@@ -390,7 +393,7 @@ export const PAGES: readonly (Page & { id: PageId })[] = TABLE;
 
 export const pageOf = (path: string): (typeof PAGES)[number] | undefined => {
   const first = '/' + (path.split('/')[1] ?? '');
-  return PAGES.find((p) => p.path === first);
+  return PAGES.find((p) => p.path === first || p.alias === first);
 };
 
 export const pageById = (id: PageId): (typeof PAGES)[number] => PAGES.find((p) => p.id === id)!;
