@@ -107,6 +107,11 @@ $(OUT)/bench-%: $(OUT)/tests/bench/%_bench.o $(OBJECTS) $(OUT)/web.o | $(BUILT_L
 bench-events: release
 	@BELFRY=build/release/belfry python3 tests/bench/events.py $(ARGS)
 
+## bench-two-builds: ingestion CPU time beside another program, such as a release without hardening (ARGS=path)
+.PHONY: bench-two-builds
+bench-two-builds: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/two_builds.py $(ARGS)
+
 ## bench-kubernetes: the memory and CPU time of object state and events for 5,000 pods (ARGS=--help)
 .PHONY: bench-kubernetes
 bench-kubernetes: release
