@@ -41,13 +41,16 @@ def post(server: Server, path: str, body: Any) -> None:
 
 
 @contextlib.contextmanager
-def proxy(server: Server, fault: Callable[[str], Optional[int]]) -> Iterator[str]:
-    """Forwards every request, then replaces the response's status if `fault(path)` returns one."""
+def proxy(
+    server: Server, fault: Callable[[str], Optional[int]], bodies: Optional[dict[str, bytes]] = None
+) -> Iterator[str]:
+    """Forwards every request, then replaces the status if `fault(path)` returns one, and the body if `bodies` has the path."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             status, response, headers = server.request(self.command, self.path, body, dict(self.headers))
+            response = (bodies or {}).get(self.path, response)
             self.send_response(fault(self.path) or status)
             self.send_header("Content-Length", str(len(response)))
             self.send_header("Content-Type", headers.get("content-type", "text/plain"))
@@ -187,6 +190,65 @@ def test_a_remote_read_import_resumes() -> None:
             report = json.loads(belfry(work, flaky, *command).splitlines()[0])
         check(0 < report["sent_samples"] < 30, report)
         check(samples(source) == samples(target), "the samples differ")
+
+
+def every_15_s(labels: dict[str, str], from_s: int, to_s: int, value: float = 1) -> tuple[Any, ...]:
+    """Times are relative to NOW_MS."""
+    return labels, [(NOW_MS + s * 1000, value) for s in range(from_s, to_s, 15)]
+
+
+@contextlib.contextmanager
+def prometheus_with(server: Server, external_labels: str) -> Iterator[str]:
+    """`server` as a Prometheus with these external labels. Its remote read does not add them."""
+    config = json.dumps({"status": "success", "data": {"yaml": f"global:\n  external_labels: {external_labels}\n"}})
+    with proxy(server, lambda _: None, {"/api/v1/status/config": config.encode()}) as address:
+        yield address
+
+
+def test_an_import_ends_where_belfry_collects_a_target_under_other_labels() -> None:
+    def exporter(from_s: int, **labels: str) -> list[Any]:
+        labels = {"job": "kube-state-metrics", "node": "n1", **labels}
+        return [every_15_s({"__name__": name, **labels}, from_s, -600, 16) for name in ("kube_node_info", "cores")]
+
+    def target_of(job: str, from_s: int, **labels: str) -> Any:
+        return every_15_s({"__name__": "up", "job": job, "instance": "a:80", **labels}, from_s, -600)
+
+    with Server(env=QUIET) as source, Server(env=QUIET) as target, tempfile.TemporaryDirectory() as work:
+        source.write([*exporter(-7200, instance="ksm:8443"), *(target_of(job, -7200) for job in ("same", "foreign"))])
+        target.write([*exporter(-1807), target_of("same", -1800), target_of("foreign", -1800, cluster="other")])
+        with prometheus_with(source, "{}") as address:
+            for _ in range(2):  # the second import finds the series of the first
+                output = belfry(work, url(target), "import", address)
+                check("1 target of the job kube-state-metrics" in output, output)
+                (cores,) = target.api(
+                    "query_range", query="sum(cores)", start=NOW_MS / 1000 - 7200, end=NOW_MS / 1000 - 600, step=5
+                )["result"]
+                check([value for _, value in cores["values"]] == ["16"] * 1321, "a gap or an overlap")
+            counts = target.query('count_over_time(up{cluster=""}[1d])')
+            check([one["value"][1] for one in counts] == ["440", "440"], counts)
+            belfry(work, url(target), "import", address, "--end", "now")
+            check(target.query('count_over_time(cores{instance!=""}[1d]) == 440'), "--end does not import the overlap")
+
+
+def test_an_import_keeps_the_external_labels_of_a_remote_write() -> None:
+    with Server(env=QUIET) as source, Server(env=QUIET) as target, tempfile.TemporaryDirectory() as work:
+        up = {"__name__": "up", "job": "shop", "instance": "a:80"}
+        source.write([every_15_s(up, -3600, -600)])
+        target.write([every_15_s({**up, "cluster": "prod"}, -1800, -600)])
+        with prometheus_with(source, "{cluster: prod, replica: a}") as address:
+            output = belfry(work, url(target), "import", address)
+        check(
+            "keeping the external label cluster" in output and "omitting the external label replica" in output, output
+        )
+        check("other labels" not in output, output)
+
+
+def test_an_imported_host_is_never_seen_reporting() -> None:
+    with Server(env=QUIET) as source, Server(env=QUIET) as target, tempfile.TemporaryDirectory() as work:
+        end_s = int(time.time()) - 140
+        source.write([({"__name__": "node_load1", "instance": "old:9100"}, [(end_s * 1000, 1)])])
+        output = belfry(work, url(target), "import", url(source), "--end", str(end_s))
+        check(target.query("node_load1[1h]") and not target.query("node_load1[150s]"), output)
 
 
 def test_an_import_survives_a_restart_that_replaces_the_local_key() -> None:

@@ -1,5 +1,6 @@
 #include "app/cli/history/prometheus_import.h"
 
+#include "app/cli/history/handover.h"
 #include "app/cli/history/import_session.h"
 #include "app/cli/history/prometheus_client.h"
 #include "app/cli/history/retry.h"
@@ -10,9 +11,11 @@
 #include "codec/prometheus_message.h"
 #include "codec/protobuf.h"
 #include "http/url.h"
+#include "query/promql/engine.h"
 #include "query/promql/parser.h"
 
 #include <set>
+#include <thread>
 
 namespace belfry::app {
 namespace {
@@ -21,6 +24,8 @@ using MatchOp = model::Matcher::Op;
 
 constexpr int64_t READ_WINDOW_MS = 7'200'000;  // Prometheus's chunks do not cross these boundaries
 constexpr size_t WRITE_BATCH_BYTES = 1 << 20;
+/// For so long after its last sample, the alarm "Host is down" takes a host for one that reports: its window plus `alarms.delay`.
+constexpr int64_t HOST_ALARM_WINDOW_MS = 150'000;
 
 struct ImportQuery {
     model::Matchers matchers;
@@ -51,14 +56,14 @@ class PrometheusImport {
         const TimeWindows windows = TRY(TimeWindows::find(get, range, READ_WINDOW_MS));
         range.from_ms = std::max(range.from_ms, session_.position("time_ms"));
         TRY(check_retention(range));
-        if (!line_.keep_external_labels) {
-            const auto labels = TRY(source_.external_labels().context(
-                "cannot find the external labels to remove (--keep-external-labels skips this)"));
-            for (const auto& [name, value] : labels)
-                TRY(remove_external_label({name, value}));
-        }
+        const int64_t now_ms = system_clock().now_ms();
+        const Handover::Servers servers{get, [&](const std::string& path) { return remote_.call("GET", path); }};
+        find_handover(servers, TRY(choose_external_labels(servers)), now_ms);
+        if (handover_.has_unmonitored_hosts()) range.to_ms = std::min(range.to_ms, now_ms + 1);
         while (range.from_ms < range.to_ms) {
-            const model::TimeRange window = windows.starting_at(range.from_ms);
+            model::TimeRange window = windows.starting_at(range.from_ms);
+            window.to_ms = std::min(window.to_ms, range.to_ms);
+            if (handover_.has_unmonitored_hosts()) wait_until_hosts_are_history(window);
             position_ = windows.describe(window.from_ms);
             const uint64_t samples_before = samples_;
             const auto attempt = [&] {
@@ -90,6 +95,48 @@ class PrometheusImport {
                           "Prometheus has samples older than Belfry's retention of {}; raise server.retention, or skip "
                           "them with --start now-{}",
                           retention, format_duration_ms(retention_ms - margin_ms));
+    }
+
+    /// A label that Belfry receives by remote write is kept, so that the history joins those series.
+    Result<Handover::ExternalLabels> choose_external_labels(const Handover::Servers& servers) {
+        auto found = source_.external_labels();
+        if (line_.keep_external_labels) {
+            const auto all = found.ok() ? *found : ingest::scrape::TextPairs();
+            return Handover::ExternalLabels{all, all};
+        }
+        Handover::ExternalLabels out{TRY(
+            std::move(found).context("cannot find the external labels to remove (--keep-external-labels skips this)"))};
+        for (const auto& [name, value] : out.all) {
+            if (const auto is_received = Handover::receives_label(servers, {name, value});
+                is_received.ok() && *is_received) {
+                progress_.note(
+                    fmt::format("keeping the external label {}={:?}, which Belfry's series have", name, value));
+                out.kept.emplace_back(name, value);
+            } else {
+                TRY(remove_external_label({name, value}));
+            }
+        }
+        return out;
+    }
+
+    void find_handover(const Handover::Servers& servers, const Handover::ExternalLabels& labels, int64_t now_ms) {
+        auto found = Handover::find(servers, labels, now_ms);
+        if (!found.ok())  // as with an ingest key
+            return progress_.note("cannot check whether Belfry collects the same targets: " + found.error().message);
+        handover_ = *std::move(found);
+        if (const std::string targets = handover_.describe_targets(); !targets.empty() && line_.end.empty())
+            progress_.note(
+                fmt::format("Belfry collects {} under other labels, so their history ends where its own "
+                            "data begins; --end now imports the overlap too",
+                            targets));
+    }
+
+    void wait_until_hosts_are_history(model::TimeRange window) {
+        const int64_t wait_ms = window.to_ms + HOST_ALARM_WINDOW_MS - system_clock().now_ms();
+        if (wait_ms <= 0) return;
+        progress_.note(fmt::format("waiting {} s, so that the hosts that Belfry does not monitor raise no alarm",
+                                   (wait_ms + 999) / 1000));
+        std::this_thread::sleep_for(std::chrono::milliseconds(wait_ms));
     }
 
     /// Remote read adds the label to series that lack it. Those that have it in storage must keep it, even with the same value,
@@ -136,8 +183,17 @@ class PrometheusImport {
             message.resize(label_bytes);
             return batch_.size() < WRITE_BATCH_BYTES ? Status() : flush();
         };
+        const int64_t handover_ms =
+            line_.end.empty() ? handover_.time_of(labels.view()).value_or(INT64_MAX) : INT64_MAX;
+        bool has_ended = false;
         const codec::VisitChunkSample add = [&](model::Sample sample, const model::Histogram* histogram) -> Status {
             if (!window.contains(sample.time_ms)) return {};
+            if (sample.time_ms >= handover_ms) {
+                if (std::exchange(has_ended, true) || sample.time_ms - handover_ms > promql::LOOKBACK_MS_DEFAULT)
+                    return {};
+                sample = {handover_ms, model::stale_nan()};
+                histogram = nullptr;
+            }
             ++samples_;
             if (histogram != nullptr)
                 codec::append_prometheus_histogram(message, 4, sample.time_ms, *histogram);
@@ -165,6 +221,7 @@ class PrometheusImport {
     const Remote& remote_;
     Progress& progress_;
     ImportSession session_;
+    Handover handover_;
     std::vector<ImportQuery> queries_;
     std::string batch_;  // prometheus.WriteRequest
     std::string position_;

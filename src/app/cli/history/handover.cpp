@@ -1,0 +1,138 @@
+#include "app/cli/history/handover.h"
+
+#include "base/plural.h"
+#include "http/url.h"
+
+#include <fmt/ranges.h>
+
+#include <cmath>
+#include <set>
+
+namespace belfry::app {
+namespace {
+
+constexpr int64_t COMPARED_MS = 30 * 86'400'000LL;
+/// A few series of each target. Belfry's host collector and object state are no scrape targets, and so need more than `up`.
+constexpr const char* TARGET_SERIES = R"({__name__=~"up|node_load1|kube_node_info"})";
+
+Result<std::vector<model::Labels>> list_series(const TimeWindows::GetJson& get,
+                                               const std::string& selector,
+                                               model::TimeRange range) {
+    const JsonView data = TRY(get("/api/v1/series?" + selection_params(range, {selector}))).get("data");
+    std::vector<model::Labels> out;
+    for (size_t i = 0; i < data.size(); ++i) {
+        const JsonView series = data.at(i);
+        model::LabelsBuilder labels;
+        for (const std::string& name : series.keys())
+            labels.set(name, series.string_or(name, ""));
+        out.push_back(labels.build());
+    }
+    return out;
+}
+
+Result<JsonView> instant_vector(const TimeWindows::GetJson& get, const std::string& query) {
+    return TRY(get("/api/v1/query?query=" + http::percent_encode(query))).get("data").get("result");
+}
+
+/// Equal for two series that measure the same thing.
+std::string measured_by(model::LabelsView series) {
+    const std::string_view name = series.get(model::METRIC_NAME);
+    return fmt::format("{} {:?} {}", name, series.get("job"),
+                       series.get(name == "kube_node_info" ? "node" : "instance"));
+}
+
+model::Labels with_external_labels(model::LabelsView series, const ingest::scrape::TextPairs& labels) {
+    model::LabelsBuilder out(series);
+    for (const auto& [name, value] : labels)
+        if (series.get(name).empty()) out.set(name, value);
+    return out.build();
+}
+
+/// Other clusters may have the same jobs and instances.
+bool is_of_other_cluster(model::LabelsView own, model::LabelsView source, const ingest::scrape::TextPairs& external) {
+    const auto differs = [&](std::string_view name, std::string_view value) {
+        return !own.get(name).empty() && own.get(name) != (source.get(name).empty() ? value : source.get(name));
+    };
+    const auto cluster = std::ranges::find(external, "cluster", [](const auto& label) { return label.first; });
+    return (cluster == external.end() && differs("cluster", "")) ||
+           std::ranges::any_of(external, [&](const auto& label) { return differs(label.first, label.second); });
+}
+
+/// The time of the first sample of `own`. `imported` may have more labels, and must not match.
+Result<std::optional<int64_t>> first_sample_ms(const TimeWindows::GetJson& get,
+                                               model::LabelsView own,
+                                               model::LabelsView imported) {
+    std::set<std::string> matchers;
+    for (const model::LabelsView labels : {own, imported})
+        for (const model::Label& label : labels)
+            matchers.insert(fmt::format("{:?}={:?}", label.name, own.get(label.name)));
+    const std::string query = fmt::format("min(ts_of_first_over_time({{{}}}[10y]))", fmt::join(matchers, ","));
+    const JsonView result = TRY(instant_vector(get, query));
+    if (result.size() == 0) return std::optional<int64_t>();
+    const std::string seconds = result.at(0).get("value").at(1).as_string().value_or("0");
+    return std::optional<int64_t>(std::llround(1000 * std::strtod(seconds.c_str(), nullptr)));
+}
+
+Result<std::set<std::string>> reporting_hosts(const TimeWindows::GetJson& get, std::string_view window) {
+    const JsonView result = TRY(instant_vector(get, fmt::format("count_over_time(node_load1[{}])", window)));
+    std::set<std::string> out;
+    for (size_t i = 0; i < result.size(); ++i)
+        out.insert(result.at(i).get("metric").string_or("instance", ""));
+    return out;
+}
+
+}  // namespace
+
+Result<bool> Handover::receives_label(const Servers& servers, model::Label label) {
+    const std::string selector = fmt::format("up{{{:?}={:?}}}", label.name, label.value);
+    const std::string path = "/api/v1/labels?" + selection_params({0, OPEN_END_MS}, {selector});
+    if (TRY(servers.belfry(path)).get("data").size() == 0) return false;
+    return TRY(servers.source(path)).get("data").size() == 0;
+}
+
+Result<Handover> Handover::find(const Servers& servers, const ExternalLabels& labels, int64_t now_ms) {
+    Handover out;
+    const std::set<std::string> monitored = TRY(reporting_hosts(servers.belfry, "2m"));
+    out.has_unmonitored_hosts_ = !std::ranges::includes(monitored, TRY(reporting_hosts(servers.source, "5m")));
+    const model::TimeRange range{now_ms - COMPARED_MS, now_ms + 1};
+    const std::vector<model::Labels> own_series = TRY(list_series(servers.belfry, TARGET_SERIES, range));
+    if (own_series.empty()) return out;
+    std::multimap<std::string, model::Labels> imported;
+    std::set<std::string> imported_bytes;
+    for (const model::Labels& series : TRY(list_series(servers.source, TARGET_SERIES, range))) {
+        model::Labels written = with_external_labels(series.view(), labels.kept);
+        imported_bytes.insert(written.bytes());
+        imported.emplace(measured_by(series.view()), std::move(written));
+    }
+    for (const model::Labels& own : own_series) {
+        if (imported_bytes.contains(own.bytes())) continue;
+        const auto [begin, end] = imported.equal_range(measured_by(own.view()));
+        for (auto entry = begin; entry != end; ++entry) {
+            const model::LabelsView source = entry->second.view();
+            if (is_of_other_cluster(own.view(), source, labels.all)) continue;
+            const std::optional<int64_t> first_ms = TRY(first_sample_ms(servers.belfry, own.view(), source));
+            if (!first_ms) continue;
+            const std::pair<std::string, std::string> target(source.get("job"), source.get("instance"));
+            int64_t& time_ms = out.times_ms_.try_emplace(target, *first_ms).first->second;
+            time_ms = std::min(time_ms, *first_ms);
+        }
+    }
+    return out;
+}
+
+std::optional<int64_t> Handover::time_of(model::LabelsView series) const {
+    if (times_ms_.empty()) return std::nullopt;
+    const auto found = times_ms_.find({std::string(series.get("job")), std::string(series.get("instance"))});
+    return found == times_ms_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::string Handover::describe_targets() const {
+    std::set<std::string_view> jobs;
+    for (const auto& [target, time_ms] : times_ms_)
+        jobs.insert(target.first);
+    if (jobs.empty()) return "";
+    return fmt::format("{} of the job{} {}", plural(times_ms_.size(), "target"), jobs.size() == 1 ? "" : "s",
+                       fmt::join(jobs, ", "));
+}
+
+}  // namespace belfry::app
