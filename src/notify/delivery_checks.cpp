@@ -1,5 +1,6 @@
 #include "notify/delivery_checks.h"
 
+#include "model/control_alert.h"
 #include "notify/failing_receivers.h"
 #include "notify/fallback.h"
 
@@ -89,6 +90,7 @@ void DeliveryChecks::check_alarms(const std::vector<std::shared_ptr<const model:
     std::map<std::pair<std::string, std::string>, NamedCount> unnotified;
     for (const auto& alarm : alarms) {
         if (alarm->state != model::AlarmState::alarm || !alarm->actions_enabled || alarm->acknowledged) continue;
+        if (model::is_control_alert(*alarm)) continue;
         if (Fallback::covers(*alarm)) continue;  // it is sent to every receiver
         // The root route matches every alarm. Broken routes and actions have findings of their own.
         if (view_.routing(alarm->tenant)->has_route) continue;

@@ -71,6 +71,15 @@ TEST_CASE("alarms that reach nobody are an error only if the tenant's receivers 
     CHECK(findings_of(f).empty());
 }
 
+TEST_CASE("a control alert needs no receiver") {
+    tests::NotifyFixture f;
+    f.ring("watchdog", {{"severity", "none"}});
+    auto alert = *f.alarms.at("watchdog");
+    alert.source = model::AlarmSource::rule;
+    f.alarms["watchdog"] = std::make_shared<const model::Alarm>(std::move(alert));
+    CHECK(findings_of(f).empty());
+}
+
 TEST_CASE("an alarm about a failing receiver and its resolution go once through the others") {
     tests::NotifyFixture f;
     f.method("chat");
