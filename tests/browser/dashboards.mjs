@@ -302,6 +302,8 @@ export const journeys = [
         ],
       );
       assert.ok(made.id, JSON.stringify(made));
+      await w.page.goto(`${server.base}/dash/${made.id}?var-mode=gone`);
+      await w.page.locator('.cell', { hasText: 'Mode gone' }).waitFor();
       await w.page.goto(`${server.base}/dash/${made.id}?var-mode=user,system`);
       await until(
         'two repetitions',

@@ -84,13 +84,13 @@ export const StatusText = ({ of }: { of: Pick<Status, 'health' | 'status'> }) =>
   </span>
 );
 
-/** "2 failing, 1 pending, 40 healthy" */
+/** "2 failing, 1 not ready, 40 healthy" */
 export const HealthCounts = ({ of }: { of: readonly Status[] }) => (
   <span class="kube-counts">
     {(
       [
         ['alarm', 'failing'],
-        ['pending', 'pending'],
+        ['pending', 'not ready'],
         ['ok', 'healthy'],
       ] as const
     ).map(([health, word]) => {

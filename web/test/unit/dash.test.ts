@@ -259,6 +259,8 @@ test('what was chosen is kept while it is there; else all, or the first', () => 
     v = readVariable({ name: 'x', type: 'custom', multi: true, all: true });
   assert.deepEqual(choose(v, o, ['b', 'gone']).values, ['b']);
   assert.equal(choose(v, o, ['gone']).all, true);
+  assert.deepEqual(choose(v, o, ['gone'], true).values, ['gone']);
+  assert.deepEqual(choose(v, [...o, { text: 'high', value: '9' }], ['high']).values, ['9']);
   assert.equal(choose(v, o, [ALL]).values.length, 3);
   assert.deepEqual(choose({ ...v, all: false }, o, []).values, ['a']);
   assert.deepEqual(choose({ ...v, multi: false }, o, ['b', 'c']).values, ['b']);

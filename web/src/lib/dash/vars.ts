@@ -116,7 +116,7 @@ const inQuery = (v: Value): string => {
 type Kind = 'query' | 'text' | 'csv';
 
 function written(v: Value, format: string | undefined, kind: Kind): string {
-  if (v.all && v.allValue && format === undefined) return v.allValue;
+  if (v.all && v.allValue && format === undefined && kind !== 'text') return v.allValue;
   switch (format || kind) {
     case 'regex':
       return v.values.length === 1
@@ -293,8 +293,16 @@ export const optionsOfInterval = (v: Variable): Option[] => [
   ...optionsOfList(v.query),
 ];
 
-/** The chosen values among what there is. Nothing chosen, or nothing of it left: all if allowed, else the first. */
-export function choose(v: Variable, options: readonly Option[], wanted: readonly string[]): Value {
+/**
+ * The wanted options, by value or text; without any, all if allowed, else the first. With `keepsUnknown`, a wanted value need not be
+ * an option.
+ */
+export function choose(
+  v: Variable,
+  options: readonly Option[],
+  wanted: readonly string[],
+  keepsUnknown = false,
+): Value {
   const many = v.multi || v.all;
   const make = (list: readonly Option[], all: boolean): Value => ({
     values: list.map((o) => o.value),
@@ -311,7 +319,12 @@ export function choose(v: Variable, options: readonly Option[], wanted: readonly
     return { values: [t], texts: [t], all: false, allValue: '', many: false };
   }
   if (v.all && wanted.includes(ALL)) return make(options, true);
-  const kept = wanted.flatMap((w) => options.filter((o) => o.value === w));
+  const kept = wanted.flatMap(
+    (w) =>
+      options.find((o) => o.value === w) ??
+      options.find((o) => o.text === w) ??
+      (keepsUnknown && w !== ALL && v.type !== 'interval' ? { text: w, value: w } : []),
+  );
   if (kept.length) return make(v.multi ? kept : kept.slice(0, 1), false);
   return v.all ? make(options, true) : make(options.slice(0, 1), false);
 }

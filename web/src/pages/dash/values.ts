@@ -5,6 +5,7 @@ import { labelNames, labelValues, query } from '../../api/prom.ts';
 import { fullName, type Labels } from '../../lib/series.ts';
 import type { Dashboard } from '../../lib/dash/model.ts';
 import {
+  ALL,
   choose,
   fromParam,
   inOrder,
@@ -39,11 +40,28 @@ export const wantedOf = (v: Variable): string[] => {
   const p = place.value.params[`var-${v.name}`];
   return p === undefined ? v.value : fromParam(p);
 };
-export const setVariable = (v: Variable, list: readonly string[]): void =>
+// A link to a pod that is gone must not show another one. Only the choice of another variable replaces a value in the URL.
+let hasChosen = false;
+
+export function setVariable(v: Variable, list: readonly string[]): void {
+  const before = place.peek();
   setParams({
     [`var-${v.name}`]:
       JSON.stringify(list) === JSON.stringify(v.value) ? undefined : toParam(list) || undefined,
   });
+  hasChosen ||= place.peek() !== before;
+}
+
+/** Writes the values that replaced those of the URL into it. */
+function updateUrl(variables: readonly Variable[], values: Values): void {
+  const change: Record<string, string | undefined> = {};
+  for (const v of variables) {
+    const value = values[v.name];
+    if (value && param(`var-${v.name}`))
+      change[`var-${v.name}`] = toParam(value.all ? [ALL] : value.values) || undefined;
+  }
+  setParams(change, true);
+}
 
 async function askFor(
   v: Variable,
@@ -85,6 +103,7 @@ export async function resolve(
   wanted: (v: Variable) => string[],
   moment: Moment,
   signal: AbortSignal,
+  keepsUnknown: (v: Variable) => boolean = () => false,
 ): Promise<Resolved> {
   const values: Record<string, Value> = Object.create(null) as Record<string, Value>,
     options: Record<string, Option[]> = {},
@@ -109,7 +128,7 @@ export async function resolve(
       }
     }
     options[v.name] = list;
-    values[v.name] = choose(v, list, wanted(v));
+    values[v.name] = choose(v, list, wanted(v), keepsUnknown(v));
   }
   return { values, options, faults, cut };
 }
@@ -121,14 +140,21 @@ export function useValues(d: Dashboard): Loaded<Resolved> {
     tenant = param('tenant');
   const key = useMemo(() => JSON.stringify(d.variables), [d.variables]);
   return useAsk(
-    (s) => {
-      const { fromMs, toMs } = range.peek();
-      return resolve(
+    async (s) => {
+      const { fromMs, toMs } = range.peek(),
+        replaces = hasChosen;
+      const resolved = await resolve(
         d.variables,
         wantedOf,
         { fromMs, toMs, stepMs: 60_000, scrapeMs: scrapeOf(''), title: d.title },
         s,
+        (v) => !replaces && `var-${v.name}` in place.peek().params,
       );
+      if (replaces && !s.aborted) {
+        hasChosen = false;
+        updateUrl(d.variables, resolved.values);
+      }
+      return resolved;
     },
     [key, chosen, time, tenant],
   ).value;
