@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import urllib.parse
 from typing import Any, Callable, Iterator, Optional
 
 from harness import BINARY, STALE, Server, check, until
@@ -199,9 +200,13 @@ def every_15_s(labels: dict[str, str], from_s: int, to_s: int, value: float = 1)
 
 @contextlib.contextmanager
 def prometheus_with(server: Server, external_labels: str) -> Iterator[str]:
-    """`server` as a Prometheus with these external labels. Its remote read does not add them."""
+    """`server` as a Prometheus 2 with these external labels. Its remote read does not add them."""
     config = json.dumps({"status": "success", "data": {"yaml": f"global:\n  external_labels: {external_labels}\n"}})
-    with proxy(server, lambda _: None, {"/api/v1/status/config": config.encode()}) as address:
+
+    def reject_quoted_names(path: str) -> Optional[int]:
+        return 400 if '{"' in urllib.parse.unquote(path) else None
+
+    with proxy(server, reject_quoted_names, {"/api/v1/status/config": config.encode()}) as address:
         yield address
 
 

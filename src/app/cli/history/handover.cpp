@@ -2,6 +2,7 @@
 
 #include "base/plural.h"
 #include "http/url.h"
+#include "query/promql/print.h"
 
 #include <fmt/ranges.h>
 
@@ -84,7 +85,7 @@ Result<std::set<std::string>> reporting_hosts(const TimeWindows::GetJson& get, s
 }  // namespace
 
 Result<bool> Handover::receives_label(const Servers& servers, model::Label label) {
-    const std::string selector = fmt::format("up{{{:?}={:?}}}", label.name, label.value);
+    const std::string selector = fmt::format("up{{{}={:?}}}", promql::print_label_name(label.name), label.value);
     const std::string path = "/api/v1/labels?" + selection_params({0, OPEN_END_MS}, {selector});
     if (TRY(servers.belfry(path)).get("data").size() == 0) return false;
     return TRY(servers.source(path)).get("data").size() == 0;
