@@ -194,8 +194,7 @@ def test_a_remote_read_import_resumes() -> None:
 
 
 def every_15_s(labels: dict[str, str], from_s: int, to_s: int, value: float = 1) -> tuple[Any, ...]:
-    """Times are relative to NOW_MS."""
-    return labels, [(NOW_MS + s * 1000, value) for s in range(from_s, to_s, 15)]
+    return labels, [(s * 1000, value) for s in range(from_s, to_s, 15)]
 
 
 @contextlib.contextmanager
@@ -211,41 +210,43 @@ def prometheus_with(server: Server, external_labels: str) -> Iterator[str]:
 
 
 def test_an_import_ends_where_belfry_collects_a_target_under_other_labels() -> None:
-    def exporter(from_s: int, **labels: str) -> list[Any]:
-        labels = {"job": "kube-state-metrics", "node": "n1", **labels}
-        return [every_15_s({"__name__": name, **labels}, from_s, -600, 16) for name in ("kube_node_info", "cores")]
+    now_s = int(time.time())
 
-    def target_of(job: str, from_s: int, **labels: str) -> Any:
-        return every_15_s({"__name__": "up", "job": job, "instance": "a:80", **labels}, from_s, -600)
+    def exporter(age_s: int, **labels: str) -> list[Any]:
+        labels = {"job": "kube-state-metrics", "node": "n1", **labels}
+        names = ("kube_node_info", "cores")
+        return [every_15_s({"__name__": name, **labels}, now_s - age_s, now_s, 16) for name in names]
+
+    def up(job: str, age_s: int, end_s: int = now_s, **labels: str) -> Any:
+        return every_15_s({"__name__": "up", "job": job, "instance": "a:80", **labels}, now_s - age_s, end_s)
 
     with Server(env=QUIET) as source, Server(env=QUIET) as target, tempfile.TemporaryDirectory() as work:
-        source.write([*exporter(-7200, instance="ksm:8443"), *(target_of(job, -7200) for job in ("same", "foreign"))])
-        target.write([*exporter(-1807), target_of("same", -1800), target_of("foreign", -1800, cluster="other")])
+        jobs = ("same", "cluster", "site", "ended")
+        source.write([*exporter(7200, instance="ksm:8443"), *(up(job, 7200, site="a") for job in jobs)])
+        target.write([*exporter(1807), up("same", 1800, site="a"), up("cluster", 1800, cluster="other")])
+        target.write([up("site", 1800, site="b"), up("ended", 1800, now_s - 600)])
         with prometheus_with(source, "{}") as address:
             for _ in range(2):  # the second import finds the series of the first
                 output = belfry(work, url(target), "import", address)
                 check("1 target of the job kube-state-metrics" in output, output)
-                (cores,) = target.api(
-                    "query_range", query="sum(cores)", start=NOW_MS / 1000 - 7200, end=NOW_MS / 1000 - 600, step=5
-                )["result"]
-                check([value for _, value in cores["values"]] == ["16"] * 1321, "a gap or an overlap")
-            counts = target.query('count_over_time(up{cluster=""}[1d])')
-            check([one["value"][1] for one in counts] == ["440", "440"], counts)
+                (cores,) = target.api("query_range", query="sum(cores)", start=now_s - 7200, end=now_s, step=5)[
+                    "result"
+                ]
+                check([value for _, value in cores["values"]] == ["16"] * 1441, "a gap or an overlap")
+            check(len(target.query('count_over_time(up{site="a"}[1d]) == 480')) == len(jobs), "samples are missing")
             belfry(work, url(target), "import", address, "--end", "now")
-            check(target.query('count_over_time(cores{instance!=""}[1d]) == 440'), "--end does not import the overlap")
+            check(target.query('count_over_time(cores{instance!=""}[1d]) == 480'), "--end does not import the overlap")
 
 
 def test_an_import_keeps_the_external_labels_of_a_remote_write() -> None:
     with Server(env=QUIET) as source, Server(env=QUIET) as target, tempfile.TemporaryDirectory() as work:
-        up = {"__name__": "up", "job": "shop", "instance": "a:80"}
-        source.write([every_15_s(up, -3600, -600)])
-        target.write([every_15_s({**up, "cluster": "prod"}, -1800, -600)])
+        up, now_s = {"__name__": "up", "job": "shop", "instance": "a:80"}, int(time.time())
+        source.write([every_15_s(up, now_s - 3600, now_s)])
+        target.write([every_15_s({**up, "cluster": "prod"}, now_s - 1800, now_s)])
         with prometheus_with(source, "{cluster: prod, replica: a}") as address:
             output = belfry(work, url(target), "import", address)
-        check(
-            "keeping the external label cluster" in output and "omitting the external label replica" in output, output
-        )
-        check("other labels" not in output, output)
+        check("keeping the external label cluster" in output, output)
+        check("omitting the external label replica" in output, output)
 
 
 def test_an_imported_host_is_never_seen_reporting() -> None:

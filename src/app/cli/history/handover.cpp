@@ -16,19 +16,11 @@ constexpr int64_t COMPARED_MS = 30 * 86'400'000LL;
 /// A few series of each target. Belfry's host collector and object state are no scrape targets, and so need more than `up`.
 constexpr const char* TARGET_SERIES = R"({__name__=~"up|node_load1|kube_node_info"})";
 
-Result<std::vector<model::Labels>> list_series(const TimeWindows::GetJson& get,
-                                               const std::string& selector,
-                                               model::TimeRange range) {
-    const JsonView data = TRY(get("/api/v1/series?" + selection_params(range, {selector}))).get("data");
-    std::vector<model::Labels> out;
-    for (size_t i = 0; i < data.size(); ++i) {
-        const JsonView series = data.at(i);
-        model::LabelsBuilder labels;
-        for (const std::string& name : series.keys())
-            labels.set(name, series.string_or(name, ""));
-        out.push_back(labels.build());
-    }
-    return out;
+model::Labels labels_of_json(const JsonView& object) {
+    model::LabelsBuilder out;
+    for (const std::string& name : object.keys())
+        out.set(name, object.string_or(name, ""));
+    return out.build();
 }
 
 Result<JsonView> instant_vector(const TimeWindows::GetJson& get, const std::string& query) {
@@ -49,14 +41,14 @@ model::Labels with_external_labels(model::LabelsView series, const ingest::scrap
     return out.build();
 }
 
-/// Other clusters may have the same jobs and instances.
-bool is_of_other_cluster(model::LabelsView own, model::LabelsView source, const ingest::scrape::TextPairs& external) {
-    const auto differs = [&](std::string_view name, std::string_view value) {
-        return !own.get(name).empty() && own.get(name) != (source.get(name).empty() ? value : source.get(name));
-    };
-    const auto cluster = std::ranges::find(external, "cluster", [](const auto& label) { return label.first; });
-    return (cluster == external.end() && differs("cluster", "")) ||
-           std::ranges::any_of(external, [&](const auto& label) { return differs(label.first, label.second); });
+/// Other sites may have the same jobs and instances. They differ in a label that both series have, or in `cluster`.
+bool is_of_other_site(model::LabelsView own, model::LabelsView source) {
+    for (const model::Label& label : own) {
+        const std::string_view value = source.get(label.name);
+        if (value != label.value && label.name != "instance" && (!value.empty() || label.name == "cluster"))
+            return true;
+    }
+    return false;
 }
 
 /// The time of the first sample of `own`. `imported` may have more labels, and must not match.
@@ -95,22 +87,25 @@ Result<Handover> Handover::find(const Servers& servers, const ExternalLabels& la
     Handover out;
     const std::set<std::string> monitored = TRY(reporting_hosts(servers.belfry, "2m"));
     out.has_unmonitored_hosts_ = !std::ranges::includes(monitored, TRY(reporting_hosts(servers.source, "5m")));
-    const model::TimeRange range{now_ms - COMPARED_MS, now_ms + 1};
-    const std::vector<model::Labels> own_series = TRY(list_series(servers.belfry, TARGET_SERIES, range));
-    if (own_series.empty()) return out;
+    // Only current series, because those that have ended may come from an earlier import.
+    const JsonView own_series = TRY(instant_vector(servers.belfry, TARGET_SERIES));
+    if (own_series.size() == 0) return out;
+    const std::string params = selection_params({now_ms - COMPARED_MS, now_ms + 1}, {TARGET_SERIES});
+    const JsonView source_series = TRY(servers.source("/api/v1/series?" + params)).get("data");
     std::multimap<std::string, model::Labels> imported;
     std::set<std::string> imported_bytes;
-    for (const model::Labels& series : TRY(list_series(servers.source, TARGET_SERIES, range))) {
-        model::Labels written = with_external_labels(series.view(), labels.kept);
+    for (size_t i = 0; i < source_series.size(); ++i) {
+        const model::Labels written = with_external_labels(labels_of_json(source_series.at(i)).view(), labels.kept);
         imported_bytes.insert(written.bytes());
-        imported.emplace(measured_by(series.view()), std::move(written));
+        imported.emplace(measured_by(written.view()), written);
     }
-    for (const model::Labels& own : own_series) {
+    for (size_t i = 0; i < own_series.size(); ++i) {
+        const model::Labels own = labels_of_json(own_series.at(i).get("metric"));
         if (imported_bytes.contains(own.bytes())) continue;
         const auto [begin, end] = imported.equal_range(measured_by(own.view()));
         for (auto entry = begin; entry != end; ++entry) {
             const model::LabelsView source = entry->second.view();
-            if (is_of_other_cluster(own.view(), source, labels.all)) continue;
+            if (is_of_other_site(own.view(), with_external_labels(source, labels.all).view())) continue;
             const std::optional<int64_t> first_ms = TRY(first_sample_ms(servers.belfry, own.view(), source));
             if (!first_ms) continue;
             const std::pair<std::string, std::string> target(source.get("job"), source.get("instance"));

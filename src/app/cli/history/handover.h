@@ -25,7 +25,7 @@ class Handover {
 
     /// Whether Belfry's targets have an external label that the source does not store, as after a remote write.
     [[nodiscard]] static Result<bool> receives_label(const Servers& servers, model::Label label);
-    /// Compares the targets that both servers have had in the 30 days before `now_ms`.
+    /// Compares Belfry's current targets with those that the source has had in the 30 days before `now_ms`.
     [[nodiscard]] static Result<Handover> find(const Servers& servers, const ExternalLabels& labels, int64_t now_ms);
 
     /// When Belfry began to collect the target of a source series under other labels. Later samples would count twice.
