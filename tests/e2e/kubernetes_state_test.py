@@ -1,11 +1,12 @@
 """Kubernetes object state and events against a mock API server."""
 import re
-import subprocess
+import tempfile
+import time
 
 from cluster_test import Cluster
 from events_test import attributes, expect, now_ms, read, titles
 from harness import Server, check
-from history_test import PROGRAM, url
+from history_test import QUIET, belfry, every_15_s, url
 from insights_test import post
 from kubernetes_mock import Json, MockCluster, api_object, cluster_event, replica_set, running_pod, timestamp
 from kubernetes_rig import until
@@ -119,6 +120,21 @@ def test_an_exporter_replaces_the_state_while_it_is_up() -> None:
         check(all("/namespaces/shop/" in path for path in api.paths), api.paths)
 
 
+def test_an_imported_exporter_does_not_replace_the_state() -> None:
+    with MockCluster() as api, Server(env=api.env()) as server, Server(env=QUIET) as old:
+        api.put("nodes", api_object("n1"))
+        api.put("pods", running_pod("a", ""))
+        selector = '{__name__=~"kube_(node|pod)_info"}'
+        expect(lambda: len(server.query(selector)), 2)
+        now_s, exporter = int(time.time()), {"instance": "10.0.0.1:8443", "service": "kube-state-metrics"}
+        own = server.query(selector)
+        old.write([every_15_s({**one["metric"], **exporter}, now_s - 599, now_s + 2) for one in own])
+        with tempfile.TemporaryDirectory() as work:
+            belfry(work, url(server), "import", url(old))
+        check(len(server.query(selector + "[1h]")) == 4, "the history is missing")
+        check([one["metric"] for one in server.query(selector)] == [one["metric"] for one in own], "a second exporter")
+
+
 def test_events_are_searchable_and_only_changes_reach_the_service() -> None:
     with MockCluster() as api, Server(env=api.env()) as server:
         first = api.put("replicasets", replica_set("cart", 1))
@@ -223,7 +239,7 @@ def test_stock_alerts_add_no_second_alarm_and_watchdog_is_no_failure() -> None:
         check("Job has failed" in str(stock), stock)
         check(server.query('ALERTS{alertname="KubeJobFailed",alertstate="firing"}'), "the rule's state has changed")
         check(set(alarms(state="ALARM", control_alerts="false")) == {"Job has failed"}, alarms(state="ALARM"))
-        listed = subprocess.check_output([PROGRAM, "alarms", "list", "--url", url(server)], text=True)
+        listed = belfry(".", url(server), "alarms", "list")
         check("Job has failed" in listed and "Watchdog" not in listed, listed)
         incidents = until("the incident", lambda: read(server, "incidents")["incidents"])
         check("Watchdog" not in str(incidents), "Watchdog has opened an incident")
