@@ -1,6 +1,5 @@
 """Topics over HTTP and the Kafka protocol: producers, consumer groups, transactions and compaction."""
 import collections
-import contextlib
 import glob
 import random
 import subprocess
@@ -23,6 +22,7 @@ LISTS = ["topics", "groups", "transactions", "topics/ledger/transactions", "topi
     f"topics/{topic['name']}/records" for topic in TOPICS
 ]
 STATE_KEYS = 20
+GROUP_RECORDS, GROUP_EXIT_S = 20, 30
 
 
 def input_file(lines):
@@ -98,14 +98,21 @@ class Topics(Workload):
         # -E: keep retrying while brokers are down.
         command = ["kcat", "-b", brokers, "-E", "-q", "-m", str(start_s), "-X", "reconnect.backoff.max.ms=500"]
         pipes = dict.fromkeys(("stdout", "stderr"), subprocess.PIPE)
-        deadline = time.monotonic() + DEADLINE_S
+        deadline, exit_by = time.monotonic() + DEADLINE_S, time.monotonic() + GROUP_EXIT_S
         with input_file(lines) as file, subprocess.Popen(
             [*command, *arguments], stdin=file, text=True, **pipes
         ) as process:
             while True:
-                with contextlib.suppress(subprocess.TimeoutExpired):
+                try:
                     output, errors = process.communicate(timeout=BACKOFF_S)
                     break
+                except subprocess.TimeoutExpired as running:
+                    printed = (running.output or b"").decode().splitlines()
+                if len(printed) < GROUP_RECORDS:
+                    exit_by = time.monotonic() + GROUP_EXIT_S
+                elif time.monotonic() > exit_by:
+                    process.kill()  # with librdkafka 2.8, kcat can hang after it has left its group
+                    return printed
                 if "-G" in arguments and self.clients.stopping.is_set():
                     process.kill()  # the producers have stopped, so it may never get enough records
                     return None
@@ -136,7 +143,7 @@ class Topics(Workload):
         """Two of these jobs join and leave the same group, which keeps it rebalancing."""
         # With -e instead of -c, kcat may never exit after a rebalance.
         settings = ("-X", "auto.offset.reset=earliest", "-X", "heartbeat.interval.ms=200")
-        self.consumed.update(self.kcat("-G", "workers", "-c", "20", *settings, "kafka") or ())
+        self.consumed.update(self.kcat("-G", "workers", "-u", "-c", str(GROUP_RECORDS), *settings, "kafka") or ())
 
     def records(self, node, topic):
         """All committed records of a topic."""
