@@ -23,14 +23,31 @@ OLD_HOMES = [
 ]
 
 
+Symbol = collections.namedtuple("Symbol", "name version section kind size address is_weak")
+
+
 def dynamic_symbols(path, prefix):
-    """(name, version, section, type, size) of each dynamic symbol."""
     out = subprocess.run([prefix + "objdump", "-T", path], capture_output=True, text=True, check=True).stdout
     for line in out.splitlines():
-        m = re.match(r"[0-9a-f]{16} (.{7}) (\S+)\t([0-9a-f]{16}) (?:\((\S+)\)|\s?(\S+))?\s+(?:0x\S+ )?(\S+)$", line)
+        m = re.match(r"([0-9a-f]{16}) (.{7}) (\S+)\t([0-9a-f]{16}) (?:\((\S+)\)|\s?(\S+))?\s+(?:0x\S+ )?(\S+)$", line)
         if m:
-            kind, section, size, old, new, name = m.groups()
-            yield name, old or new or "", section, "object" if "O" in kind else "function", int(size, 16)
+            address, flags, section, size, old, new, name = m.groups()
+            kind = "object" if "O" in flags else "function"
+            yield Symbol(name, old or new or "", section, kind, int(size, 16), address, "w" in flags)
+
+
+def assembly(symbols):
+    """Variables keep their aliases. A program copies `environ`, and libc sets `__environ`, which must be the same copy."""
+    places = collections.defaultdict(list)
+    for i, symbol in enumerate(symbols):
+        places[symbol.address if symbol.kind == "object" else i].append((f"s{i}", symbol))
+    for aliases in places.values():
+        is_variable = aliases[0][1].kind == "object"
+        yield ".data\n.balign 16\n" if is_variable else ".text\n"
+        for label, symbol in aliases:
+            yield f".{'weak' if is_variable and symbol.is_weak else 'globl'} {label}\n.type {label}, @{symbol.kind}\n"
+            yield f".size {label}, {max(symbol.size, 1)}\n{label}:\n.symver {label}, {symbol.name}@@{symbol.version}, remove\n"
+        yield f".zero {max(1, *(symbol.size for _, symbol in aliases)) if is_variable else 1}\n"
 
 
 def number(version):
@@ -54,29 +71,24 @@ def check(program, prefix):
 
 def main(directory, prefix):
     os.makedirs(directory, exist_ok=True)
-    stubs = collections.defaultdict(list)  # library -> (name, version, type, size)
+    stubs = collections.defaultdict(list)  # by library
     for library in ("libc.so.6", "libm.so.6"):
         known = collections.defaultdict(list)
         path = subprocess.check_output([prefix + "gcc", f"-print-file-name={library}"], text=True).strip()
-        for name, version, section, kind, size in dynamic_symbols(path, prefix):
-            if section not in ("*UND*", "*ABS*") and number(version) and number(version)[:2] <= NEWEST:
-                known[name].append((number(version), version, kind, size))
+        for symbol in dynamic_symbols(path, prefix):
+            version = number(symbol.version)
+            if symbol.section not in ("*UND*", "*ABS*") and version and version[:2] <= NEWEST:
+                known[symbol.name].append(symbol)
         for name, versions in known.items():
-            _, version, kind, size = max(versions)
             home = library
             if library == "libc.so.6":
                 home = next((where for pattern, where in OLD_HOMES if re.match(pattern, name)), library)
-            stubs[home].append((name, version, kind, size))
+            stubs[home].append(max(versions, key=lambda symbol: number(symbol.version)))
     for library, symbols in stubs.items():
         stem = os.path.join(directory, library.split(".so")[0])
         with open(stem + ".s", "w") as out:
-            for i, (name, version, kind, size) in enumerate(symbols):
-                place = ".text" if kind == "function" else ".data"
-                out.write(
-                    f"{place}\n.globl s{i}\n.type s{i}, @{kind}\n.size s{i}, {max(size, 1)}\ns{i}: .zero {max(size, 1) if kind == 'object' else 1}\n"
-                )
-                out.write(f".symver s{i}, {name}@@{version}\n")
-        versions = sorted({v for _, v, *_ in symbols}, key=number)
+            out.writelines(assembly(symbols))
+        versions = sorted({symbol.version for symbol in symbols}, key=number)
         with open(stem + ".map", "w") as out:
             out.write("".join(f"{v} {{ }};\n" for v in versions))
         subprocess.run(

@@ -35,7 +35,8 @@ def main_job(program, config, folder):
     harness.BINARY = program
     data = os.path.join(folder, "data")
     for start in (1, 2):
-        with Server("--config", config, data=data) as s:
+        with Server("--config", config, data=data, env={"BELFRY_SERVER__RETENTION": "7d"}) as s:
+            check(s.api("status/runtimeinfo")["storageRetention"] in ("7d", "1w"), "the environment is ignored")
             status, body, _ = s.request("POST", "/api/v1/import/prometheus", f'jobs{{start="{start}"}} {start}\n')
             check(status == 204, f"{status} {body}")
             check(len(s.query("jobs")) == start, "what was sent before the restart is there")
