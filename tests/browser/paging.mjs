@@ -219,7 +219,7 @@ async function servicesOnHome({ browser, server }) {
   const front = p.getByRole('link', { name: /\bfront$/ }),
     row = p.getByRole('region', { name: 'Services' }).getByRole('row').filter({ has: front });
   await row.locator('td.c-alarm').waitFor();
-  assert.match(await row.innerText(), /[1-9][\d.]*\s%\s+(39|40)[\d.]*\sms/);
+  assert.match(await row.innerText(), /[1-9][\d.]*\s%\s+(3[89]|4[012])[\d.]*\sms/); // 40 ms, estimated from buckets
   await picture(p, 'home-services');
   await row.getByRole('link').click();
   await p.waitForURL(/\/services\/front/);

@@ -22,7 +22,7 @@ PLANTED = "plantedsecret"
 
 
 def run(*words, **options):
-    return subprocess.run([BINARY, *words], capture_output=True, timeout=120, **options)
+    return subprocess.run([os.path.abspath(BINARY), *words], capture_output=True, timeout=120, **options)
 
 
 def build():
