@@ -159,6 +159,17 @@ bool is_database_info(std::string_view text, size_t at) {
     return rest.starts_with("LOG:  ") || (rest.starts_with("Note] ") && at > 0 && text[at - 1] == '[');
 }
 
+/// Whether the word in [begin, end) is the level of a web server's error log: nginx's `[alert]`, Apache's `[core:notice]`.
+bool is_bracketed_level(std::string_view text, size_t begin, size_t end) {
+    const size_t open = text.substr(0, begin).find_last_of("[ ");
+    if (open == std::string_view::npos || text[open] != '[' || !text.substr(end).starts_with(']')) return false;
+    // Only a timestamp precedes it, which ends in a digit or in a bracket.
+    const bool follows_time =
+        open == 0 || (open >= 2 && text[open - 1] == ' ' &&
+                      (is_digit(text[open - 2]) || text[open - 2] == ']' || text[open - 2] == 'Z'));
+    return (follows_time || text.substr(0, open) == "nginx: ") && (open + 1 == begin || text[begin - 1] == ':');
+}
+
 /// Whether the word in [begin, end) is a key, or belongs to a path, a URL or the name of a package.
 bool is_part_of_name(std::string_view text, size_t begin, size_t end, bool is_capitals) {
     const std::string_view after = text.substr(end);
@@ -238,7 +249,10 @@ FoundLevel find_level(std::string_view text) {
             }
             const bool is_capitals = is_in_capitals(word);
             const bool is_named = rest.data() == behind_name;
-            if (!is_named && (!first.level.empty() || (known->is_everyday && !is_capitals))) continue;
+            if (!is_named && !first.level.empty()) continue;
+            const bool is_marked =
+                is_capitals || (begin < BITS && is_bracketed_level(text, word_begin, word_begin + word.size()));
+            if (!is_named && known->is_everyday && !is_marked) continue;
             if (is_part_of_name(text, word_begin, word_begin + word.size(), is_capitals || is_named)) continue;
             if (is_named) {
                 if (!is_quoted_name) return {known->level, true};
@@ -246,7 +260,7 @@ FoundLevel find_level(std::string_view text) {
                 continue;
             }
             if (!is_capitals && is_negated(text.substr(0, word_begin))) continue;
-            first = {known->level, is_capitals && begin < BITS};
+            first = {known->level, is_marked && begin < BITS};
         }
     }
     return first;

@@ -11,7 +11,7 @@ namespace belfry::ingest {
 [[nodiscard]] std::string_view level_of_value(std::string_view value);
 
 /// The level that a logger has stated in a line: after a name like `level`, as the prefix of a known format, or in capitals
-/// near the start.
+/// or brackets near the start.
 [[nodiscard]] std::string_view stated_level(std::string_view text);
 
 /// The level that a line tells in its first 256 bytes: the stated one, else the first word that is one. Words that are part of

@@ -1,5 +1,6 @@
 #include "ingest/syslog/decode.h"
 
+#include "base/ascii.h"
 #include "ingest/logs/level.h"
 
 #include <array>
@@ -214,6 +215,7 @@ bool read_tag(std::string_view text, Message& out) {
 std::string_view skip_to_time(std::string_view text, LineClock& clock, int64_t now_ns, Message& out) {
     constexpr int PARTS_MAX = 3;
     std::string_view rest = text;
+    if (out.priority) skip_blanks(rest);  // HP and Aruba switches write one after the priority
     std::string_view host;
     for (int part = 0; part <= PARTS_MAX; ++part) {
         const bool unset = rest.starts_with('*') || rest.starts_with('.');
@@ -273,6 +275,21 @@ bool read_program(std::string_view text, Message& out) {
            (!text.empty() && is_digit(text[0]) && text.find(": ") < text.find(' ') && read_late_mnemonic(text, out));
 }
 
+/// A program that follows the repeated host name (UniFi gateways, relays), or the event ID of an HP or Aruba switch:
+/// `00076 ports: text`.
+bool read_late_program(std::string_view host, std::string_view text, Message& out) {
+    constexpr size_t EVENT_ID_DIGITS = 5;
+    const std::string_view word = take_word(text);
+    const bool is_event_id = word.size() == EVENT_ID_DIGITS && word[0] == '0' && std::ranges::all_of(word, is_digit);
+    const auto short_name = [](std::string_view name) { return name.substr(0, name.find('.')); };
+    const bool is_host = equals_ignoring_case(word, host) || equals_ignoring_case(word, short_name(host)) ||
+                         equals_ignoring_case(short_name(word), host);
+    skip_blanks(text);
+    if (!(is_event_id || is_host) || !may_be_host(host) || !read_program(text, out)) return false;
+    if (is_event_id) out.id = word;
+    return true;
+}
+
 void read_old_form(std::string_view text, LineClock& clock, int64_t now_ns, Message& out) {
     out.text = text;
     if (text.starts_with("date=")) return read_pairs(text, clock, now_ns, out);
@@ -297,7 +314,7 @@ void read_old_form(std::string_view text, LineClock& clock, int64_t now_ns, Mess
     if (behind.empty() || host.ends_with(':')) return;
     if (behind.starts_with(": ")) behind.remove_prefix(2);
     skip_blanks(behind);
-    const bool has_program = read_program(behind, out);
+    const bool has_program = read_program(behind, out) || read_late_program(host, behind, out);
     if (!has_program && !may_be_host(host)) return;
     out.host = host;
     if (!has_program) out.text = behind;
@@ -311,8 +328,10 @@ Message decode(std::string_view bytes, LineClock& clock, int64_t now_ns) {
     if (bytes.starts_with(BYTE_ORDER_MARK)) bytes.remove_prefix(BYTE_ORDER_MARK.size());
     Message out;
     out.priority = take_priority(bytes);
-    if (out.priority && bytes.starts_with("1 ") && has_new_header(bytes.substr(2)))
-        read_new_form(bytes.substr(2), clock, now_ns, out);
+    std::string_view header = bytes;
+    skip_blanks(header);
+    if (out.priority && header.starts_with("1 ") && has_new_header(header.substr(2)))
+        read_new_form(header.substr(2), clock, now_ns, out);
     else
         read_old_form(bytes, clock, now_ns, out);
     return out;

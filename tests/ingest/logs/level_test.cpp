@@ -45,7 +45,15 @@ TEST_CASE("a line tells its level") {
         {"Setting up libgpg-error0:amd64", ""},
         {R"({"ok":true,"error":null})", ""},
         {"done err=nil", ""},
+        // web servers
+        {"2026/03/14 09:15:07 [alert] 7#7: worker process 9 exited on signal 11", "fatal"},
+        {"2026/03/14 09:15:07 [notice] 7#7: reopening the error log", "info"},
+        {"nginx: [alert] could not open error log file", "fatal"},
+        {"[Sat Mar 14 09:15:07.123456 2026] [mpm_event:notice] [pid 1] resuming", "info"},
+        {"[2026-03-14 09:15:07.123] [shop] [trace] enter", "trace"},
         // everyday words
+        {"mail with subject [alert] sent", ""},
+        {"counts[alert] is 0", ""},
         {"price alert sent", ""},
         {"all is fine", ""},
         {"stack trace follows: error", "error"},

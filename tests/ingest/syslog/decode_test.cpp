@@ -78,6 +78,12 @@ TEST_CASE("words, zones, years and sequence numbers become neither host nor prog
         {"fw 4711: link is up", "fw||||4711: link is up"},
         {"fw rule=5: dropped", "fw||||rule=5: dropped"},
         {"fw 123456789012[7]: x", "fw|123456789012|7||x"},
+        {"Gate Gate dnsmasq-dhcp[31]: x", "Gate|dnsmasq-dhcp|31||x"},
+        {"gate.example.org Gate kernel: x", "gate.example.org|kernel|||x"},
+        {"gate gate is open", "gate||||gate is open"},
+        {"gate other words: x", "gate||||other words: x"},
+        {"10.0.0.2 00076 ports: x", "10.0.0.2|ports||00076|x"},
+        {"fw 12000 packets: dropped", "fw||||12000 packets: dropped"},
         {"sw %LINK-I-Up: gi1", "sw|LINK||Up|%LINK-I-Up: gi1"},
         {"sw 45: *Mar  1 18:48:50: %SYS-5-CONFIG_I: x", "sw|SYS||CONFIG_I|45: *Mar  1 18:48:50: %SYS-5-CONFIG_I: x"},
         {"ap 784558aabbcc,U6-Lite-6.5.28+14491: hostapd[9]: x", "ap|hostapd|9||x"},
@@ -88,6 +94,11 @@ TEST_CASE("words, zones, years and sequence numbers become neither host nor prog
           "187|60|wlc|CAPWAP||ECHO_ERR|%CAPWAP-3-ECHO_ERR: x");
     CHECK(read("<187>12: RP/0/CPU0:Nov 22 11:59:00 UTC: ifmgr[2]: %PKT-LINK-3-UPDOWN : x")
               .starts_with("187|||PKT-LINK||UPDOWN|"));
+}
+
+TEST_CASE("spaces may follow the priority") {
+    CHECK(read("<14> Nov 22 11:59:00 sw app: x") == "14|60|sw|app|||x");
+    CHECK(read("<14> 1 2026-11-22T11:59:00Z sw app - - - x") == "14|60|sw|app|||x");
 }
 
 TEST_CASE("odd priorities are taken as far as they mean something") {
