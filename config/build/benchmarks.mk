@@ -81,6 +81,11 @@ bench: deps
 	@for b in $(if $(B),$(filter-out idle,$(B)),$(BENCHES)); do build/release/bench-$$b || exit 1; done
 	@$(if $(filter idle,$(or $(B),idle)),BELFRY=build/release/belfry python3 tests/bench/peers/idle.py 30)
 
+## bench-idle: disk writes, wake-ups, memory and uplink of an idle server and both agent modes; needs root (BELFRY=path, ARGS=--help)
+.PHONY: bench-idle
+bench-idle: $(if $(BELFRY),,release)
+	@BELFRY=$(or $(BELFRY),build/release/belfry) python3 -B tests/bench/idle_footprint.py $(ARGS)
+
 ## bench-libraries: our protobuf reader and hash table beside packaged ones
 .PHONY: bench-libraries
 LIBRARY_PACKAGES := libprotozero-dev robin-map-dev libabsl-dev
