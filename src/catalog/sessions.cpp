@@ -170,6 +170,19 @@ Status Sessions::flush() {
             session.last_used_ms = std::min(session.last_used_ms, now_ms);
         sessions = sessions_;
     }
+    // Only the last use of a session changes. A login omits its client's row, and a logout leaves it behind.
+    constexpr std::string_view SAVED_SQL =
+        "SELECT digest, iif(address IS NULL, -1, last_used_ms) FROM sessions LEFT JOIN session_clients USING(digest) "
+        "UNION ALL SELECT digest, -1 FROM session_clients WHERE digest NOT IN (SELECT digest FROM sessions)";
+    size_t rows = 0;
+    size_t current_rows = 0;
+    TRY(catalog_.db_.query(SAVED_SQL, {}, [&](const Row& row) {
+        Digest key;
+        const auto found = row.digest(0, &key) ? sessions.find(key) : sessions.end();
+        ++rows;
+        if (found != sessions.end() && found->second.last_used_ms == row.integer(1)) ++current_rows;
+    }));
+    if (rows == sessions.size() && current_rows == rows) return {};
     auto transaction = TRY(Transaction::begin(catalog_.db_));
     if (auto done = catalog_.db_.execute("DELETE FROM sessions; DELETE FROM session_clients"); !done.ok()) return done;
     for (const auto& [key, session] : sessions) {

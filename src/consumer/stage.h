@@ -19,6 +19,8 @@ class Stage {
     [[nodiscard]] virtual queue::ConsumerPolicy policy() const { return queue::ConsumerPolicy::must; }
     /// See `queue::ConsumerOptions::saves_cheaply`.
     [[nodiscard]] virtual bool saves_cheaply() const { return false; }
+    /// See `queue::ConsumerOptions::reads_unsynced`.
+    [[nodiscard]] virtual bool reads_unsynced() const { return false; }
     /// All records below are durable in the stage's own store. Asked at start (replay begins here) and after each
     /// batch.
     [[nodiscard]] virtual uint64_t stored_offset() const = 0;

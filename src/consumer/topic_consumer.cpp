@@ -3,14 +3,15 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/periodic.h"
 #include "consumer/shared_decoder.h"
 #include "consumer/stats.h"
 
 namespace belfry::consumer {
 namespace {
 
-constexpr int64_t POLL_MS = 1'000;               // an upper bound only: appends, stops and flushes wake the thread
-constexpr uint64_t POLL_BYTES_MAX = 4ULL << 20;  // of payload, between two looks at flush requests
+constexpr int64_t PROGRESS_CHECK_MS = 1'000;
+constexpr uint64_t POLL_BYTES_MAX = 4ULL << 20;        // of payload, between two looks at flush requests
 constexpr uint64_t SHARED_BYTES_MAX = POLL_BYTES_MAX;  // decoded about ten times as much
 constexpr int64_t WAIT_FOR_EVER_MS = 365LL * 86'400'000;
 constexpr int64_t FIRST_PAUSE_MS = 20;  // a busy database is free again soon
@@ -48,6 +49,7 @@ struct TopicConsumer::Impl {
     const Decoder decode;
     std::vector<std::unique_ptr<Slot>> slots;
     std::unique_ptr<SharedDecoder> decoder;  // from the start on
+    std::optional<Periodic> progress_check;
 
     mutable std::mutex mutex;  // guards what a slot says and what follows
     std::condition_variable changed;
@@ -130,7 +132,7 @@ struct TopicConsumer::Impl {
         if (slot.batch.empty()) {
             // A stage that comes back says so at once.
             Result<std::vector<queue::RecordPtr>> records =
-                slot.consumer->poll(slot.retry.failing() ? 0 : POLL_MS, POLL_BYTES_MAX);
+                slot.consumer->poll(slot.retry.failing() ? 0 : WAIT_FOR_EVER_MS, POLL_BYTES_MAX);
             if (!records.ok()) return try_later(slot, records.error());
             slot.batch = *std::move(records);
         }
@@ -193,6 +195,17 @@ struct TopicConsumer::Impl {
         return all();
     }
 
+    /// Stores also flush on other threads, and a failed flush is retried even if no record arrives.
+    void wake_for_progress() {
+        for (const auto& slot : slots) {
+            const uint64_t stored = slot->stage.stored_offset();
+            std::unique_lock lock(mutex);
+            const bool has_moved = stored != slot->status.stored;
+            lock.unlock();
+            if (has_moved || slot->consumer->flush_wanted()) slot->consumer->wake();
+        }
+    }
+
     void wake() {
         for (const auto& slot : slots) {
             if (slot->consumer) slot->consumer->wake();
@@ -228,11 +241,13 @@ Status TopicConsumer::start() {
                                                    .position = slot->next,
                                                    .keep_bytes = KEEP_BYTES,
                                                    .keep_ms = KEEP_MS,
-                                                   .saves_cheaply = slot->stage.saves_cheaply()}));
+                                                   .saves_cheaply = slot->stage.saves_cheaply(),
+                                                   .reads_unsynced = slot->stage.reads_unsynced()}));
     }
     m.decoder = std::make_unique<SharedDecoder>(m.decode, m.slots.size() > 1 ? SHARED_BYTES_MAX : 0);
     for (const auto& slot : m.slots)
         slot->thread = std::thread([&m, s = slot.get()] { m.run(*s); });
+    m.progress_check.emplace("consumer-check", PROGRESS_CHECK_MS, [&m] { m.wake_for_progress(); });
     return {};
 }
 
@@ -280,6 +295,7 @@ void TopicConsumer::stop() {
         impl_->changed.notify_all();
     }
     impl_->wake();
+    impl_->progress_check.reset();
     for (const auto& slot : impl_->slots)
         if (slot->thread.joinable()) slot->thread.join();
 }

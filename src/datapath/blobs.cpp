@@ -21,7 +21,7 @@ Result<store::Store*> Blobs::open_store(const std::string& directory) {
     const store::BlobStoreConfig& config = with.config.blob_store;
     writer_ = std::make_unique<ingest::haystack::BlobWriter>(
         with.clock, wal(), config.blob_bytes_max, TRY(ingest::haystack::BodySecrets::make(with.config.span_rules)));
-    store_ = TRY(store::BlobStore::open(with.files, with.clock,
+    store_ = TRY(store::BlobStore::open(store_files(), with.clock,
                                         {.directory = directory, .config = config, .origin = with.origin})
                      .context("open the blob store"));
     source_ = query::blob_source_of(*store_, [this] { settle(); });

@@ -34,7 +34,7 @@ Result<store::Store*> Logs::open_store(const std::string& directory) {
     writer_ = std::make_unique<ingest::LogWriter>(with.clock, wal(), with.config.logs,
                                                   TRY(ingest::LineSecrets::make(with.config.span_rules)));
     store_ = TRY(store::LogStore::open(
-        with.files, with.clock, {.directory = directory, .config = with.config.log_store, .origin = with.origin}));
+        store_files(), with.clock, {.directory = directory, .config = with.config.log_store, .origin = with.origin}));
     source_ = std::make_unique<query::LogStoreSource>(*store_, [this] { settle(); });
     if (with.config.monasca.log_metrics) counts_.emplace(count_sink_, wal(), store_->covered_offset());
     return store_.get();

@@ -54,8 +54,8 @@ Result<store::Store*> Metrics::open_store(const std::string& directory) {
     if (const ingest::SpanRulesConfig& rules = with.config.span_rules;
         !rules.secrets.empty() || !rules.secret_patterns.empty())
         secrets_ = std::make_shared<const ingest::LineSecrets>(TRY(ingest::LineSecrets::make(rules)));
-    store_ = TRY(
-        store::MetricStore::open(with.files, with.clock, {.dir = directory, .config = config_, .origin = with.origin}));
+    store_ = TRY(store::MetricStore::open(store_files(), with.clock,
+                                          {.dir = directory, .config = config_, .origin = with.origin}));
     return store_.get();
 }
 

@@ -7,6 +7,7 @@
 #include "consumer/topic_consumer.h"
 #include "datapath/layout.h"
 #include "datapath/scrub_schedule.h"
+#include "datapath/write_ahead_files.h"
 #include "ingest/metric_sink.h"
 #include "raft/leadership.h"
 #include "store/shelf/store.h"
@@ -63,6 +64,7 @@ class StoreComponent : public consumer::Stage {
 
     [[nodiscard]] std::string_view name() const final { return description_.consumer; }
     [[nodiscard]] uint64_t stored_offset() const override { return base_->covered_offset(); }
+    [[nodiscard]] bool reads_unsynced() const final { return true; }
     [[nodiscard]] Status flush() final { return base_->seal(); }
 
   protected:
@@ -96,6 +98,8 @@ class StoreComponent : public consumer::Stage {
 
     [[nodiscard]] const Environment& environment() const { return environment_; }
     [[nodiscard]] queue::Queue& wal() const { return wal_; }
+    /// The store must be opened on this file system.
+    [[nodiscard]] FileSystem& store_files() { return store_files_; }
     /// Before a deletion is recorded. Fails if a full disk could not apply it, which would block the consumer.
     [[nodiscard]] Status prepare_deletion();
     /// Returns when no query sees what the deletion record at this offset deletes.
@@ -112,6 +116,7 @@ class StoreComponent : public consumer::Stage {
 
     const Environment environment_;
     queue::Queue& wal_;
+    WriteAheadFiles store_files_{environment_.files, wal_};
     const Description description_;
     store::Store* base_ = nullptr;
     std::unique_ptr<consumer::TopicConsumer> consumer_;

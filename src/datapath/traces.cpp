@@ -35,7 +35,7 @@ Result<store::Store*> Traces::open_store(const std::string& directory) {
     writer_ = std::make_unique<ingest::SpanWriter>(with.clock, wal(), with.config.span,
                                                    TRY(ingest::SpanRules::make(with.config.span_rules)),
                                                    with.config.span_limits, sampling);
-    store_ = TRY(store::TraceStore::open(with.files, with.clock,
+    store_ = TRY(store::TraceStore::open(store_files(), with.clock,
                                          {.directory = directory, .config = config, .origin = with.origin}));
     source_ = std::make_unique<query::TraceStoreSource>(*store_, [this] { settle(); });
     return store_.get();

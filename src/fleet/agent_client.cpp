@@ -14,7 +14,6 @@ namespace {
 
 constexpr int64_t HEARTBEAT_MS_MIN = 100;
 constexpr int64_t HEARTBEAT_MS_MAX = 300'000;
-constexpr int64_t REGISTRATION_POLL_MS = 200;
 
 }  // namespace
 
@@ -87,7 +86,7 @@ Result<int64_t> AgentClient::send_heartbeat(http::FetchConnection& connection) {
     if (response.status == 404 || response.status == 405) return BACKOFF_MS_MAX;
     if (response.status != 200) return rejection_of(response);
     const JsonView json = TRY(JsonView::parse(response.body));
-    is_registered_ = true;
+    if (!is_registered_.exchange(true)) has_registered_.raise();
     if (parts_.acknowledge && !heartbeat.results.empty()) parts_.acknowledge(heartbeat.results.back().sequence);
     has_backlog_ = heartbeat.results.size() == HEARTBEAT_RESULTS_MAX;
     if (parts_.facts.runs_monitors) {
@@ -104,8 +103,13 @@ Result<int64_t> AgentClient::send_heartbeat(http::FetchConnection& connection) {
 void AgentClient::keep_channel() {
     Backoff backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX);
     for (int64_t pause_ms = 0; !stopping_.wait(pause_ms);) {
-        pause_ms = REGISTRATION_POLL_MS;
-        if (!is_registered_) continue;
+        if (!is_registered_) {
+            pollfd flags[] = {{has_registered_.fd(), POLLIN, 0}, {stopping_.fd(), POLLIN, 0}};
+            ::poll(flags, 2, BACKOFF_MS_MAX);
+            has_registered_.clear();
+            pause_ms = 0;
+            continue;
+        }
         const int64_t began_ms = parts_.clock.monotonic_ms();
         const Status ended = serve_channel();
         report(channel_problem_, "script channel", ended.error().message);

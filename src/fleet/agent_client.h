@@ -65,6 +65,7 @@ class AgentClient {
     mutable std::mutex mutex_;  // guards both below
     std::string heartbeat_problem_;
     std::string channel_problem_;
+    EventFlag has_registered_;
     std::thread heartbeat_thread_;
     std::thread channel_thread_;
 };

@@ -26,6 +26,7 @@ class DeferringSink {
     [[nodiscard]] Result<WriteOutcome> write(const WireBatch& batch);
     /// Call regularly. At shutdown, batches that are still in the future are rejected.
     void retry_deferred(bool is_closing);
+    [[nodiscard]] bool has_deferred() const { return !deferred_.empty(); }
     void stop() { patience_.stop(); }
 
     static constexpr int64_t RETRY_MS = 5'000;

@@ -75,6 +75,8 @@ class SocketIntake {
 
     /// One thread: the next chunk; nothing within `wait_ms`, or when the doors are closed and all was taken.
     [[nodiscard]] std::optional<Chunk> next(int64_t wait_ms);
+    /// The wait of a receiver that holds nothing back.
+    static constexpr int64_t IDLE_WAIT_MS = 600'000;
     /// Sends bytes back to who sent a chunk, if he is still there. Any thread.
     void answer(const std::weak_ptr<net::Connection>& to, std::string bytes);
     /// No more comes in; what waits can be taken. Any thread but the loop's.

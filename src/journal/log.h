@@ -162,6 +162,8 @@ class Log {
     /// Returns when all up to and including `index` is safe under the log's policy, and lets readers see it. After an
     /// error nothing that was appended and not committed is in the log any more, or the log has failed.
     [[nodiscard]] virtual Status commit(uint64_t index) = 0;
+    /// Like `commit`, but the log may leave the sync to the next `commit`, which may repeat the index.
+    [[nodiscard]] virtual Status commit_lazily(uint64_t index) { return commit(index); }
     /// Takes back the blocks from `index` on, none of which is committed: their indexes and offsets are given again, and
     /// partitions that they declared are gone. A copy of the log does it when another leader has ordered other blocks.
     [[nodiscard]] virtual Status cut_from(uint64_t index) = 0;

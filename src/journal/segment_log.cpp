@@ -553,6 +553,12 @@ Status SegmentLog::commit(uint64_t index) {
     Impl& m = *impl_;
     if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     if (m.config.sync_policy == SyncPolicy::batch && m.unsynced) TRY(m.sync_now());
+    return commit_lazily(index);
+}
+
+Status SegmentLog::commit_lazily(uint64_t index) {
+    Impl& m = *impl_;
+    if (m.failed) return make_error(Code::unavailable, "the WAL has failed");
     if (m.config.sync_policy == SyncPolicy::interval && m.unsynced &&
         m.clock.monotonic_ms() - m.last_sync_ms >= m.config.sync_interval_ms)
         TRY(m.sync_now());
@@ -680,6 +686,8 @@ Status SegmentLog::forget_below(uint64_t index) {
         }
     }
     if (gone.empty()) return {};
+    // Lazily committed blocks, such as a consumer's offset, may be what made these segments obsolete.
+    if (m.config.sync_policy == SyncPolicy::batch && m.unsynced) TRY(m.sync_now());
     TRY(m.save_inventory());
     for (const auto& segment : gone) {
         for (const std::string& path : {segment->index_path(), segment->map_path()}) {

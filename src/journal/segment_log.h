@@ -74,6 +74,7 @@ class SegmentLog final : public Log {
 
     Result<std::vector<LogPosition>> append(std::span<const LogEntry> entries) override;
     Status commit(uint64_t index) override;
+    Status commit_lazily(uint64_t index) override;
     Status cut_from(uint64_t index) override;
     uint32_t term() const override;
     Result<LogSlice> read(const ReadFrom& from) const override;

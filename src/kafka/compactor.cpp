@@ -8,8 +8,6 @@
 #include "kafka/stats.h"
 #include "kafka/topic_settings.h"
 
-#include <pthread.h>
-
 #include <unordered_map>
 
 namespace belfry::kafka {
@@ -74,7 +72,7 @@ bool resume_retention(Broker& broker) {
 
 Compactor::~Compactor() {
     stopping_ = true;
-    if (thread_.joinable()) thread_.join();
+    passes_.reset();
     for (const auto& [key, place] : places_)
         place->set_keeper(nullptr);
 }
@@ -130,21 +128,16 @@ Status Compactor::settle_files() {
 }
 
 void Compactor::start() {
-    thread_ = std::thread([this] {
-        ::pthread_setname_np(::pthread_self(), "compactor");
-        constexpr int64_t LOOK_AGAIN_MS = 200;  // whether it is to stop
-        bool has_retention = false;
-        for (int64_t left_ms = PAUSE_MS; !stopping_; left_ms -= LOOK_AGAIN_MS) {
-            std::this_thread::sleep_for(std::chrono::milliseconds(LOOK_AGAIN_MS));
-            has_retention = has_retention || resume_retention(broker_);
-            if (left_ms > 0) continue;
-            left_ms = PAUSE_MS;
-            const Status done = run_once(false);
-            if (stopping_) break;
-            if (!done.ok()) log_warn("kafka", "topic compaction failed; retrying", {{"error", done.error().message}});
-            const std::lock_guard lock(error_mutex_);
-            last_error_ = done.ok() ? "" : done.error().message;
-        }
+    constexpr int64_t STEP_MS = 1'000;  // retention starts as soon as the broker knows all topics
+    passes_.emplace("compactor", STEP_MS, [this, has_retention = false, waited_ms = int64_t{0}]() mutable {
+        has_retention = has_retention || resume_retention(broker_);
+        waited_ms += STEP_MS;
+        if (waited_ms % PAUSE_MS != 0) return;
+        const Status done = run_once(false);
+        if (stopping_) return;
+        if (!done.ok()) log_warn("kafka", "topic compaction failed; retrying", {{"error", done.error().message}});
+        const std::lock_guard lock(error_mutex_);
+        last_error_ = done.ok() ? "" : done.error().message;
     });
 }
 

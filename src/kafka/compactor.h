@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/file.h"
+#include "base/periodic.h"
 #include "kafka/broker.h"
 
 #include <atomic>
@@ -9,7 +10,6 @@
 #include <mutex>
 #include <set>
 #include <string>
-#include <thread>
 
 namespace belfry::kafka {
 
@@ -97,7 +97,7 @@ class Compactor {
     mutable std::mutex error_mutex_;  // guards `last_error_`
     std::string last_error_;
     std::atomic<bool> stopping_{false};
-    std::thread thread_;
+    std::optional<Periodic> passes_;
 };
 
 }  // namespace belfry::kafka

@@ -9,8 +9,6 @@
 #include "notify/net_line.h"
 #include "notify/stats.h"
 
-#include <pthread.h>
-
 namespace belfry::notify {
 namespace {
 
@@ -50,7 +48,7 @@ Engine::Engine(Parts parts, Networks networks, std::shared_ptr<Store> store)
         .make_line = parts_.make_line,
         .external_url = parts_.external_url,
         .threads = parts_.threads,
-        .wake = [this] { clock_wake_.notify_one(); },
+        .wake = [this] { wake(); },
         .may_send = parts_.may_send,
         .lasting = lasting_});
 }
@@ -100,6 +98,11 @@ void Engine::start() {
     {
         const std::lock_guard lock(mutex_);
         if (started_ || stopping_) return;
+        if (parts_.threads) {  // before the outbox's workers can call `wake`; both wait for the lock
+            store_task_.emplace("notify-store", std::max(IDLE_WAIT_MS, parts_.config.store_ms),
+                                [this] { run_store(); });
+            clock_task_.emplace("notify-clock", IDLE_WAIT_MS, [this] { run_clock(); });
+        }
         if (incidents_ != nullptr) incidents_->restore(std::exchange(incident_rows_, {}));
         outbox_->restore(std::exchange(waiting_, {}));
         definitions_ = parts_.catalog.snapshot()->documents(catalog::ALARM_DEFINITION);
@@ -115,23 +118,19 @@ void Engine::start() {
         started_ = true;
         room_.notify_all();
     }
-    if (!parts_.threads) return;
-    clock_thread_ = std::thread([this] { run_clock(); });
-    store_thread_ = std::thread([this] { run_store(); });
+    wake();
 }
 
 void Engine::stop() {
     {
         const std::lock_guard lock(mutex_);
         if (std::exchange(stopping_, true)) return;
-        clock_wake_.notify_all();
-        store_wake_.notify_all();
         room_.notify_all();
     }
     canceled_.raise();
-    if (clock_thread_.joinable()) clock_thread_.join();
+    if (clock_task_) clock_task_->stop();
     outbox_->stop();
-    if (store_thread_.joinable()) store_thread_.join();
+    if (store_task_) store_task_->stop();
     if (!started_) return;
     if (Status done = flush(true); !done.ok())
         log_error("notify", "could not save pending notifications; they will be replayed from the write-ahead log",
@@ -353,13 +352,13 @@ void Engine::apply(uint64_t offset, uint64_t next_offset, const model::AlarmBatc
         if (stopping_) return;  // the log has it, and what is decided of it is known by its id
         decide(event, {.offset = offset, .index = index++});
         if (parts_.threads && outbox_->unsaved() > unsaved_max) {
-            store_wake_.notify_one();
+            store_task_->run_within(0);
             room_.wait_for(lock, std::chrono::milliseconds(parts_.config.store_ms),
                            [&] { return stopping_ || outbox_->unsaved() <= unsaved_max; });
         }
     }
     applied_to_ = next_offset;
-    clock_wake_.notify_one();
+    wake();
 }
 
 void Engine::restore_resends() {
@@ -449,41 +448,38 @@ void Engine::tick() {
     }
 }
 
+void Engine::wake() {
+    if (!clock_task_ || !store_task_) return;
+    clock_task_->run_within(0);
+    store_task_->run_within(parts_.config.store_ms);
+}
+
 void Engine::run_clock() {
-    ::pthread_setname_np(::pthread_self(), "notify-clock");
-    while (true) {
-        tick();
-        const auto waiting = outbox_->next_due_ms();
-        std::unique_lock lock(mutex_);
-        if (stopping_) return;
-        const Moment now = Moment::of(parts_.clock);
-        int64_t next_ms = std::min(now.steady_ms + IDLE_WAIT_MS, resends_.next_due_ms());
-        for (const auto& due : {waiting, repeats_.next_due_ms(), groups_.next_due_ms()})
-            next_ms = std::min(next_ms, due.value_or(INT64_MAX));
-        // silences end at a time of day
-        if (const auto due = hushed_.next_due_ms()) next_ms = std::min(next_ms, now.coming(*due, IDLE_WAIT_MS));
-        // a lane that is full has what is due, too: no faster than this
-        const int64_t wait_ms = std::clamp<int64_t>(next_ms - now.steady_ms, 20, IDLE_WAIT_MS);
-        if (!stopping_) clock_wake_.wait_for(lock, std::chrono::milliseconds(wait_ms));
-    }
+    tick();
+    const auto waiting = outbox_->next_due_ms();
+    const std::lock_guard lock(mutex_);
+    const Moment now = Moment::of(parts_.clock);
+    constexpr int64_t HORIZON_MS = 2 * IDLE_WAIT_MS;  // a regular call comes before
+    int64_t next_ms = std::min(now.steady_ms + HORIZON_MS, resends_.next_due_ms());
+    for (const auto& due : {waiting, repeats_.next_due_ms(), groups_.next_due_ms()})
+        next_ms = std::min(next_ms, due.value_or(INT64_MAX));
+    // silences end at a time of day
+    if (const auto due = hushed_.next_due_ms()) next_ms = std::min(next_ms, now.coming(*due, HORIZON_MS));
+    // a lane that is full has what is due, too: no faster than this
+    clock_task_->run_within(std::max(next_ms, now.steady_ms + 20) - now.steady_ms);
+    if (outbox_->is_busy()) store_task_->run_within(parts_.config.store_ms);
 }
 
 void Engine::run_store() {
-    ::pthread_setname_np(::pthread_self(), "notify-store");
-    LogLimiter failure_log;
-    std::unique_lock lock(mutex_);
-    while (!stopping_) {
-        store_wake_.wait_for(lock, std::chrono::milliseconds(parts_.config.store_ms));
-        lock.unlock();
-        Status done = flush(false);
-        if (!done.ok()) {
-            store_failures.add();
-            if (uint64_t held = 0; failure_log.allow(&held))
-                log_error("notify", "could not save delivery results; retrying", {{"error", done.error().message}});
-        }
-        lock.lock();
-        room_.notify_all();
+    const Status done = flush(false);
+    if (!done.ok()) {
+        store_failures.add();
+        if (uint64_t held = 0; store_failure_log_.allow(&held))
+            log_error("notify", "could not save delivery results; retrying", {{"error", done.error().message}});
     }
+    const std::lock_guard lock(mutex_);
+    room_.notify_all();
+    if (!done.ok() || outbox_->is_busy() || stored_to_ < applied_to_) store_task_->run_within(parts_.config.store_ms);
 }
 
 Status Engine::write(const StoreBatch& batch) {
@@ -599,7 +595,7 @@ void Engine::reroute(std::string_view tenant) {
         (void)groups_.add(std::make_shared<const model::AlarmEvent>(std::move(event)), Delivery::NO_OFFSET,
                           Moment::of(parts_.clock));
     }
-    clock_wake_.notify_one();
+    wake();
 }
 
 std::vector<GroupView> Engine::groups(std::string_view tenant) {

@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "base/event_flag.h"
+#include "base/log.h"
+#include "base/periodic.h"
 #include "catalog/catalog.h"
 #include "model/alarm.h"
 #include "model/public_url.h"
@@ -24,7 +26,6 @@
 #include <mutex>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -142,6 +143,8 @@ class Engine {
     void return_groups(const Moment& now);
     [[nodiscard]] Status write(const StoreBatch& batch);
     void tick();
+    /// After a change: runs what is due now, and saves the result within `store_ms`.
+    void wake();
     void run_clock();
     void run_store();
 
@@ -157,7 +160,7 @@ class Engine {
 
     std::mutex flush_mutex_;    // one flush at a time
     mutable std::mutex mutex_;  // guards all below, but threads
-    std::condition_variable clock_wake_, store_wake_, room_;
+    std::condition_variable room_;
     bool started_ = false;
     bool stopping_ = false;
     uint64_t applied_to_ = 0;
@@ -175,7 +178,8 @@ class Engine {
     std::unordered_set<std::string> told_;  // by Store::told_key, of records that are applied a second time
     std::vector<Store::Waiting> waiting_;   // until `start`
     std::vector<StateRow> incident_rows_;   // likewise
-    std::thread clock_thread_, store_thread_;
+    LogLimiter store_failure_log_;
+    std::optional<Periodic> clock_task_, store_task_;  // from `start` on, with `Parts::threads`
 };
 
 }  // namespace belfry::notify

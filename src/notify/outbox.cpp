@@ -512,6 +512,12 @@ MethodHealth Outbox::health(const std::string& method_id) const {
     return found == health_.end() ? MethodHealth{} : found->second;
 }
 
+bool Outbox::is_busy() const {
+    if (unsaved() > 0) return true;
+    const std::lock_guard lock(mutex_);
+    return workers_ > 0;
+}
+
 size_t Outbox::unsaved() const {
     const std::lock_guard lock(mutex_);
     return unsaved_.size() + fresh_.size() + finished_.size();

@@ -76,6 +76,8 @@ class Outbox {
     [[nodiscard]] MethodHealth health(const std::string& method_id) const;
     /// Not in the store yet.
     [[nodiscard]] size_t unsaved() const;
+    /// It has results to save, or workers that may produce some.
+    [[nodiscard]] bool is_busy() const;
     [[nodiscard]] size_t outstanding() const;
     [[nodiscard]] std::optional<int64_t> next_due_ms() const;
 

@@ -46,6 +46,10 @@ Keys<QueueConfig> queue_keys() {
                   "journal.segment_bytes. Half as much again is kept for deletions."),
         bytes_key("queue.trim_bytes", {64 * KIB, 16 * GIB}, &QueueConfig::trim_bytes,
                   "The active WAL segment is dropped when it is larger than this and no longer needed."),
+        duration_key(
+            "queue.lazy_sync_interval", {0, HOUR}, &QueueConfig::lazy_sync_ms,
+            "Longest delay before data that Belfry collects itself (host, self and scraped metrics, tailed "
+            "logs) is synced to disk. A power failure can lose that much of these metrics. 0 syncs every write."),
         duration_key("queue.housekeeping", {10, HOUR}, &QueueConfig::housekeeping_ms,
                      "How often retention is applied and disk usage is checked."),
     };

@@ -6,6 +6,7 @@ namespace belfry::queue {
 Result<std::unique_ptr<Consumer>> Queue::add_consumer(ConsumerOptions options) {
     Impl& m = *impl_;
     auto state = std::make_shared<ConsumerState>();
+    TRY(sync());  // its first position may be the end of the topic
     bool ahead = false;
     {
         const std::lock_guard lock(m.mutex);
@@ -55,7 +56,10 @@ Result<std::vector<RecordPtr>> Consumer::poll(int64_t timeout_ms, uint64_t limit
     std::vector<RecordPtr> out;
     std::unique_lock lock(m.mutex);
     PartitionState& partition = m.partitions[s.place];
-    const auto ready = [&] { return s.woken || m.closing || s.position < partition.end; };
+    const bool was_flush_wanted = s.flush_wanted;
+    const auto ready = [&] {
+        return s.woken || m.closing || s.position < partition.end || (s.flush_wanted && !was_flush_wanted);
+    };
     if (timeout_ms > 0 && !ready()) s.arrived.wait_for(lock, std::chrono::milliseconds(timeout_ms), ready);
     s.woken = false;
     if (s.position >= partition.end) return out;
@@ -90,6 +94,11 @@ Result<std::vector<RecordPtr>> Consumer::poll(int64_t timeout_ms, uint64_t limit
             skipped_records.add(skipped);
             s.skipped += skipped;
         }
+    }
+    if (!s.options.reads_unsynced && partition.lazy_index > m.synced_index) {
+        lock.unlock();
+        TRY(queue_.sync());
+        lock.lock();
     }
     for (const RecordPtr& record : out) {
         const bool live = record->offset >= s.live_from;

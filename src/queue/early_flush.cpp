@@ -66,8 +66,10 @@ void Queue::Impl::request_early_flushes(const std::vector<journal::LogPart>& par
     if (!pinned_since_ms) pinned_since_ms = now_ms;
     if (now_ms - *pinned_since_ms < PINNED_MS) return;
     pinned_since_ms.reset();
-    for (ConsumerState* const consumer : pinning)
+    for (ConsumerState* const consumer : pinning) {
         consumer->flush_wanted = true;
+        consumer->arrived.notify_all();
+    }
 }
 
 }  // namespace belfry::queue

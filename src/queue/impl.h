@@ -68,7 +68,8 @@ struct PartitionState {
     uint32_t number = 0;  // in its topic
     journal::PartitionId id = 0;
     uint64_t begin = 0;
-    uint64_t end = 0;         // durable
+    uint64_t end = 0;         // committed
+    uint64_t lazy_index = 0;  // in the log, behind its last lazily committed block
     uint64_t live_bytes = 0;  // appended since start
     uint64_t released_below = 0;
     std::optional<int64_t> keep_ms;  // other than the topic's
@@ -132,6 +133,10 @@ struct Queue::Impl {
     uint64_t pending_bytes = 0;
     uint64_t pending_records = 0;
     std::vector<std::function<void()>> commands;
+    uint64_t lazy_index =
+        0;  // in the log, behind the last lazily committed block; these three change on the writer's thread
+    uint64_t synced_index = 0;             // the blocks below need no sync
+    int64_t lazy_deadline_ms = INT64_MAX;  // monotonic
     bool closing = false;
     bool failed = false;
     bool retention_on = false;
@@ -198,7 +203,9 @@ struct Queue::Impl {
     [[nodiscard]] Result<uint32_t> route(const Append& record);
     /// Appends what is allowed; under the lock.
     [[nodiscard]] Ticket take(PendingRecord record);
-    [[nodiscard]] Result<Ticket> take_position(const GroupPositions::Place& place, std::optional<uint64_t> offset);
+    [[nodiscard]] Result<Ticket> take_position(const GroupPositions::Place& place,
+                                               std::optional<uint64_t> offset,
+                                               Durability durability = Durability::synced);
     Status skip_to(uint32_t place, uint64_t offset);
     /// Writes all positions of groups anew, so that what was written before may be forgotten.
     Status renew_groups();
@@ -216,6 +223,12 @@ struct Queue::Impl {
     void commit_group(Ticket::Group& group);
     void wake_consumers();  // all of them, under the lock
     void fail_pending(Ticket::Group& group, const Error& error);
+
+    // lazy_sync.cpp, on the writer's thread
+    /// Commits the group's blocks, the last of which has this index.
+    [[nodiscard]] Status commit_blocks(const Ticket::Group& group, uint64_t index);
+    [[nodiscard]] Status sync_lazy_blocks();
+    void note_synced();
 
     // reclaim.cpp
     /// By the log's partition ID: the first offset that a consumer or a retention needs.

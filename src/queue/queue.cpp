@@ -229,7 +229,7 @@ Status Queue::Impl::skip_to(uint32_t place, uint64_t offset) {
 
 // ---------------------------------------------------------------------------------------------------- groups
 
-Result<Ticket> Queue::save_position(const GroupPosition& position) {
+Result<Ticket> Queue::save_position(const GroupPosition& position, Durability durability) {
     Impl& m = *impl_;
     Status added;
     bool missing = false;
@@ -247,15 +247,18 @@ Result<Ticket> Queue::save_position(const GroupPosition& position) {
         const GroupPositions::Place place{position.group, m.topics[position.topic].name, position.partition};
         if (m.groups.all().size() >= GroupPositions::COUNT_MAX && !m.groups.find(place))
             return make_error(Code::exhausted, "limit of {} consumer group offsets reached", GroupPositions::COUNT_MAX);
-        ticket = TRY(m.take_position(place, position.offset));
+        ticket = TRY(m.take_position(place, position.offset, durability));
     }
     m.work.notify_one();
     return ticket;
 }
 
-Result<Ticket> Queue::Impl::take_position(const GroupPositions::Place& place, std::optional<uint64_t> offset) {
+Result<Ticket> Queue::Impl::take_position(const GroupPositions::Place& place,
+                                          std::optional<uint64_t> offset,
+                                          Durability durability) {
     PendingRecord taken{.time_ms = clock.now_ms(), .arrived_ms = clock.monotonic_ms(), .place = groups_place};
     taken.record.payload = GroupPositions::encode(place, offset);
+    taken.record.durability = durability;
     TRY(check_global(taken.record.payload.size()));
     return take(std::move(taken));
 }
@@ -508,9 +511,8 @@ void Queue::Impl::on_writer(std::function<void()> command) {
 
 // With `journal.sync = interval` what was written last must not wait for the next writer.
 int64_t Queue::Impl::idle_ms() const {
-    const auto tick_at_ms = log->next_tick_ms();
-    if (!tick_at_ms) return config.housekeeping_ms;
-    return std::clamp<int64_t>(*tick_at_ms - clock.monotonic_ms(), 0, config.housekeeping_ms);
+    const int64_t due_ms = std::min(log->next_tick_ms().value_or(INT64_MAX), lazy_deadline_ms);
+    return std::clamp<int64_t>(due_ms - clock.monotonic_ms(), 0, config.housekeeping_ms);
 }
 
 void Queue::Impl::run() {
@@ -533,13 +535,14 @@ void Queue::Impl::run() {
             now.swap(commands);
             tidy = std::exchange(tidy_wanted, false);
             news = std::exchange(has_news, false);
-            if (closing && !group && now.empty()) return;
+            if (closing && !group && now.empty()) break;
         }
         if (news) take_news();
         if (group) commit_group(*group);
         for (const auto& command : now)
             command();
         const int64_t now_ms = clock.monotonic_ms();
+        if (now_ms >= lazy_deadline_ms) (void)sync_lazy_blocks().ok();  // sets `failed`
         const auto tick_at_ms = log->next_tick_ms();
         // A burst can fill the disk between two periodic checks.
         const bool is_disk_stale = unchecked_bytes > disk.free_bytes / DISK_CHECK_DIVISOR;
@@ -551,6 +554,7 @@ void Queue::Impl::run() {
             failed = failed || log->failed();
         }
     }
+    (void)sync_lazy_blocks().ok();
 }
 
 void Queue::Impl::gather_records(std::unique_lock<std::mutex>& lock) {
@@ -584,7 +588,7 @@ void Queue::Impl::commit_group(Ticket::Group& group) {
     auto appended = log->append(entries);
     Status committed;
     if (appended.ok())
-        committed = log->commit(appended->back().index);
+        committed = commit_blocks(group, appended->back().index);
     else
         committed = appended.error();
     if (!committed.ok()) {

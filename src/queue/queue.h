@@ -41,6 +41,9 @@ struct QueueConfig {
     /// In a cluster, segments that a lagging replica or the next leader needs stay this long, up to `retention_bytes`.
     int64_t catch_up_ms = 3'600'000;
     uint64_t disk_preallocate_bytes = 4ULL << 20;  // the WAL's `journal::LogReserve`
+    /// See `Durability::lazy`; 0 syncs every record. The default ends just after a round of 10 s samples, not amid one,
+    /// which would cost another commit of the file system's journal.
+    int64_t lazy_sync_ms = 31'000;
 };
 
 /// With less free space than this, a disk is full. The default ratio is capped in bytes.
@@ -74,6 +77,14 @@ enum class Admission {
     monitoring,  // may use a smaller part of the disk reserve than metadata, so that alarms have data on a full disk
 };
 
+/// What a completed ticket promises. A replicated log syncs every record.
+enum class Durability {
+    synced,
+    /// For records that no client waits for. They are written, so they survive a crash of the process, but are synced
+    /// only with the next other record, by `Queue::sync`, or after `lazy_sync_ms`.
+    lazy,
+};
+
 struct Append {
     static constexpr uint32_t ANY_PARTITION = UINT32_MAX;
 
@@ -89,6 +100,7 @@ struct Append {
     std::string key;
     Admission admission = Admission::normal;
     int64_t time_ms = 0;  // when another log received it; 0: now
+    Durability durability = Durability::synced;
 };
 
 /// Tells when an accepted record is durable. Cheap to copy.
@@ -129,6 +141,8 @@ struct ConsumerOptions {
     /// When not empty: it goes on where the group was (`position` is for a group that is new here), and `stored_up_to`
     /// saves where the group is. For consumers without a store that says it.
     std::string group;
+    /// It calls `Queue::sync` before it persists an offset outside this log. Otherwise `poll` syncs lazy records first.
+    bool reads_unsynced = false;
 };
 
 /// How far a group of consumers is: the first offset that it has not done yet.
@@ -150,7 +164,7 @@ class Consumer {
     Consumer& operator=(const Consumer&) = delete;
 
     /// Records from the position on, at most about `limit_bytes`; waits up to `timeout_ms` for the first. Empty: none
-    /// came, or the queue was closed. Moves the position.
+    /// came, a flush was requested, or the queue was closed. Moves the position.
     [[nodiscard]] Result<std::vector<RecordPtr>> poll(int64_t timeout_ms, uint64_t limit_bytes = 4ULL << 20);
     /// All below is applied (visible to queries): what lag and back-pressure are measured by.
     void applied_up_to(uint64_t offset);
@@ -295,6 +309,8 @@ class Queue {
         record.payload = std::move(payload);
         return append(std::move(record));
     }
+    /// Makes the lazy records that are visible now as durable as all others. Free if there are none.
+    [[nodiscard]] Status sync() const;
     /// Would `append` refuse now? So that a listener can refuse before it reads and decodes a body.
     [[nodiscard]] Status accepting() const;
     /// The log's term: grows whenever accepted records were lost by a failed write (their tickets say so). Never 0.
@@ -304,7 +320,7 @@ class Queue {
     /// partitions send keys to other ones. A name has no '/'.
     [[nodiscard]] Result<uint32_t> open_topic(std::string_view name, uint32_t partitions = 1);
     [[nodiscard]] uint32_t partition_count(uint32_t topic) const;                     // 0: there is no such topic
-    [[nodiscard]] uint64_t end_offset(uint32_t topic, uint32_t partition = 0) const;  // durable
+    [[nodiscard]] uint64_t end_offset(uint32_t topic, uint32_t partition = 0) const;  // committed
     [[nodiscard]] uint64_t begin_offset(uint32_t topic, uint32_t partition = 0) const;
     /// By topic number.
     [[nodiscard]] std::vector<std::string> topic_names() const;
@@ -350,7 +366,8 @@ class Queue {
     /// A position past the topic's end (a store that outlived its log) makes the topic go on from there.
     [[nodiscard]] Result<std::unique_ptr<Consumer>> add_consumer(ConsumerOptions options);
     /// Where a group goes on after a restart, once the ticket is done. Consumers with a group call it themselves.
-    [[nodiscard]] Result<Ticket> save_position(const GroupPosition& position);
+    [[nodiscard]] Result<Ticket> save_position(const GroupPosition& position,
+                                               Durability durability = Durability::synced);
     /// What is durable, by topic and partition.
     [[nodiscard]] std::vector<GroupPosition> positions_of(std::string_view group) const;
     /// Forgets all positions of a group.

@@ -28,7 +28,15 @@ Result<std::vector<RecordPtr>> Queue::read(
     std::unique_lock lock(m.mutex);
     const PartitionState* const found = m.find(topic, partition);
     if (found == nullptr) return make_error(Code::not_found, "topic {} has no partition {}", topic, partition);
-    if (offset >= found->end || m.ring.read(m.topics[topic].places[partition], offset, limit_bytes, out)) return out;
+    if (offset >= found->end) return out;
+    // The reader may save its offset anywhere, so it gets only synced records.
+    const auto synced = [&](std::vector<RecordPtr> records) -> Result<std::vector<RecordPtr>> {
+        const bool has_lazy_records = found->lazy_index > m.synced_index;
+        lock.unlock();
+        if (has_lazy_records) TRY(sync());
+        return records;
+    };
+    if (m.ring.read(m.topics[topic].places[partition], offset, limit_bytes, out)) return synced(std::move(out));
     const std::shared_ptr<const journal::Log> log = m.log;
     if (!log) return make_error(Code::unavailable, "the queue is closed");
     const journal::PartitionId id = found->id;
@@ -36,7 +44,11 @@ Result<std::vector<RecordPtr>> Queue::read(
     while (true) {
         const auto slice =
             TRY(log->read({.partition = id, .offset = offset, .limit_bytes = limit_bytes, .head_bytes = head_bytes}));
-        if (!slice.blocks.empty() || slice.next_offset <= offset) return records_of(slice, topic, partition);
+        if (!slice.blocks.empty() || slice.next_offset <= offset) {
+            out = records_of(slice, topic, partition);
+            lock.lock();
+            return synced(std::move(out));
+        }
         offset = slice.next_offset;  // past corrupt blocks: an empty result means that no record follows
     }
 }

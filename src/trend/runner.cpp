@@ -14,8 +14,9 @@ namespace {
 constexpr uint32_t TOPIC = static_cast<uint32_t>(queue::Topic::spans);
 constexpr uint64_t FILE_BYTES_MAX = 4ULL << 30;
 constexpr uint64_t POLL_BYTES_MAX = 4 << 20;
-constexpr int64_t POLL_MS = 1'000;       // longer than a record is on its way into the log
-constexpr int64_t BROKEN_MS = 1'000;     // between two tries to read a log that cannot be read
+constexpr int64_t POLL_MS = 1'000;          // longer than a record is on its way into the log
+constexpr int64_t UNUSED_POLL_MS = 30'000;  // while there is nothing to write or save
+constexpr int64_t BROKEN_MS = 1'000;        // between two tries to read a log that cannot be read
 constexpr int64_t SAVE_MS_MIN = 10'000;  // between two copies, however much the log would like to be rid of its records
 constexpr int64_t COPY_WAIT_MS = 30'000;  // for the engine to catch up with the log
 constexpr int64_t STOP_WAIT_MS = 500;     // for the samples that are being written at shutdown
@@ -166,7 +167,9 @@ void TrendRunner::run() {
     while (!stopping_) {
         const int64_t asked_ms = parts_.watermark_ms != nullptr ? parts_.watermark_ms->load() : parts_.clock.now_ms();
         const int64_t asked_monotonic_ms = parts_.clock.monotonic_ms();
-        const auto records = consumer_->poll(POLL_MS, POLL_BYTES_MAX);
+        const bool is_unused =
+            parts_.watermark_ms == nullptr && caught_up_ && engine_.row_count() == 0 && saved_.read_from == position_;
+        const auto records = consumer_->poll(is_unused ? UNUSED_POLL_MS : POLL_MS, POLL_BYTES_MAX);
         if (!records.ok()) {
             uint64_t more = 0;
             if (read_log.allow(&more))

@@ -1,5 +1,6 @@
 #include "catalog/catalog.h"
 
+#include "base/file.h"
 #include "catalog/changes.h"
 #include "catalog/sessions.h"
 #include "support/loop_change_log.h"
@@ -235,6 +236,28 @@ TEST_CASE("a session survives a restart, ends by logout and by idleness, and not
     f.clock.advance_ms(1000);
     CHECK_FALSE(f.sessions->find(b));
     CHECK_FALSE(f.sessions->find(""));
+}
+
+TEST_CASE("unchanged sessions are not written again") {
+    Fixture f;
+    const auto flush_writes = [&] {
+        const auto read = [&] {
+            return read_file(real_file_system(), f.dir.file("catalog.sqlite-wal"), 1 << 24).value();
+        };
+        const std::string before = read();
+        REQUIRE(f.sessions->flush().ok());
+        return read() != before;
+    };
+    CHECK_FALSE(flush_writes());
+    const std::string secret = *f.sessions->login(*f.sessions->make_login_token("admin"));
+    CHECK(flush_writes());
+    f.clock.advance_ms(1000);
+    CHECK(f.sessions->find(secret));
+    CHECK(flush_writes());
+    CHECK_FALSE(flush_writes());
+    f.sessions->logout(secret);
+    CHECK(flush_writes());
+    CHECK_FALSE(flush_writes());
 }
 
 TEST_CASE("one session too many ends the one that was idle longest") {

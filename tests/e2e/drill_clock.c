@@ -10,6 +10,7 @@
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/time.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -91,6 +92,15 @@ int pthread_cond_clockwait(pthread_cond_t* condition,
 
 int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, const struct timespec* end) {
     return pthread_cond_clockwait(condition, mutex, end->tv_sec > SECOND ? CLOCK_REALTIME : CLOCK_MONOTONIC, end);
+}
+
+// For relative one-shot timers. Their owner reads the clock after an early expiry, and sets them again.
+int timerfd_settime(int fd, int flags, const struct itimerspec* timer, struct itimerspec* previous) {
+    struct itimerspec sliced = *timer;
+    const int64_t delay = to_ns(&timer->it_value);
+    if (flags == 0 && delay > SLICE_MIN)
+        sliced.it_value = from_ns(slice_ns(CLOCK_MONOTONIC, now_ns(CLOCK_MONOTONIC) + delay) + 1);
+    return REAL(timerfd_settime)(fd, flags, &sliced, previous);
 }
 
 int nanosleep(const struct timespec* duration, struct timespec* left) {

@@ -2,8 +2,6 @@
 
 #include "base/hash.h"
 
-#include <pthread.h>
-
 namespace belfry::alarm {
 namespace {
 
@@ -20,12 +18,10 @@ int64_t next_slot_ms(std::string_view key, int64_t interval_ms, int64_t now_ms) 
 }
 
 void Schedule::put(const std::shared_ptr<Turn>& turn) {
-    {
-        const std::lock_guard lock(mutex_);
-        if (!turns_.try_emplace(turn.get(), Entry{.turn = turn}).second) return;
-        due_.emplace(turn->next_due_ms(clock_.now_ms()), turn.get());
-    }
-    wake_.notify_one();
+    const std::lock_guard lock(mutex_);
+    if (!turns_.try_emplace(turn.get(), Entry{.turn = turn}).second) return;
+    due_.emplace(turn->next_due_ms(clock_.now_ms()), turn.get());
+    plan_next();
 }
 
 void Schedule::remove(Turn& turn) {
@@ -40,7 +36,7 @@ void Schedule::expedite(const Turn& turn) {
     const std::lock_guard lock(mutex_);
     if (std::erase_if(due_, [&](const auto& entry) { return entry.second == &turn; }) == 0) return;
     due_.emplace(clock_.now_ms(), &turn);
-    wake_.notify_one();
+    plan_next();
 }
 
 // Somebody has set the wall clock: all turns get their next slot by the new time, whichever way it went.
@@ -59,7 +55,7 @@ void Schedule::follow_clock(int64_t now_ms) {
 std::optional<Schedule::Due> Schedule::take_due() {
     const int64_t now_ms = clock_.now_ms();
     follow_clock(now_ms);
-    const bool quick_only = thread_count_ > 1 && slow_running_ + 1 >= thread_count_;
+    const bool quick_only = takes_quick_only();
     for (auto at = due_.begin(); at != due_.end() && at->first <= now_ms; ++at) {
         Entry& entry = turns_.at(at->second);
         if (entry.slow && quick_only) continue;
@@ -110,47 +106,50 @@ size_t Schedule::run_due() {
     }
 }
 
-void Schedule::work() {
+void Schedule::plan_next() {
+    if (idle_workers_.empty()) return;
+    const int64_t now_ms = clock_.now_ms();
+    // what is due and slow waits for another slow one, whose worker takes it
+    const auto next = std::ranges::find_if(due_, [&](const auto& entry) {
+        return entry.first > now_ms || !takes_quick_only() || !turns_.at(entry.second).slow;
+    });
+    if (next != due_.end())
+        workers_[idle_workers_.front()].run_within(std::clamp(next->first, now_ms, now_ms + 2 * LOOK_MS) - now_ms);
+}
+
+void Schedule::work(size_t worker) {
     std::unique_lock lock(mutex_);
     while (!stopping_) {
-        if (const std::optional<Due> due = take_due()) {
-            lock.unlock();
-            wake_.notify_one();  // somebody else waits for the next
-            run_one(*due);
-            lock.lock();
-            continue;
-        }
-        const int64_t now_ms = clock_.now_ms();
-        // what is due and slow waits for another slow one, whose thread takes it
-        const auto next = due_.upper_bound(now_ms);
-        const int64_t wait_ms = next == due_.end() ? LOOK_MS : std::clamp<int64_t>(next->first - now_ms, 1, LOOK_MS);
-        wake_.wait_for(lock, std::chrono::milliseconds(wait_ms));
+        const std::optional<Due> due = take_due();
+        if (due) std::erase(idle_workers_, worker);
+        plan_next();
+        if (!due) return;
+        lock.unlock();
+        run_one(*due);
+        lock.lock();
+        idle_workers_.push_back(worker);
     }
 }
 
 void Schedule::start() {
     const std::lock_guard lock(mutex_);
-    if (!threads_.empty() || stopping_) return;
-    for (uint32_t i = 0; i < std::max<uint32_t>(1, thread_count_); ++i) {
-        threads_.emplace_back([this] {
-            ::pthread_setname_np(::pthread_self(), "rules");
-            work();
-        });
+    if (!workers_.empty() || stopping_) return;
+    for (size_t i = 0; i < std::max<uint32_t>(1, thread_count_); ++i) {
+        workers_.emplace_back("rules", LOOK_MS, [this, i] { work(i); });
+        idle_workers_.push_back(i);
     }
+    plan_next();
 }
 
 void Schedule::stop() {
-    std::vector<std::thread> threads;
     {
         const std::lock_guard lock(mutex_);
         stopping_ = true;
         for (const auto& [key, entry] : turns_)
             entry.turn->stop();
-        threads.swap(threads_);
     }
-    wake_.notify_all();
-    for (std::thread& thread : threads)
-        thread.join();
+    for (Periodic& worker : workers_)
+        worker.stop();
 }
 
 }  // namespace belfry::alarm

@@ -1,15 +1,15 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/periodic.h"
 
-#include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 namespace belfry::alarm {
@@ -76,7 +76,10 @@ class Schedule {
         bool slow = false;
         int64_t set_by_ms = 0;
     };
-    void work();
+    void work(size_t worker);
+    /// Has an idle worker run when the next turn is due. mutex_ is held.
+    void plan_next();
+    [[nodiscard]] bool takes_quick_only() const { return thread_count_ > 1 && slow_running_ + 1 >= thread_count_; }
     void run_one(const Due& due);
     [[nodiscard]] std::optional<Due> take_due();  // mutex_ is held
     void follow_clock(int64_t now_ms);            // mutex_ is held
@@ -84,13 +87,13 @@ class Schedule {
     Clock& clock_;  // outlives this
     const uint32_t thread_count_;
     std::mutex mutex_;  // guards what follows
-    std::condition_variable wake_;
     std::map<const Turn*, Entry> turns_;
     std::multimap<int64_t, const Turn*> due_;
     int64_t clock_offset_ms_;  // of the wall clock to the monotonic one, at the last look
     uint32_t slow_running_ = 0;
     bool stopping_ = false;
-    std::vector<std::thread> threads_;
+    std::deque<Periodic> workers_;
+    std::vector<size_t> idle_workers_;  // the first one takes the next turn
 };
 
 }  // namespace belfry::alarm

@@ -17,9 +17,10 @@ constexpr uint32_t TOPIC = static_cast<uint32_t>(queue::Topic::metrics);
 constexpr uint64_t FILE_BYTES_MAX = 8ULL << 30;
 constexpr uint64_t POLL_BYTES_MAX = 1 << 20;  // of payload between two looks at what others did
 constexpr int64_t TICK_MS = 1'000;
-constexpr int64_t KEEP_MS = 86'400'000;  // windows are saved far more often
-constexpr int64_t BROKEN_MS = 1'000;     // between two tries to read a log that cannot be read
-constexpr int64_t JUMP_MS = 60'000;      // a clock that was set by less is made up for by the windows
+constexpr int64_t UNUSED_TICK_MS = 30'000;  // without definitions; records and flush requests still wake the thread
+constexpr int64_t KEEP_MS = 86'400'000;     // windows are saved far more often
+constexpr int64_t BROKEN_MS = 1'000;        // between two tries to read a log that cannot be read
+constexpr int64_t JUMP_MS = 60'000;         // a clock that was set by less is made up for by the windows
 
 LogLimiter read_log;
 LogLimiter save_log;
@@ -58,7 +59,8 @@ Result<std::unique_ptr<queue::Consumer>> ThresholdRunner::make_consumer() const 
          .position = position_,
          .keep_bytes = UINT64_MAX,
          .keep_ms = KEEP_MS,
-         .saves_cheaply = true});
+         .saves_cheaply = true,
+         .reads_unsynced = true});
 }
 
 // `saved_` and where to go on.
@@ -195,7 +197,8 @@ void ThresholdRunner::decide() {
 void ThresholdRunner::step() {
     look_around();
     const int64_t now_ms = parts_.clock.now_ms();
-    const auto records = consumer_->poll(TICK_MS - now_ms % TICK_MS, POLL_BYTES_MAX);
+    const bool is_unused = parts_.alone && !engine_->listens() && !consumer_->flush_wanted() && !copy_waits();
+    const auto records = consumer_->poll(is_unused ? UNUSED_TICK_MS : TICK_MS - now_ms % TICK_MS, POLL_BYTES_MAX);
     if (!records.ok()) {
         uint64_t more = 0;
         if (read_log.allow(&more))
@@ -324,6 +327,8 @@ void ThresholdRunner::push_events() {
 void ThresholdRunner::save_when_due(bool now) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     if (!now && (now_ms - saved_at_ms_ < parts_.config.snapshot_ms || position_ == saved_position_)) return;
+    // Without definitions only the offset changes, and the queue asks for a checkpoint when that matters.
+    if (!now && parts_.alone && !engine_->listens()) return;
     if (saving_) return;
     if (saver_.joinable()) saver_.join();
     saved_at_ms_ = now_ms;
@@ -339,7 +344,9 @@ void ThresholdRunner::save_when_due(bool now) {
         ::pthread_setname_np(::pthread_self(), "alarm windows");
         // Windows from after a decision must not outlive a crash that the decision did not.
         if (outbox == nullptr || outbox->wait_durable(events)) {
-            if (Status saved = write_file_atomically(parts_.files, parts_.path, bytes); saved.ok()) {
+            Status saved = parts_.queue.sync();
+            if (saved.ok()) saved = write_file_atomically(parts_.files, parts_.path, bytes);
+            if (saved.ok()) {
                 threshold_snapshots.add();
                 consumer_->stored_up_to(offset);
                 const std::lock_guard lock(told_mutex_);

@@ -1,6 +1,7 @@
 #include "app/components/log_sources.h"
 
 #include "app/kubernetes_node.h"
+#include "base/file_copy.h"
 #include "base/log.h"
 #include "ingest/kubernetes/node_pods.h"
 
@@ -41,6 +42,15 @@ void LogSourceComponent::begin_reading() {
     if (journal_) journal_->start();
     files_->start();
     reads_ = true;
+}
+
+// A backup has no WAL to complete its read positions from, so it needs a current checkpoint.
+Status LogSourceComponent::copy_to(const SnapshotRequest& request) {
+    const std::string copy = datapath::Layout(request.directory).read_positions();
+    if (shared_.cluster != nullptr || !shared_.files.exists(copy)) return {};
+    TRY(positions_->save());
+    TRY(shared_.files.remove(copy));
+    return link_or_copy(shared_.files, shared_.data.read_positions(), copy);
 }
 
 void LogSourceComponent::add_status(api::StatusFacts& out) const {

@@ -32,6 +32,8 @@ class LogSourceComponent final : public Component {
     void every_second() override {
         if (reads_) positions_->keep_up();
     }
+    [[nodiscard]] bool is_copied_first() const override { return true; }
+    [[nodiscard]] Status copy_to(const SnapshotRequest& request) override;
     void add_status(api::StatusFacts& out) const override;
     void stop() override;
 

@@ -73,7 +73,9 @@ void FileTracker::record(const FileId& id, const FilePosition& position) {
 void FileTracker::record_watermark() {
     if (is_first_scan_) return;
     recorded_watermark_ms_ = watermark_ms_;
-    record(std::string(WATERMARK), std::to_string(watermark_ms_));
+    // It moves with the clock, but matters only together with lines or other changes, which make it durable.
+    const std::string& text = unsaved_[std::string(WATERMARK)] = std::to_string(watermark_ms_);
+    parts_.positions.set_lazily({{std::string(WATERMARK), text}});
 }
 
 void FileTracker::set_history(const FileId& id, bool has_history) {

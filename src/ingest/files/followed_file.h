@@ -76,6 +76,7 @@ class FollowedFile {
     FollowedFile& operator=(const FollowedFile&) = delete;
 
     [[nodiscard]] const FileId& id() const { return look_.id; }
+    [[nodiscard]] int fd() const { return fd_; }
     [[nodiscard]] const RecordCutter::Form& form() const { return form_; }
     /// Goes on where it was read up to, if it is the same file still, or a copy of it.
     [[nodiscard]] bool resume(const FilePosition& position);

@@ -1,4 +1,5 @@
 #include "ingest/files/listener.h"
+#include "ingest/files/change_watch.h"
 #include "ingest/files/container_path.h"
 
 #include "ingest/files/rotation_links.h"
@@ -46,11 +47,7 @@ void FileFollower::start() {
 }
 
 void FileFollower::stop() {
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-    }
-    wake_.notify_all();
+    stopping_.raise();
     if (!thread_.joinable()) return;
     thread_.join();
     tracker_.record_watermark();
@@ -58,10 +55,14 @@ void FileFollower::stop() {
 
 void FileFollower::run() {
     ::pthread_setname_np(::pthread_self(), "files");
-    while (true) {
-        const int64_t pause_ms = work() ? 0 : PAUSE_MS;
-        std::unique_lock lock(mutex_);
-        if (wake_.wait_for(lock, std::chrono::milliseconds(pause_ms), [this] { return stopping_; })) return;
+    ChangeWatch changes;
+    for (int64_t pause_ms = 0; !stopping_.wait(pause_ms);) {
+        changes.clear();
+        pause_ms = work() ? 0 : PAUSE_MS;
+        if (pause_ms == 0 || !changes.covers(tracker_.open_files()) || is_waiting_ || tracker_.has_waiting()) continue;
+        const int64_t read_ms = parts_.clock.monotonic_ms();
+        changes.wait(scanned_ms_.value_or(read_ms) + FileTracker::SCAN_MS - read_ms, stopping_.fd());
+        pause_ms = std::max<int64_t>(read_ms + PAUSE_MS - parts_.clock.monotonic_ms(), 0);
     }
 }
 

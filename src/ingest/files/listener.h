@@ -1,15 +1,14 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/event_flag.h"
 #include "ingest/files/file_tracker.h"
 #include "ingest/files/map.h"
 #include "ingest/kubernetes/pod_index.h"
 #include "ingest/logs/source_positions.h"
 #include "ingest/receiver_stats.h"
 
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -17,7 +16,7 @@
 namespace belfry::ingest::files {
 
 /// Follows files and writes what is added to them. Each line is stored once, also over kill -9, new names of the file and
-/// files that are emptied. One thread of its own, which looks at all files four times a second.
+/// files that are emptied. One thread of its own, which reads the files when they change, at most four times a second.
 class FileFollower {
   public:
     struct Parts {
@@ -76,9 +75,7 @@ class FileFollower {
     std::optional<int64_t> scanned_ms_;            // monotonic
     FileId unpacking_{};                           // the compressed file that is read
     FileId next_{};                                // which file comes first: none is kept from its turn by a busy one
-    std::mutex mutex_;                             // guards stopping_
-    std::condition_variable wake_;
-    bool stopping_ = false;
+    EventFlag stopping_;
     std::thread thread_;
 };
 

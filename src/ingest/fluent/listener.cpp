@@ -19,6 +19,7 @@ Result<std::unique_ptr<LineReceiver>> open(const FluentConfig& config, const Par
     };
     const auto partials = std::make_shared<PartialBuffer>(parts.clock);
     protocol.unpack = [partials](SocketIntake::Chunk chunk) { return partials->add(std::move(chunk)); };
+    protocol.is_idle = [partials] { return partials->empty(); };
     protocol.flush = [partials](bool is_closing) { return partials->flush(is_closing); };
     protocol.decode = [limits = parts.unpacked](const LineMessage& message, LineBuilder& to) {
         return fluent::decode(message.bytes, limits, to, *message.answer);

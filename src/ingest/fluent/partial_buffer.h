@@ -21,6 +21,7 @@ class PartialBuffer {
     [[nodiscard]] Chunk add(Chunk chunk);
     /// Gives up on lines that have waited for WAIT_MS, and on all of them at shutdown or above BYTES_MAX.
     [[nodiscard]] std::vector<Chunk> flush(bool is_closing);
+    [[nodiscard]] bool empty() const { return lines_.empty(); }
 
     static constexpr int64_t WAIT_MS = 5'000;
     static constexpr size_t BYTES_MAX = 16 << 20;

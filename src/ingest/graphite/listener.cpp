@@ -40,7 +40,8 @@ void GraphiteReceiver::stop() {
 void GraphiteReceiver::run() {
     while (true) {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
-        std::optional<SocketIntake::Chunk> chunk = intake_->next(WAIT_MS);
+        std::optional<SocketIntake::Chunk> chunk =
+            intake_->next(sink_.has_deferred() ? WAIT_MS : SocketIntake::IDLE_WAIT_MS);
         sink_.retry_deferred(!chunk && closed);
         if (!chunk && closed) return;
         // one record of the log holds what has come meanwhile

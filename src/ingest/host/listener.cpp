@@ -72,7 +72,8 @@ void HostCollector::tick() {
     }
     live_.add(snapshot, scan_, received_total_());
     if (monotonic_ms < next_store_ms_) return;
-    next_store_ms_ = monotonic_ms + config_.store_interval_ms - STEP_MS / 2;
+    // On multiples of the interval, like Belfry's own metrics, so that both share a commit of the file system's journal.
+    next_store_ms_ = monotonic_ms + config_.store_interval_ms - (now_ms + STEP_MS / 2) % config_.store_interval_ms;
     store(snapshot);
 }
 

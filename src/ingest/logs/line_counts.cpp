@@ -92,8 +92,8 @@ std::optional<uint64_t> LineCounts::saved_offset() const {
 }
 
 Status LineCounts::save_offset(uint64_t offset) {
-    const queue::Ticket ticket =
-        TRY(wal_.save_position({.group = std::string(GROUP), .topic = TOPIC, .offset = offset}));
+    const queue::Ticket ticket = TRY(
+        wal_.save_position({.group = std::string(GROUP), .topic = TOPIC, .offset = offset}, queue::Durability::lazy));
     (void)TRY(ticket.wait());
     return {};
 }

@@ -35,7 +35,8 @@ void LineReceiver::stop() {
 void LineReceiver::run() {
     while (true) {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
-        std::optional<SocketIntake::Chunk> chunk = intake_->next(WAIT_MS);
+        const bool is_idle = protocol_.is_idle ? protocol_.is_idle() : !protocol_.flush;
+        std::optional<SocketIntake::Chunk> chunk = intake_->next(is_idle ? SocketIntake::IDLE_WAIT_MS : WAIT_MS);
         const bool is_closing = !chunk && closed;
         for (size_t bytes = 0; chunk; chunk = bytes < WRITE_BYTES_MAX ? intake_->next(0) : std::nullopt) {
             bytes += chunk->bytes.size();

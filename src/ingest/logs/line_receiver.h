@@ -36,6 +36,8 @@ struct LineProtocol {
     std::function<std::vector<SocketIntake::Chunk>(bool is_closing)> flush = nullptr;
     /// Messages are not text, so secrets in them cannot be redacted and no sample of a rejected one is shown.
     bool is_binary = false;
+    /// True while `flush` has nothing to wait for, and need not be called. May be null.
+    std::function<bool()> is_idle = nullptr;
 };
 
 /// Lines that come by UDP and TCP. The ports open at once; what comes is decoded and written by a thread of its own from

@@ -12,7 +12,7 @@ namespace belfry::ingest {
 namespace {
 
 constexpr auto TOPIC = static_cast<uint32_t>(queue::Topic::logs);
-// The file is saved every few seconds, so that the log is hardly ever kept for it.
+// The file is saved as the log grows, so that the log is hardly ever kept for it.
 constexpr uint64_t KEEP_BYTES = 4ULL << 30;
 constexpr int64_t KEEP_MS = 3'600'000;
 
@@ -33,6 +33,7 @@ Result<std::unique_ptr<SourcePositions>> SourcePositions::open(queue::Queue& que
     if (const Status loaded = out->load(offset); !loaded.ok() && loaded.error().code != Code::not_found)
         log_error("ingest", "read positions of log files and the journal were lost; reading them again",
                   {{"file", out->path_}, {"error", loaded.error().message}});
+    out->is_replicated_ = marks != nullptr;
     if (marks != nullptr) out->move(marks->of(out->id_, offset));
     out->consumer_ = TRY(queue.add_consumer({.name = "log_sources",
                                              .topic = TOPIC,
@@ -97,6 +98,12 @@ std::vector<SourcePositions::Position> SourcePositions::find(std::string_view pr
 void SourcePositions::set(const std::vector<Position>& moved) {
     const std::lock_guard lock(mutex_);
     move(moved);
+    is_urgent_ = is_urgent_ || !moved.empty();
+}
+
+void SourcePositions::set_lazily(const std::vector<Position>& moved) {
+    const std::lock_guard lock(mutex_);
+    move(moved);
 }
 
 Result<SourcePositions::Write> SourcePositions::begin(const LogWriter& sink,
@@ -104,6 +111,7 @@ Result<SourcePositions::Write> SourcePositions::begin(const LogWriter& sink,
                                                       std::vector<Position> moved) {
     lines.set_mark(encode_mark({.id = id_, .moved = moved}));
     Write out{.lines = TRY(sink.prepare(std::move(lines))), .moved = std::move(moved)};
+    out.lines.record.durability = queue::Durability::lazy;  // lost lines take their mark with them, and are read again
     const std::lock_guard lock(mutex_);
     out.from = *writing_.insert(queue_.end_offset(TOPIC));
     return out;
@@ -115,12 +123,20 @@ Result<LineOutcome> SourcePositions::finish(LogWriter& sink, const Write& write)
     const std::lock_guard lock(mutex_);
     writing_.erase(writing_.find(write.from));
     if (written.ok()) move(write.moved);
+    is_urgent_ = is_urgent_ || (written.ok() && written->accepted == 0);  // there is no record, so no mark
     return written;
+}
+
+bool SourcePositions::can_postpone_save() const {
+    const uint64_t wal_bytes = queue_.log_use().used_bytes;
+    const std::lock_guard lock(mutex_);
+    return changed_ && !is_urgent_ && !is_replicated_ && calls_ % CHECKPOINT_EVERY != 0 &&
+           wal_bytes >= saved_wal_bytes_ && wal_bytes < saved_wal_bytes_ + CHECKPOINT_BYTES;
 }
 
 void SourcePositions::keep_up() {
     consumer_->applied_up_to(queue_.end_offset(TOPIC));
-    if (++calls_ % SAVE_EVERY != 0) return;
+    if (++calls_ % SAVE_EVERY != 0 || can_postpone_save()) return;
     if (const Status saved = save(); !saved.ok())
         log_warn("ingest", "could not save the read positions of log files and the journal; retrying",
                  {{"error", saved.error().message}});
@@ -134,6 +150,7 @@ uint64_t SourcePositions::settled_offset(uint64_t end) const {
 Status SourcePositions::save() {
     const std::lock_guard one_at_a_time(save_mutex_);
     const uint64_t end = queue_.end_offset(TOPIC);
+    const uint64_t wal_bytes = queue_.log_use().used_bytes;
     JsonWriter json;
     uint64_t offset = 0;
     bool changed = false;
@@ -141,18 +158,23 @@ Status SourcePositions::save() {
         const std::lock_guard lock(mutex_);
         offset = settled_offset(end);
         changed = std::exchange(changed_, false);
+        is_urgent_ = false;
+        saved_wal_bytes_ = wal_bytes;
         json.begin_object().field("id", id_).field("offset", offset).key("sources").begin_object();
         for (const auto& [source, position] : positions_)
             json.field(source, position);
         json.end_object().end_object();
     }
     // what others write moves no source: the file stays, and the log need not be kept for it
-    if (changed)
-        if (Status written = write_checksummed_file(files_, path_, json.take(), TextFormat::json); !written.ok()) {
+    if (changed) {
+        Status written = queue_.sync();  // the positions must not be ahead of the durable lines
+        if (written.ok()) written = write_checksummed_file(files_, path_, json.take(), TextFormat::json);
+        if (!written.ok()) {
             const std::lock_guard lock(mutex_);
-            changed_ = true;
+            changed_ = is_urgent_ = true;
             return written;
         }
+    }
     consumer_->stored_up_to(offset);
     return {};
 }

@@ -50,12 +50,17 @@ class SourcePositions {
     [[nodiscard]] Result<LineOutcome> finish(LogWriter& sink, const Write& write);
     /// Without lines.
     void set(const std::vector<Position>& moved);
+    /// The same for changes that a crash may lose. They wait for the next checkpoint.
+    void set_lazily(const std::vector<Position>& moved);
 
     /// Saves the file when it is time; about once a second.
     void keep_up();
     [[nodiscard]] Status save();
 
     static constexpr int64_t SAVE_EVERY = 5;  // calls of keep_up
+    /// Positions that the WAL has too are saved after so many calls, or when its size has changed by so many bytes.
+    static constexpr int64_t CHECKPOINT_EVERY = 900;
+    static constexpr uint64_t CHECKPOINT_BYTES = 1 << 20;
     static constexpr uint64_t FILE_BYTES_MAX = 64 << 20;
 
   private:
@@ -63,6 +68,7 @@ class SourcePositions {
         : queue_(queue), files_(files), path_(std::move(path)) {}
     [[nodiscard]] Status load(uint64_t& offset);
     [[nodiscard]] Status replay(uint64_t end);
+    [[nodiscard]] bool can_postpone_save() const;
     void move(const std::vector<Position>& moved);
     [[nodiscard]] uint64_t settled_offset(uint64_t end) const;
 
@@ -76,6 +82,9 @@ class SourcePositions {
     std::map<std::string, std::string, std::less<>> positions_;
     std::multiset<uint64_t> writing_;  // `from` of all writes that are not finished
     bool changed_ = false;             // since the file was written
+    bool is_urgent_ = false;           // a change is in neither the file nor the WAL
+    bool is_replicated_ = false;       // `SourceMarks` relies on frequent saves
+    uint64_t saved_wal_bytes_ = 0;     // the WAL's size at the last save
     int64_t calls_ = 0;
 };
 

@@ -38,6 +38,12 @@ queue::Admission admission_of(std::string_view receiver) {
     return std::ranges::count(COLLECTORS, receiver) > 0 ? queue::Admission::monitoring : queue::Admission::normal;
 }
 
+/// No client waits for what Belfry collects or derives itself.
+queue::Durability durability_of(std::string_view receiver) {
+    constexpr std::string_view LAZY[] = {SELF_RECEIVER, "host", "fleet", "scrape", "logs", "events"};
+    return std::ranges::count(LAZY, receiver) > 0 ? queue::Durability::lazy : queue::Durability::synced;
+}
+
 class CanonicalDecoder final : public LabelDecoder {
   public:
     uint32_t protocol_id() const override { return 0; }
@@ -533,6 +539,7 @@ Result<queue::Ticket> MetricWriter::append_rows(const WireBatch& batch,
     queue::Append append;
     append.topic = static_cast<uint32_t>(queue::Topic::metrics);
     append.admission = admission_of(receiver);
+    append.durability = durability_of(receiver);
     const auto send = [&]() -> Result<queue::Ticket> {
         if (record->ids.empty() && record->series.empty() && record->metadata.empty() && record->exemplars.empty())
             return queue::Ticket();

@@ -150,7 +150,7 @@ void ScrapeManager::set_pools(Markers markers) {
     }
     targets_now.set(static_cast<double>(target_count()));
     turn_wake_.notify_all();
-    look_wake_.notify_all();
+    if (looks_) looks_->run_within(0);
 }
 
 bool ScrapeManager::refresh(Discovery& discovery, const Pool& pool) {
@@ -254,7 +254,7 @@ void ScrapeManager::start() {
     if (started_ || stopping_) return;
     started_ = true;
     turn_thread_ = std::thread([this] { run_turns(); });
-    look_thread_ = std::thread([this] { run_looks(); });
+    looks_.emplace("scrape-discover", LOOK_MS, [this] { look(); }).run_within(0);
 }
 
 void ScrapeManager::stop() {
@@ -266,9 +266,8 @@ void ScrapeManager::stop() {
     canceled_.raise();
     turn_wake_.notify_all();
     work_wake_.notify_all();
-    look_wake_.notify_all();
     if (turn_thread_.joinable()) turn_thread_.join();
-    if (look_thread_.joinable()) look_thread_.join();
+    if (looks_) looks_->stop();
     std::unique_lock lock(mutex_);
     work_wake_.wait(lock, [this] { return workers_.empty(); });
     join_finished(lock);
@@ -322,7 +321,10 @@ void ScrapeManager::run_turns() {
             for (const auto& target : targets)
                 if (!target->retired) add_turn(target, now_ms);
         }
-        if (wait_ms > 0) turn_wake_.wait_for(lock, std::chrono::milliseconds(wait_ms));
+        if (turns_.empty() && leaving_.empty() && workers_.empty())
+            turn_wake_.wait(lock);
+        else if (wait_ms > 0)
+            turn_wake_.wait_for(lock, std::chrono::milliseconds(wait_ms));
     }
 }
 
@@ -367,16 +369,6 @@ void ScrapeManager::run_worker(std::list<std::thread>::iterator self) {
     finished_.splice(finished_.end(), workers_, self);
     threads_now.set(static_cast<double>(workers_.size()));
     work_wake_.notify_all();
-}
-
-void ScrapeManager::run_looks() {
-    std::unique_lock lock(mutex_);
-    while (!stopping_) {
-        lock.unlock();
-        look();
-        lock.lock();
-        if (!stopping_) look_wake_.wait_for(lock, std::chrono::milliseconds(LOOK_MS));
-    }
 }
 
 // What changed on disk or is due to be asked again.

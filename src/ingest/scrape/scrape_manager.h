@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/event_flag.h"
+#include "base/periodic.h"
 #include "ingest/scrape/monitor_coverage.h"
 #include "ingest/scrape/scraper.h"
 
@@ -112,7 +113,6 @@ class ScrapeManager {
 
     void run_turns();
     void run_worker(std::list<std::thread>::iterator self);
-    void run_looks();
     void enqueue(Job job);
     void look();
     [[nodiscard]] bool refresh(Discovery& discovery, const Pool& pool);
@@ -142,7 +142,6 @@ class ScrapeManager {
     mutable std::mutex mutex_;                        // guards all below
     std::condition_variable turn_wake_;
     std::condition_variable work_wake_;
-    std::condition_variable look_wake_;
     std::vector<std::unique_ptr<Pool>> pools_;
     std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns_;
     std::vector<Turn> leaving_;  // targets whose series are marked when their time comes
@@ -157,7 +156,7 @@ class ScrapeManager {
     std::vector<std::string> includes_;  // of the last load, also if it failed
     std::string last_error_;
     std::thread turn_thread_;
-    std::thread look_thread_;
+    std::optional<Periodic> looks_;
 };
 
 }  // namespace belfry::ingest::scrape

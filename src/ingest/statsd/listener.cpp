@@ -50,7 +50,9 @@ void StatsdReceiver::run() {
     while (true) {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
         const int64_t wait_ms = std::clamp<int64_t>(next_flush_ms - clock_.now_ms(), 0, WAIT_MS_MAX);
-        const std::optional<SocketIntake::Chunk> chunk = intake_->next(wait_ms);
+        const bool is_idle = aggregator_.key_count() == 0 && !sink_.has_deferred();
+        const std::optional<SocketIntake::Chunk> chunk = intake_->next(is_idle ? SocketIntake::IDLE_WAIT_MS : wait_ms);
+        if (is_idle) next_flush_ms = interval_end();
         if (chunk) take(*chunk);
         if (clock_.now_ms() >= next_flush_ms) {
             next_flush_ms = interval_end();

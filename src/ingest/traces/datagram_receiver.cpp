@@ -39,7 +39,8 @@ void DatagramReceiver::stop() {
 void DatagramReceiver::run() {
     while (true) {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
-        std::optional<SocketIntake::Chunk> chunk = intake_->next(WAIT_MS_MAX);
+        const bool is_idle = deferred_.empty() && (protocol_.is_idle ? protocol_.is_idle() : !protocol_.add_kept);
+        std::optional<SocketIntake::Chunk> chunk = intake_->next(is_idle ? SocketIntake::IDLE_WAIT_MS : WAIT_MS_MAX);
         const bool last = !chunk && closed;
         for (; chunk; chunk = next_.message.size() < WRITE_BYTES_MAX ? intake_->next(0) : std::nullopt)
             take(*chunk);

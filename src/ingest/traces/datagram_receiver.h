@@ -24,6 +24,8 @@ struct DatagramProtocol {
     std::function<Status(std::string_view datagram, SpanBuilder& to)> decode;
     /// About once a second, and with `last` when nothing more comes: adds what `decode` has kept back. May be null.
     std::function<void(SpanBuilder& to, bool last)> add_kept = nullptr;
+    /// True while `add_kept` has nothing to wait for, and need not be called. May be null.
+    std::function<bool()> is_idle = nullptr;
 };
 
 /// Spans that come by datagram. The ports open at once; what comes is decoded and written by a thread of its own from

@@ -47,7 +47,8 @@ Result<std::unique_ptr<DatagramReceiver>> open_daemon(const Clock& clock,
          .addresses = {config.listen},
          .waiting_bytes_max = config.waiting_bytes_max,
          .decode = [parts](std::string_view datagram, SpanBuilder& to) { return parts->take(datagram, to); },
-         .add_kept = [parts](SpanBuilder& to, bool last) { parts->add_late(to, last); }},
+         .add_kept = [parts](SpanBuilder& to, bool last) { parts->add_late(to, last); },
+         .is_idle = [parts] { return parts->empty(); }},
         std::move(sink), stats);
 }
 

@@ -24,6 +24,7 @@ class WaitingParts {
     [[nodiscard]] Status take(std::string_view datagram, SpanBuilder& to);
     /// Adds what has waited long enough; with `all` everything.
     void add_late(SpanBuilder& to, bool all);
+    [[nodiscard]] bool empty() const { return traces_.empty(); }
 
     static constexpr int64_t WAIT_MS = 10 * 60'000;
     static constexpr size_t BYTES_MAX = 16 << 20;  // of documents; past it the oldest traces wait no longer
