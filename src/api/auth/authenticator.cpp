@@ -106,7 +106,7 @@ Result<http::Identity> Authenticator::authenticate(const http::Request& request)
     }
     if (const auto key = TRY(presented_key(request))) return use_key(*key, std::move(identity));
     if (const std::string_view token = request.header("x-auth-token"); !token.empty()) {
-        if (token.starts_with("bf_")) return use_key(token, std::move(identity));
+        if (token.starts_with("bf_") || key_files_.scope_of(token)) return use_key(token, std::move(identity));
         if (identities_ == nullptr) return make_error(Code::invalid, "tokens are not accepted here");
         const Grant grant = TRY(identities_->check(token));
         identities_->describe(grant, identity);
@@ -121,7 +121,9 @@ bool Authenticator::has_replicated_credential(const http::Request& request) cons
     const auto key = presented_key(request);
     if (!key.ok() || (off() && request.identity.loopback)) return false;
     if (key->has_value()) return !local_.matches(**key) && !key_files_.scope_of(**key);
-    return !request.header("x-auth-token").empty() || !session_secret(request).empty();
+    if (const std::string_view token = request.header("x-auth-token"); !token.empty())
+        return !key_files_.scope_of(token);
+    return !session_secret(request).empty();
 }
 
 bool Authenticator::describe_session(const catalog::Session& session,
