@@ -31,8 +31,12 @@ STORED_NAME = re.compile(
 AGENT = "agent agent_id site"
 STORED = {
     "belfry_agent_backlog_records": (AGENT, "Forwarding backlog: WAL records with `--listen`, otherwise samples."),
+    "belfry_agent_blocked_seconds": (AGENT, "Age of the backlog while the agent reports an error."),
+    "belfry_agent_clock_skew_seconds": (AGENT, "How far the agent's clock is ahead of the server's."),
+    "belfry_agent_duplicate_name": (AGENT + " address", "1 while another running host has the agent's name."),
     "belfry_agent_key_invalid": (AGENT, "1 while the agent is silent and its last key is expired or revoked."),
     "belfry_agent_outdated": (AGENT, "1 if the agent's version is older than the server's."),
+    "belfry_agent_rejected_items": (AGENT + " reason", "Rejected items, until five minutes pass without one."),
     "belfry_agent_up": (AGENT, "1 while the agent sends heartbeats, and 0 while it is silent."),
     "belfry_anomaly_expected": ("monitor", "Expected value of a series."),
     "belfry_anomaly_level": ("monitor", "0: normal; 1: weak anomaly; 2: strong anomaly; -1: the model is warming up."),

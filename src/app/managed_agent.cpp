@@ -4,11 +4,24 @@
 #include "base/build_info.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "fleet/agent_health.h"
+#include "forward/stats.h"
 #include "http/connection_config.h"
 #include "http/trust.h"
 #include "ingest/host/proc_file.h"
 
 namespace belfry::app {
+namespace {
+
+uint64_t rejected_items_total() {
+    uint64_t total = 0;
+    for (const CounterFamily* dropped : {&forward::samples_dropped, &forward::lines_dropped, &forward::spans_dropped})
+        for (const auto& [labels, count] : dropped->values())
+            if (labels.back() == "refused" || labels.back() == "too_large") total += count;
+    return total;
+}
+
+}  // namespace
 
 std::string agent_name(const config::Config& config) {
     if (!config.agent.hostname.empty()) return config.agent.hostname;
@@ -44,8 +57,12 @@ Result<std::unique_ptr<ManagedAgent>> ManagedAgent::start(const config::Config& 
         .asid = options.asid,
         .runs_scripts = static_cast<bool>(options.handler),
         .runs_monitors = config.agent.monitors};
-    const auto describe = [&monitors, inner = options.describe](fleet::Heartbeat& heartbeat) {
+    const auto describe = [&monitors, inner = options.describe,
+                           rejections = fleet::RejectionTracker()](fleet::Heartbeat& heartbeat) mutable {
         inner(heartbeat);
+        // A sender that bypasses the forwarder has put its own total into the heartbeat.
+        rejections.report(std::max(rejected_items_total(), heartbeat.rejected_items), system_clock().monotonic_ms(),
+                          heartbeat);
         monitors.report(heartbeat);
     };
     const fleet::AgentClient::Parts parts{

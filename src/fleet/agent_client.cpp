@@ -72,6 +72,7 @@ Result<int64_t> AgentClient::send_heartbeat(http::FetchConnection& connection) {
     Heartbeat heartbeat{.agent = parts_.facts, .started_ms = started_ms_};
     parts_.describe(heartbeat);
     if (const std::lock_guard lock(mutex_); heartbeat.problem.empty()) heartbeat.problem = channel_problem_;
+    heartbeat.sent_ms = parts_.clock.now_ms();
     const std::string body = heartbeat.to_json();
     http::FetchRequest request = TRY(parts_.server.request(HEARTBEAT_PATH));
     request.method = "POST";

@@ -1,4 +1,5 @@
 #include "base/version.h"
+#include "fleet/agent_health.h"
 #include "fleet/channel_message.h"
 #include "fleet/install_text.h"
 #include "fleet/routes.h"
@@ -60,12 +61,13 @@ http::Response get_agents(const AgentApi& api, const http::Request& request) {
         json.field("address", view.agent.address).field("registered_ms", view.agent.registered_ms);
         json.field("started_ms", last.started_ms).field("heartbeat_age_ms", view.heartbeat_age_ms);
         json.field("backlog_records", last.backlog_records).field("backlog_age_ms", last.backlog_age_ms);
-        const std::string problem = view.duplicate_address.empty()
-                                        ? last.problem
-                                        : fmt::format(
-                                              "the agent at {} is rejected, because it has the same name and machine "
-                                              "ID; set host.instance on one",
-                                              view.duplicate_address);
+        if (view.clock_skew_ms) json.field("clock_skew_ms", *view.clock_skew_ms);
+        json.field("rejected_items", last.rejected_items).key("issues").begin_array();
+        const std::vector<AgentIssue> issues = issues_of(view);
+        for (const AgentIssue& issue : issues)
+            json.begin_object().field("kind", issue.kind).field("message", issue.message).end_object();
+        json.end_array();
+        const std::string problem = issues.empty() ? "" : issues.front().message;
         write_probes(json.field("problem", problem).key("probes"), last.probes);
         json.end_object();
     }

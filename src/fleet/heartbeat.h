@@ -12,7 +12,8 @@
 namespace belfry::fleet {
 
 inline constexpr std::string_view HEARTBEAT_PATH = "/api/v1/belfry/agents/heartbeat";
-inline constexpr size_t MESSAGE_BYTES_MAX = 1024;       // of an error that an agent reports
+inline constexpr size_t MESSAGE_BYTES_MAX = 1024;  // of an error that an agent reports
+inline constexpr size_t REJECTION_BYTES_MAX = 300;
 inline constexpr size_t HEARTBEAT_RESULTS_MAX = 2'000;  // a heartbeat with this many is followed by another at once
 
 /// What the registry stores about an agent.
@@ -50,10 +51,13 @@ struct Heartbeat {
     int64_t backlog_age_ms = 0;
     std::string problem;  // why forwarding fails
     std::vector<ProbeStatus> probes;
-    std::vector<CheckResult> checks;   // the latest result of each monitor
-    std::vector<CheckResult> results;  // those that the server has not acknowledged, in order
-    int64_t monitor_protocol = 1;      // see `uptime::MONITOR_PROTOCOL`
-    bool is_authenticated = false;     // set by the server
+    std::vector<CheckResult> checks;      // the latest result of each monitor
+    std::vector<CheckResult> results;     // those that the server has not acknowledged, in order
+    int64_t monitor_protocol = 1;         // see `uptime::MONITOR_PROTOCOL`
+    bool is_authenticated = false;        // set by the server
+    std::optional<int64_t> sent_ms = {};  // by the agent's clock; older agents omit it
+    uint64_t rejected_items = 0;          // see `RejectionTracker`
+    std::string rejection = {};           // the reason, if known
 
     [[nodiscard]] std::string to_json() const;
     [[nodiscard]] static Result<Heartbeat> parse(std::string_view body);

@@ -32,6 +32,40 @@ bool has_same_name(const AgentView& a, const AgentView& b) {
     return a.agent.tenant == b.agent.tenant && a.agent.facts.name == b.agent.facts.name;
 }
 
+/// `views` is ordered by name. A reinstalled host is no duplicate, because its old agent stopped before the new one began.
+void mark_duplicate_names(std::vector<AgentView>& views, const AgentFacts& own_host) {
+    AgentView* previous = nullptr;
+    for (AgentView& view : views) {
+        if (view.state != AgentState::healthy) continue;
+        const RegisteredAgent& agent = view.agent;
+        if (agent.tenant == model::DEFAULT_TENANT && agent.facts.name == own_host.name && agent.facts.id != own_host.id)
+            view.same_name_as = "the server's host";
+        AgentView* const other = std::exchange(previous, &view);
+        if (other == nullptr || !has_same_name(view, *other) ||
+            std::min(agent.seen_ms, other->agent.seen_ms) <= std::max(agent.registered_ms, other->agent.registered_ms))
+            continue;
+        view.same_name_as = "the agent at " + other->agent.address;
+        other->same_name_as = "the agent at " + agent.address;
+    }
+}
+
+void add_health_gauges(const AgentView& view, const std::vector<model::Label>& labels, Gauges& out) {
+    const auto set = [&](std::string_view metric, double value, model::Label detail = {}) {
+        std::vector<model::Label> all = labels;
+        all.push_back(detail);
+        out.set(view.agent.tenant, metric, std::move(all), value);
+    };
+    const Heartbeat& last = *view.heartbeat;
+    if (view.clock_skew_ms) set("belfry_agent_clock_skew_seconds", static_cast<double>(*view.clock_skew_ms) / 1000);
+    if (last.rejected_items > 0)
+        set("belfry_agent_rejected_items", static_cast<double>(last.rejected_items), {"reason", last.rejection});
+    if (!last.problem.empty() && last.backlog_records > 0)
+        set("belfry_agent_blocked_seconds", static_cast<double>(last.backlog_age_ms) / 1000);
+    if (!view.duplicate_address.empty()) set("belfry_agent_duplicate_name", 1, {"address", view.duplicate_address});
+    if (!view.duplicate_address.empty() || !view.same_name_as.empty())
+        set("belfry_agent_duplicate_name", 1, {"address", view.agent.address});
+}
+
 /// An API key of the catalog that has expired or was revoked.
 bool is_invalid_key(std::string_view credential, const Registry::Parts& parts) {
     constexpr std::string_view PREFIX = "key:";
@@ -102,6 +136,9 @@ Status Registry::receive(const std::string& tenant,
                          const std::string& credential) {
     const std::string key = agent_document_id(tenant, heartbeat.agent.id);
     const int64_t now_ms = parts_.clock.monotonic_ms();
+    std::optional<int64_t> skew_ms;
+    if (heartbeat.sent_ms)
+        skew_ms = std::llround(static_cast<double>(*heartbeat.sent_ms - parts_.clock.now_ms()) / 1000) * 1000;
     {
         const std::lock_guard lock(mutex_);
         const auto last = received_.find(key);
@@ -130,6 +167,7 @@ Status Registry::receive(const std::string& tenant,
     const std::lock_guard lock(mutex_);
     Received& latest = received_[key];
     latest.heartbeat = std::make_shared<const Heartbeat>(std::move(heartbeat));
+    latest.clock_skew_ms = skew_ms;
     latest.at_ms = now_ms;
     latest.address = address;
     return {};
@@ -149,6 +187,7 @@ AgentView Registry::view_of(const RegisteredAgent& agent) const {
         out.heartbeat_age_ms = std::max<int64_t>(parts_.clock.now_ms() - out.agent.seen_ms, 0);
         return out;
     }
+    out.clock_skew_ms = last->second.clock_skew_ms;
     out.heartbeat = last->second.heartbeat;
     out.heartbeat_age_ms = now_ms - last->second.at_ms;
     out.state = out.heartbeat_age_ms > parts_.config.silent_after_ms ? AgentState::silent : AgentState::healthy;
@@ -167,6 +206,7 @@ std::vector<AgentView> Registry::list(std::optional<std::string_view> tenant) co
     std::stable_sort(out.begin(), out.end(), [](const AgentView& a, const AgentView& b) {
         return std::tie(a.agent.tenant, a.agent.facts.name) < std::tie(b.agent.tenant, b.agent.facts.name);
     });
+    mark_duplicate_names(out, parts_.own_host);
     return out;
 }
 
@@ -225,6 +265,7 @@ void Registry::add_gauges(Gauges& out) const {
         if (view.state == AgentState::silent && is_invalid_key(view.agent.last_credential, parts_))
             out.set(view.agent.tenant, "belfry_agent_key_invalid", labels, 1);
         if (view.state != AgentState::healthy) continue;
+        add_health_gauges(view, labels, out);
         out.set(view.agent.tenant, "belfry_agent_backlog_records", labels,
                 static_cast<double>(view.heartbeat->backlog_records));
         out.set(view.agent.tenant, "belfry_agent_outdated", labels, is_older_version(facts.version, VERSION) ? 1 : 0);

@@ -41,7 +41,9 @@ struct AgentView {
     AgentState state = AgentState::unknown;
     std::shared_ptr<const Heartbeat> heartbeat;  // null if this leader has received none
     int64_t heartbeat_age_ms = 0;
-    std::string duplicate_address;  // of another running agent with this ID, which is rejected
+    std::string duplicate_address;              // of another running agent with this ID, which is rejected
+    std::string same_name_as = {};              // describes another running host with this name
+    std::optional<int64_t> clock_skew_ms = {};  // rounded to seconds; positive if the agent is ahead
 };
 
 /// Tracks the heartbeats of agents. Only the leader has one. Any thread.
@@ -52,6 +54,7 @@ class Registry {
         const catalog::Catalog& catalog;
         catalog::Changes& changes;
         FleetConfig config;
+        AgentFacts own_host = {};  // the name and ID of an agent on this machine, if the server reports host metrics
     };
     /// The references outlive this.
     explicit Registry(const Parts& parts)
@@ -82,6 +85,7 @@ class Registry {
         std::string address;
         std::string duplicate_address;
         int64_t duplicate_at_ms = 0;  // monotonic
+        std::optional<int64_t> clock_skew_ms;
     };
     [[nodiscard]] AgentView view_of(const RegisteredAgent& agent) const;
     [[nodiscard]] Status check_capacity(const std::string& tenant) const;

@@ -15,12 +15,20 @@ constexpr int64_t FLEET_TICK_MS = 500;
 constexpr int64_t PUBLISH_MS_MAX = 15'000;
 constexpr int64_t SCHEDULE_POLL_MS = 200;
 
+fleet::AgentFacts own_host_of(const Shared& shared) {
+    const ingest::host::HostConfig& host = shared.config.host;
+    if (!host.enabled) return {};
+    const std::string& name = host.instance.empty() ? shared.server.node : host.instance;
+    return {.id = fleet::agent_id_of(ingest::host::read_small_file(host.root + "/etc/machine-id"), name), .name = name};
+}
+
 }  // namespace
 
 FleetComponent::FleetComponent(Shared& shared, Uses uses)
     : shared_(shared),
       uses_(uses),
-      registry_({shared.clock, uses.catalog.catalog(), uses.catalog.changes(), shared.config.fleet}),
+      registry_(
+          {shared.clock, uses.catalog.catalog(), uses.catalog.changes(), shared.config.fleet, own_host_of(shared)}),
       scheduler_(
           uses.pxl.parts(),
           [this] { return shared_.leadership.may_act(); },

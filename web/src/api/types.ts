@@ -20,7 +20,16 @@ export type Agent = {
   heartbeat_age_ms: number;
   backlog_records: number;
   backlog_age_ms: number;
-  /** Why forwarding fails. */
+  /** Positive if the agent's clock is ahead. Older agents do not report it. */
+  clock_skew_ms?: number;
+  /** Samples, log lines and spans. Returns to 0 after five minutes without a rejection. */
+  rejected_items?: number;
+  /** Why its data is missing or wrong. `state` covers only its heartbeats. A leader of an older release omits it. */
+  issues?: {
+    kind: "duplicate_name" | "clock_skew" | "delivery" | "rejected_data";
+    message: string;
+  }[];
+  /** The message of the first issue. */
   problem: string;
   probes: {
     name: string;

@@ -32,6 +32,14 @@ const STATES = {
   silent: ['alarm', 'Silent'],
   unknown: ['undet', 'Unknown'],
 } as const;
+const stateOf = (a: Agent) =>
+  a.state === 'healthy' && a.problem ? (['pending', 'Degraded'] as const) : STATES[a.state];
+const ISSUES = {
+  duplicate_name: 'Duplicate name',
+  clock_skew: 'Clock skew',
+  delivery: 'Error',
+  rejected_data: 'Rejected data',
+};
 const FILTERS = [
   ['', 'All'],
   ['attention', 'Needs attention'],
@@ -118,7 +126,7 @@ export default function AgentsPage() {
                       (!filter || urgency(a)) &&
                       isFound(a.name, a.site, describeVersion(a), a.address),
                   )}
-                  stateOf={(a) => STATES[a.state]}
+                  stateOf={stateOf}
                   columns={selected ? COLUMNS.filter((c) => !IN_DRAWER.includes(c.title)) : COLUMNS}
                 />
               ) : (
@@ -162,7 +170,7 @@ function AgentDetails({
   return (
     <Details title={a.name}>
       <div class="prow">
-        <Status of={STATES[a.state]} />
+        <Status of={stateOf(a)} />
         <span class="grow" />
         <a class="ctl sm" href={hostHref(a)}>
           <Ico n="hosts" s />
@@ -187,7 +195,9 @@ function AgentDetails({
       )}
       <Facts
         of={{
-          Error: a.problem,
+          ...Object.fromEntries(
+            a.issues?.map((i) => [ISSUES[i.kind], i.message]) ?? [['Error', a.problem]],
+          ),
           'Last heartbeat': heartbeat(a),
           Backlog: backlog(a) || (running && 'None'),
           Site: a.site,
