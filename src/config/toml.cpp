@@ -34,6 +34,20 @@ std::optional<std::string> text_of(const toml::node& node) {
     return std::nullopt;
 }
 
+/// The members of a nested table get dotted names.
+Status flatten_table(const toml::table& table, const std::string& prefix, RawTable& out) {
+    for (const auto& [key, value] : table) {
+        const std::string name = prefix + std::string(key.str());
+        if (const toml::table* inner = value.as_table())
+            TRY(flatten_table(*inner, name + ".", out));
+        else if (std::optional<std::string> text = text_of(value))
+            out.emplace_back(name, *std::move(text));
+        else
+            return make_error(Code::invalid, "{}: tables in lists may contain only strings and numbers", name);
+    }
+    return {};
+}
+
 Result<RawValue> value_of(const toml::node& node) {
     if (const auto* v = node.as_boolean()) return RawValue(v->get());
     if (const auto* v = node.as_integer()) return RawValue(v->get());
@@ -45,14 +59,7 @@ Result<RawValue> value_of(const toml::node& node) {
             const auto* table = item.as_table();
             if (table == nullptr)
                 return make_error(Code::invalid, "a list must contain either tables or strings, not both");
-            RawTable& raw = tables.emplace_back();
-            for (const auto& [key, value] : *table) {
-                std::optional<std::string> text = text_of(value);
-                if (!text)
-                    return make_error(Code::invalid, "{}: tables in lists may contain only strings and numbers",
-                                      key.str());
-                raw.emplace_back(std::string(key.str()), *std::move(text));
-            }
+            TRY(flatten_table(*table, "", tables.emplace_back()));
         }
         return RawValue(std::move(tables));
     }

@@ -221,6 +221,7 @@ void FileTracker::open(const FileId& id) {
     if (!opened.ok() || (*opened)->id() != id || !(*opened)->resume(tracked.position)) return;
     FollowedFile& file = **opened;
     file.service = tracked.pattern->service.empty() ? service_of(file.path()) : tracked.pattern->service;
+    file.labels = tracked.pattern->labels;
     file.is_listed = tracked.is_listed;
     file.after = std::exchange(tracked.after, std::nullopt);
     tracked.opened_ms = parts_.clock.monotonic_ms();

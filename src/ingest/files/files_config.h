@@ -6,12 +6,15 @@
 
 namespace belfry::ingest::files {
 
+using CustomLabels = std::vector<std::pair<std::string, std::string>>;
+
 /// Files that are read in a way of their own.
 struct FileSource {
     std::string path;        // a pattern: /srv/shop/*.log
     std::string service;     // their service_name; "": made of the path
     std::string first_line;  // a regular expression: what fits begins a record, all else goes on with it; "": found out
     std::string charset;     // "": found out
+    CustomLabels labels = {};
 };
 
 /// Files that are followed.

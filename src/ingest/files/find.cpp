@@ -97,6 +97,7 @@ Result<std::vector<Pattern>> read_patterns(const FilesConfig& config) {
         Pattern& pattern = out.emplace_back();
         pattern.path = source.path;
         pattern.service = source.service;
+        pattern.labels = source.labels;
         pattern.form.charset = source.charset;
         if (source.first_line.empty()) continue;
         pattern.form.first_line =

@@ -14,6 +14,7 @@ struct Pattern {
     std::string service;  // "": made of the path
     RecordCutter::Form form;
     bool is_usual = false;  // of files.paths
+    CustomLabels labels = {};
 };
 /// files.sources, then files.paths; `invalid` for a regular expression that is none.
 [[nodiscard]] Result<std::vector<Pattern>> read_patterns(const FilesConfig& config);

@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "ingest/files/compressed_text.h"
 #include "ingest/files/decode.h"
+#include "ingest/files/files_config.h"
 
 #include <cstdint>
 #include <memory>
@@ -135,7 +136,8 @@ class FollowedFile {
     [[nodiscard]] const std::string& path() const { return position_.path; }
     void set_path(std::string path) { position_.path = std::move(path); }
 
-    std::string service;            // of its lines
+    std::string service;  // of its lines
+    CustomLabels labels;
     int64_t last_time_ns = 0;       // that a line told
     std::optional<bool> is_syslog;  // known once enough of the file was seen
     bool is_listed = false;         // its path matches a pattern, so more lines are expected

@@ -156,7 +156,8 @@ bool FileFollower::take(FollowedFile& file, FollowedFile* successor, int64_t now
                        .time_ns = time_ns,
                        .written_ns = piece->is_old ? std::min(file.changed_ms() * MS_NS, to.now_ns()) : 0,
                        .is_syslog = is_syslog_file(file, bytes, clock_, to.now_ns()),
-                       .is_history = piece->is_old && tracker_.has_history(file)},
+                       .is_history = piece->is_old && tracker_.has_history(file),
+                       .labels = file.labels},
                       clock_, to);
     uint64_t lines = 0;
     const auto add = [&](std::string_view text) {

@@ -109,6 +109,12 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
     // a service that the record names counts more than "job"
     fields_.assumed = {{"filename", source.path}, {"host", source.host}, {"job", source.service}};
     fields_.origin = time_ns_ == 0 ? RecordFields::Origin::live : RecordFields::Origin::backlog;
+    fields_.added = source.labels;
+    for (const auto& [name, value] : source.labels) {
+        custom_labels_.push_back({to.keep(name), to.keep(value)});
+        // Otherwise a label such as "app" would rename the service of JSON records, but not that of plain lines.
+        if (is_service_label(name)) fields_.assumed.emplace_back("service_name", service_);
+    }
     const std::optional<PodLogPath> pod = parse_pod_log_path(path_);
     if (!pod) return;
     pod_labels_ = {{"namespace", pod->name_space}, {"pod", pod->pod}, {"container", pod->container}};
@@ -121,6 +127,10 @@ FileMapper::FileMapper(const Source& source, LineClock& clock, LineBuilder& to)
 void FileMapper::begin_stream(std::string_view host, std::string_view service) {
     std::vector<model::Label> labels = {{"filename", path_}, {"host", host}, {"service_name", service}};
     labels.insert(labels.end(), pod_labels_.begin(), pod_labels_.end());
+    for (const model::Label& custom : custom_labels_) {
+        std::erase_if(labels, [&](const model::Label& label) { return label.name == custom.name; });
+        labels.push_back(custom);
+    }
     json_.leave_stream();
     to_.begin_inferred_stream(std::move(labels));
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "ingest/files/files_config.h"
 #include "ingest/logs/line_builder.h"
 #include "ingest/logs/line_time.h"
 #include "ingest/logs/record.h"
@@ -19,10 +20,11 @@ class FileMapper {
         std::string path;
         std::string host;
         std::string service;
-        int64_t time_ns = 0;      // of a backlog record that tells none; 0: the records are live
-        int64_t written_ns = 0;   // until when the records were written, for times without a date or year; 0: now
-        bool is_syslog = false;   // otherwise a line needs a process ID or this host's name to count as syslog
-        bool is_history = false;  // the records may be past the retention period; otherwise such a timestamp is wrong
+        int64_t time_ns = 0;       // of a backlog record that tells none; 0: the records are live
+        int64_t written_ns = 0;    // until when the records were written, for times without a date or year; 0: now
+        bool is_syslog = false;    // otherwise a line needs a process ID or this host's name to count as syslog
+        bool is_history = false;   // the records may be past the retention period; otherwise such a timestamp is wrong
+        CustomLabels labels = {};  // these replace inferred labels of the same name
     };
     /// Both outlive this.
     FileMapper(const Source& source, LineClock& clock, LineBuilder& to);
@@ -51,6 +53,7 @@ class FileMapper {
     const std::string_view host_;
     const std::string_view service_;
     std::vector<model::Label> pod_labels_;  // empty for other files
+    std::vector<model::Label> custom_labels_;
     const int64_t time_ns_;
     const int64_t written_ns_;
     const bool is_syslog_;

@@ -284,6 +284,7 @@ void FileTracker::Reconciler::verify(const File& seen) {
         if (position.path != file.path()) {
             file.set_path(position.path);
             file.service = tracked.pattern->service.empty() ? service_of(position.path) : tracked.pattern->service;
+            file.labels = tracked.pattern->labels;
         }
         if (file.has_failed()) tracker_.unreadable_.insert(seen.location);
         return tracker_.record(id, position);
