@@ -54,7 +54,7 @@ DEB := belfry_$(VERSION)_$(ARCH).deb
 package: package-program
 	@rm -rf $(PKG)/root && $(MAKE) install-files PROGRAM=$(PKG)/belfry DESTDIR=$(PKG)/root PREFIX=/usr
 	@install -D -m 644 config/package/belfry.service $(PKG)/root/lib/systemd/system/belfry.service
-	@install -D -m 644 -t $(PKG)/root/usr/share/belfry/systemd config/package/capture.conf config/package/capture-tls.conf
+	@install -D -m 644 -t $(PKG)/root/usr/share/belfry/systemd config/package/capture.conf config/package/capture-tls.conf config/package/smart.conf
 	@install -d $(PKG)/root/DEBIAN && install -m 755 config/package/postinst config/package/prerm config/package/postrm $(PKG)/root/DEBIAN/
 	@echo /etc/belfry/belfry.toml > $(PKG)/root/DEBIAN/conffiles
 	@printf '%s\n' 'Package: belfry' 'Version: $(VERSION)' 'Architecture: $(ARCH)' 'Section: net' 'Priority: optional' \

@@ -1,4 +1,5 @@
 // How a FetchConnection reaches its server: directly, or through a proxy.
+#include "base/unix_socket.h"
 #include "http/fetch.h"
 #include "http/resolve.h"
 
@@ -13,6 +14,10 @@ constexpr int64_t ADMISSION_LOOKUP_MS = 2'000;
 }  // namespace
 
 Status FetchConnection::open(Deadlines deadlines, bool needs_tunnel) {
+    if (url_.scheme == "unix") {  // parse_url never yields this scheme, so no request can name a socket
+        fd_ = TRY(connect_unix_socket(url_.path));
+        return {};
+    }
     const Result<std::optional<OutboundProxy>> proxy = select_proxy(proxy_options_, url_);
     const auto attempt = [&](bool is_proxied, Deadlines until) -> Status {
         if (is_proxied && !proxy.ok()) return proxy.error();

@@ -22,6 +22,7 @@ import { journeys as grafana } from './grafana.mjs';
 import { journeys as guide } from './guide.mjs';
 import { journeys as live } from './live.mjs';
 import { journeys as logSearch } from './log_search.mjs';
+import { journeys as machine } from './machine.mjs';
 import { journeys as manual } from './manual.mjs';
 import { journeys as alarmForms } from './alarm_forms.mjs';
 import { journeys as paging } from './paging.mjs';
@@ -66,6 +67,7 @@ const all = [
   ...guide,
   ...live,
   ...fleet,
+  ...machine,
   ...entities,
   ...kubernetes,
   ...causes,

@@ -6,6 +6,9 @@ import { join } from 'node:path';
 import { startMock } from '../../web/dev/mock.mjs';
 import { needsBinary } from './tools.mjs';
 
+// No process of a test may find this machine's D-Bus, container sockets, sensors or disks.
+process.env.BELFRY_NO_HOST_DETECTION = '1';
+
 const START_MS = Number(process.env.BELFRY_START_S ?? 60) * 1000;
 /** Opens no well-known HTTP ports, and reads none of the host's logs. */
 export const QUIET = {

@@ -191,10 +191,20 @@ def test_an_agent_without_host_metrics_dies(site):
 def test_a_host_with_a_wrong_clock_is_not_down(site):
     site.install()
     site.clock.shift_wall("web-1", -3000)
-    fired = site.expect({"Agent's metrics do not arrive": "web-1 is running"})
-    site.stay_silent(180)
+    fired = site.expect({"Agent's clock is wrong": "web-1 differs from the server's by (49|50)m"})
+    site.stay_silent(420)
     site.clock.shift_wall("web-1", 3000)
     site.expect_resolved(*fired)
+
+
+@drill()
+def test_an_agent_stops_sending_host_metrics(site):
+    site.install()
+    site.agent.kill()
+    site.agent.flags += ["--set", "host.enabled=false"]
+    site.agent.start(60)
+    site.expect({"Agent's metrics do not arrive": "web-1 is running"})
+    site.stay_silent(180)
 
 
 def watch_a_job(site):
@@ -271,6 +281,7 @@ def test_an_upgrade_stays_silent_and_updates_the_unedited_alarms(site):
     site.install(server=server.start(60), warm_up_s=360)
     definitions = {one["name"]: one for one in site.call("GET", "alarm-definitions")["definitions"]}
     check(definitions["Memory low"]["for_ms"] == 1_800_000, "an edit was lost")
+    check({"RAID array is degraded", "Hosts share a name"} <= set(definitions), "new alarms are missing")
     check(not {"Swapping", "Belfry: files of samples cannot be written"} & set(definitions), list(definitions))
     site.host.fill("/mnt")
     site.expect({"Disk nearly full": "/mnt on web-1"})

@@ -123,6 +123,7 @@ def shell_environment(server, commands, stub_port):
     with open(os.path.join(server.data, "server.json")) as f:
         url = json.load(f)["url"]
     inherited = {k: v for k, v in os.environ.items() if not k.startswith("BELFRY") and not k.lower().endswith("_proxy")}
+    inherited["BELFRY_NO_HOST_DETECTION"] = "1"
     return {
         **inherited,
         "PATH": commands + os.pathsep + os.environ["PATH"],

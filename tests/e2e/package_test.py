@@ -51,7 +51,7 @@ def test_package(folder):
     check("conffiles" in listed and "postinst" in listed, listed)
     main_job(folder + "/usr/bin/belfry", folder + "/etc/belfry/belfry.toml", folder)
     drop_ins = sorted(os.listdir(folder + "/usr/share/belfry/systemd"))
-    check(drop_ins == ["capture-tls.conf", "capture.conf"], f"the drop-ins for capture: {drop_ins}")
+    check(drop_ins == ["capture-tls.conf", "capture.conf", "smart.conf"], f"the drop-ins: {drop_ins}")
     check(not glob.glob(folder + "/**/belfry.service.d", recursive=True), "the package activates no drop-in")
     if shutil.which("man"):
         run("man", "-l", folder + "/usr/share/man/man1/belfry.1.gz")

@@ -19,5 +19,5 @@ cd "$root"
 pivot_root . mnt
 umount --lazy /mnt
 # The shell stays as process 1, which reaps orphans.
-exec env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt \
+exec env -i BELFRY_NO_HOST_DETECTION=1 HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt \
     DEBIAN_FRONTEND=noninteractive bash -c "$3; exit"

@@ -1,5 +1,6 @@
 #include "alarm/desk/health_checks.h"
 #include "alarm/desk/kubernetes_alarms.h"
+#include "alarm/desk/machine_alarms.h"
 #include "alarm/desk/ready_made.h"
 #include "alarm/rules/indicators.h"
 
@@ -196,7 +197,55 @@ constexpr ReadyMade TABLE[] = {
      .what_to_do = "Its host alarms cannot fire. Check its clock, its backlog on the Agents page, and the rejections "
                    "on the Status page.",
      .interval_ms = 30'000,
-     .covered_by = "host_down *belfry_refused *belfry_disk",
+     .covered_by = "host_down agent_clock *belfry_refused *belfry_disk",
+     .page = "/agents"},
+    {.key = "agent_clock",
+     .watches = Watches::agents,
+     .name = "Agent's clock is wrong",
+     .expression = "abs(belfry_agent_clock_skew_seconds) > 30",
+     .severity = Severity::high,
+     .for_ms = 90'000,
+     .summary = "The clock on {{ $labels.agent }} differs from the server's by {{ $value | humanizeDuration }}",
+     .what_to_do = "Its data can be misdated or rejected. Check time synchronization (`timedatectl`) on that host, or "
+                   "on the server if all agents are affected.",
+     .interval_ms = 30'000,
+     .covered_by = "host_clock *belfry_clock",
+     .page = "/agents"},
+    {.key = "agent_duplicate_name",
+     .watches = Watches::agents,
+     .name = "Hosts share a name",
+     .expression = "count without (address, agent_id, site) (belfry_agent_duplicate_name) > 0",
+     .severity = Severity::high,
+     .for_ms = 2 * MINUTE,
+     .summary = "Several hosts report as {{ $labels.agent }}"
+                "{{ range printf `group by (address) (belfry_agent_duplicate_name{agent=%q})` $labels.agent | query | "
+                "sortByLabel `address` }}"
+                ", one from {{ .Labels.address }}{{ end }}",
+     .what_to_do = "Their metrics are mixed, and one can fail unnoticed. Rename a host or set host.instance, then "
+                   "restart its agent.",
+     .page = "/agents"},
+    {.key = "agent_rejected",
+     .watches = Watches::agents,
+     .name = "Agent's data is rejected",
+     .expression = "sum without (reason) (belfry_agent_rejected_items) > 0",
+     // Longer than a single rejection is reported.
+     .for_ms = 6 * MINUTE,
+     .summary = "{{ $value | humanize }} samples, log lines or spans from {{ $labels.agent }} were rejected"
+                "{{ range printf `topk(1, belfry_agent_rejected_items{agent=%q,reason!=''})` $labels.agent | query }}: "
+                "{{ .Labels.reason }}{{ end }}",
+     .what_to_do =
+         "This data is lost. The Status page shows examples. Fix the sender, or raise the limit that it exceeds.",
+     .covered_by = "agent_clock agent_duplicate_name agent_no_data belfry_data_loss *belfry_refused *belfry_clock",
+     .page = "/agents"},
+    {.key = "agent_blocked",
+     .watches = Watches::agents,
+     .name = "Agent cannot deliver its data",
+     .expression = "belfry_agent_blocked_seconds > 300",
+     .severity = Severity::high,
+     .for_ms = 2 * MINUTE,
+     .summary = "{{ $labels.agent }} is running, but its data has been waiting for {{ $value | humanizeDuration }}",
+     .what_to_do = "The Agents page shows the error. Check any proxy between the agent and the server.",
+     .covered_by = "agent_clock agent_no_data belfry_forwarding *belfry_refused *belfry_disk *host_disk_space",
      .page = "/agents"},
     {.key = "monitor_down",
      .watches = Watches::monitors,
@@ -348,6 +397,8 @@ struct BuiltInAlarms {
             entry.expression = expressions.emplace_back(std::move(derived.expression));
             entry.for_ms = find_indicator(entry.indicator)->for_ms;
         }
+        for (const ReadyMade& entry : machine_alarms())
+            all.push_back(entry);
         for (const ReadyMade& entry : kubernetes_alarms())
             all.push_back(entry);
         for (const HealthCheckSpec& check : health_checks())

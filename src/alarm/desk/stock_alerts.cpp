@@ -24,6 +24,8 @@ constexpr StockAlerts STOCK_ALERTS[] = {
     {"NodeDiskIOSaturation", "host_io_pressure", "instance"},
     {"NodeNetworkReceiveErrs NodeNetworkTransmitErrs", "host_network_errors", "instance device"},
     {"NodeClockSkewDetected", "host_clock", "instance"},
+    {"NodeRAIDDegraded NodeRAIDDiskFailure", "raid_degraded raid_disk_failed", "instance device"},
+    {"NodeSystemdServiceFailed NodeSystemdServiceCrashlooping", "unit_failed unit_restarting", "instance name"},
 };
 
 constexpr std::pair<std::string_view, std::string_view> CONTROLLER_LABELS[] = {

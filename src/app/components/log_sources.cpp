@@ -28,7 +28,27 @@ Status LogSourceComponent::open() {
                                                                   .host = host,
                                                                   .journal_is_read = journal_ != nullptr,
                                                                   .pods = node_pod_source(shared_)}));
+    if (!config.host.container_logs) return {};
+    using ingest::containers::LogFollower;
+    LogFollower::Options options{.history_ms = config.host.container_log_history_ms,
+                                 .journal_is_read = journal_ != nullptr,
+                                 .file_roots = {"", config.host.root}};
+    options.tailed_files = TRY(ingest::files::read_patterns(config.files));
+    const auto sockets = ingest::machine::container_sockets(config.host);
+    if (sockets.empty()) return {};
+    const ingest::containers::LogBuffer::Parts parts{
+        sink, *positions_, shared_.receivers.add("containers", "Container logs", "off"), host};
+    for (const ingest::machine::ContainerSocket& socket : sockets) {
+        options.socket = socket;
+        containers_.push_back(std::make_unique<LogFollower>(options, parts));
+    }
     return {};
+}
+
+void LogSourceComponent::every_minute() {
+    if (!reads_) return;
+    for (const auto& follower : containers_)
+        follower->start();
 }
 
 void LogSourceComponent::ready() {
@@ -40,6 +60,8 @@ void LogSourceComponent::begin_reading() {
         log_error("app", "cannot recover read positions; lines from files and the systemd journal may be duplicated",
                   {{"error", known.error().message}});
     if (journal_) journal_->start();
+    for (const auto& follower : containers_)
+        follower->start();
     files_->start();
     reads_ = true;
 }
@@ -58,11 +80,19 @@ void LogSourceComponent::add_status(api::StatusFacts& out) const {
         out.problems.push_back({.sentence = fmt::format("Kubernetes metadata is not being updated: {}", error),
                                 .check = model::HealthCheck::collection,
                                 .alerts = true});
+    for (const auto& follower : containers_)
+        if (const std::string problem = follower->problem(); !problem.empty())
+            out.problems.push_back({.sentence = fmt::format("Cannot read the log of container {}", problem),
+                                    .check = model::HealthCheck::collection,
+                                    .subject = "containers",
+                                    .alerts = true});
 }
 
 void LogSourceComponent::stop() {
     if (journal_) journal_->stop();
     if (files_) files_->stop();
+    for (const auto& follower : containers_)
+        follower->stop();
     if (marks_) marks_->stop();
     if (!positions_) return;
     if (const Status saved = positions_->save(); !saved.ok())

@@ -2,6 +2,7 @@
 
 #include "app/component.h"
 #include "datapath/logs.h"
+#include "ingest/containers/log_follower.h"
 #include "ingest/files/listener.h"
 #include "ingest/journald/listener.h"
 #include "ingest/logs/source_marks.h"
@@ -28,6 +29,7 @@ class LogSourceComponent final : public Component {
     [[nodiscard]] Status copy_marks(const std::string& path) { return marks_->copy_to(path); }
 
     [[nodiscard]] Status open() override;
+    void every_minute() override;
     void ready() override;
     void every_second() override {
         if (reads_) positions_->keep_up();
@@ -45,6 +47,7 @@ class LogSourceComponent final : public Component {
     std::unique_ptr<ingest::SourcePositions> positions_;
     std::unique_ptr<ingest::journald::JournalReader> journal_;  // null when there is none
     std::unique_ptr<ingest::files::FileFollower> files_;
+    std::vector<std::unique_ptr<ingest::containers::LogFollower>> containers_;
     std::atomic<bool> reads_{false};
 };
 

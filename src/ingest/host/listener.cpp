@@ -2,6 +2,7 @@
 
 #include "ingest/host/container.h"
 #include "ingest/http_answer.h"
+#include "ingest/machine/collector.h"
 
 namespace belfry::ingest::host {
 namespace {
@@ -30,6 +31,12 @@ HostCollector::HostCollector(
       reader_(config_.root),
       identity_(identity_of_node(reader_, config_)),
       mapper_(identity_, config_.instance.empty() ? identity_.node_name : config_.instance, config_.job),
+      machine_(std::make_unique<machine::MachineCollector>(
+          clock,
+          machine::sources_of(config_),
+          machine::MachineCollector::Options{.instance = under_instance_name(identity_, config_.instance).node_name,
+                                             .job = config_.job,
+                                             .interval_ms = config_.collector_interval_ms})),
       processes_(config_.root + "/proc", config_.processes_top),
       live_(under_instance_name(identity_, config_.instance)) {}
 
@@ -81,6 +88,7 @@ void HostCollector::store(const HostSnapshot& snapshot) {
     const int64_t monotonic_ms = clock_.monotonic_ms();
     const bool with_metadata = monotonic_ms >= next_metadata_ms_;
     mapper_.map(snapshot, reader_.read_details(), scan_, with_metadata, batch_);
+    machine_->append(snapshot.time_ms, with_metadata, batch_);
     const Result<WriteOutcome> outcome = sink_(batch_);
     if (!outcome.ok()) {
         stats_.refused(refusal_reason(outcome.error()), batch_.samples.size(), outcome.error().message, "");

@@ -14,6 +14,10 @@
 #include <string>
 #include <thread>
 
+namespace belfry::ingest::machine {
+class MachineCollector;
+}
+
 namespace belfry::ingest::host {
 
 struct HostConfig {
@@ -24,6 +28,17 @@ struct HostConfig {
     uint64_t processes_top = 10;         // processes shown and stored, by CPU and by memory each
     std::string kubernetes_node;         // empty outside Kubernetes
     std::string job = "host";
+    int64_t collector_interval_ms = 30'000;
+    std::vector<std::string> disabled_collectors = {};
+    std::vector<std::string> textfile_directories = {};
+    std::string systemd_socket = {};  // empty: detected
+    std::vector<std::string> systemd_excluded_units = {"*.scope", "*.device", "run-*.service", "sshd@*.service"};
+    std::string smartctl = {};                    // empty: detected
+    std::vector<std::string> smart_devices = {};  // empty: scanned
+    int64_t smart_interval_ms = 1'800'000;
+    std::vector<std::string> container_sockets = {};  // empty: detected
+    bool container_logs = true;
+    int64_t container_log_history_ms = 3'600'000;
 };
 
 /// Even under the host's root, /proc reports the container's hostname, so `config.instance` replaces it there.
@@ -68,6 +83,7 @@ class HostCollector {
     HostReader reader_;
     const HostIdentity identity_;
     HostMapper mapper_;
+    const std::unique_ptr<machine::MachineCollector> machine_;
     Processes processes_;
     HostLive live_;
     ProcessScan scan_;

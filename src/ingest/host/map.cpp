@@ -243,6 +243,9 @@ void HostMapper::map_pressure(const HostSnapshot& snapshot) {
 }
 
 void HostMapper::map_file_systems(const HostDetails& details) {
+    if (details.omitted_file_systems > 0)
+        gauge("belfry_host_filesystems_omitted", "File systems that are not reported because the host has too many.",
+              static_cast<double>(details.omitted_file_systems));
     for (const HostDetails::FileSystem& f : details.file_systems) {
         const auto put = [&](std::string_view name, std::string_view help, double value) {
             gauge(name, help, value,

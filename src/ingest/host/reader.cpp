@@ -25,7 +25,9 @@ std::string network_file(const std::string& root, std::string_view name) {
     return fmt::format("{}/proc/{}net/{}", root, of_init ? "1/" : "", name);
 }
 // Themselves they may be disks of their own, and those fill up first; what lies below belongs to containers.
-constexpr std::string_view LEFT_OUT_BELOW[] = {"/run/credentials", "/var/lib/docker", "/var/lib/containers/storage"};
+constexpr std::string_view LEFT_OUT_BELOW[] = {"/run/credentials", "/var/lib/docker",     "/var/lib/containers/storage",
+                                               "/run/containerd",  "/run/k3s/containerd", "/run/containers/storage",
+                                               "/run/docker"};
 
 constexpr uint64_t HOTPLUG_TICKS = 300;  // 3 s
 
@@ -60,6 +62,10 @@ bool is_measured(const Mount& mount) {
     if (std::any_of(std::begin(NETWORK_TYPES), std::end(NETWORK_TYPES), is_type) || mount.type.starts_with("fuse."))
         return false;
     const std::string_view path = mount.mount_point;
+    // A pod's tokens, Secrets and subpaths are no disks, but its persistent volumes are.
+    if (path.find("/kubelet/pods/") != std::string_view::npos &&
+        (mount.type == "tmpfs" || path.find("/volume-subpaths/") != std::string_view::npos))
+        return false;
     for (const std::string_view tree : LEFT_OUT_TREES)
         if (path == tree || is_below(path, tree)) return false;
     return std::none_of(std::begin(LEFT_OUT_BELOW), std::end(LEFT_OUT_BELOW),
@@ -182,10 +188,15 @@ void HostReader::read_file_systems() {
     std::set<std::string> seen;  // a mount over a mount: the newest is what statvfs sees
     std::vector<Mount> mounts = read_mounts();
     std::reverse(mounts.begin(), mounts.end());
+    std::erase_if(mounts,
+                  [&](const Mount& mount) { return !is_measured(mount) || !seen.insert(mount.mount_point).second; });
+    details_.omitted_file_systems = mounts.size() - std::min(mounts.size(), DEVICES_MAX);
+    if (details_.omitted_file_systems > 0) {
+        // The host's own disks have the shortest paths.
+        std::ranges::stable_sort(mounts, {}, [](const Mount& mount) { return mount.mount_point.size(); });
+        mounts.resize(DEVICES_MAX);
+    }
     for (Mount& mount : mounts) {
-        if (!is_measured(mount) || !seen.insert(mount.mount_point).second ||
-            details_.file_systems.size() >= DEVICES_MAX)
-            continue;
         HostDetails::FileSystem out;
         struct statvfs space {};
         const std::string path = root_ + mount.mount_point;

@@ -53,6 +53,7 @@ struct HostDetails {
         std::optional<int64_t> carrier;
     };
     std::vector<FileSystem> file_systems;
+    size_t omitted_file_systems = 0;  // beyond HostReader::DEVICES_MAX
     std::vector<Interface> interfaces;
     std::vector<ProtocolCounter> protocols;  // netstat, snmp6
     std::vector<ProtocolCounter> sockets;    // sockstat, sockstat6

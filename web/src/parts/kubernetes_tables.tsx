@@ -12,7 +12,7 @@ import { Choose } from './choose.tsx';
 import { Mid } from './mid.tsx';
 import { openRowLink } from './row_link.ts';
 import { Seg } from './seg.tsx';
-import { Glyph } from './state.tsx';
+import { Glyph, type State } from './state.tsx';
 
 const MORE_ROWS = 100;
 
@@ -77,7 +77,7 @@ export function ObjectTable<T>({
   );
 }
 
-export const StatusText = ({ of }: { of: Pick<Status, 'health' | 'status'> }) => (
+export const StatusText = ({ of }: { of: { health: State; status: string } }) => (
   <span class={`kube-status ${of.health === 'ok' ? '' : `c-${of.health}`}`}>
     <Glyph s={of.health} />
     {of.status}

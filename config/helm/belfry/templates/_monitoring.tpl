@@ -39,6 +39,7 @@ node-exporter/node_({{ join "|" (list
   "disk_(read|writ|io_|discard|flush).*|filesystem_(device_error|readonly|(size|free|avail)_bytes|files|files_free)"
   "network_((receive|transmit)_.*_total|up|info|mtu_bytes|carrier|speed_bytes)|nf_conntrack_entries(_limit)?"
   "pressure_(cpu|io|memory)_.*|processes_(pids|threads|state)|timex_((offset|estimated_error|maxerror)_seconds|sync_status)"
+  "md_(state|disks|disks_required|blocks|blocks_synced)|zfs_zpool_state|thermal_zone_temp|power_supply_(capacity|online|info)"
 ) }})
 {{- end }}
 {{- end }}

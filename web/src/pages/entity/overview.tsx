@@ -10,6 +10,7 @@ import { Ico } from '../../parts/icon.tsx';
 import Slos from '../../parts/slos.tsx';
 import { entityHref } from '../../state/entity_links.ts';
 import { LatestLogs } from './logs.tsx';
+import { Machine } from './machine.tsx';
 import { servesRequests } from './queries.ts';
 import { RequestCharts } from './requests.tsx';
 import { UsageCharts } from './resources.tsx';
@@ -30,6 +31,7 @@ const alarmSubject = (e: EntityDetail): Entity =>
 export const Overview = ({ entity }: TabProps) => (
   <>
     {servesRequests(entity) ? <RequestCharts entity={entity} /> : <UsageCharts entity={entity} />}
+    {entity.type === 'host' && <Machine entity={entity} />}
     {isKubernetesObject(entity) && (
       <>
         <LatestLogs entity={entity} />
