@@ -32,6 +32,7 @@ import { journeys as nodes } from './nodes.mjs';
 import { journeys as sdkApp } from './sdk_app.mjs';
 import { journeys as services } from './services.mjs';
 import { journeys as slos } from './slos.mjs';
+import { journeys as slowSearch } from './slow_search.mjs';
 import { journeys as states } from './states.mjs';
 import { journeys as resources } from './resources.mjs';
 import { journeys as targets } from './targets.mjs';
@@ -60,6 +61,7 @@ const all = [
   ...traces,
   ...traceTools,
   ...logSearch,
+  ...slowSearch,
   ...alarmForms,
   ...paging,
   ...sdkApp,

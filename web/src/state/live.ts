@@ -101,11 +101,13 @@ export function poll<T>(
 /**
  * Asks whenever `deps` change, cancels the question before. The answer before stays when the next question fails, unless
  * it was `about` something else. A refresh waits for the running request instead, or a slow one would never finish.
+ * While `stopped`, the running request is canceled and none is sent.
  */
 export function useAsk<T>(
   load: ((signal: AbortSignal) => Promise<T>) | null,
   deps: readonly unknown[],
   about = '',
+  stopped = false,
 ): Signal<Loaded<T>> {
   const state = useRef<Signal<Loaded<T>>>(undefined as never),
     answered = useRef(about),
@@ -119,6 +121,10 @@ export function useAsk<T>(
       running.current = null;
       if (!load) {
         s.value = nothing<T>();
+        return;
+      }
+      if (stopped) {
+        s.value = answered.current === about ? { ...s.value, loading: false } : nothing<T>();
         return;
       }
       const stop = new AbortController();
@@ -137,9 +143,9 @@ export function useAsk<T>(
       running.current = null;
       next?.();
     };
-    if (refreshing && load && running.current) running.current.next = start;
+    if (refreshing && !stopped && load && running.current) running.current.next = start;
     else void start();
-  }, deps);
+  }, [...deps, stopped]);
   useEffect(() => () => running.current?.stop.abort(), []);
   return state.current;
 }

@@ -8,7 +8,7 @@ import { fmt } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Bar } from '../../parts/state.tsx';
-import { useAsk } from '../../state/live.ts';
+import { useScan } from '../../state/search.ts';
 import { chosen, filterBy } from './query.ts';
 
 const VALUES = 10,
@@ -35,7 +35,7 @@ function Group({
       query === null || place === 'stream' || place === 'sent' || query.includes('| ' + place)
         ? query
         : `${query} | ${place}`,
-    l = useAsk(
+    l = useScan(
       open && counted !== null ? (s) => valuesOf(counted, name, range, VALUES, s) : null,
       [open, counted, range.fromMs, range.toMs],
       counted ?? '',

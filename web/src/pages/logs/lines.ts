@@ -4,7 +4,7 @@ import { findLines, linesIn, within, type Lines } from '../../api/logs.ts';
 import { isAbort, messageOf } from '../../api/http.ts';
 import { following, tied, type LogRow } from '../../lib/logs/line.ts';
 import type { Range } from '../../lib/timespec.ts';
-import { useAsk, type Loaded } from '../../state/live.ts';
+import { type Search, useSearch } from '../../state/search.ts';
 import { toast } from '../../state/toast.ts';
 
 const AT_FIRST = 1000,
@@ -21,7 +21,7 @@ interface Found extends Lines {
   query: string;
 }
 export interface Reading {
-  l: Loaded<Found>;
+  l: Search<Found>;
   rows: readonly LogRow[];
   /** There are older ones. */
   more: boolean;
@@ -36,17 +36,30 @@ export interface Reading {
   seek: (timeNs: string) => void;
 }
 
+const mergeFound = (newer: Found, older: Found): Found => ({
+  query: newer.query,
+  rows: [...newer.rows, ...older.rows].slice(0, AT_FIRST),
+  more: newer.rows.length + older.rows.length >= AT_FIRST,
+  warnings: [...new Set([...newer.warnings, ...older.warnings])],
+  bytesRead: newer.bytesRead + older.bytesRead,
+  ms: newer.ms + older.ms,
+});
+
 export function useLines(query: string | null, r: Range, key: string): Reading {
-  const l = useAsk(
+  const l = useSearch<Found>(
       query === null
         ? null
-        : async (s): Promise<Found> => ({
-            ...(await linesIn({ query, range: r, limit: AT_FIRST, partial: 'true' }, s)),
-            query,
-          }),
-      [query, r.fromMs, r.toMs],
+        : {
+            range: r,
+            load: async (range, s) => ({
+              ...(await linesIn({ query, range, limit: AT_FIRST, partial: 'true' }, s)),
+              query,
+            }),
+            merge: mergeFound,
+            isFull: (found) => found.more,
+          },
       query ?? '',
-    ).value,
+    ),
     [held, setHeld] = useState<Held | null>(null),
     asking = useRef<AbortController | null>(null);
   const release = (): void => {
@@ -57,13 +70,13 @@ export function useLines(query: string | null, r: Range, key: string): Reading {
   useEffect(() => release, [query, key]);
   const shown: Held = held ?? { rows: l.data?.rows ?? [], more: l.data?.more ?? false },
     first = shown.rows[0]?.timeNs ?? '',
-    /** While a new search runs, the lines of the one before are still here; they are not held. */
+    /** While a new search runs, the lines of the one before are still here; they are not held, nor is a partial result. */
     hold = (what: Held): void => {
-      if (l.data?.query === query) setHeld((h) => h ?? what);
+      if (l.data?.query === query && !l.partial) setHeld((h) => h ?? what);
     };
   /** Other lines than the newest ones; one question at a time. */
   const fetch = (ask: (query: string, signal: AbortSignal) => Promise<Held>): void => {
-    if (asking.current || query === null || l.data?.query !== query) return;
+    if (asking.current || query === null || l.partial || l.data?.query !== query) return;
     const stop = new AbortController();
     asking.current = stop;
     hold(shown);

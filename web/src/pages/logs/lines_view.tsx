@@ -7,6 +7,7 @@ import type { Range } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
+import { SearchProgress } from '../../parts/search_progress.tsx';
 import { useKeys } from '../../state/keyboard.ts';
 import { narrow } from '../../state/theme.ts';
 import { param } from '../../state/url.ts';
@@ -74,6 +75,7 @@ export function LinesView({
           />
         </label>
       </div>
+      <SearchProgress search={l} />
       {l.data?.warnings.map((warning) => (
         <p class="stale-note" key={warning}>
           {warning}
@@ -88,35 +90,39 @@ export function LinesView({
               : 'Paused'}
           </button>
         )}
-        <Panel l={l} what="logs" rows={12}>
-          {(data) =>
-            shown.length ? (
-              <List
-                key={data.query}
-                rows={shown}
-                marks={[...markedTexts(data.query), ...(wanted ? [wanted] : [])]}
-                nearMs={r.toMs}
-                onHold={reading.hold}
-                // A list that a text has made short is at its top; its lines stay.
-                onTop={() => !wanted && reading.release()}
-                onEnd={reading.older}
-                onSeek={reading.seek}
-              />
-            ) : rows.length ? (
-              <Empty
-                icon="search"
-                title={`No matches in the ${whole(rows.length)} loaded lines`}
-                actions={
-                  <button type="button" class="ctl sm primary" onClick={searchAll}>
-                    Search all logs
-                  </button>
-                }
-              />
-            ) : (
-              <Nothing q={data.query} range={r} />
-            )
-          }
-        </Panel>
+        {!l.idle && (
+          <Panel l={l} what="logs" rows={12}>
+            {(data) =>
+              shown.length ? (
+                <List
+                  key={data.query}
+                  rows={shown}
+                  marks={[...markedTexts(data.query), ...(wanted ? [wanted] : [])]}
+                  nearMs={r.toMs}
+                  onHold={reading.hold}
+                  // A list that a text has made short is at its top; its lines stay.
+                  onTop={() => !wanted && reading.release()}
+                  onEnd={reading.older}
+                  onSeek={reading.seek}
+                />
+              ) : rows.length ? (
+                <Empty
+                  icon="search"
+                  title={`No matches in the ${whole(rows.length)} loaded lines`}
+                  actions={
+                    <button type="button" class="ctl sm primary" onClick={searchAll}>
+                      Search all logs
+                    </button>
+                  }
+                />
+              ) : l.partial ? (
+                <Empty icon="search" title="No matches so far" />
+              ) : (
+                <Nothing q={data.query} range={r} />
+              )
+            }
+          </Panel>
+        )}
         {rows.length >= ROWS_MOST && (
           <p class="faint small">
             Showing the latest {whole(rows.length)} lines. Add a filter or narrow the time range to

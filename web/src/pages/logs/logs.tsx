@@ -11,6 +11,7 @@ import { Pin } from '../../parts/pin.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { asTables } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
+import { useScan } from '../../state/search.ts';
 import { narrow } from '../../state/theme.ts';
 import { live, range, setAbsolute } from '../../state/time.ts';
 import { param, setParams } from '../../state/url.ts';
@@ -37,7 +38,7 @@ function LogSearch() {
     view = param('view') === 'patterns' ? 'patterns' : 'lines',
     grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500), live.value),
     stepMs = (grid.range.toMs + 1 - grid.range.fromMs) / grid.columns;
-  const volume = useAsk(
+  const volume = useScan(
     lineQuery === null
       ? null
       : (s) =>
@@ -47,7 +48,7 @@ function LogSearch() {
     lineQuery ?? '',
   ).value;
   const due = Math.floor(r.toMs / FIELDS_DUE_MS),
-    found = useAsk(
+    found = useScan(
       (s) => placesOf(lineQuery ?? '{}', r, s),
       [lineQuery, due, r.toMs - r.fromMs],
     ).value;

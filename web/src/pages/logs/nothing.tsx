@@ -9,6 +9,7 @@ import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { dropFilters } from '../../state/filter.ts';
 import { useAsk } from '../../state/live.ts';
+import { briefly } from '../../state/search.ts';
 import { serverNow, setAbsolute } from '../../state/time.ts';
 import { href, param } from '../../state/url.ts';
 import {
@@ -25,7 +26,7 @@ const ALL = '{}';
 export function Nothing({ q, range: r }: { q: string; range: Range }) {
   const [now] = useState(serverNow),
     newest = useAsk(
-      async (s) => {
+      briefly(async (s) => {
         const last = async (query: string): Promise<LogRow | undefined> =>
             (await linesIn({ query, range: { fromMs: 0, toMs: now }, limit: 1 }, s)).rows[0],
           indexed = indexedQuery.peek() ?? q,
@@ -33,7 +34,7 @@ export function Nothing({ q, range: r }: { q: string; range: Range }) {
           partly = indexed !== q && (await logBytes({ fromMs: 0, toMs: now }, s)) > SCAN_BYTES_MOST,
           match = await last(partly ? indexed : q);
         return { match, partly, any: !!match || (q !== ALL && !!(await last(ALL))) };
-      },
+      }),
       [q],
       q,
     ).value,

@@ -15,6 +15,7 @@ import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Bar } from '../../parts/state.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
+import { useScan } from '../../state/search.ts';
 import { addCondition } from './query_bar.tsx';
 
 const SHOWN = 8,
@@ -30,7 +31,7 @@ function useCounts(
   fromIndex: (signal: AbortSignal) => Promise<readonly Seen[]>,
 ): Loaded<readonly Seen[]> {
   const width = range.toMs - range.fromMs;
-  return useAsk(
+  return useScan(
     key === null
       ? null
       : (s) =>

@@ -5,22 +5,26 @@ import {
   listTraces,
   overviewOf,
   servicesSeen,
-  type Listed,
   type Overview,
   type Sort,
+  type SpanRow,
+  type TraceRow,
 } from '../../api/traces.ts';
 import { withBar } from '../../lib/trace/bar.ts';
 import { conditionsOf } from '../../lib/trace/chips.ts';
 import { gridRange } from '../../lib/trace/grid.ts';
+import { type Listing, mergeLists } from '../../lib/trace/merge_lists.ts';
 import { asksNumbers } from '../../lib/traceql.ts';
 import { ago, clock, fullTime, type Range } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { later } from '../../parts/later.tsx';
+import { SearchProgress } from '../../parts/search_progress.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { ServiceAlarms } from '../../parts/service_alarms.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
+import { briefly, type Search, useScan, useSearch } from '../../state/search.ts';
 import { dropFilters } from '../../state/filter.ts';
 import { narrow } from '../../state/theme.ts';
 import { live, range, serverNow, setAbsolute } from '../../state/time.ts';
@@ -57,28 +61,41 @@ export function TraceList() {
     grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500), live.value),
     // The longest of all are looked for as seldom as the picture is drawn: both read every trace.
     listed = sort === 'newest' ? r : grid.range,
-    key = [q, sort, limit, listed.fromMs, listed.toMs, view];
-  const traces = useAsk(
+    about = [q, sort, limit].join(' '),
+    sliced = <Row extends TraceRow | SpanRow>(
+      load: (slice: Range, s: AbortSignal) => Promise<Listing<Row>>,
+    ) => ({
+      range: listed,
+      load,
+      merge: (newer: Listing<Row>, older: Listing<Row>) => mergeLists(newer, older, sort, limit),
+      isFull: (found: Listing<Row>) => sort === 'newest' && found.more,
+    });
+  const traces = useSearch(
       view === 'traces' && !numbers
-        ? (s) => listTraces({ q, range: listed, sort, limit }, s)
+        ? sliced((slice, s) =>
+            listTraces({ q, range: slice, sort, limit }, s).then((x) => ({ ...x, rows: x.traces })),
+          )
         : null,
-      key,
-    ).value,
-    spans = useAsk(
-      view === 'spans' && !numbers ? (s) => listSpans({ q, range: listed, sort, limit }, s) : null,
-      key,
-    ).value,
-    overview = useAsk(numbers ? null : (s) => overviewOf({ q, of, ...grid }, s), [
+      about,
+    ),
+    spans = useSearch(
+      view === 'spans' && !numbers
+        ? sliced((slice, s) =>
+            listSpans({ q, range: slice, sort, limit }, s).then((x) => ({ ...x, rows: x.spans })),
+          )
+        : null,
+      about,
+    ),
+    overview = useScan(
+      numbers ? null : (s) => overviewOf({ q, of, ...grid }, s),
+      [q, of, grid.range.fromMs, grid.range.toMs],
       q,
-      of,
-      grid.range.fromMs,
-      grid.range.toMs,
-    ]).value,
+    ).value,
     services = useAsk((s) => servicesSeen(r, s), [r.fromMs, r.toMs]).value.data ?? [],
     colours = coloursOf(services.map((s) => s.name)),
     selection = view === 'compare' ? selectionOf(overview.data, of) : null,
-    l: Loaded<Listed> = view === 'traces' ? traces : spans,
-    shown = (view === 'traces' ? traces.data?.traces.length : spans.data?.spans.length) ?? 0,
+    l: Search<Listing<unknown>> = view === 'traces' ? traces : spans,
+    shown = l.data?.rows.length ?? 0,
     o = overview.data,
     total = l.data?.total ?? (o && o.complete_from_ms <= o.from_ms ? o.count : undefined);
   return (
@@ -125,10 +142,12 @@ export function TraceList() {
               <span class="grow" />
               <span class="faint small" role="status">
                 {l.data &&
+                  !l.partial &&
                   shown > 0 &&
                   `${whole(shown)} of ${total ? whole(Math.max(shown, total)) : 'more'}, ${SORTED[sort] ?? ''}`}
               </span>
             </div>
+            <SearchProgress search={l} />
             {view === 'flame' ? (
               <LateMerged q={q} range={grid.range} colours={colours} />
             ) : view === 'compare' ? (
@@ -139,18 +158,20 @@ export function TraceList() {
                 o={overview}
                 selection={selection}
               />
-            ) : (
-              <div class={'tr-list' + (l.loading && l.data ? ' wait' : '')}>
+            ) : l.idle ? null : (
+              <div class={'tr-list' + (l.loading && l.data && !l.partial ? ' wait' : '')}>
                 <Panel l={l} what="traces" rows={8}>
                   {() =>
-                    !shown ? (
+                    !shown && l.partial ? (
+                      <Empty icon="search" title="No matches so far" />
+                    ) : !shown ? (
                       <Nothing q={q} range={r} />
                     ) : (
                       <>
                         {view === 'traces' ? (
-                          <TraceTable rows={traces.data!.traces} sort={sort} colours={colours} />
+                          <TraceTable rows={traces.data!.rows} sort={sort} colours={colours} />
                         ) : (
-                          <SpanTable rows={spans.data!.spans} sort={sort} colours={colours} />
+                          <SpanTable rows={spans.data!.rows} sort={sort} colours={colours} />
                         )}
                         {l.data!.more && (
                           <div class="more-row">
@@ -212,9 +233,12 @@ const Counts = ({ l, of, range: r }: { l: Loaded<Overview>; of: Counted; range: 
 function Nothing({ q, range: r }: { q: string; range: Range }) {
   const [now] = useState(serverNow),
     newest = useAsk(
-      async (s) =>
-        (await listTraces({ q, range: { fromMs: 0, toMs: now }, limit: 1 }, s)).traces[0] ?? null,
+      briefly(
+        async (s) =>
+          (await listTraces({ q, range: { fromMs: 0, toMs: now }, limit: 1 }, s)).traces[0] ?? null,
+      ),
       [q],
+      q,
     ).value,
     t = newest.data;
   if (newest.loading) return <div class="empty" />;
@@ -253,9 +277,12 @@ function Nothing({ q, range: r }: { q: string; range: Range }) {
       >
         {t
           ? `The latest match started ${ago(t.start_ms, now)}, ${fullTime(t.start_ms)}.`
-          : 'There are no matches outside this time range either.'}
+          : newest.error
+            ? `Could not check for older matches: ${newest.error}`
+            : 'There are no matches outside this time range either.'}
       </Empty>
     );
+  if (newest.error) return <Empty icon="clock" title="No traces in this time range" />;
   if (t)
     return (
       <Empty icon="clock" title="No traces in this time range" actions={jump}>
