@@ -86,9 +86,12 @@ struct LogScan {
     bool with_samples = false;  // needs a predicate
     /// Leaves out lines, if not null. Others may still come, but not where lines are counted. Outlives this.
     const LinePredicate* predicate = nullptr;
-    /// Calls `part` with each number below `parts`, on several threads at once. Null: one thread reads. Outlives this.
+    /// Calls `part` with each number below `parts`, on several threads at once. Null: the source decides. Outlives this.
     using RunParts = std::function<void(size_t parts, const std::function<void(size_t)>& part)>;
     const RunParts* run_parts = nullptr;
+    /// Optional. Makes a filter for one thread, with which a source can drop unwanted lines in parallel. Others may still come.
+    using Filter = std::function<bool(const LogLine& line)>;
+    std::function<Result<Filter>()> make_filter;
 };
 
 /// Lines of one stream in numbers. Views are valid during the call that gets it.

@@ -1,8 +1,11 @@
 #pragma once
 
+#include "base/result.h"
 #include "model/span.h"
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,6 +27,8 @@ struct SpanCondition {
     std::string key;
     SpanOperator op = SpanOperator::equal;
     AttributeValue value;  // its text outlives the scan
+    /// Optional, with `exists`: a string value must also pass this, which a source may ignore. Any thread.
+    std::function<bool(std::string_view text)> accepts_text;
 };
 
 /// What of the spans a reader looks at; a source may leave out the rest.
@@ -32,6 +37,20 @@ struct SpanNeeds {
     bool events = true;  // and links
     /// The attributes that are looked at, wherever they stand; nothing: all.
     std::optional<std::vector<std::string>> keys;
+    /// False, in a scan of single spans: only their own IDs, start times, names, scopes and attributes.
+    bool details = true;
+};
+
+/// Aggregates a part of a scan on another thread.
+class SpanReducer {
+  public:
+    virtual ~SpanReducer() = default;
+
+    /// Gets what the scan would have visited. The scan's own thread neither visits nor commits meanwhile.
+    [[nodiscard]] virtual Status add(const SpanBatch& spans) = 0;
+    [[nodiscard]] virtual uint64_t memory_bytes() const = 0;
+    /// Adds the aggregate to the result, on the scan's own thread. A reducer that is dropped before this has no effect.
+    [[nodiscard]] virtual Status commit() = 0;
 };
 
 /// What a search reads. Times are those of spans: a trace is in the range when one of its spans overlaps it.
@@ -47,6 +66,10 @@ struct TraceScan {
     bool whole_traces = true;
     /// True: a trace is looked for in which one span meets all conditions.
     bool one_span_meets_all = false;
+    /// These two are optional, and let a source work in parallel. It may call them from several threads at once, or not at all.
+    /// `filter` is false for whole traces that need no visit. Spans that a reducer gets are not visited either.
+    std::function<bool(const SpanBatch& trace)> filter;
+    std::function<std::unique_ptr<SpanReducer>()> make_reducer;
 };
 
 }  // namespace belfry::model

@@ -1,5 +1,6 @@
 #include "query/store_reads.h"
 
+#include "query/workers.h"
 #include "store/shelf/manifest.h"
 
 namespace belfry::query {
@@ -11,6 +12,20 @@ std::string describe(const store::Damage& damage) {
     return fmt::format("data in this time range was lost to corruption of {}", damage.file);
 }
 
+size_t core_count() {
+    static const size_t CORES = std::max(1U, std::thread::hardware_concurrency());
+    return CORES;
+}
+
+// All stores of the process share these threads, as they share the cores. They start with the first parallel scan.
+void run_scan_parts(const Budget& budget, size_t parts, const std::function<void(size_t)>& part) {
+    constexpr int NICENESS = 5;              // a quarter of a contended core, so that a busy host can still be searched
+    constexpr int64_t INTERACTIVE_MS = 250;  // until then, the query's own thread works too, at normal priority
+    constexpr int64_t STARVATION_MS = 500;
+    static Workers workers(core_count(), NICENESS);
+    workers.delegate(parts, part, budget.elapsed_ms() < INTERACTIVE_MS ? 0 : STARVATION_MS);
+}
+
 }  // namespace
 
 store::ReadContext read_context(Context& context) {
@@ -18,6 +33,11 @@ store::ReadContext read_context(Context& context) {
     out.charge_memory = [&context](uint64_t bytes) { return context.charge_memory(bytes); };
     out.release_memory = [&context](uint64_t bytes) { context.release_memory(bytes); };
     out.memory_bytes_max = context.limits().usable_memory_bytes();
+    // Alarms must not queue behind searches. Aggregations of shards already run side by side, and block while they wait for memory.
+    if (!context.limits().is_background && !context.limits().admit_memory) {
+        out.run_parts = std::bind_front(run_scan_parts, std::cref(context));
+        out.threads = core_count();
+    }
     if (!context.warnings()) return out;
     out.on_damage = [warnings = context.warnings()](const store::Damage& damage) -> Status {
         const bool is_lost = damage.effect == store::Damage::Effect::lost;

@@ -1,5 +1,9 @@
 #include "query/workers.h"
 
+#include "base/log.h"
+
+#include <unistd.h>
+
 namespace belfry::query {
 
 struct Workers::Job {
@@ -24,10 +28,19 @@ struct Workers::Job {
     }
 };
 
-Workers::Workers(size_t helpers) {
+Workers::Workers(size_t helpers) : Workers(helpers, 0) {}
+
+Workers::Workers(size_t helpers, int niceness) {
     threads_.reserve(helpers);
-    for (size_t i = 0; i < helpers; i++)
-        threads_.emplace_back([this] { help(); });
+    try {
+        for (size_t i = 0; i < helpers; i++)
+            threads_.emplace_back([this, niceness] {
+                if (niceness != 0) std::ignore = ::nice(niceness);  // on Linux, this affects only the calling thread
+                help();
+            });
+    } catch (const std::system_error& error) {
+        log_warn("query", "cannot start all worker threads", {{"started", threads_.size()}, {"error", error.what()}});
+    }
 }
 
 Workers::~Workers() {
@@ -41,6 +54,10 @@ Workers::~Workers() {
 }
 
 void Workers::run(size_t parts, const std::function<void(size_t)>& part) {
+    delegate(parts, part, 0);
+}
+
+void Workers::delegate(size_t parts, const std::function<void(size_t)>& part, int64_t wait_ms) {
     if (parts == 0) return;
     if (parts == 1 || threads_.empty()) {
         for (size_t i = 0; i < parts; i++)
@@ -54,10 +71,14 @@ void Workers::run(size_t parts, const std::function<void(size_t)>& part) {
         const std::lock_guard lock(mutex_);
         jobs_.push_back(job);
     }
-    if (parts == 2)
+    if (parts == 2 && wait_ms == 0)
         wake_.notify_one();
     else
         wake_.notify_all();
+    if (wait_ms > 0) {
+        std::unique_lock lock(job->mutex);
+        job->finished.wait_for(lock, std::chrono::milliseconds(wait_ms), [&] { return job->done == parts; });
+    }
     job->work();
     std::unique_lock lock(job->mutex);
     job->finished.wait(lock, [&] { return job->done == parts; });

@@ -17,6 +17,8 @@ class Workers {
   public:
     /// `helpers` threads beside the callers; 0 is allowed (everything runs in the caller).
     explicit Workers(size_t helpers);
+    /// The helpers' nice value is higher by `niceness` than that of the calling thread.
+    Workers(size_t helpers, int niceness);
     ~Workers();
     Workers(const Workers&) = delete;
     Workers& operator=(const Workers&) = delete;
@@ -26,6 +28,8 @@ class Workers {
 
     /// Calls `part(i)` for every i in [0, parts), each once, on several threads at once; returns when all are done.
     void run(size_t parts, const std::function<void(size_t)>& part);
+    /// The same, but the caller leaves the parts to the helpers, and takes only those that have not started after `wait_ms`.
+    void delegate(size_t parts, const std::function<void(size_t)>& part, int64_t wait_ms);
 
   private:
     struct Job;

@@ -56,10 +56,6 @@ class RangeRun {
         scan.to_ns = windows_.end_ms(windows_.grid.count - 1) * MS_NS + 1;
         scan.streams = range_.lines.streams;
         pipeline.narrow(scan);
-        const query::LogScan::RunParts run_parts = [this](size_t parts, const std::function<void(size_t)>& part) {
-            space_.workers().run(parts, part);
-        };
-        scan.run_parts = &run_parts;
         const auto predicate = TRY(FieldPredicate::make(range_.lines.stages, pipeline));
         if (predicate && predicate->decides() && hashes_series_) {
             // Each partition could find another label, and their hashes would not agree.

@@ -8,10 +8,23 @@
 namespace belfry::logql {
 namespace {
 
+/// Each thread compiles its own pipeline, because threads that share a regular expression contend for its lock.
+Result<query::LogScan::Filter> make_line_filter(const LineQuery& query) {
+    const auto conditions =
+        std::make_shared<Pipeline>(TRY(Pipeline::make(query.stages, WantedLabels(std::vector<std::string>()))));
+    return query::LogScan::Filter([conditions, entry = std::make_shared<Entry>()](const query::LogLine& line) {
+        entry->begin(line);
+        return conditions->run(*entry);
+    });
+}
+
+enum class RejectedLines : uint8_t { dropped, visited };
+
 Status scan_candidates(const query::LogSource& source,
                        const LineQuery& query,
                        const Pipeline& pipeline,
                        const LineRequest& request,
+                       RejectedLines rejected,
                        query::Context& context,
                        const query::LogSource::Visit& visit) {
     if (const auto* partitions = query::pushdown_source<PartitionedSource>(source))
@@ -21,6 +34,8 @@ Status scan_candidates(const query::LogSource& source,
     pipeline.narrow(scan);
     const auto predicate = TRY(FieldPredicate::make(query.stages, pipeline));
     if (predicate && predicate->leaves_out()) scan.predicate = predicate.get();
+    if (rejected == RejectedLines::dropped && !query.stages.empty())
+        scan.make_filter = [&query] { return make_line_filter(query); };
     return source.scan(context, scan, request.order, visit);
 }
 
@@ -53,19 +68,20 @@ Status keep_lines(const query::LogSource& source,
     uint64_t found = 0;
     int64_t last_ns = 0;  // of those that were found
     Status charged;
-    TRY(scan_candidates(source, query, pipeline, request, context, [&](const query::LogLine& line) {
-        entry.begin(line);
-        if (has_conditions) {
-            if (!conditions.run(entry)) return true;
-            entry.begin(line);
-        }
-        if (!pipeline.run(entry)) return true;
-        if (found > 0 && std::abs(line.time_ns - last_ns) < request.interval_ns) return true;
-        last_ns = line.time_ns;
-        if (++found <= request.skip) return true;
-        if (const uint64_t bytes = keep(entry); bytes > 0) charged = context.charge_memory(bytes);
-        return charged.ok() && found - request.skip < request.limit;
-    }));
+    TRY(scan_candidates(source, query, pipeline, request, RejectedLines::dropped, context,
+                        [&](const query::LogLine& line) {
+                            entry.begin(line);
+                            if (has_conditions) {
+                                if (!conditions.run(entry)) return true;
+                                entry.begin(line);
+                            }
+                            if (!pipeline.run(entry)) return true;
+                            if (found > 0 && std::abs(line.time_ns - last_ns) < request.interval_ns) return true;
+                            last_ns = line.time_ns;
+                            if (++found <= request.skip) return true;
+                            if (const uint64_t bytes = keep(entry); bytes > 0) charged = context.charge_memory(bytes);
+                            return charged.ok() && found - request.skip < request.limit;
+                        }));
     return charged;
 }
 
@@ -82,11 +98,12 @@ Status filter_partition(const query::LogSource& source,
     const Pipeline conditions = TRY(Pipeline::make(query.stages, WantedLabels(std::vector<std::string>())));
     Entry entry;
     uint64_t rejected = 0;
-    return scan_candidates(source, query, pipeline, request, context, [&](const query::LogLine& line) {
-        entry.begin(line);
-        const bool is_sent = conditions.run(entry) || ++rejected % PROGRESS_LINES == 0;
-        return !is_sent || visit(line);
-    });
+    return scan_candidates(source, query, pipeline, request, RejectedLines::visited, context,
+                           [&](const query::LogLine& line) {
+                               entry.begin(line);
+                               const bool is_sent = conditions.run(entry) || ++rejected % PROGRESS_LINES == 0;
+                               return !is_sent || visit(line);
+                           });
 }
 
 }  // namespace belfry::logql

@@ -24,6 +24,12 @@ std::optional<double> value_at(const query::ResultSeries& series, int64_t time_m
 Exemplars::Exemplars(size_t count_max, const query::Windows& windows)
     : count_max_(count_max), windows_(windows), taken_((count_max + A_PART_MAX - 1) / A_PART_MAX) {}
 
+Exemplars Exemplars::remainder() const {
+    Exemplars out(count_max_ - picked_.size(), windows_);
+    out.taken_ = taken_;
+    return out;
+}
+
 size_t Exemplars::place_of(int64_t time_ms) const {
     const int64_t from_ms = windows_.start_ms(0);
     const auto length = static_cast<double>(windows_.grid.end_ms() - from_ms);

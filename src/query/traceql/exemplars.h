@@ -27,6 +27,8 @@ class Exemplars {
   public:
     Exemplars(size_t count_max, const query::Windows& windows);
 
+    /// With the same free places, but nothing picked.
+    [[nodiscard]] Exemplars remainder() const;
     /// Is there a place for one of this time and trace?
     [[nodiscard]] bool wants(int64_t time_ms, const model::TraceId& trace_id) const;
     /// `labels`: the series to which it belongs, without its quantile.

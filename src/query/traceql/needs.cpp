@@ -4,6 +4,7 @@ namespace belfry::traceql {
 namespace {
 
 void add(Intrinsic intrinsic, Needs& needs) {
+    if (intrinsic != Intrinsic::name) needs.of_spans.details = true;
     switch (intrinsic) {
         case Intrinsic::name:
         case Intrinsic::status:

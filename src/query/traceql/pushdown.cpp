@@ -1,12 +1,18 @@
 #include "query/traceql/pushdown.h"
 
+#include "query/regex_text.h"
+
 namespace belfry::traceql {
 namespace {
 
 using query::SpanCondition;
 using query::SpanField;
 using query::SpanOperator;
-using Conditions = std::vector<SpanCondition>;
+
+struct Conditions {
+    std::vector<SpanCondition> list;
+    const query::Budget* budget = nullptr;  // null: without regular expressions
+};
 
 /// `1 < .a` is `.a > 1`.
 Op turned(Op op) {
@@ -62,6 +68,17 @@ model::AttributeValue stored(const Value& value) {
     return out;
 }
 
+void set_pattern(const Field& field, const query::Budget& budget, SpanCondition& out) {
+    if (out.field == SpanField::service) out.field = SpanField::attribute;
+    out.value.text = field.pattern->value();  // these two tell conditions apart
+    out.value.boolean = field.op == Op::matches;
+    out.accepts_text = [&pattern = *field.pattern, &budget, wanted = out.value.boolean,
+                        required = query::text_in_all_matches(out.value.text)](std::string_view text) {
+        if (text.find(required) == std::string_view::npos) return !wanted;
+        return !budget.check().ok() || pattern.matches(text) == wanted;
+    };
+}
+
 void add_comparison(const Field& field, Conditions& out) {
     const bool literal_first = field.left->kind == Field::Kind::literal;
     const Field& named = literal_first ? *field.right : *field.left;
@@ -84,10 +101,12 @@ void add_comparison(const Field& field, Conditions& out) {
         condition->value = stored(literal.value);
         const bool is_text = literal.value.type == Type::text;
         if (condition->field == SpanField::service && !is_text) condition->field = SpanField::attribute;
+    } else if (field.pattern && !literal_first && out.budget != nullptr) {
+        set_pattern(field, *out.budget, *condition);
     } else if (condition->field != SpanField::attribute) {
         return;  // every span has these
     }
-    out.push_back(std::move(*condition));
+    out.list.push_back(std::move(*condition));
 }
 
 void add(const Field& field, Conditions& out) {
@@ -95,7 +114,7 @@ void add(const Field& field, Conditions& out) {
         auto condition = about(field);
         if (!condition) return;
         condition->value = stored(Value::of_boolean(true));
-        out.push_back(std::move(*condition));
+        out.list.push_back(std::move(*condition));
     }
     if (field.kind != Field::Kind::binary || field.op == Op::any || is_arithmetic(field.op)) return;
     if (field.op != Op::both) return add_comparison(field, out);
@@ -130,6 +149,13 @@ bool has_join(const std::vector<StagePtr>& stages) {
     });
 }
 
+std::vector<SpanCondition> collect_conditions(const Query& query, const query::Budget* budget) {
+    Conditions out{{}, budget};
+    for (const StagePtr& stage : query.stages)
+        add(*stage, out);
+    return std::move(out.list);
+}
+
 }  // namespace
 
 bool asks_for_single_spans(const Query& query) {
@@ -137,10 +163,11 @@ bool asks_for_single_spans(const Query& query) {
 }
 
 std::vector<SpanCondition> conditions_of(const Query& query) {
-    Conditions out;
-    for (const StagePtr& stage : query.stages)
-        add(*stage, out);
-    return out;
+    return collect_conditions(query, nullptr);
+}
+
+std::vector<SpanCondition> conditions_of(const Query& query, const query::Budget& budget) {
+    return collect_conditions(query, &budget);
 }
 
 }  // namespace belfry::traceql

@@ -11,6 +11,8 @@ namespace belfry::traceql {
 /// of their enums. An array meets a condition when one of its elements does, and so do events and links. The texts lie in
 /// the query.
 [[nodiscard]] std::vector<query::SpanCondition> conditions_of(const Query& query);
+/// The same with its regular expressions, which stop rejecting values when the query is canceled. `budget` outlives the result.
+[[nodiscard]] std::vector<query::SpanCondition> conditions_of(const Query& query, const query::Budget& budget);
 /// Every span that the query finds meets all of them.
 [[nodiscard]] bool asks_for_single_spans(const Query& query);
 

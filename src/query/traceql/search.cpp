@@ -28,6 +28,13 @@ void add_shown(const Stage& stage, std::vector<const Field*>& out) {
     if (stage.right) add_shown(*stage.right, out);
 }
 
+/// Also true after an error, which the caller reports when it runs the query again.
+bool may_match(const Query& query, const query::Budget& budget, const model::SpanBatch& batch) {
+    TraceView trace(batch, &budget);
+    const auto sets = run(query, trace, budget);
+    return !sets.ok() || !sets->empty();
+}
+
 Status scan_candidates(const query::TraceSource& source,
                        const Query& query,
                        const query::TraceScan& scan,
@@ -61,9 +68,10 @@ Status search(const query::TraceSource& source,
     add_needs(query, needs);
     const query::TraceScan scan{.from_ns = range.from_ns,
                                 .to_ns = range.to_ns,
-                                .conditions = conditions_of(query),
+                                .conditions = conditions_of(query, context),
                                 .needs = std::move(needs.of_spans),
-                                .one_span_meets_all = asks_for_single_spans(query)};
+                                .one_span_meets_all = asks_for_single_spans(query),
+                                .filter = std::bind_front(may_match, std::cref(query), std::cref(context))};
     Status failed;
     TRY(scan_candidates(source, query, scan, context, [&](const model::SpanBatch& batch) {
         if (batch.spans.empty()) return true;
@@ -88,12 +96,11 @@ Status filter_partition(const query::TraceSource& source,
     constexpr uint64_t PROGRESS_TRACES = 256;
     const Query query = TRY(parse(text));
     uint64_t rejected = 0;
-    return source.scan(context, scan, [&](const model::SpanBatch& batch) {
+    query::TraceScan local = scan;
+    local.conditions = conditions_of(query, context);  // regular expressions are not sent with a scan
+    return source.scan(context, local, [&](const model::SpanBatch& batch) {
         if (batch.spans.empty()) return true;
-        TraceView trace(batch, &context);
-        const auto sets = run(query, trace, context);  // the caller runs it again, and reports an error
-        const bool is_sent =
-            !sets.ok() || !trace.check().status().ok() || !sets->empty() || ++rejected % PROGRESS_TRACES == 0;
+        const bool is_sent = may_match(query, context, batch) || ++rejected % PROGRESS_TRACES == 0;
         return !is_sent || visit(batch);
     });
 }

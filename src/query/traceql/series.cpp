@@ -40,6 +40,14 @@ int64_t ns_of(int64_t ms) {
     return std::clamp(ms, INT64_MIN / MS_NS, INT64_MAX / MS_NS) * MS_NS;
 }
 
+/// Those of a trace stand together.
+uint64_t count_traces(const model::SpanBatch& batch) {
+    uint64_t out = 1;
+    for (size_t i = 1; i < batch.spans.size(); ++i)
+        out += is_same_trace(batch.spans[i], batch.spans[i - 1]) ? 0 : 1;
+    return out;
+}
+
 class Run {
   public:
     Run(const SeriesQuery& query, const SeriesRequest& request, query::Workspace& space)
@@ -74,6 +82,40 @@ class Run {
     }
 
   private:
+    /// Evaluates the query on a part of the spans, and buffers the samples of each leaf.
+    class Reducer final : public model::SpanReducer {
+      public:
+        Reducer(const Run& run, uint64_t& all_traces) : run_(run), all_traces_(all_traces) {
+            for (const Leaf& leaf : run.leaves_)
+                sinks_.push_back(buffers_.emplace_back(leaf.mergeable()->make_buffer()).get());
+        }
+
+        Status add(const model::SpanBatch& spans) override {
+            if (spans.spans.empty()) return {};
+            traces_ += count_traces(spans);
+            return run_.add(spans, sinks_);
+        }
+        [[nodiscard]] uint64_t memory_bytes() const override {
+            uint64_t bytes = 0;
+            for (const auto& buffer : buffers_)
+                bytes += buffer->memory_bytes();
+            return bytes;
+        }
+        Status commit() override {
+            all_traces_ += traces_;
+            for (const auto& buffer : buffers_)
+                TRY(buffer->commit());
+            return {};
+        }
+
+      private:
+        const Run& run_;
+        uint64_t& all_traces_;
+        uint64_t traces_ = 0;
+        std::vector<std::unique_ptr<SpanBuffer>> buffers_;
+        std::vector<SpanSink*> sinks_;
+    };
+
     /// Fills the leaves, and returns the number of traces that were read.
     Result<uint64_t> gather(const query::TraceSource& source) {
         const auto* partitions = query::pushdown_source<PartitionedSource>(source);
@@ -103,13 +145,19 @@ class Run {
         uint64_t traces = 0;
         const query::Windows& windows = request_.windows;
         const Needs needs = all_needs();
-        const query::TraceScan scan{ns_of(windows.start_ms(0)), ns_of(windows.grid.end_ms()) + 1, common_conditions(),
-                                    needs.of_spans, needs.whole_traces};
+        query::TraceScan scan{ns_of(windows.start_ms(0)), ns_of(windows.grid.end_ms()) + 1, common_conditions(),
+                              needs.of_spans, needs.whole_traces};
+        if (std::ranges::all_of(leaves_, &Leaf::mergeable))
+            scan.make_reducer = [&] { return std::make_unique<Reducer>(*this, traces); };
+        std::vector<SpanSink*> sinks;
+        sinks.reserve(leaves_.size());
+        for (const Leaf& leaf : leaves_)
+            sinks.push_back(leaf.rows.get());
         Status failed;
         TRY(source.scan(space_.context(), scan, [&](const model::SpanBatch& batch) {
             if (batch.spans.empty()) return true;
-            traces += traces_of(batch);
-            failed = add(batch);
+            traces += count_traces(batch);
+            failed = add(batch, sinks);
             return failed.ok();
         }));
         TRY(std::move(failed));
@@ -129,9 +177,9 @@ class Run {
 
     /// What all parts of the query ask for. So that a ratio is one of the same spans, they are read once.
     std::vector<query::SpanCondition> common_conditions() const {
-        std::vector<query::SpanCondition> out = conditions_of(leaves_[0].spans());
+        std::vector<query::SpanCondition> out = conditions_of(leaves_[0].spans(), space_.budget());
         for (const Leaf& leaf : leaves_) {
-            const auto own = conditions_of(leaf.spans());
+            const auto own = conditions_of(leaf.spans(), space_.budget());
             std::erase_if(out, [&](const query::SpanCondition& one) {
                 return std::none_of(own.begin(), own.end(),
                                     [&](const query::SpanCondition& other) { return same(one, other); });
@@ -142,6 +190,7 @@ class Run {
 
     Needs all_needs() const {
         Needs out;
+        out.of_spans.details = request_.by_end || query_.sampling.extrapolate;
         for (const Leaf& leaf : leaves_)
             add_needs(*leaf.series->spans, out);
         if (request_.exemplars_max != 0) {
@@ -152,27 +201,24 @@ class Run {
         return out;
     }
 
-    /// Those of a trace stand together.
-    static uint64_t traces_of(const model::SpanBatch& batch) {
-        uint64_t out = 1;
-        for (size_t i = 1; i < batch.spans.size(); ++i)
-            out += batch.spans[i].trace_id != batch.spans[i - 1].trace_id ? 1 : 0;
-        return out;
-    }
-
-    Status add(const model::SpanBatch& batch) {
+    /// `sinks`: one for each leaf. Any thread.
+    Status add(const model::SpanBatch& batch, std::span<SpanSink* const> sinks) const {
+        const bool is_sampled =
+            query_.sampling.traces != 1 || query_.sampling.spans != 1 || query_.sampling.extrapolate;
         const auto is_left_out = [&](const model::Span& span) { return !looked_at(query_.sampling, span.trace_id); };
         const bool one_trace = batch.spans.front().trace_id == batch.spans.back().trace_id;
         if (one_trace && is_left_out(batch.spans.front())) return {};
         TraceView trace(batch, &space_.budget());
-        for (const Leaf& leaf : leaves_) {
-            const std::vector<SetOfSpans> sets = TRY(traceql::run(leaf.spans(), trace, space_.budget()));
+        for (size_t leaf = 0; leaf < leaves_.size(); ++leaf) {
+            const std::vector<SetOfSpans> sets = TRY(traceql::run(leaves_[leaf].spans(), trace, space_.budget()));
+            SpanSink& sink = *sinks[leaf];
+            sink.begin_batch(batch);
             for (const SetOfSpans& set : sets)
                 for (const uint32_t span : set.spans) {
                     if (!trace.check().proceed(SPAN_WORK)) return trace.check().status();
-                    if (!one_trace && is_left_out(batch.spans[span])) continue;
-                    if (const double weight = weight_of(query_.sampling, batch.spans[span]); weight > 0)
-                        TRY(leaf.rows->add(trace, span, weight));
+                    if (is_sampled && !one_trace && is_left_out(batch.spans[span])) continue;
+                    const double weight = is_sampled ? weight_of(query_.sampling, batch.spans[span]) : 1;
+                    if (weight > 0) TRY(sink.add(trace, span, weight));
                 }
         }
         return trace.check().status();

@@ -1,37 +1,16 @@
 #include "query/traceql/span_rows.h"
 
-#include "base/bytes.h"
-#include "model/span_text.h"
 #include "query/quantile_sketch.h"
-#include "query/traceql/print.h"
 #include "query/traceql/series_label.h"
+#include "query/traceql/span_samples.h"
 #include "query/vector/growing_rows.h"
 #include "query/vector/sum.h"
 
 namespace belfry::traceql {
 namespace {
 
-constexpr int64_t MS_NS = 1'000'000;
-constexpr double SECOND_NS = 1e9;
-
-int64_t rounded_up_ms(int64_t time_ns) {
-    return time_ns / MS_NS + (time_ns % MS_NS > 0 ? 1 : 0);
-}
-
-/// Durations count seconds in series.
-double measure_of(const Value& value) {
-    return value.type == Type::duration ? value.as_double() / SECOND_NS : value.as_double();
-}
-
-/// The next power of two, of durations in nanoseconds: clients know these buckets.
-double bucket_of(const Value& value) {
-    const double number = value.as_double();
-    const double limit = number <= 0 ? 0 : std::exp2(std::ceil(std::log2(number)));
-    return value.type == Type::duration ? limit / SECOND_NS : limit;
-}
-
 /// Every function but compare().
-class MeasuredRows final : public MergeableRows {
+class MeasuredRows final : public MergeableRows, public SampleSink {
   public:
     MeasuredRows(const SpanSeries& series,
                  const query::Windows& windows,
@@ -43,28 +22,31 @@ class MeasuredRows final : public MergeableRows {
           space_(space),
           exemplars_(exemplars),
           by_end_(by_end),
-          rows_(windows.grid, 2 * sizeof(double) + (has_sketches() ? sizeof(query::QuantileSketch) : 0), space) {
-        for (const FieldPtr& field : series.by)
-            dimensions_.emplace(print(*field), field.get());
-        if (series.function == SpanFunction::histogram_over_time) dimensions_.emplace(BUCKET_LABEL, nullptr);
+          rows_(windows.grid, 2 * sizeof(double) + (has_sketches() ? sizeof(query::QuantileSketch) : 0), space),
+          sampler_({series, windows, by_end}, *this, exemplars) {}
+
+    void begin_batch(const model::SpanBatch& batch) override { sampler_.begin_batch(batch); }
+    [[nodiscard]] Status add(TraceView& trace, uint32_t span, double weight) override {
+        return sampler_.add(trace, span, weight);
+    }
+    [[nodiscard]] std::unique_ptr<SpanBuffer> make_buffer() override {
+        return make_sample_buffer({series_, windows_, by_end_}, *this, exemplars_, space_.budget());
     }
 
-    [[nodiscard]] Status add(TraceView& trace, uint32_t span, double weight) override {
-        const model::Span& own = trace.batch().spans[span];
-        const int64_t time_ms = by_end_ ? rounded_up_ms(std::max(own.start_ns, own.end_ns)) : time_ms_of(own);
-        const query::Steps steps = steps_of(windows_, time_ms);
-        if (steps.first >= steps.end) return {};
-        if (!series_.field) return put(trace, span, steps, {}, weight);
-        const Value value = trace.evaluate(*series_.field, span);
-        if (value.type != Type::list) return put(trace, span, steps, value, weight);
-        for (const Value& element : *value.elements)
-            TRY(put(trace, span, steps, element, weight));
+    [[nodiscard]] Result<size_t> row_of(const std::string& labels) override {
+        const size_t row = TRY(rows_.row_of(labels));
+        grow_cells();
+        return row;
+    }
+    [[nodiscard]] Status add_sample(const SpanSample& sample) override {
+        for (size_t i = sample.steps.first; i < sample.steps.end; ++i)
+            TRY(put(sample.row * windows_.grid.count + i, sample.value, sample.weight));
         return {};
     }
 
     [[nodiscard]] Result<query::RowsPtr> take() override {
         if (has_sketches()) return quantiles();
-        if (dimensions_.empty()) TRY(rows_.row_of({}));  // no span at all is a number, too
+        if (!sampler_.has_dimensions()) TRY(rows_.row_of({}));  // no span at all is a number, too
         query::Table& table = rows_.table();
         const auto seconds = static_cast<double>(windows_.range_ms) / 1e3;
         for (size_t cell = 0; cell < table.count() * table.grid().count; ++cell) {
@@ -127,52 +109,7 @@ class MeasuredRows final : public MergeableRows {
 
     [[nodiscard]] bool averages() const { return series_.function == SpanFunction::avg_over_time; }
     [[nodiscard]] bool has_sketches() const { return series_.function == SpanFunction::quantile_over_time; }
-    [[nodiscard]] bool counts() const {
-        return series_.function == SpanFunction::rate || series_.function == SpanFunction::count_over_time ||
-               series_.function == SpanFunction::histogram_over_time;
-    }
-
-    /// The labels of a span's series in `labels_`.
-    void find_labels(TraceView& trace, uint32_t span, const Value& measured) {
-        labels_.clear();
-        for (const auto& [name, field] : dimensions_) {
-            const Value value = field ? trace.single_value(*field, span) : Value::of_real(bucket_of(measured));
-            if (value.type == Type::nil) continue;
-            text_.clear();
-            append_label(text_, value);
-            put_sized(labels_, name);
-            put_sized(labels_, text_);
-        }
-        if (!labels_.empty() || dimensions_.empty()) return;
-        put_sized(labels_, print(*series_.by[0]));  // without labels it would be the series of all spans
-        put_sized(labels_, "nil");
-    }
-
-    Status put(TraceView& trace, uint32_t span, query::Steps steps, const Value& measured, double weight) {
-        const double value = measure_of(measured);
-        if (series_.field && (!is_number(measured.type) || !std::isfinite(value))) return {};
-        find_labels(trace, span, measured);
-        if (rows_.table().count() == 0 || labels_ != latest_labels_) {  // neighbours often belong to one series
-            latest_row_ = TRY(rows_.row_of(labels_));
-            latest_labels_ = labels_;
-        }
-        const size_t row = latest_row_;
-        const size_t count = windows_.grid.count;
-        grow_cells();
-        for (size_t i = steps.first; i < steps.end; ++i)
-            TRY(put(row * count + i, value, weight));
-        const model::Span& own = trace.batch().spans[span];
-        const int64_t time_ms = time_ms_of(own);
-        if (exemplars_ == nullptr || !exemplars_->wants(time_ms, own.trace_id)) return {};
-        Exemplar exemplar{.time_ms = time_ms,
-                          .trace_id = own.trace_id,
-                          .span_id = own.span_id,
-                          .service = std::string(service_of(trace.batch(), own)),
-                          .name = std::string(own.name)};
-        if (!counts()) exemplar.value = value;
-        exemplars_->add(rows_.table().head(row).labels, std::move(exemplar));
-        return {};
-    }
+    [[nodiscard]] bool counts() const { return counts_spans(series_.function); }
 
     Status put(size_t place, double value, double weight) {
         if (has_sketches()) {
@@ -226,20 +163,13 @@ class MeasuredRows final : public MergeableRows {
     Exemplars* const exemplars_;
     const bool by_end_;
     query::GrowingRows rows_;
-    std::map<std::string, const Field*> dimensions_;  // by label, as canonical labels are sorted; null: the bucket
-    std::vector<double> beside_;                      // of each cell: what a sum has lost, the weight of an average
-    std::vector<query::QuantileSketch> sketches_;     // of each cell
-    std::string labels_;
+    SpanSampler sampler_;
+    std::vector<double> beside_;                   // of each cell: what a sum has lost, the weight of an average
+    std::vector<query::QuantileSketch> sketches_;  // of each cell
     std::string text_;
-    std::string latest_labels_;
-    size_t latest_row_ = 0;
 };
 
 }  // namespace
-
-int64_t time_ms_of(const model::Span& span) {
-    return rounded_up_ms(span.start_ns);
-}
 
 std::unique_ptr<SpanRows> make_span_rows(const SpanSeries& series,
                                          const query::Windows& windows,

@@ -331,7 +331,9 @@ void LineBlockWriter::write(std::span<const Line> lines, Output& out) {
         put_frame(metadata_, out.bytes);
     }
     set_le(out.bytes.data(), crc32c(std::string_view(out.bytes).substr(sizeof(uint32_t))));
-    out.words = words_.take();
+    words_.add_addresses(texts_);
+    words_.add_addresses(metadata_);
+    out.words = words_.take(out.bytes.size());
 }
 
 Status read_line_columns(std::string_view bytes, const model::LogScan& wanted, model::LogColumns& out) {

@@ -75,31 +75,31 @@ class GroupNumbers {
 
 }  // namespace
 
-Status LineScan::read_columns(const Part& part, size_t turn, PartColumns& result) const {
-    const Status read = read_block(part, turn, result);
+Status LineScan::read_columns(const Part& part, size_t lane, PartColumns& result) const {
+    const Status read = read_block(part, lane, result);
     if (read) return {};
     result.columns = {};
     return skip(part, read.error());
 }
 
-Status LineScan::read_block(const Part& part, size_t turn, PartColumns& result) const {
+Status LineScan::read_block(const Part& part, size_t lane, PartColumns& result) const {
     const std::string_view bytes = TRY(bytes_of(part));
     if (bytes.empty()) return read_columns(part, part.pieces, result);
     if (scan_.predicate != nullptr || !part.erased.empty())
-        TRY(read_filtered(part, bytes, turn, result));
+        TRY(read_filtered(part, bytes, lane, result));
     else
         TRY(read_line_columns(bytes, scan_, result.columns).context("{}", name_of(part)));
     return meter_ ? meter_(part.lines, bytes.size()) : Status();
 }
 
 // Only what cannot be said by parts is put together.
-Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t turn, PartColumns& result) const {
-    const std::vector<Verdict> verdicts = TRY(evaluate(part, bytes, turn));
-    const bool has_groups = scan_.predicate != nullptr && by_parts_[turn];
+Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t lane, PartColumns& result) const {
+    const std::vector<Verdict> verdicts = TRY(evaluate(part, bytes, lane));
+    const bool has_groups = scan_.predicate != nullptr && by_parts_[lane];
     model::LogColumns& out = result.columns;
     out = {};
     if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
-    const std::span<const std::string> groups = has_groups ? by_parts_[turn]->groups() : std::span<std::string>();
+    const std::span<const std::string> groups = has_groups ? by_parts_[lane]->groups() : std::span<std::string>();
     const Verdict first = verdicts.front();
     if (first.kind == Verdict::wanted && !scan_.with_samples && part.erased.empty() &&
         std::count(verdicts.begin(), verdicts.end(), first) == std::ssize(verdicts)) {
@@ -210,27 +210,17 @@ Status LineScan::measure_periods(const Part& part,
 }
 
 bool LineScan::is_known(const Part& part) const {
+    if (scan_.with_levels && !scan_.with_text_bytes) return false;  // an extent does not count lines by level
     return part.summary != nullptr && part.begin_ns >= std::max(scan_.from_ns, kept_from_(part.stream)) &&
            part.end_ns < scan_.to_ns && part.erased.empty() && scan_.contained.empty() && scan_.predicate == nullptr;
 }
 
 Status LineScan::read_round(std::span<const Part> parts, std::deque<PartColumns>& out) const {
-    const size_t turns = (parts.size() + PARTS_A_TURN - 1) / PARTS_A_TURN;
-    const bool at_once = scan_.run_parts != nullptr && turns > 1;
-    std::vector<Status> done(turns);
-    const auto run_turn = [&](size_t turn) {
-        const size_t end = std::min(parts.size(), (turn + 1) * PARTS_A_TURN);
-        for (size_t i = turn * PARTS_A_TURN; i < end && done[turn].ok(); ++i)
-            if (!is_known(parts[i])) done[turn] = read_columns(parts[i], at_once ? turn : 0, out[i]);
-    };
-    if (at_once)
-        (*scan_.run_parts)(turns, run_turn);
-    else
-        for (size_t turn = 0; turn < turns; ++turn)
-            run_turn(turn);
-    for (Status& one : done)
-        TRY(std::move(one));
-    return {};
+    std::vector<size_t> unknown;
+    for (size_t i = 0; i < parts.size(); ++i)
+        if (!is_known(parts[i])) unknown.push_back(i);
+    return context_.try_each(
+        unknown.size(), [&](size_t i, size_t lane) { return read_columns(parts[unknown[i]], lane, out[unknown[i]]); });
 }
 
 uint64_t LineScan::predicate_bytes() const {
@@ -247,7 +237,7 @@ Status LineScan::measure(const LogStore::VisitExtent& visit) {
     for (size_t begin = 0, end = 0; begin < parts_.size(); begin = end) {
         uint64_t row_bytes = 0;
         uint64_t label_bytes = 0;  // only sizes the round; labels are charged as they are built
-        for (; end < parts_.size() && end - begin < PARTS_A_ROUND &&
+        for (; end < parts_.size() && end - begin < context_.lanes() * LANE_BLOCKS_MAX &&
                row_bytes + label_bytes <= context_.buffer_bytes_max();
              ++end) {
             const Part& part = parts_[end];

@@ -1,5 +1,6 @@
 #include "store/log/line_scan.h"
 
+#include <numeric>
 #include <queue>
 
 namespace belfry::store {
@@ -17,19 +18,13 @@ LineScan::LineScan(const LogView& sources,
       meter_(meter),
       context_(context),
       memory_(context),
-      by_parts_(scan.predicate ? PARTS_A_ROUND / PARTS_A_TURN : 0) {
+      by_parts_(scan.predicate ? context.lanes() : 0) {
     for (auto& one : by_parts_)
         one = scan.predicate->by_parts();
-    for (const std::string& text : scan.contained) {
-        WantedWords words = words_of(text);
-        wanted_.words.insert(wanted_.words.end(), words.words.begin(), words.words.end());
-        std::move(words.letters.begin(), words.letters.end(), std::back_inserter(wanted_.letters));
-    }
-    for (const std::vector<std::string>& texts : scan.contained_in_any_case) {
-        if (texts.size() != 1) continue;
-        WantedWords words = words_in_any_case(texts[0]);
-        std::move(words.letters.begin(), words.letters.end(), std::back_inserter(wanted_.letters));
-    }
+    for (const std::string& text : scan.contained)
+        wanted_.add(words_of(text));
+    for (const std::vector<std::string>& texts : scan.contained_in_any_case)
+        if (texts.size() == 1) wanted_.add(words_in_any_case(texts[0]));
     // a value ends where its words end
     for (const model::LogScan::Field& field : scan.fields)
         fields_.push_back({&field, words_of(fmt::format(" {} ", field.value))});
@@ -45,11 +40,12 @@ bool LineScan::has_other_fields(model::LabelsView stream) const {
 Status LineScan::check_fields(const LogFile& file,
                               const LogFile::Place& stream,
                               model::LabelsView labels,
+                              FilterTableReader& filters,
                               std::vector<uint8_t>& blocks) const {
     for (const WantedField& one : fields_) {
         if (!labels.get(one.field->name).empty()) continue;
         const std::vector<uint8_t> with_words =
-            TRY(file.blocks_with(stream.tenant, stream.stream, one.words, blocks, context_));
+            TRY(file.blocks_with(stream.tenant, stream.stream, one.words, blocks, context_, &filters));
         if (with_words == blocks) continue;
         for (size_t i = 0; i < blocks.size(); ++i)
             if (with_words[i] != 0) blocks[i] = 0;
@@ -82,8 +78,8 @@ bool LineScan::has_level(const LineBlockSummary& block) const {
     return false;
 }
 
-LineScan::Part& LineScan::add_block(model::LabelsView stream, const LineBlockSummary& summary) {
-    Part& part = parts_.emplace_back();
+LineScan::Part& LineScan::add_block(model::LabelsView stream, const LineBlockSummary& summary, std::vector<Part>& out) {
+    Part& part = out.emplace_back();
     part.stream = stream;
     part.begin_ns = summary.begin_ns;
     part.end_ns = summary.end_ns;
@@ -97,25 +93,27 @@ bool LineScan::is_in_range(const LineBlockSummary& block) const {
     return block.begin_ns < scan_.to_ns && block.end_ns >= scan_.from_ns && has_level(block);
 }
 
-Status LineScan::find_blocks(const LogFile& file, const LogFile::Tenant& tenant) {
+Status LineScan::find_blocks(const LogFile& file, const LogFile::Tenant& tenant, std::vector<Part>& out) const {
+    FilterTableReader filters = file.filter_reader();
     const uint32_t number = file.number_of(tenant);
     for (uint32_t s = 0; s < tenant.streams.size(); ++s) {
         const LogFile::Stream& stream = tenant.streams[s];
         const model::LabelsView labels(stream.labels);
         const auto is_wanted_block = [&](const LineBlockSummary& block) { return is_in_range(block); };
         if (std::ranges::none_of(stream.blocks, is_wanted_block) || !matches(labels)) continue;
+        if (meter_) TRY(meter_(0, 0));
         std::vector<uint8_t> may_match;
         may_match.reserve(stream.blocks.size());
         for (const LineBlockSummary& block : stream.blocks)
             may_match.push_back(is_in_range(block) ? 1 : 0);
-        may_match = TRY(file.blocks_with(number, s, wanted_, std::move(may_match), context_));
-        TRY(check_fields(file, {number, s, 0}, labels, may_match));
+        may_match = TRY(file.blocks_with(number, s, wanted_, std::move(may_match), context_, &filters));
+        TRY(check_fields(file, {number, s, 0}, labels, filters, may_match));
         for (uint32_t b = 0; b < stream.blocks.size(); ++b) {
             if (may_match[b] == 0) continue;
             const LineBlockSummary& block = stream.blocks[b];
             ErasedTimes erased = sources_.manifest.erased(file.name(), tenant_, labels, block.begin_ns, block.end_ns);
             if (erased.contain_all(block.begin_ns, block.end_ns)) continue;
-            Part& part = add_block(labels, block);
+            Part& part = add_block(labels, block, out);
             part.erased = std::move(erased);
             part.file = &file;
             part.place = {number, s, b};
@@ -136,7 +134,7 @@ void LineScan::find_in_head(const LogEpoch& epoch) {
         for (const auto& block : stream.blocks)
             if (is_in_range(block->summary) && wanted_.may_be_in(block->words) &&
                 may_have_fields(model::LabelsView(labels), block->words))
-                add_block(model::LabelsView(labels), block->summary).block = block;
+                add_block(model::LabelsView(labels), block->summary, parts_).block = block;
         if (stream.pieces.empty()) continue;
         Part& part = parts_.emplace_back();
         part.pieces = stream.pieces;
@@ -149,8 +147,15 @@ void LineScan::find_in_head(const LogEpoch& epoch) {
 }
 
 Status LineScan::find_parts() {
-    for (const auto& file : sources_.files)
-        if (const LogFile::Tenant* tenant = file->find_tenant(tenant_)) TRY(find_blocks(*file, *tenant));
+    std::vector<std::vector<Part>> by_file(sources_.files.size());
+    const auto search_file = [&](size_t i, size_t /*lane*/) {
+        const LogFile::Tenant* tenant = sources_.files[i]->find_tenant(tenant_);
+        return tenant ? find_blocks(*sources_.files[i], *tenant, by_file[i]) : Status();
+    };
+    const bool reads_indexes = wanted_.needs_filter() || !wanted_.letters.empty() || !fields_.empty();
+    TRY((reads_indexes ? context_ : ReadContext::strict()).try_each(by_file.size(), search_file));
+    for (std::vector<Part>& found : by_file)
+        std::ranges::move(std::exchange(found, std::vector<Part>()), std::back_inserter(parts_));
     for (const auto& epoch : sources_.epochs)
         find_in_head(*epoch);
     return memory_.grow_to(parts_.size() * sizeof(Part));
@@ -171,10 +176,10 @@ Result<std::string_view> LineScan::bytes_of(const Part& part) {
     return part.block ? std::string_view(part.block->bytes).substr(sizeof(uint32_t)) : std::string_view();
 }
 
-Result<std::vector<LineScan::Verdict>> LineScan::evaluate(const Part& part, std::string_view bytes, size_t turn) const {
+Result<std::vector<LineScan::Verdict>> LineScan::evaluate(const Part& part, std::string_view bytes, size_t lane) const {
     if (scan_.predicate == nullptr) return std::vector<Verdict>(part.lines, {Verdict::wanted});
     std::vector<Verdict> out;
-    if (by_parts_[turn]) out = TRY(evaluate_lines(bytes, part.stream, *by_parts_[turn]).context("{}", name_of(part)));
+    if (by_parts_[lane]) out = TRY(evaluate_lines(bytes, part.stream, *by_parts_[lane]).context("{}", name_of(part)));
     if (out.empty()) out.assign(part.lines, {Verdict::unknown});
     return out;
 }
@@ -190,31 +195,83 @@ Status LineScan::skip(const Part& part, const Error& error) const {
     return part.file ? context_.skip(part.file->name(), LogFile::describe(part.place), error) : error;
 }
 
-Status LineScan::decode(Part& part, std::string_view bytes, int64_t from_ns) {
-    OpenLines& open = *part.open;
+Status LineScan::decode(const Part& part, std::string_view bytes, size_t lane, OpenLines& out) const {
+    const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
     std::vector<Verdict> verdicts;
     if (scan_.predicate != nullptr) {
-        verdicts = TRY(evaluate(part, bytes, 0));
+        verdicts = TRY(evaluate(part, bytes, lane));
         if (std::all_of(verdicts.begin(), verdicts.end(), is_unwanted)) return {};
     }
-    TRY(read_line_block(bytes, open.block, selection_of(verdicts)).context("{}", name_of(part)));
-    for (size_t i = 0; i < open.block.lines.size(); ++i) {
-        const model::LogLines::Line& line = open.block.lines[i];
+    TRY(read_line_block(bytes, out.block, selection_of(verdicts)).context("{}", name_of(part)));
+    for (size_t i = 0; i < out.block.lines.size(); ++i) {
+        const model::LogLines::Line& line = out.block.lines[i];
         const bool is_accepted = verdicts.empty() || !is_unwanted(verdicts[i]);
-        if (is_accepted && is_wanted(part, line, from_ns)) open.lines.push_back({&open.block, &line});
+        if (is_accepted && is_wanted(part, line, from_ns)) out.lines.push_back({&out.block, &line});
     }
     return {};
 }
 
+void LineScan::start_read_ahead(model::LogOrder order) {
+    opening_order_.resize(parts_.size());
+    std::iota(opening_order_.begin(), opening_order_.end(), 0);
+    if (order == model::LogOrder::newest_first)
+        std::ranges::sort(opening_order_, std::greater(), [this](size_t i) { return std::pair(parts_[i].end_ns, i); });
+    if (order == model::LogOrder::oldest_first)
+        std::ranges::sort(opening_order_, std::less(), [this](size_t i) { return std::pair(parts_[i].begin_ns, i); });
+    for (size_t position = 0; position < parts_.size(); ++position)
+        parts_[opening_order_[position]].position = position;
+    filters_.resize(context_.lanes());
+    ahead_ = std::make_unique<ReadAhead<Prefetched>>(context_, parts_.size(), [this](size_t position, size_t lane) {
+        return prefetch(parts_[opening_order_[position]], lane);
+    });
+}
+
+Result<LineScan::Prefetched> LineScan::prefetch(const Part& part, size_t lane) {
+    if (meter_) TRY(meter_(0, 0));
+    const std::string_view bytes = TRY(bytes_of(part));
+    if (bytes.empty()) return Prefetched();
+    auto lines = std::make_unique<OpenLines>();
+    TRY(decode(part, bytes, lane, *lines));
+    if (scan_.make_filter && lines->has_next()) TRY(apply_filter(part, lane, *lines));
+    if (!lines->has_next()) lines = std::make_unique<OpenLines>();  // frees the text
+    const uint64_t memory_bytes = lines->memory_bytes();
+    return Prefetched{std::move(lines), bytes.size(), memory_bytes};
+}
+
+Status LineScan::apply_filter(const Part& part, size_t lane, OpenLines& lines) {
+    constexpr size_t BYTES_PER_CHECK = 32 << 10;
+    constexpr size_t LINE_COST_BYTES = 64;
+    model::LogScan::Filter& filter = filters_[lane];
+    if (!filter) filter = TRY(scan_.make_filter());
+    size_t kept = 0;
+    size_t unchecked_bytes = 0;
+    for (size_t i = 0; i < lines.lines.size(); ++i) {
+        const model::LogLines::Line& line = *lines.lines[i].line;
+        unchecked_bytes += LINE_COST_BYTES + line.text.size();
+        if (meter_ && unchecked_bytes >= BYTES_PER_CHECK) {
+            TRY(meter_(0, 0));
+            unchecked_bytes = 0;
+        }
+        if (!is_selective(i, kept) || filter({part.stream, line.time_ns, line.text, lines.block.metadata_of(line)}))
+            lines.lines[kept++] = lines.lines[i];
+    }
+    lines.lines.resize(kept);
+    return {};
+}
+
 Status LineScan::open(Part& part, bool newest_first) {
-    part.open = std::make_unique<OpenLines>();
+    Prefetched ready = part.rest ? Prefetched() : ahead_->take(part.position).value_or(Prefetched());
+    const bool is_ready = ready.lines != nullptr;
+    part.open = is_ready ? std::move(ready.lines) : std::make_unique<OpenLines>();
     OpenLines& open = *part.open;
     const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
-    if (const Result<std::string_view> bytes = bytes_of(part); !bytes) {
+    if (is_ready) {
+        if (meter_) TRY(meter_(part.lines, ready.stored_bytes));
+    } else if (const Result<std::string_view> bytes = bytes_of(part); !bytes) {
         TRY(skip(part, bytes.error()));
     } else if (!bytes->empty()) {
         if (meter_) TRY(meter_(part.rest ? 0 : part.lines, bytes->size()));
-        if (const Status decoded = decode(part, *bytes, from_ns); !decoded) TRY(skip(part, decoded.error()));
+        if (const Status decoded = decode(part, *bytes, 0, open); !decoded) TRY(skip(part, decoded.error()));
     } else {
         for (const LogEpoch::Piece& piece : part.pieces)
             for (const model::LogLines::Line& line : piece.lines())
@@ -226,7 +283,7 @@ Status LineScan::open(Part& part, bool newest_first) {
     if (part.rest) open.skip_to(*part.rest, newest_first);
     part.rest.reset();
     open_bytes_ += open.memory_bytes();
-    return memory_.grow_to(parts_.size() * sizeof(Part) + open_bytes_);
+    return memory_.grow_to(parts_.size() * sizeof(Part) + open_bytes_ + ahead_->waiting_bytes());
 }
 
 void LineScan::close(Part& part) {
@@ -257,6 +314,7 @@ bool LineScan::give_next(Part& part, const LogStore::Visit& visit) {
 
 Status LineScan::run(model::LogOrder order, const LogStore::Visit& visit) {
     TRY(find_parts());
+    start_read_ahead(order);
     if (order != model::LogOrder::any) return run_ordered(order == model::LogOrder::newest_first, visit);
     for (Part& part : parts_) {
         TRY(open(part, false));

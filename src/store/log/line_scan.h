@@ -7,6 +7,7 @@
 #include "store/log/log_store.h"
 #include "store/log/open_lines.h"
 #include "store/shelf/file_view.h"
+#include "store/shelf/read_ahead.h"
 
 #include <cstdint>
 #include <deque>
@@ -51,9 +52,15 @@ class LineScan {
         std::unique_ptr<OpenLines> open;
         /// In an ordered run: where to decode the block again after `open`, which was cut short.
         std::optional<OpenLines::Rest> rest;
+        size_t position = 0;  // in `opening_order_`
+    };
+    struct Prefetched {
+        std::unique_ptr<OpenLines> lines;  // null: the part is not a block
+        uint64_t stored_bytes = 0;
+        uint64_t memory_bytes = 0;
     };
     [[nodiscard]] Status find_parts();
-    [[nodiscard]] Status find_blocks(const LogFile& file, const LogFile::Tenant& tenant);
+    [[nodiscard]] Status find_blocks(const LogFile& file, const LogFile::Tenant& tenant, std::vector<Part>& out) const;
     void find_in_head(const LogEpoch& epoch);
     struct WantedField {
         const model::LogScan::Field* field;
@@ -65,12 +72,13 @@ class LineScan {
     [[nodiscard]] Status check_fields(const LogFile& file,
                                       const LogFile::Place& stream,
                                       model::LabelsView labels,
+                                      FilterTableReader& filters,
                                       std::vector<uint8_t>& blocks) const;
     [[nodiscard]] bool may_have_fields(model::LabelsView stream, const BlockWords& words) const;
     [[nodiscard]] bool has_level(const LineBlockSummary& block) const;
     [[nodiscard]] bool matches(model::LabelsView stream) const;
     [[nodiscard]] bool is_in_range(const LineBlockSummary& block) const;
-    Part& add_block(model::LabelsView stream, const LineBlockSummary& summary);
+    static Part& add_block(model::LabelsView stream, const LineBlockSummary& summary, std::vector<Part>& out);
     [[nodiscard]] static std::string name_of(const Part& part);
     /// The bytes of a block behind its CRC; nothing for lines that are in none.
     [[nodiscard]] static Result<std::string_view> bytes_of(const Part& part);
@@ -78,18 +86,19 @@ class LineScan {
     [[nodiscard]] Status skip(const Part& part, const Error& error) const;
     /// Finds its wanted lines, in the order in which they are given.
     [[nodiscard]] Status open(Part& part, bool newest_first);
-    [[nodiscard]] Status decode(Part& part, std::string_view bytes, int64_t from_ns);
+    [[nodiscard]] Status decode(const Part& part, std::string_view bytes, size_t lane, OpenLines& out) const;
+    void start_read_ahead(model::LogOrder order);
+    [[nodiscard]] Result<Prefetched> prefetch(const Part& part, size_t lane);
+    [[nodiscard]] Status apply_filter(const Part& part, size_t lane, OpenLines& lines);
     void close(Part& part);
     /// Cuts the open blocks down to their next lines, so that they take half of the buffer together.
     void shrink_open_parts();
 
-    // Parts are read in turns, each by one thread with a predicate of its own, which knows texts from the parts before.
-    static constexpr size_t PARTS_A_TURN = 8;
-    static constexpr size_t PARTS_A_ROUND = 8 * PARTS_A_TURN;  // at once
+    // Each lane (ReadContext) has a predicate of its own, which knows texts from the parts before.
     using Verdict = model::LinePredicate::Verdict;
     [[nodiscard]] static bool is_unwanted(const Verdict& verdict) { return verdict.kind == Verdict::unwanted; }
     /// What the predicate says of each line of a block.
-    [[nodiscard]] Result<std::vector<Verdict>> evaluate(const Part& part, std::string_view bytes, size_t turn) const;
+    [[nodiscard]] Result<std::vector<Verdict>> evaluate(const Part& part, std::string_view bytes, size_t lane) const;
     [[nodiscard]] TextSelection selection_of(std::span<const Verdict> verdicts) const;
 
     // line_measure.cpp
@@ -101,7 +110,7 @@ class LineScan {
         model::LogColumns columns;
         HeldMemory label_memory;
     };
-    /// What the predicates of all turns keep from block to block.
+    /// What the predicates of all lanes keep from block to block.
     [[nodiscard]] uint64_t predicate_bytes() const;
     [[nodiscard]] Status read_round(std::span<const Part> parts, std::deque<PartColumns>& out) const;
     [[nodiscard]] Status measure_known(const Part& part, const LogStore::VisitExtent& visit) const;
@@ -109,11 +118,11 @@ class LineScan {
                                       model::LogColumns& columns,
                                       const LogStore::VisitExtent& visit) const;
     /// The wanted lines in numbers; some may lie out of the range.
-    [[nodiscard]] Status read_columns(const Part& part, size_t turn, PartColumns& result) const;
-    [[nodiscard]] Status read_block(const Part& part, size_t turn, PartColumns& result) const;
+    [[nodiscard]] Status read_columns(const Part& part, size_t lane, PartColumns& result) const;
+    [[nodiscard]] Status read_block(const Part& part, size_t lane, PartColumns& result) const;
     [[nodiscard]] Status read_filtered(const Part& part,
                                        std::string_view bytes,
-                                       size_t turn,
+                                       size_t lane,
                                        PartColumns& result) const;
     [[nodiscard]] Status read_columns(const Part& part,
                                       std::span<const LogEpoch::Piece> pieces,
@@ -135,10 +144,13 @@ class LineScan {
     HeldMemory memory_;
     uint64_t open_bytes_ = 0;                                               // of the parts that are open
     uint64_t shrunk_bytes_ = 0;                                             // what the last shrinking left of that
-    std::vector<std::unique_ptr<model::LinePredicate::ByParts>> by_parts_;  // by turn; empty: there is no predicate
+    std::vector<std::unique_ptr<model::LinePredicate::ByParts>> by_parts_;  // by lane; empty: there is no predicate
     WantedWords wanted_;
     std::vector<WantedField> fields_;
-    std::vector<Part> parts_;  // as they were received
+    std::vector<Part> parts_;                      // as they were received
+    std::vector<size_t> opening_order_;            // indexes of `parts_`
+    std::vector<model::LogScan::Filter> filters_;  // by lane; made on first use
+    std::unique_ptr<ReadAhead<Prefetched>> ahead_;
 };
 
 }  // namespace belfry::store

@@ -11,10 +11,11 @@
 namespace belfry::store {
 namespace {
 
-enum Table : size_t { META, TENANTS, STREAMS, LETTERS, WORDS, DATA };
-const std::vector<std::string> TABLES = {"meta", "tenants", "streams", "letters", "words", "data"};
+enum Table : size_t { META, TENANTS, STREAMS, LETTERS, WORDS, DATA, FILTERS };
+const std::vector<std::string> TABLES = {"meta", "tenants", "streams", "letters", "words", "data", "filters"};
 constexpr std::string_view META_KEY = "meta";
 constexpr uint64_t WITH_PACKED_LETTERS = 3;  // the first version
+constexpr uint64_t WITH_FILTER_TABLE = 6;
 constexpr uint64_t LETTERS_BYTES_MAX = 1ULL << 30;
 
 template <typename... Numbers>
@@ -116,7 +117,7 @@ Result<std::shared_ptr<const LogFile>> LogFile::open(const std::string& director
                                                      kv::Origin* origin) {
     auto out = std::make_shared<LogFile>();
     out->name_ = name;
-    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES, TABLES.size(), origin));
+    out->file_ = TRY(kv::ReadFile::open(directory + "/" + name, TABLES, FILTERS, origin));
     TRY(out->read_directory().context("{}", name));
     return std::shared_ptr<const LogFile>(std::move(out));
 }
@@ -135,6 +136,7 @@ Status LogFile::read_directory() {
     auto tenants = TRY(file_->cursor(TENANTS));
     for (auto entry = TRY(tenants.first()); entry; entry = TRY(tenants.next()))
         tenants_.push_back({std::string(TRY(file_->checked(entry->value))), {}});
+    uint32_t blocks = 0;
     auto streams = TRY(file_->cursor(STREAMS));
     for (auto entry = TRY(streams.first()); entry; entry = TRY(streams.next())) {
         if (entry->key.size() != 2 * sizeof(uint32_t) || get_be32(entry->key.data()) >= tenants_.size()) return bad;
@@ -145,6 +147,8 @@ Status LogFile::read_directory() {
             if (message.field() == 2 && !decode(message.bytes(), stream.blocks.emplace_back())) return bad;
         }
         if (!message.ok() || !model::Labels::is_canonical(stream.labels)) return bad;
+        stream.first_block = blocks;
+        blocks += static_cast<uint32_t>(stream.blocks.size());
     }
     return {};
 }
@@ -191,6 +195,7 @@ Result<LogFile::LetterTable> LogFile::letters(uint32_t tenant, uint32_t stream) 
 Result<LogFile::StreamLetters> LogFile::letters_by_block(uint32_t tenant, uint32_t stream) const {
     const LetterTable table = TRY(letters(tenant, stream));
     StreamLetters out;
+    out.filters = std::make_shared<FilterTableReader>(filter_reader());
     out.incomplete = table.incomplete;
     out.of_block.resize(tenants_[tenant].streams[stream].blocks.size());
     out.runs.reserve(table.runs.size());
@@ -216,9 +221,26 @@ Result<std::string_view> LogFile::filter(const Place& place) const {
     return bytes;
 }
 
+FilterTableReader LogFile::filter_reader() const {
+    return {*file_, FILTERS};
+}
+
+uint32_t LogFile::number_in_file(const Place& place) const {
+    return tenants_[place.tenant].streams[place.stream].first_block + place.block;
+}
+
+Result<bool> LogFile::passes_filter(const Place& place, const WantedWords& wanted, FilterTableReader& filters) const {
+    if (version_ >= WITH_FILTER_TABLE) return filters.may_have(number_in_file(place), wanted);
+    if (wanted.words.empty()) return true;
+    return wanted.may_pass(FilterView::of(TRY(filter(place))));
+}
+
 Result<BlockWords> LogFile::words(const Place& place, const StreamLetters& of_stream) const {
     BlockWords out;
-    out.filter = TRY(filter(place));
+    if (version_ >= WITH_FILTER_TABLE)
+        out.filter = TRY(of_stream.filters->filter(number_in_file(place)));
+    else
+        out.filter = TRY(filter(place));
     out.is_complete = !has(of_stream.incomplete, place.block);
     for (const uint32_t index : of_stream.of_block[place.block])
         out.letters.push_back(of_stream.runs[index]);
@@ -229,7 +251,8 @@ Result<std::vector<uint8_t>> LogFile::blocks_with(uint32_t tenant,
                                                   uint32_t stream,
                                                   const WantedWords& wanted,
                                                   std::vector<uint8_t> blocks,
-                                                  const ReadContext& context) const {
+                                                  const ReadContext& context,
+                                                  FilterTableReader* filters) const {
     const Result<LetterTable> read = wanted.letters.empty() ? LetterTable() : letters(tenant, stream);
     if (!read) TRY(context.bypass(name_, fmt::format("tenant {} stream {} token index", tenant, stream), read.error()));
     const bool uses_letters = read && !wanted.letters.empty();
@@ -247,13 +270,12 @@ Result<std::vector<uint8_t>> LogFile::blocks_with(uint32_t tenant,
                 blocks[block] = blocks[block] != 0 && has(found, block) ? 1 : 0;
         }
     }
+    FilterTableReader own_filters = filter_reader();
     for (uint32_t block = 0; block < blocks.size(); ++block) {
-        if (blocks[block] == 0 || wanted.words.empty()) continue;
-        const Result<std::string_view> words = filter({tenant, stream, block});
-        if (!words) TRY(context.bypass(name_, describe({tenant, stream, block}) + " filter", words.error()));
-        const bool all = !words || std::all_of(wanted.words.begin(), wanted.words.end(),
-                                               [&](const auto& word) { return may_have_word(*words, word); });
-        blocks[block] = all ? 1 : 0;
+        if (blocks[block] == 0 || !wanted.needs_filter()) continue;
+        const Result<bool> passes = passes_filter({tenant, stream, block}, wanted, filters ? *filters : own_filters);
+        if (!passes) TRY(context.bypass(name_, describe({tenant, stream, block}) + " filter", passes.error()));
+        blocks[block] = !passes || *passes ? 1 : 0;
     }
     for (uint32_t block = 0; block < blocks.size() && uses_letters; ++block) {
         if (blocks[block] == 0 || !has(read->incomplete, block)) continue;
@@ -265,7 +287,8 @@ Result<std::vector<uint8_t>> LogFile::blocks_with(uint32_t tenant,
 }
 
 Status check_log_values(const std::string& path, const kv::Pace& pace, kv::Findings& out) {
-    return kv::check_tables(path, {TABLES[TENANTS], TABLES[STREAMS], TABLES[LETTERS], TABLES[DATA]}, pace, out);
+    return kv::check_tables(path, {TABLES[TENANTS], TABLES[STREAMS], TABLES[LETTERS], TABLES[DATA], TABLES[FILTERS]},
+                            pace, out);
 }
 
 // ---------------------------------------------------------------- writing
@@ -277,6 +300,9 @@ Result<std::unique_ptr<LogFileWriter>> LogFileWriter::create(const std::string& 
     TRY(builder.append(META, META_KEY, meta));
     return std::make_unique<LogFileWriter>(std::move(builder), listed_from);
 }
+
+LogFileWriter::LogFileWriter(kv::Builder builder, size_t listed_from)
+    : builder_(std::move(builder)), filters_(builder_, FILTERS), listed_from_(listed_from) {}
 
 Status LogFileWriter::begin_tenant(std::string_view name) {
     streams_ = 0;
@@ -293,7 +319,7 @@ Status LogFileWriter::add(const LineBlockWriter::Output& block) {
     const uint32_t number = blocks_++;
     const std::string key = key_of(tenants_ - 1, streams_ - 1, number);
     TRY(builder_.append(DATA, key, block.bytes));
-    if (!block.words.filter.empty()) TRY(builder_.append(WORDS, key, block.words.filter));
+    TRY(filters_.add(block.words.filter));
     for (const std::string& run : block.words.letters)
         letters_[run].push_back(number);
     if (!block.words.is_complete) incomplete_.push_back(number);
@@ -334,6 +360,7 @@ Status LogFileWriter::end_stream() {
 }
 
 Result<uint64_t> LogFileWriter::finish(FileEntry& entry) {
+    TRY(filters_.flush());
     entry.series = totals_.series;
     entry.items = totals_.items;
     entry.bytes = TRY(builder_.finish());

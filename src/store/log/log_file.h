@@ -4,6 +4,7 @@
 #include "store/kv/builder.h"
 #include "store/kv/read_file.h"
 #include "store/kv/verify.h"
+#include "store/log/filter_table.h"
 #include "store/log/line_block.h"
 #include "store/log/words.h"
 #include "store/shelf/manifest.h"
@@ -22,19 +23,21 @@ namespace belfry::store {
 // big-endian u32.
 //
 //   meta     "meta" -> message: 1 version (2: blocks may be in columns; 3: runs of letters are packed;
-//            4: filters without short words, and columns that refer to others; 5: columns that refer to the line before)
+//            4: filters without short words, and columns that refer to others; 5: columns that refer to the line before;
+//            6: `filters` replaces `words`)
 //   tenants  tenant -> CRC | name
 //   streams  tenant, stream -> CRC | message: 1 labels (bytes of model::LabelsView)  2 block, repeated: 1 first time  2 last time
 //              3 lines  4 bytes of text  5 lines of each level, packed (line_block.h)  6 lines of periods (block_counts.h)
 //   letters  tenant, stream -> CRC | varint blocks | set of the blocks that have other runs of letters than are listed |
 //              packed: varint runs x (sized run, set of the blocks that have it); a set is a bit a block, whole bytes (words.h)
 //   words    tenant, stream, block -> filter of the words with digits; covered by the page checksums of store/kv
+//   filters  the same filters in stripes (filter_table.h)
 //   data     tenant, stream, block -> block (line_block.h)
 //
 // packed: varint bytes | sized: a zstd frame of them. CRC is the CRC-32C of what follows it; times are zigzag varints.
 // Streams lie in the order of their labels, blocks in that of their first times.
 
-inline constexpr uint64_t LOG_FILE_VERSION = 5;
+inline constexpr uint64_t LOG_FILE_VERSION = 6;
 /// Runs of letters of fewer blocks are not listed: reading such a list takes as long as looking into the blocks.
 inline constexpr size_t LISTED_BLOCKS_LEAST = 16;
 
@@ -44,6 +47,7 @@ class LogFile {
     struct Stream {
         std::string labels;
         std::vector<LineBlockSummary> blocks;
+        uint32_t first_block = 0;  // counted across the file
     };
     struct Tenant {
         std::string name;
@@ -59,6 +63,7 @@ class LogFile {
         std::vector<std::string> runs;                // ascending
         std::vector<std::vector<uint32_t>> of_block;  // indexes of `runs`
         std::string incomplete;                       // a set of blocks
+        std::shared_ptr<FilterTableReader> filters;
     };
 
     [[nodiscard]] static Result<std::shared_ptr<const LogFile>> open(const std::string& directory,
@@ -83,19 +88,25 @@ class LogFile {
     [[nodiscard]] Result<StreamLetters> letters_by_block(uint32_t tenant, uint32_t stream) const;
     /// What the writer was given of the block. `of_stream` is that of its stream in this file.
     [[nodiscard]] Result<BlockWords> words(const Place& place, const StreamLetters& of_stream) const;
+    [[nodiscard]] FilterTableReader filter_reader() const;
     /// One value a block: those of `blocks`, but 0 when no line of it can have all of the wanted words. A corrupt index rules
-    /// out no block.
+    /// out no block. `filters`, if not null, is a `filter_reader` that the calls for several streams share.
     [[nodiscard]] Result<std::vector<uint8_t>> blocks_with(uint32_t tenant,
                                                            uint32_t stream,
                                                            const WantedWords& wanted,
                                                            std::vector<uint8_t> blocks,
-                                                           const ReadContext& context) const;
+                                                           const ReadContext& context,
+                                                           FilterTableReader* filters = nullptr) const;
 
   private:
     struct LetterTable;
     [[nodiscard]] Status read_directory();
-    /// Empty if the block has no words.
+    /// Before version 6. Empty if the block has no words.
     [[nodiscard]] Result<std::string_view> filter(const Place& place) const;
+    [[nodiscard]] Result<bool> passes_filter(const Place& place,
+                                             const WantedWords& wanted,
+                                             FilterTableReader& filters) const;
+    [[nodiscard]] uint32_t number_in_file(const Place& place) const;
     [[nodiscard]] Result<LetterTable> letters(uint32_t tenant, uint32_t stream) const;
 
     std::string name_;
@@ -112,7 +123,7 @@ class LogFileWriter {
   public:
     /// Lists the runs of letters of streams with so many blocks.
     [[nodiscard]] static Result<std::unique_ptr<LogFileWriter>> create(const std::string& path, size_t listed_from);
-    LogFileWriter(kv::Builder builder, size_t listed_from) : builder_(std::move(builder)), listed_from_(listed_from) {}
+    LogFileWriter(kv::Builder builder, size_t listed_from);
 
     [[nodiscard]] Status begin_tenant(std::string_view name);
     void begin_stream(std::string_view labels);
@@ -124,6 +135,7 @@ class LogFileWriter {
 
   private:
     kv::Builder builder_;
+    FilterTableWriter filters_;
     const size_t listed_from_;
     codec::ZstdWriter zstd_{3};
     uint32_t tenants_ = 0;

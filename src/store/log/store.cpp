@@ -59,7 +59,11 @@ Status LogStoreImpl::read(std::string_view tenant,
                           const std::function<Status(LineScan& lines)>& use) const {
     TRY(open_deferred(scan.from_ns / MS_NS));
     const std::shared_ptr<const LogView> v = shelf_.view();
-    const ReadContext context = observed(caller);
+    ReadContext context = observed(caller);
+    if (scan.run_parts != nullptr) {
+        context.run_parts = *scan.run_parts;
+        context.threads = std::max(1U, std::thread::hardware_concurrency());
+    }
     TRY(context.report_losses(v->manifest, scan.from_ns / MS_NS, scan.to_ns / MS_NS));
     const int64_t now_ms = kept_now_ms();
     const LineScan::KeptFrom kept_from = [&](model::LabelsView stream) { return kept_from_ns(tenant, stream, now_ms); };

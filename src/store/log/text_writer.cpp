@@ -166,8 +166,14 @@ void TextWriter::split(const Text& line, size_t first_value, WordSet* words) {
         if (column == 0) continue;
         put(found.begin, column);
         put_value(found, line);
-        if (words != nullptr) words->add(line.text, {found.begin, found.size});
         begin = found.begin + found.size;
+        if (words == nullptr) continue;
+        const TextValue::Kind kind = places_[found.place].kind;
+        const bool is_long_number = kind == TextValue::number && found.size > WordSet::SHORT_NUMBER_DIGITS;
+        if (kind == TextValue::hex || kind == TextValue::word || is_long_number)
+            words->add(line.text, {found.begin, found.size});
+        else
+            words->add_numeric(line.text, {found.begin, found.size});
     }
     put(line.text.data() + line.text.size(), 0);
 }

@@ -11,9 +11,14 @@
 namespace belfry::store {
 namespace {
 
-constexpr size_t LINE_BYTES = 64;
+constexpr size_t LINE_BYTES = FILTER_LINE_BYTES;
 constexpr size_t LINE_BITS = LINE_BYTES * 8;
-constexpr size_t BITS_A_WORD = 12;  // wrong about one time in 200
+constexpr size_t BITS_A_WORD = 12;     // wrong about one time in 200
+constexpr size_t TOKEN_BITS_MAX = 14;  // one time in 400
+constexpr size_t TOKEN_BITS_MIN = 6;   // one time in 15
+constexpr size_t BLOCK_SHARE =
+    12;  // a filter takes at most this fraction of its block beyond BITS_A_WORD for each word
+constexpr uint64_t FOLD_CASE = 0x2020202020202020;
 constexpr int BITS_SET = 6;
 constexpr size_t LENGTHS = 64;  // that are told from each other
 
@@ -43,21 +48,26 @@ uint64_t fold(uint64_t a, uint64_t b) {
 }
 
 /// Stable on disk; never 0.
-uint64_t hash_word(std::string_view word) {
+uint64_t hash_word(std::string_view word, uint64_t set_bits = 0) {
     constexpr uint64_t FIRST = 0x9E3779B97F4A7C15;
     constexpr uint64_t SECOND = 0xD6E8FEB86659FD93;
     const char* p = word.data();
     size_t left = word.size();
     uint64_t hash = left * FIRST;
     for (; left > 8; left -= 8, p += 8)
-        hash = fold(hash ^ get_le<uint64_t>(p), SECOND);
+        hash = fold(hash ^ (get_le<uint64_t>(p) | set_bits), SECOND);
     uint64_t rest = 0;
     if (left >= 4)
         rest = static_cast<uint64_t>(get_le<uint32_t>(p)) << 32 | get_le<uint32_t>(p + left - 4);
     else
         for (size_t i = 0; i < left; ++i)
             rest = rest << 8 | static_cast<unsigned char>(p[i]);
-    return fold(hash ^ rest, FIRST) | 1;
+    return fold(hash ^ (rest | set_bits), FIRST) | 1;
+}
+
+/// Stable on disk; never 0.
+uint64_t hash_address(const AddressToken& token) {
+    return fold(fold(token.packed, 0xD6E8FEB86659FD93), 0x9E3779B97F4A7C15) | 1;
 }
 
 /// `f(word, classes of its characters)`.
@@ -94,9 +104,8 @@ bool is_hex_number(uint8_t classes) {
 }
 
 bool is_short(std::string_view word, uint8_t classes) {
-    constexpr size_t DIGITS = 10;
     constexpr size_t CHARACTERS = 6;
-    return word.size() <= (classes == DIGIT ? DIGITS : CHARACTERS);
+    return word.size() <= (classes == DIGIT ? WordSet::SHORT_NUMBER_DIGITS : CHARACTERS);
 }
 
 /// `f(byte of the 64-bit word, bit)` for all that a word sets.
@@ -110,7 +119,48 @@ void for_each_bit(uint64_t hash, size_t lines, F&& f) {
     }
 }
 
+bool may_have_hash(const FilterView& filter, uint64_t hash) {
+    if (filter.lines == 0) return false;
+    const char* line = nullptr;
+    bool all = true;
+    for_each_bit(hash, filter.lines, [&](size_t at, uint64_t bit) {
+        if (line == nullptr) line = filter.read_line(at / LINE_BYTES);
+        all = all && (line == nullptr || (get_le<uint64_t>(line + at % LINE_BYTES) & bit) != 0);
+    });
+    return all;
+}
+
+bool is_since_version_6(const FilterView& filter) {
+    return filter.trailer.size() % sizeof(uint64_t) == 1;
+}
+
+bool may_have_token(const FilterView& filter, const WantedWords::Word& word) {
+    if (filter.lines == 0) return false;
+    if (word.part_of > 0) {
+        const bool has_lengths = filter.trailer.size() >= sizeof(uint64_t);
+        const uint64_t lengths = has_lengths ? get_le<uint64_t>(filter.trailer.data()) : ~uint64_t{0};
+        if (lengths >> std::min(word.part_of, LENGTHS - 1) != 0) return true;  // it may stand in a longer one
+        if (lengths >> (std::min(word.part_of, LENGTHS) - 1) == 0) return false;
+    }
+    const uint64_t hash = is_since_version_6(filter) ? word.folded_hash : word.hash;
+    return hash == 0 || may_have_hash(filter, hash);
+}
+
+bool may_have_token(const FilterView& filter, const AddressToken& address) {
+    const unsigned digits = is_since_version_6(filter) ? static_cast<unsigned char>(filter.trailer.back()) : 0U;
+    if (digits == 0 || may_have_hash(filter, hash_address(address.truncated(digits)))) return true;
+    for (char digit = '0'; address.last_digits == 1 && digit <= '9'; ++digit)  // 10.0.0.1 is a part of 10.0.0.17
+        if (may_have_hash(filter, hash_address(address.followed_by(digit)))) return true;
+    return false;
+}
+
 }  // namespace
+
+FilterView FilterView::of(std::string_view filter) {
+    const size_t count = filter.size() / LINE_BYTES;
+    return {count, filter.substr(count * LINE_BYTES),
+            [filter](size_t line) { return filter.data() + line * LINE_BYTES; }};
+}
 
 bool WordSet::insert(uint64_t hash) {
     if (count_ * 2 >= slots_.size()) grow();
@@ -144,13 +194,14 @@ void WordSet::add_letters(std::string_view word) {
 void WordSet::add(std::string_view text) {
     for_each_word(text, [this](std::string_view word, uint8_t classes) {
         if (classes == DIGIT && is_short(word, classes)) return;
-        const uint64_t hash = hash_word(word);
+        const bool is_hex = is_hex_number(classes);  // the letters of other words are listed in each spelling
+        const uint64_t hash = hash_word(word, is_hex ? FOLD_CASE : 0);
         if (!insert(hash)) return;
         if ((classes & DIGIT) != 0 && !is_short(word, classes)) {
-            with_digits_.push_back(hash);
+            with_digits_.push_back(is_hex ? hash : hash_word(word, FOLD_CASE));
             lengths_ |= uint64_t{1} << (std::min(word.size(), LENGTHS) - 1);
         }
-        if (!is_hex_number(classes)) add_letters(word);
+        if (!is_hex) add_letters(word);
     });
 }
 
@@ -164,20 +215,53 @@ void WordSet::add(std::string_view text, std::string_view part) {
     add({begin, static_cast<size_t>(end - begin)});
 }
 
-std::string WordSet::make_filter() const {
-    if (with_digits_.empty()) return {};
-    const size_t lines = (with_digits_.size() * BITS_A_WORD + LINE_BITS - 1) / LINE_BITS;
+void WordSet::add_numeric(std::string_view text, std::string_view part) {
+    const auto begin = static_cast<size_t>(part.data() - text.data());
+    const size_t end = begin + part.size();
+    if ((begin > 0 && class_of(text[begin - 1]) != NONE) || (end < text.size() && class_of(text[end]) != NONE))
+        add(text, part);
+}
+
+void WordSet::add_addresses(std::string_view text) {
+    find_address_tokens(text, addresses_);
+    knows_addresses_ = true;
+}
+
+void WordSet::hash_addresses(unsigned last_digits) {
+    for (const AddressToken& address : addresses_)
+        if (const uint64_t hash = hash_address(address.truncated(last_digits)); insert(hash))
+            with_digits_.push_back(hash);
+}
+
+std::string WordSet::make_filter(size_t block_bytes) {
+    constexpr size_t FEW_ADDRESSES = 512;  // probably of a few subnets, in which only the last digit tells hosts apart
+    const auto lines_for = [this](size_t bits) { return (with_digits_.size() * bits + LINE_BITS - 1) / LINE_BITS; };
+    const size_t words = with_digits_.size();
+    const size_t lines_max = lines_for(BITS_A_WORD) + block_bytes / BLOCK_SHARE / LINE_BYTES;
+    uint8_t address_digits = 0;
+    for (uint8_t digits = 2; knows_addresses_ && digits <= AddressToken::DIGITS_MAX; ++digits) {
+        const size_t before = with_digits_.size();
+        if (before - words > FEW_ADDRESSES) break;
+        hash_addresses(digits);
+        if (lines_for(address_digits == 0 ? TOKEN_BITS_MIN : BITS_A_WORD) > lines_max) {
+            with_digits_.resize(before);
+            break;
+        }
+        address_digits = digits;
+    }
+    const size_t lines = std::min(lines_for(TOKEN_BITS_MAX), lines_max);
     std::string out(lines * LINE_BYTES, '\0');
     for (const uint64_t hash : with_digits_)
         for_each_bit(hash, lines, [&](size_t at, uint64_t bit) {
             set_le(out.data() + at, get_le<uint64_t>(out.data() + at) | bit);
         });
-    put_le(out, lengths_);
+    if (lines > 0) put_le(out, lengths_);
+    put_le(out, address_digits);
     return out;
 }
 
-BlockWords WordSet::take() {
-    BlockWords out{make_filter(), {letters_.begin(), letters_.end()}, is_complete_};
+BlockWords WordSet::take(size_t block_bytes) {
+    BlockWords out{make_filter(block_bytes), {letters_.begin(), letters_.end()}, is_complete_};
     std::sort(out.letters.begin(), out.letters.end());
     std::fill(slots_.begin(), slots_.end(), 0);
     count_ = 0;
@@ -185,6 +269,8 @@ BlockWords WordSet::take() {
     lengths_ = 0;
     letters_.clear();
     is_complete_ = true;
+    addresses_.clear();
+    knows_addresses_ = false;
     return out;
 }
 
@@ -217,9 +303,19 @@ bool WantedWords::Letters::may_be_in_text(std::string_view all) const {
     return true;
 }
 
+void WantedWords::add(const WantedWords& more) {
+    words.insert(words.end(), more.words.begin(), more.words.end());
+    letters.insert(letters.end(), more.letters.begin(), more.letters.end());
+    addresses.insert(addresses.end(), more.addresses.begin(), more.addresses.end());
+}
+
+bool WantedWords::may_pass(const FilterView& filter) const {
+    const auto may_have = [&](const auto& token) { return may_have_token(filter, token); };
+    return std::ranges::all_of(words, may_have) && std::ranges::all_of(addresses, may_have);
+}
+
 bool WantedWords::may_be_in(const BlockWords& block) const {
-    return std::all_of(words.begin(), words.end(),
-                       [&](const Word& word) { return may_have_word(block.filter, word); }) &&
+    return may_pass(FilterView::of(block.filter)) &&
            (!block.is_complete || std::all_of(letters.begin(), letters.end(), [&](const Letters& wanted) {
                return std::any_of(block.letters.begin(), block.letters.end(),
                                   [&](const std::string& run) { return wanted.found_in(run); });
@@ -233,13 +329,14 @@ WantedWords words_of(std::string_view part) {
     for_each_word(part, [&](std::string_view word, uint8_t classes) {
         const bool is_whole = word.data() != begin && word.data() + word.size() != end;
         if ((classes & DIGIT) != 0 && !is_short(word, classes))
-            out.words.push_back({hash_word(word), is_whole ? 0 : word.size()});
+            out.words.push_back({hash_word(word), is_whole ? 0 : word.size(), hash_word(word, FOLD_CASE)});
         for_each_run(word, [&](std::string_view run) {
             // what is of hexadecimal letters alone may stand in a number that is not listed
             const bool listed = std::any_of(run.begin(), run.end(), [](char c) { return (class_of(c) & LETTER) != 0; });
             if (listed) out.letters.push_back({std::string(run), run.data() != begin, run.data() + run.size() != end});
         });
     });
+    find_address_tokens(part, out.addresses);
     return out;
 }
 
@@ -249,7 +346,16 @@ bool is_ascii(std::string_view text) {
 
 WantedWords words_in_any_case(std::string_view part) {
     WantedWords out;
-    for (WantedWords::Letters& letters : words_of(lower(part)).letters) {
+    const std::string lowered = lower(part);
+    WantedWords exact = words_of(lowered);
+    out.addresses = std::move(exact.addresses);
+    for_each_word(lowered, [&](std::string_view word, uint8_t /*classes*/) {
+        // k and s also match letters beyond ASCII, which the hash does not fold
+        if (!is_ascii(word) || word.find_first_of("ks") != std::string_view::npos) return;
+        const auto found = std::ranges::find(exact.words, hash_word(word), &WantedWords::Word::hash);
+        if (found != exact.words.end()) out.words.push_back({0, found->part_of, found->folded_hash});
+    });
+    for (WantedWords::Letters& letters : exact.letters) {
         letters.in_any_case = true;
         if (is_ascii(letters.text)) out.letters.push_back(std::move(letters));
     }
@@ -262,17 +368,7 @@ const WantedWords& words_of_escape() {
 }
 
 bool may_have_word(std::string_view filter, const WantedWords::Word& word) {
-    const size_t lines = filter.size() / LINE_BYTES;
-    if (lines == 0) return false;
-    if (word.part_of > 0) {
-        const bool has_lengths = filter.size() % LINE_BYTES == sizeof(uint64_t);
-        const uint64_t lengths = has_lengths ? get_le<uint64_t>(filter.data() + lines * LINE_BYTES) : ~uint64_t{0};
-        if (lengths >> std::min(word.part_of, LENGTHS - 1) != 0) return true;  // it may stand in a longer one
-    }
-    bool all = true;
-    for_each_bit(word.hash, lines,
-                 [&](size_t at, uint64_t bit) { all = all && (get_le<uint64_t>(filter.data() + at) & bit) != 0; });
-    return all;
+    return may_have_token(FilterView::of(filter), word);
 }
 
 }  // namespace belfry::store

@@ -4,6 +4,33 @@
 
 namespace belfry::store {
 
+size_t ReadContext::lanes() const {
+    constexpr uint64_t LANE_BYTES = 16ULL << 20;  // a decoded block, and the results that wait for the scan
+    return run_parts ? std::clamp<uint64_t>(buffer_bytes_max() / LANE_BYTES, 1, threads) : 1;
+}
+
+size_t ReadContext::for_each(size_t count, const std::function<bool(size_t item, size_t lane)>& work) const {
+    std::atomic<size_t> next{0};
+    std::atomic<bool> is_stopped{false};
+    const auto run_lane = [&](size_t lane) {
+        while (!is_stopped)
+            if (const size_t item = next++; item >= count || !work(item, lane)) is_stopped = true;
+    };
+    if (const size_t used = std::min(lanes(), count); used > 1)
+        run_parts(used, run_lane);
+    else
+        run_lane(0);
+    return std::min(next.load(), count);
+}
+
+Status ReadContext::try_each(size_t count, const std::function<Status(size_t item, size_t lane)>& work) const {
+    std::vector<Status> results(count);
+    for_each(count, [&](size_t item, size_t lane) { return (results[item] = work(item, lane)).ok(); });
+    for (Status& result : results)
+        TRY(std::move(result));
+    return {};
+}
+
 Status ReadContext::skip(std::string_view file, std::string_view block, const Error& error) const {
     if (!is_corruption(error) || !on_damage) return error;
     return on_damage({Damage::Effect::skipped, file, block, error.message});

@@ -37,6 +37,17 @@ struct ReadContext {
     std::function<void(uint64_t bytes)> release_memory;
     /// The limit of the whole query. A read that can trade time for memory stays within `buffer_bytes_max`.
     uint64_t memory_bytes_max = UINT64_MAX;
+    /// Calls `part` with each number below `parts`, on up to `threads` threads at once. Null: the caller reads alone.
+    std::function<void(size_t parts, const std::function<void(size_t)>& part)> run_parts;
+    size_t threads = 1;
+
+    /// How many blocks are read at once: one per thread, as far as the memory limit allows.
+    [[nodiscard]] size_t lanes() const;
+    /// Calls `work` for the items below `count` in parallel, starting them in order, until a call returns false. Calls with the
+    /// same lane do not overlap. Returns how many were started.
+    size_t for_each(size_t count, const std::function<bool(size_t item, size_t lane)>& work) const;
+    /// The same until an item fails. Returns the error of the first such item.
+    [[nodiscard]] Status try_each(size_t count, const std::function<Status(size_t item, size_t lane)>& work) const;
 
     [[nodiscard]] uint64_t buffer_bytes_max() const { return memory_bytes_max / 4; }
     /// Succeeds if `error` is corruption and the read may continue without the block. Otherwise returns the error.

@@ -18,9 +18,13 @@ void add_plane(std::span<const char> plane, unsigned shift, std::span<uint64_t> 
     constexpr size_t GROUP = 16;  // a loop of fixed length becomes vector instructions
     const auto add = [&](size_t k) { words[k] += uint64_t{static_cast<uint8_t>(plane[k])} << shift; };
     size_t at = 0;
-    for (; at + GROUP <= plane.size(); at += GROUP)
+    for (; at + GROUP <= plane.size(); at += GROUP) {
+        uint8_t bytes[GROUP];  // a copy cannot alias the words
+        std::memcpy(bytes, plane.data() + at, GROUP);
+        uint64_t* const group = words.subspan(at, GROUP).data();
         for (size_t i = 0; i < GROUP; ++i)
-            add(at + i);
+            group[i] += uint64_t{bytes[i]} << shift;
+    }
     for (; at < plane.size(); ++at)
         add(at);
 }

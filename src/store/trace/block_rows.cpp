@@ -69,21 +69,20 @@ Result<SpanBlockReader::SpanColumns> SpanBlockReader::span_columns(const model::
     c.trace_ids = TRY(read_bytes(Stream::trace_id, n.traces * sizeof(model::TraceId)));
     c.traces = TRY(traces_of_spans());
     c.starts = TRY(starts());
-    c.durations = TRY(read(Stream::span_duration, n.spans));
     c.names = TRY(read(Stream::span_name, n.spans, Form::texts));
+    c.scopes = TRY(read_places(Stream::span_scope, n.spans, n.scopes));
+    if (needs.ids) c.ids = TRY(read_bytes(Stream::span_id, n.spans * sizeof(model::SpanId)));
+    if (!needs.details) return c;
+    c.durations = TRY(read(Stream::span_duration, n.spans));
     c.kinds = TRY(read(Stream::span_kind, n.spans));
     c.statuses = TRY(read(Stream::span_status, n.spans));
     c.status_messages = TRY(read(Stream::span_status_message, n.spans, Form::texts));
     c.trace_states = TRY(read(Stream::span_trace_state, n.spans, Form::texts));
     c.flags = TRY(read(Stream::span_flags, n.spans));
-    c.scopes = TRY(read_places(Stream::span_scope, n.spans, n.scopes));
     c.dropped_attributes = TRY(read(Stream::span_dropped_attributes, n.spans));
     c.dropped_events = TRY(read(Stream::span_dropped_events, n.spans));
     c.dropped_links = TRY(read(Stream::span_dropped_links, n.spans));
-    if (needs.ids) {
-        c.ids = TRY(read_bytes(Stream::span_id, n.spans * sizeof(model::SpanId)));
-        c.parents = TRY(parents(c.traces, c.ids));
-    }
+    if (needs.ids) c.parents = TRY(parents(c.traces, c.ids));
     if (needs.events) {
         c.events = TRY(begins_of(Stream::span_events, n.events));
         c.links = TRY(begins_of(Stream::span_links, n.links));
@@ -215,6 +214,7 @@ void SpanBlockReader::load_spans(const SpanColumns& c, Range range, SpanTable& o
 }
 
 Status SpanBlockReader::load(SpanTable& out, const model::SpanNeeds& needs, const Marks* wanted) {
+    INVARIANT(needs.details, "a table has all fields of its spans");
     out.clear();
     TRY(read_columns());
     const Marks columns = needed_columns(needs);

@@ -8,6 +8,45 @@ using model::SpanField;
 using model::SpanOperator;
 using model::ValueKind;
 
+namespace {
+
+/// Evaluates a condition on the values of a column, once for each distinct string.
+class ColumnCondition {
+  public:
+    /// All arguments outlive this.
+    ColumnCondition(const model::SpanCondition& condition,
+                    ValueKind kind,
+                    std::span<const uint64_t> values,
+                    const std::vector<std::string_view>& texts)
+        : condition_(condition), kind_(kind), texts_(texts) {
+        if (!is_text(kind) || values.empty()) return;
+        const auto [least, greatest] = std::ranges::minmax(values);
+        least_ = least;
+        for (uint64_t text = least; text <= greatest; ++text)
+            decided_.push_back(evaluate(text) ? 1 : 0);
+    }
+
+    [[nodiscard]] bool accepts(uint64_t word) const {
+        return decided_.empty() ? evaluate(word) : decided_[word - least_] != 0;
+    }
+
+  private:
+    [[nodiscard]] bool evaluate(uint64_t word) const {
+        if (kind_ == ValueKind::text && condition_.accepts_text) return condition_.accepts_text(texts_[word]);
+        if (kind_ == ValueKind::text && condition_.op == SpanOperator::equal && condition_.value.kind == kind_)
+            return texts_[word] == condition_.value.text;
+        return meets(value_of(kind_, word, texts_), condition_);
+    }
+
+    const model::SpanCondition& condition_;
+    const ValueKind kind_;
+    const std::vector<std::string_view>& texts_;
+    uint64_t least_ = 0;
+    std::vector<uint8_t> decided_;
+};
+
+}  // namespace
+
 bool SpanBlockReader::may_meet(std::string_view filter, const std::vector<model::SpanCondition>& conditions) {
     return std::all_of(conditions.begin(), conditions.end(), [&](const model::SpanCondition& c) {
         const bool equals_text = c.op == SpanOperator::equal && c.value.kind == ValueKind::text;
@@ -73,31 +112,19 @@ Status SpanBlockReader::mark_attribute(Owner owner, const model::SpanCondition& 
             times[shape] = static_cast<uint32_t>(std::count(shapes_[shape].begin(), shapes_[shape].end(), number));
         const Words shapes = TRY(shapes_of(owner));
         const bool own = column.stream >= static_cast<uint32_t>(Stream::attributes);
-        if (!own || condition.op == SpanOperator::exists) {  // where a shared value stands is seen when all is read
+        const bool is_any_value = condition.op == SpanOperator::exists && !condition.accepts_text;
+        if (!own || is_any_value) {  // where a shared value stands is seen when all is read
             for (size_t i = 0; i < rows.size(); ++i)
                 if (times[shapes[i]] > 0) rows[i] = 1;
             continue;
         }
         if (counts.empty()) counts = TRY(value_counts(owner));
         const Words values = TRY(read_values(column, counts[column.stream]));
-        const bool is_plain = column.kind == ValueKind::text && condition.op == SpanOperator::equal &&
-                              condition.value.kind == ValueKind::text;
-        const auto accepts = [&](uint64_t word) {
-            return is_plain ? texts_[word] == condition.value.text
-                            : meets(value_of(column.kind, word, texts_), condition);
-        };
-        uint64_t least = UINT64_MAX;  // texts are decided once each
-        std::vector<uint8_t> decided;
-        if (is_text(column.kind) && !values.empty()) {
-            least = *std::min_element(values.begin(), values.end());
-            const uint64_t greatest = *std::max_element(values.begin(), values.end());
-            for (uint64_t text = least; text <= greatest; ++text)
-                decided.push_back(accepts(text) ? 1 : 0);
-        }
+        const ColumnCondition test(condition, column.kind, values, texts_);
         size_t at = 0;
         for (size_t i = 0; i < rows.size(); ++i) {
             for (uint32_t k = 0; k < times[shapes[i]]; ++k, ++at)
-                if (decided.empty() ? accepts(values[at]) : decided[values[at] - least] != 0) rows[i] = 1;
+                if (test.accepts(values[at])) rows[i] = 1;
         }
     }
     return mark_owner(owner, rows, spans);
@@ -107,8 +134,9 @@ Status SpanBlockReader::mark(const model::SpanCondition& condition, Marks& spans
     const uint64_t count = head_.counts.spans;
     model::SpanCondition c = condition;
     const auto mark_values = [&](ValueKind kind, const Words values) {
+        const ColumnCondition test(c, kind, values, texts_);
         for (size_t i = 0; i < spans.size(); ++i)
-            spans[i] = meets(value_of(kind, values[i], texts_), c) ? 1 : 0;
+            spans[i] = test.accepts(values[i]) ? 1 : 0;
     };
     switch (c.field) {
         case SpanField::attribute:

@@ -68,25 +68,25 @@ Status SpanBlockReader::begin_batch(const Marks& columns) {
 }
 
 void SpanBlockReader::add_span(const SpanColumns& c, size_t row, AttributeWalk& attributes) {
-    model::Span& s = batch_.spans.emplace_back();
+    static constexpr model::Span BLANK;  // copying it is faster than the string instruction that zeroes a new one
+    model::Span& s = batch_.spans.emplace_back(BLANK);
     std::memcpy(s.trace_id.data(), c.trace_ids.data() + c.traces[row] * s.trace_id.size(), s.trace_id.size());
-    if (!c.ids.empty()) {
-        std::memcpy(s.span_id.data(), c.ids.data() + row * s.span_id.size(), s.span_id.size());
-        s.parent_id = c.parents[row];
-    }
+    if (!c.ids.empty()) std::memcpy(s.span_id.data(), c.ids.data() + row * s.span_id.size(), s.span_id.size());
+    s.scope = static_cast<uint32_t>(c.scopes[row]);
+    s.start_ns = s.end_ns = static_cast<int64_t>(c.starts[row]);
+    s.name = texts_[c.names[row]];
+    if (attributes.rows() > 0) add_attributes(attributes, row, s.attributes);
+    if (c.durations.empty()) return;  // no details are needed
+    if (!c.ids.empty()) s.parent_id = c.parents[row];
     s.kind = static_cast<model::SpanKind>(c.kinds[row]);
     s.status = static_cast<model::SpanStatus>(c.statuses[row]);
     s.flags = static_cast<uint32_t>(c.flags[row]);
-    s.scope = static_cast<uint32_t>(c.scopes[row]);
-    s.start_ns = static_cast<int64_t>(c.starts[row]);
     s.end_ns = static_cast<int64_t>(c.starts[row] + c.durations[row]);
-    s.name = texts_[c.names[row]];
     s.trace_state = texts_[c.trace_states[row]];
     s.status_message = texts_[c.status_messages[row]];
     s.dropped_attributes = static_cast<uint32_t>(c.dropped_attributes[row]);
     s.dropped_events = static_cast<uint32_t>(c.dropped_events[row]);
     s.dropped_links = static_cast<uint32_t>(c.dropped_links[row]);
-    add_attributes(attributes, row, s.attributes);
 }
 
 Result<bool> SpanBlockReader::visit_spans(const model::TraceScan& scan,
@@ -101,7 +101,9 @@ Result<bool> SpanBlockReader::visit_spans(const model::TraceScan& scan,
     TRY(begin_batch(columns));
     const size_t shared_attributes = batch_.attributes.size();
     const SpanColumns c = TRY(span_columns(needs));
-    AttributeWalk attributes = TRY(walk_of(Owner::span, columns));
+    AttributeWalk attributes({}, {}, {});
+    for (size_t i = 0; i < columns.size() && attributes.rows() == 0; ++i)
+        if (columns[i] != 0 && columns_[i].owner == Owner::span) attributes = TRY(walk_of(Owner::span, columns));
     size_t read = 0;
     for (size_t row = 0; row < wanted.size(); ++row) {
         if (wanted[row] == 0) continue;

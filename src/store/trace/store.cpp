@@ -156,6 +156,9 @@ Status TraceStoreImpl::scan(std::string_view tenant,
     if (has_rules) {  // they are about the service of a trace's root
         wanted.needs.ids = true;
         if (wanted.needs.keys) wanted.needs.keys->emplace_back(SERVICE_NAME);
+        wanted.filter = [&](const model::SpanBatch& trace) {
+            return !is_expired(tenant, trace, now_ms) && (!scan.filter || scan.filter(trace));
+        };
     }
     if (!scan.whole_traces && !scan.needs.events && !has_rules)
         return merge.scan_spans(wanted, [&](const model::SpanBatch& spans) -> Result<bool> { return visit(spans); });

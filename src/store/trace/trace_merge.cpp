@@ -1,5 +1,7 @@
 #include "store/trace/trace_merge.h"
 
+#include "store/trace/block_prefetch.h"
+
 namespace belfry::store {
 
 using model::SpanField;
@@ -10,11 +12,6 @@ namespace {
 constexpr uint64_t KNOWN_BLOCKS_MAX = 8;
 constexpr uint64_t KNOWN_BLOCK_BYTES = 10ULL << 20;   // typically
 constexpr uint64_t LARGE_TRACE_BYTES = 256ULL << 10;  // a scan does not charge smaller traces one by one
-
-uint64_t batch_bytes(const model::SpanBatch& trace) {
-    return trace.spans.size() * sizeof(model::Span) + trace.attributes.size() * sizeof(model::Attribute) +
-           trace.events.size() * sizeof(model::SpanEvent) + trace.links.size() * sizeof(model::SpanLink);
-}
 
 int64_t earlier(int64_t time_ns, int64_t by_ns) {
     return time_ns < INT64_MIN + by_ns ? INT64_MIN : time_ns - by_ns;
@@ -59,6 +56,7 @@ bool may_meet(const SpanRows& rows, const std::vector<model::SpanCondition>& con
 /// What is looked at to decide about conditions is needed, too.
 model::SpanNeeds needs_of(const model::TraceScan& scan) {
     model::SpanNeeds out = scan.needs;
+    out.details = true;  // traces are assembled by them
     for (const model::SpanCondition& c : scan.conditions) {
         if (c.field != SpanField::attribute && c.field != SpanField::service) continue;
         if (out.keys) out.keys->push_back(c.field == SpanField::service ? std::string(SERVICE_NAME) : c.key);
@@ -74,6 +72,12 @@ Status check_periodically(const ReadMeter& meter, size_t entries) {
 }
 
 }  // namespace
+
+uint64_t OpenBlock::memory_bytes() const {
+    return reader.memory_bytes() + table.spans.size() * sizeof(SpanTable::Span) +
+           table.traces.size() * sizeof(SpanTable::Trace) + table.values.size() * sizeof(uint64_t) +
+           table.events.size() * sizeof(SpanTable::Event) + table.links.size() * sizeof(SpanTable::Link);
+}
 
 std::shared_ptr<OpenBlock> SpareBlocks::take() {
     const std::lock_guard lock(mutex_);
@@ -116,15 +120,16 @@ Status TraceMerge::skip(uint32_t file, uint32_t number, const Error& error) cons
     return context_.skip(of.file->name(), fmt::format("tenant {} block {}", of.tenant, number), error);
 }
 
+uint64_t TraceMerge::batch_bytes(const model::SpanBatch& trace) {
+    return trace.spans.size() * sizeof(model::Span) + trace.attributes.size() * sizeof(model::Attribute) +
+           trace.events.size() * sizeof(model::SpanEvent) + trace.links.size() * sizeof(model::SpanLink);
+}
+
 Status TraceMerge::charge_memory(uint64_t extra_bytes) {
     constexpr uint64_t JOINED_BYTES = 96;  // with its node in the map
     uint64_t bytes = extra_bytes + heap_.capacity() * sizeof(Entry) + joined_.size() * JOINED_BYTES;
-    for (const std::shared_ptr<Block>& block : blocks_) {
-        const SpanTable& table = block->table;
-        bytes += block->reader.memory_bytes() + table.spans.size() * sizeof(SpanTable::Span) +
-                 table.traces.size() * sizeof(SpanTable::Trace) + table.values.size() * sizeof(uint64_t) +
-                 table.events.size() * sizeof(SpanTable::Event) + table.links.size() * sizeof(SpanTable::Link);
-    }
+    for (const std::shared_ptr<Block>& block : blocks_)
+        bytes += block->memory_bytes();
     return memory_.grow_to(bytes);
 }
 
@@ -239,6 +244,11 @@ void TraceMerge::push(Entry entry) {
     std::push_heap(heap_.begin(), heap_.end(), [this](const Entry& a, const Entry& b) { return is_due_after(a, b); });
 }
 
+void TraceMerge::push_trace(const std::shared_ptr<Block>& block, uint32_t place) {
+    const int64_t newest_ns = block->table.traces[place].newest_ns;
+    push({.newest_ns = newest_ns, .kind = Entry::Kind::block_trace, .place = place, .block = block});
+}
+
 void TraceMerge::find_joined(const model::TraceScan& scan) {
     const int64_t from_ns = earlier(scan.from_ns, JOIN_GAP_NS);
     const int64_t to_ns = later(scan.to_ns, JOIN_GAP_NS);
@@ -328,16 +338,19 @@ void TraceMerge::add_joined() {
         heap_.push_back({.newest_ns = trace.newest_ns, .kind = Entry::Kind::joined, .id = id});
 }
 
+Result<bool> TraceMerge::passes_filters(const Entry& entry, const model::TraceScan& scan) const {
+    if (scan.conditions.empty()) return true;
+    const File& of = files_[entry.source];
+    const BlockHead filters = TRY(of.file->filters(of.tenant, entry.place));
+    return DurationFilter(scan).may_meet(filters.duration_bounds) &&
+           SpanBlockReader::may_meet(filters.filter, scan.conditions);
+}
+
 // Null: its filter says that no trace meets the conditions.
 Result<std::shared_ptr<TraceMerge::Block>> TraceMerge::searched_block(const Entry& entry,
                                                                       const model::TraceScan& scan) {
     const File& of = files_[entry.source];
-    if (!scan.conditions.empty()) {
-        const BlockHead filters = TRY(of.file->filters(of.tenant, entry.place));
-        if (!DurationFilter(scan).may_meet(filters.duration_bounds) ||
-            !SpanBlockReader::may_meet(filters.filter, scan.conditions))
-            return std::shared_ptr<Block>();
-    }
+    if (!TRY(passes_filters(entry, scan))) return std::shared_ptr<Block>();
     return open_block(entry.source, entry.place, TRY(of.file->head(of.tenant, entry.place)));
 }
 
@@ -362,21 +375,22 @@ bool TraceMerge::is_due_alone(const SpanTable& block) const {
     return heap_.empty() || heap_.front().newest_ns > newest_ns;
 }
 
-Status TraceMerge::open_entry(const Entry& entry, const model::TraceScan& scan, const VisitBlock& visit_block) {
-    const std::shared_ptr<Block> block = TRY(searched_block(entry, scan));
-    if (!block) return {};
+Result<bool> TraceMerge::load_candidates(Block& block, const Entry& entry, const model::TraceScan& scan) const {
     const File& of = files_[entry.source];
     const std::vector<uint8_t> accepted =
-        TRY(block->reader.candidates(scan_of_block(entry, scan)).context("{}", of.file->name()));
-    if (std::find(accepted.begin(), accepted.end(), 1) == accepted.end()) return {};
-    TRY(block->reader.load(block->table, needs_, &accepted).context("{}", of.file->name()));
+        TRY(block.reader.candidates(scan_of_block(entry, scan)).context("{}", of.file->name()));
+    if (std::find(accepted.begin(), accepted.end(), 1) == accepted.end()) return false;
+    TRY(block.reader.load(block.table, needs_, &accepted).context("{}", of.file->name()));
+    return true;
+}
+
+Status TraceMerge::open_entry(const Entry& entry, const model::TraceScan& scan, const VisitBlock& visit_block) {
+    const std::shared_ptr<Block> block = TRY(searched_block(entry, scan));
+    if (!block || !TRY(load_candidates(*block, entry, scan))) return {};
     TRY(charge_memory());
     if (visit_block && is_due_alone(block->table) && TRY(visit_block(block->table))) return {};
-    for (uint32_t place = 0; place < block->table.traces.size(); ++place) {
-        const SpanTable::Trace& t = block->table.traces[place];
-        if (joined_.contains(t.id)) continue;
-        push({.newest_ns = t.newest_ns, .kind = Entry::Kind::block_trace, .place = place, .block = block});
-    }
+    for (uint32_t place = 0; place < block->table.traces.size(); ++place)
+        if (!joined_.contains(block->table.traces[place].id)) push_trace(block, place);
     return {};
 }
 
@@ -394,6 +408,7 @@ void TraceMerge::begin_scan(const model::TraceScan& scan, Order order) {
 Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& visit, const VisitBlock& visit_block) {
     begin_scan(scan, order);
     add_files(scan);
+    Prefetch prefetch(*this, scan, Prefetch::Unit::traces, heap_);
     add_heads(scan);
     add_joined();
     std::make_heap(heap_.begin(), heap_.end(), [this](const Entry& a, const Entry& b) { return is_due_after(a, b); });
@@ -406,6 +421,7 @@ Status TraceMerge::scan(const model::TraceScan& scan, Order order, const Visit& 
         heap_.pop_back();
         const model::SpanBatch* trace = nullptr;
         if (entry.kind == Entry::Kind::block) {
+            if (TRY(prefetch.consume(entry))) continue;
             if (const Status opened = open_entry(entry, scan, visit_block); !opened)
                 TRY(skip(entry.source, entry.place, opened.error()));
             continue;
@@ -444,7 +460,9 @@ Status TraceMerge::scan_spans(const model::TraceScan& scan, const SpanBlockReade
                                                   : trace_of_head(entry.source, entry.place);
         if (trace != nullptr && !trace->spans.empty() && !TRY(visit(*trace))) return {};
     }
+    Prefetch prefetch(*this, scan, Prefetch::Unit::spans, blocks);
     for (const Entry& entry : blocks) {
+        if (TRY(prefetch.consume(entry))) continue;
         const Result<bool> wants_more = visit_spans(entry, scan, visit);
         if (!wants_more) TRY(skip(entry.source, entry.place, wants_more.error()));
         if (wants_more && !*wants_more) return {};
@@ -458,10 +476,16 @@ Result<bool> TraceMerge::visit_spans(const Entry& entry,
                                      const model::TraceScan& scan,
                                      const SpanBlockReader::VisitSpans& visit) {
     const std::shared_ptr<Block> block = TRY(searched_block(entry, scan));
-    if (!block) return true;
+    return block ? visit_spans(*block, entry, scan, visit) : true;
+}
+
+Result<bool> TraceMerge::visit_spans(Block& block,
+                                     const Entry& entry,
+                                     const model::TraceScan& scan,
+                                     const SpanBlockReader::VisitSpans& visit) const {
     SpanBlockReader::IsLeftOut is_joined;
     if (!joined_.empty()) is_joined = [this](const model::TraceId& id) { return joined_.contains(id); };
-    return block->reader.visit_spans(scan_of_block(entry, scan), is_joined, visit)
+    return block.reader.visit_spans(scan_of_block(entry, scan), is_joined, visit)
         .context("{}", files_[entry.source].file->name());
 }
 

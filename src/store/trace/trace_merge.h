@@ -26,6 +26,8 @@ using ReadMeter = std::function<Status(uint64_t spans, uint64_t bytes)>;
 struct OpenBlock {
     SpanBlockReader reader;
     SpanTable table;
+
+    [[nodiscard]] uint64_t memory_bytes() const;
 };
 
 /// Blocks that nobody reads any more, for their memory: new pages from the kernel take as long as reading one trace. Any thread.
@@ -88,6 +90,7 @@ class TraceMerge {
     [[nodiscard]] Status scan_spans(const model::TraceScan& scan, const SpanBlockReader::VisitSpans& visit);
 
   private:
+    class Prefetch;
     using Block = OpenBlock;
     /// Something whose traces are due at `newest_ns`: a block that is not open yet, one trace, or one that is to be joined.
     struct Entry {
@@ -104,6 +107,7 @@ class TraceMerge {
         uint32_t tenant = 0;
     };
 
+    [[nodiscard]] static uint64_t batch_bytes(const model::SpanBatch& trace);
     /// Succeeds if the error is corruption of that block and the read may go on without it.
     [[nodiscard]] Status skip(uint32_t file, uint32_t number, const Error& error) const;
     /// Charges the query for the blocks and lists that are held now, and for `extra_bytes`.
@@ -134,6 +138,11 @@ class TraceMerge {
     [[nodiscard]] Result<const model::SpanBatch*> joined_trace(const model::TraceId& id,
                                                                const DurationFilter& durations);
     void push(Entry entry);
+    void push_trace(const std::shared_ptr<Block>& block, uint32_t place);
+    /// False: the block's filters say that no trace meets the conditions.
+    [[nodiscard]] Result<bool> passes_filters(const Entry& entry, const model::TraceScan& scan) const;
+    /// Loads the traces that may meet the scan. False: there are none.
+    [[nodiscard]] Result<bool> load_candidates(Block& block, const Entry& entry, const model::TraceScan& scan) const;
     [[nodiscard]] bool is_due_after(const Entry& a, const Entry& b) const;
     [[nodiscard]] Result<std::shared_ptr<Block>> searched_block(const Entry& entry, const model::TraceScan& scan);
     [[nodiscard]] model::TraceScan scan_of_block(const Entry& entry, const model::TraceScan& scan) const;
@@ -142,6 +151,10 @@ class TraceMerge {
     [[nodiscard]] Result<bool> visit_spans(const Entry& entry,
                                            const model::TraceScan& scan,
                                            const SpanBlockReader::VisitSpans& visit);
+    [[nodiscard]] Result<bool> visit_spans(Block& block,
+                                           const Entry& entry,
+                                           const model::TraceScan& scan,
+                                           const SpanBlockReader::VisitSpans& visit) const;
 
     std::vector<File> files_;
     std::vector<std::shared_ptr<const SpanEpoch>> epochs_;

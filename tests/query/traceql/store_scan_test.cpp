@@ -24,7 +24,8 @@ class WholeTraces final : public query::TraceSource {
         return source_.find(context, id, visit);
     }
     Status scan(query::Context& context, const query::TraceScan& scan, const VisitNext& visit) const override {
-        return source_.scan(context, {.from_ns = scan.from_ns, .to_ns = scan.to_ns}, visit);
+        query::Context one_thread(context.tenant(), query::background_limits({}), system_clock());
+        return source_.scan(one_thread, {.from_ns = scan.from_ns, .to_ns = scan.to_ns}, visit);
     }
     using Names = Result<std::vector<Seen>>;
     Names services(query::Context&, int64_t, int64_t) const override { return std::vector<Seen>(); }
@@ -40,6 +41,10 @@ class WholeTraces final : public query::TraceSource {
 
 constexpr std::string_view SERIES[] = {
     "{} | rate()",
+    "{} | count_over_time() by(resource.service.name, instrumentation.key1)",
+    "{ .key1 !~ \"value[12]\" } | sum_over_time(duration) by(resource.service.name)",
+    "({ name =~ \".*1\" } | rate()) + ({ name !~ \".*1\" } | rate())",
+    "({ name =~ \".*1\" } | rate()) + ({ name =~ \".*2\" } | rate())",
     "{ status = error } | rate() by(resource.service.name)",
     "{ .key1 = \"value3\" || span.key2 > 1 } | count_over_time() by(span.key1, name)",
     "{ span.key3 = true && kind = server } | count_over_time()",
@@ -59,6 +64,10 @@ constexpr std::string_view SERIES[] = {
 };
 constexpr std::string_view SEARCHES[] = {
     "{}",
+    "{ .key1 =~ \".*lue[1-3]\" }",
+    "{ span.key2 !~ \"value1.*\" && name =~ \"(?i)OPERATION[1-5]\" }",
+    "{ resource.service.name =~ \"service1|service2\" } !> { event.key1 =~ \"val.*\" }",
+    "{ status = error || span.key3 = true }",
     "{ status = error && .key1 = \"value3\" }",
     "{ resource.service.name = \"service1\" && duration > 500ms }",
     "{ event.key1 != nil } && { link.key2 != nil }",
@@ -132,6 +141,31 @@ TEST_CASE("what a store leaves out of its answer to a query changes nothing") {
             }
             REQUIRE((step == 1 ? store->compact() : store->seal()).ok());
         }
+    }
+}
+
+TEST_CASE("parallel scan: TraceQL gives the answers of whole traces that one thread reads") {
+    for (uint64_t seed = 3; seed <= 4; ++seed) {
+        CAPTURE(seed);
+        const tests::TempDir dir;
+        ManualClock clock(NOW_MS);
+        tests::TraceStoreModel model(seed);
+        model.late_ms = 20'000;
+        store::TraceStoreConfig config;
+        if (seed == 4) config.retention_rules = {{.service = "service1", .keep_ms = 100'000}};
+        const auto store = store::TraceStore::open(real_file_system(), clock, {dir.path(), config, {}}).value();
+        for (int i = 0; i < 62; ++i) {
+            model.write(clock.now_ms());
+            clock.advance_ms(5'000);
+            model.replay(*store);
+            if (i % 4 == 3) REQUIRE(store->seal().ok());
+        }
+        const query::TraceStoreSource source(*store, [] {});
+        const WholeTraces whole(source);
+        for (const std::string_view text : SERIES)
+            CHECK_MESSAGE(answer_of(source, text) == answer_of(whole, text), text);
+        for (const std::string_view text : SEARCHES)
+            CHECK_MESSAGE(found_by(source, text) == found_by(whole, text), text);
     }
 }
 

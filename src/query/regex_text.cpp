@@ -1,10 +1,10 @@
-#include "query/logql/regex_text.h"
+#include "query/regex_text.h"
 
 #include "base/utf8.h"
 
 #include <optional>
 
-namespace belfry::logql {
+namespace belfry::query {
 namespace {
 
 constexpr size_t LEAST = 3;  // shorter texts are in too many lines
@@ -146,4 +146,4 @@ std::string text_in_all_matches(std::string_view regex) {
     return Reader(regex).find();
 }
 
-}  // namespace belfry::logql
+}  // namespace belfry::query
