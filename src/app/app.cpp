@@ -2,6 +2,7 @@
 
 #include "api/query_warnings.h"
 #include "api/request_fields.h"
+#include "app/agent_mode.h"
 #include "app/components/all.h"
 #include "app/components/cluster.h"
 #include "app/components/known_time.h"
@@ -113,6 +114,8 @@ Status App::Running::begin_log(config::Loaded loaded, Clock& clock, DataDir data
 Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clock) {
     const auto hold = [&] { return DataDir::hold(real_file_system(), loaded.config.server.data_dir); };
     std::optional<DataDir> data = TRY(hold());
+    config::Loaded in_effect = loaded;
+    TRY(settle_agent_mode(in_effect.config, real_file_system(), *data));
     const Status prepared =
         Diagnostics(real_file_system(), *data).begin_run(startup_json(clock.now_ms(), config_rows(loaded)));
     if (!prepared.ok()) log_warn("app", "cannot save diagnostics", {{"error", prepared.error().message}});
@@ -122,7 +125,7 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     const bool founds = !wanted.secret_file.empty() && (wanted.join.empty() || !is_member);
     if (founds && real_file_system().exists(data->catalog()) && !real_file_system().exists(data->wal())) {
         data.reset();
-        TRY(Running::begin_log(loaded, clock, TRY(hold()))
+        TRY(Running::begin_log(in_effect, clock, TRY(hold()))
                 .context("create the write-ahead log for the restored stores"));
         data.emplace(TRY(hold()));
     }
@@ -136,7 +139,6 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     forget_corruption_below(data->path());  // a repair may have replaced the files
     if (const Status saved = HostName::of(loaded.config).save(real_file_system()); !saved.ok())
         log_warn("app", "cannot save the host name", {{"error", saved.error().message}});
-    config::Loaded in_effect = loaded;
     if (cluster) TRY(cluster::use_agreed_settings(in_effect, cluster->file.settings));
     in_effect = fit_to_memory(std::move(in_effect), memory_limit_bytes());
     limit_allocator_retention(in_effect.config);
@@ -263,7 +265,7 @@ std::vector<std::string> App::greeting() const {
                       .data = r.data.path(),
                       .url = r.front_door->local_url() + "/",
                       .link = r.front_door->login_link()};
-    if (greeting.link != greeting.url)
+    if (greeting.link.find('#') != std::string::npos)
         greeting.link_validity = fmt::format("single use, valid for {}; `belfry open` prints a new link",
                                              format_duration_ms(r.loaded.config.catalog.login_token_ms));
     else if (r.cluster)

@@ -15,7 +15,7 @@ struct FlagTree {
     std::vector<std::string> scrape_targets;
 
     FlagTree();
-    /// `belfry agent --listen` is a server that sends everything on and keeps little itself.
+    /// `belfry agent --listen` is `belfry serve` with `forward.only`.
     void settle_agent();
 
   private:

@@ -215,7 +215,11 @@ void FlagTree::add_agent() {
         ->type_name("KEY=VALUE");
     key_flag(sub, "--listen", "server.listen", "HOST:PORT",
              "Also accept telemetry on this address, in every protocol the server supports, and forward it");
-    key_flag(sub, "--data", "server.data", "DIR", "With --listen: directory that buffers data until it is forwarded");
+    key_flag(sub, "--data", "server.data", "DIR",
+             "Directory that buffers data until it is forwarded; implies --listen 127.0.0.1:2353");
+    key_flag(sub, "--ports", "agent.ports", "LIST",
+             "Open the standard ports of only these protocols, such as otlp,statsd, or none; implies --listen "
+             "127.0.0.1:2353");
     sub->add_option_function<std::string>(
            "--pin", [this](const std::string& pins) { settings.push_back("agent.server_pins=" + pins); },
            "Accept this public key from the server, such as that of a self-signed certificate; comma-separated")
@@ -235,8 +239,11 @@ void FlagTree::add_agent() {
 void FlagTree::settle_agent() {
     if (line.command != Command::agent || line.overrides.empty()) return;
     line.command = Command::serve;
-    Overrides all = {
-        {"forward.to", line.to}, {"server.retention", "1d"}, {"forward.keep", "1d"}, {"agent.managed", "true"}};
+    Overrides all = {{"forward.to", line.to},
+                     {"server.retention", "1d"},
+                     {"forward.keep", "1d"},
+                     {"agent.managed", "true"},
+                     {"forward.only", "true"}};
     if (!line.key.empty()) all.emplace_back("forward.to_key", line.key);
     if (!line.ca_file.empty()) all.emplace_back("server.ca_file", line.ca_file);
     all.insert(all.end(), line.overrides.begin(), line.overrides.end());

@@ -1,6 +1,7 @@
 #include "config/load.h"
 
 #include "base/text.h"
+#include "config/agent_defaults.h"
 #include "config/keys.h"
 #include "config/toml.h"
 
@@ -124,6 +125,9 @@ Result<Loaded> load(const LoadOptions& options) {
         if (auto done = apply(loaded, *key, written_value(value), "flag"); !done.ok())
             return std::move(done).context("flag for {}", name).error();
     }
+    const Overrides defaults = TRY(agent_defaults(loaded));
+    for (const auto& [name, value] : defaults)
+        TRY(apply(loaded, *find_key(name), written_value(value), "agent default"));
     settle(loaded.config);
     return loaded;
 }

@@ -16,11 +16,17 @@ Blobs::Blobs(const Environment& with, queue::Queue& queue)
                       .title = "Request bodies",
                       .item = "blob"}) {}
 
-Result<store::Store*> Blobs::open_store(const std::string& directory) {
+Status Blobs::open_writer() {
     const Environment& with = environment();
     const store::BlobStoreConfig& config = with.config.blob_store;
     writer_ = std::make_unique<ingest::haystack::BlobWriter>(
         with.clock, wal(), config.blob_bytes_max, TRY(ingest::haystack::BodySecrets::make(with.config.span_rules)));
+    return {};
+}
+
+Result<store::Store*> Blobs::open_store(const std::string& directory) {
+    const Environment& with = environment();
+    const store::BlobStoreConfig& config = with.config.blob_store;
     store_ = TRY(store::BlobStore::open(store_files(), with.clock,
                                         {.directory = directory, .config = config, .origin = with.origin})
                      .context("open the blob store"));

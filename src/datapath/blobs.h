@@ -31,6 +31,7 @@ class Blobs final : public StoreComponent {
 
     /// Most records of its topic are spans, and the store merges its small files.
     [[nodiscard]] bool saves_cheaply() const override { return true; }
+    [[nodiscard]] Status open_writer() override;
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     void add_status(api::StatusFacts& out) const override;
 

@@ -1,5 +1,6 @@
 #include "datapath/data_path.h"
 
+#include "datapath/agent_directory.h"
 #include "datapath/wal_status.h"
 #include "trend/runner.h"
 
@@ -26,9 +27,12 @@ DataPath::~DataPath() {
 Result<std::unique_ptr<DataPath>> DataPath::open(const Environment& with,
                                                  std::unique_ptr<queue::Queue> wal,
                                                  store::MetricStoreConfig metric_store) {
+    if (with.config.forward.only) TRY(prepare_agent_directory(with, *wal, metric_store));
     std::unique_ptr<DataPath> path(new DataPath(with, std::move(wal), std::move(metric_store)));
+    path->has_stores_ = !with.config.forward.only;
     for (StoreComponent* store : path->stores_)
-        TRY(store->open());
+        TRY(path->has_stores_ ? store->open() : store->open_writer());
+    if (!path->has_stores_) return path;
     TRY(path->open_span_metrics(with));
     constexpr int64_t DELETION_DELAY_MS_MAX = 2'000;  // short, because a deletion may have to free a full disk
     path->metrics_.before_erase([&self = *path] { self.settle_derived_metrics(DELETION_DELAY_MS_MAX); });
@@ -60,6 +64,7 @@ int64_t DataPath::span_metrics_written_ms() const {
 }
 
 void DataPath::start() {
+    if (!has_stores_) return;
     metrics_.seed_dictionary();
     span_metrics_->start();
     is_started_ = true;
@@ -74,6 +79,7 @@ void DataPath::settle_derived_metrics(int64_t timeout_ms) {
 void DataPath::add_status(api::StatusFacts& out) const {
     const auto wal_row = static_cast<ptrdiff_t>(out.stores.size());
     add_wal_status(*wal_, out);  // first, because the stores add their errors to its consumers
+    if (!has_stores_) return;
     for (const StoreComponent* store : stores_)
         store->add_status(out);
     std::rotate(out.stores.begin() + wal_row, out.stores.begin() + wal_row + 1, out.stores.end());

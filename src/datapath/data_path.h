@@ -34,6 +34,8 @@ class DataPath {
     [[nodiscard]] Logs& logs() { return logs_; }
     [[nodiscard]] Blobs& blobs() { return blobs_; }
     [[nodiscard]] const std::array<StoreComponent*, 4>& stores() const { return stores_; }
+    /// False with `forward.only`. Only the WAL and the writers can be used then.
+    [[nodiscard]] bool has_stores() const { return has_stores_; }
     [[nodiscard]] int64_t span_metrics_written_ms() const;
 
     /// Once the stores have replayed the WAL. Writes may follow.
@@ -57,6 +59,7 @@ class DataPath {
     Blobs blobs_;
     const std::array<StoreComponent*, 4> stores_ = {&metrics_, &traces_, &logs_, &blobs_};
     std::unique_ptr<trend::TrendRunner> span_metrics_;
+    bool has_stores_ = true;
     bool is_started_ = false;
     bool is_stopped_ = false;
 };

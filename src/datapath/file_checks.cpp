@@ -112,6 +112,7 @@ constexpr FileKind FILE_KINDS[] = {
     {"trends/counts", whole_file<check_trailing_crc>, Impact::data_loss},
     {"alarms/windows", whole_file<check_trailing_crc>, Impact::recoverable},
     {"forward/*.position", whole_file<check_trailing_crc>, Impact::recoverable},
+    {"forward/series", whole_file<check_trailing_crc>, Impact::data_loss},
     {"capture/*.mdb", check_captured_rows, Impact::recoverable},
     {"identity.key", whole_file<check_token_key>, Impact::data_loss},
     {"tls/*.pem", whole_file<check_text<TextFormat::text>>, Impact::recoverable},

@@ -29,10 +29,15 @@ Logs::Logs(const Environment& with, queue::Queue& queue, ingest::MetricSink coun
 
 Logs::~Logs() = default;
 
-Result<store::Store*> Logs::open_store(const std::string& directory) {
+Status Logs::open_writer() {
     const Environment& with = environment();
     writer_ = std::make_unique<ingest::LogWriter>(with.clock, wal(), with.config.logs,
                                                   TRY(ingest::LineSecrets::make(with.config.span_rules)));
+    return {};
+}
+
+Result<store::Store*> Logs::open_store(const std::string& directory) {
+    const Environment& with = environment();
     store_ = TRY(store::LogStore::open(
         store_files(), with.clock, {.directory = directory, .config = with.config.log_store, .origin = with.origin}));
     source_ = std::make_unique<query::LogStoreSource>(*store_, [this] { settle(); });

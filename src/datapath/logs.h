@@ -41,6 +41,7 @@ class Logs final : public StoreComponent {
     [[nodiscard]] Status erase(std::string_view tenant, const codec::LogDeletion& deletion);
 
     [[nodiscard]] uint64_t stored_offset() const override;
+    [[nodiscard]] Status open_writer() override;
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     void add_status(api::StatusFacts& out) const override;
 

@@ -41,7 +41,7 @@ Metrics::Metrics(const Environment& with, queue::Queue& queue, store::MetricStor
                       .decoder = consumer::decoder_for<decode_metrics>(with.leadership.alone())}),
       config_(std::move(config)) {}
 
-Result<store::Store*> Metrics::open_store(const std::string& directory) {
+Status Metrics::open_writer() {
     const Environment& with = environment();
     const ingest::MetricConfig& limits = with.config.metric;
     dictionary_ =
@@ -54,6 +54,11 @@ Result<store::Store*> Metrics::open_store(const std::string& directory) {
     if (const ingest::SpanRulesConfig& rules = with.config.span_rules;
         !rules.secrets.empty() || !rules.secret_patterns.empty())
         secrets_ = std::make_shared<const ingest::LineSecrets>(TRY(ingest::LineSecrets::make(rules)));
+    return {};
+}
+
+Result<store::Store*> Metrics::open_store(const std::string& directory) {
+    const Environment& with = environment();
     store_ = TRY(store::MetricStore::open(store_files(), with.clock,
                                           {.dir = directory, .config = config_, .origin = with.origin}));
     return store_.get();
@@ -64,10 +69,12 @@ std::optional<ingest::WireBatch> Metrics::redacted(const ingest::WireBatch& batc
 }
 
 Result<ingest::WriteOutcome> Metrics::write_locally(const ingest::WireBatch& batch, std::string_view receiver) {
-    Result<ingest::WriteOutcome> outcome = writer_->write(batch, receiver);
+    const auto append = store_ ? &ingest::MetricWriter::write : &ingest::MetricWriter::write_standalone;
+    Result<ingest::WriteOutcome> outcome = std::invoke(append, *writer_, batch, receiver);
     if (outcome.ok() || !outcome.error().message.starts_with(queue::DISK_FULL_ERROR)) return outcome;
     const ingest::WireBatch hosts = host_sampler_.select(batch, environment().clock.now_ms());
-    if (!hosts.series.empty()) (void)writer_->write(hosts, "host").ok();  // the caller reports the rejection
+    if (!hosts.series.empty())
+        (void)std::invoke(append, *writer_, hosts, "host").ok();  // the caller reports the rejection
     return outcome;
 }
 

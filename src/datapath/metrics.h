@@ -59,6 +59,7 @@ class Metrics final : public StoreComponent {
     /// Returns when no query sees the samples any more.
     [[nodiscard]] Status erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range);
 
+    [[nodiscard]] Status open_writer() override;
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     void add_status(api::StatusFacts& out) const override;
 

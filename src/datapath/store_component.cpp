@@ -53,6 +53,7 @@ Status StoreComponent::open() {
     const Layout& data = environment_.data;
     TRY(check_not_lost(environment_.files, data, entry(), wal_));
     const Freshness freshness = TRY(check_manifest_is_current(environment_.files, data, entry(), wal_));
+    TRY(open_writer());
     base_ = TRY(open_store(data.path_of(entry())));
     update_disk_pressure();
     if (freshness == Freshness::has_gap) TRY(base_->record_gap());

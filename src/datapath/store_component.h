@@ -44,6 +44,8 @@ struct Environment {
 class StoreComponent : public consumer::Stage {
   public:
     [[nodiscard]] Status open();
+    /// The first step of `open`. An agent calls only this, and may then use nothing but the writer.
+    [[nodiscard]] virtual Status open_writer() { return {}; }
     /// Flushes, compacts and applies retention if any of that is due. Call it about once a second.
     void maintain();
     /// Verifies all files every `server.scrub_interval`, at a limited rate. Blocks until it is done or `cancel` is called.
@@ -93,7 +95,7 @@ class StoreComponent : public consumer::Stage {
     StoreComponent(const Environment& environment, queue::Queue& wal, const Description& description)
         : environment_(environment), wal_(wal), description_(description) {}
 
-    /// Creates the writer and opens the store, which the derived class owns.
+    /// Opens the store, which the derived class owns.
     [[nodiscard]] virtual Result<store::Store*> open_store(const std::string& directory) = 0;
 
     [[nodiscard]] const Environment& environment() const { return environment_; }

@@ -28,13 +28,19 @@ Traces::Traces(const Environment& with, queue::Queue& queue)
                       .item = "span",
                       .decoder = consumer::decoder_for<decode_spans>(with.leadership.alone())}) {}
 
-Result<store::Store*> Traces::open_store(const std::string& directory) {
+Status Traces::open_writer() {
     const Environment& with = environment();
     const store::TraceStoreConfig& config = with.config.trace_store;
     const ingest::TailSamplingConfig sampling{config.keep_ratio, config.keep_least, config.seal_interval_ms};
     writer_ = std::make_unique<ingest::SpanWriter>(with.clock, wal(), with.config.span,
                                                    TRY(ingest::SpanRules::make(with.config.span_rules)),
                                                    with.config.span_limits, sampling);
+    return {};
+}
+
+Result<store::Store*> Traces::open_store(const std::string& directory) {
+    const Environment& with = environment();
+    const store::TraceStoreConfig& config = with.config.trace_store;
     store_ = TRY(store::TraceStore::open(store_files(), with.clock,
                                          {.directory = directory, .config = config, .origin = with.origin}));
     source_ = std::make_unique<query::TraceStoreSource>(*store_, [this] { settle(); });

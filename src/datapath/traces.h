@@ -31,6 +31,7 @@ class Traces final : public StoreComponent {
     /// Deletes all spans whose resource has the attribute; returns when no query sees them any more.
     [[nodiscard]] Status erase(std::string_view tenant, const codec::SpanDeletion& deletion);
 
+    [[nodiscard]] Status open_writer() override;
     [[nodiscard]] Status apply(const queue::Record& record, const void* decoded) override;
     void add_status(api::StatusFacts& out) const override;
 

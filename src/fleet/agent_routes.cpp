@@ -84,7 +84,9 @@ Result<http::Response> get_install_text(const AgentApi& api, const http::Request
                            .site = request.query.get("site").value_or(""),
                            .image = request.query.get("image").value_or(""),
                            .capture = request.query.get("capture") == "true",
-                           .monitors = request.query.get("monitors") == "true"};
+                           .monitors = request.query.get("monitors") == "true",
+                           .ports = request.query.get("ports").value_or("")};
+    if (options.ports.empty()) options.ports = "none";
     if (api.pins) options.pins = TRY(api.pins());
     std::string text = TRY(install_text(request.query.get("format").value_or("command"), options));
     return http::Response{.content_type = "text/plain; charset=utf-8", .body = std::move(text)};

@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "fleet/json_fields.h"
 #include "http/url_parts.h"
+#include "model/agent_ports.h"
 
 #include <algorithm>
 #include <vector>
@@ -103,6 +104,7 @@ std::string missing_pins_comment(const InstallOptions& options) {
 std::vector<std::string> agent_arguments(const InstallOptions& options, std::string_view data) {
     std::vector<std::string> out = {"agent",          "--to",   options.url,      "--listen",
                                     "127.0.0.1:2353", "--data", std::string(data)};
+    if (!options.ports.empty()) out.insert(out.end(), {"--ports", options.ports});
     if (uses_pins(options)) out.insert(out.end(), {"--pin", options.pins.list});
     if (!options.site.empty()) out.insert(out.end(), {"--site", options.site});
     if (options.capture) out.emplace_back("--capture");
@@ -150,6 +152,10 @@ Result<std::string> install_text(std::string_view format, const InstallOptions& 
     TRY(check_plain("url", options.url));
     TRY(check_plain("site", options.site));
     TRY(check_plain("image", options.image));
+    for (size_t begin = 0, end = 0; begin < options.ports.size(); begin = end + 1) {
+        end = std::min(options.ports.find(',', begin), options.ports.size());
+        TRY(model::check_agent_port(options.ports.substr(begin, end - begin)).context("the parameter ports"));
+    }
     const std::string warning = missing_pins_comment(options);
     if (format == "command")
         return warning + fmt::format("{}BELFRY_KEY={} belfry {}\n", options.capture ? "sudo " : "", KEY_PLACEHOLDER,

@@ -20,6 +20,7 @@ struct InstallOptions {
     ServerPins pins;
     bool capture = false;
     bool monitors = false;
+    std::string ports = {};  // for --ports; empty omits the flag
 };
 
 /// Stands for the agent's API key, which is never sent to this function's route.

@@ -22,11 +22,15 @@ Keys<ForwardConfig> forward_keys() {
         text_key("forward.to_http_config_file", "path", Shown::yes, &ForwardConfig::to_http_config_file,
                  "YAML file with Prometheus's tls_config and proxy settings for forward.to and for the server of "
                  "`belfry agent`."),
+        switch_key("forward.only", &ForwardConfig::only,
+                   "Run as an agent: send everything to forward.to, without local storage, queries or alarms. belfry "
+                   "agent enables this."),
         bytes_key("forward.keep_bytes", {MIB, 1024 * GIB}, &ForwardConfig::keep_bytes,
                   "Maximum WAL size retained for a lagging destination, capped at half of queue.log_bytes_max. Beyond "
                   "it, the oldest unsent records are dropped."),
         duration_key("forward.keep", {MINUTE, DAY}, &ForwardConfig::keep_ms,
-                     "Maximum age of the WAL records retained for a lagging destination."),
+                     "Maximum age of the WAL records retained for a lagging destination. With forward.only, it does "
+                     "not apply to forward.to."),
         bytes_key("forward.labels_bytes_max", {MIB, 2 * GIB}, &ForwardConfig::labels_bytes_max,
                   "Size of each destination's cache of series labels. Labels that do not fit are recomputed."),
     };

@@ -15,6 +15,7 @@ struct ForwardConfig {
     int64_t keep_ms = 12 * 3'600'000LL;    // the age of what is kept; at most a day: see label_table.h
     uint64_t labels_bytes_max = 64 << 20;  // encoded labels of known series, a destination
     std::string to_http_config_file = {};  // TLS and proxy settings for `to`
+    bool only = false;                     // an agent: no stores, and an uplink (uplink/uplink.h) to `to`
 };
 
 }  // namespace belfry::forward

@@ -7,6 +7,7 @@
 #include "forward/position_file.h"
 #include "forward/span_requests.h"
 #include "forward/stats.h"
+#include "forward/uplink/uplink.h"
 #include "forward/write_request.h"
 #include "http/connection_config.h"
 #include "http/url.h"
@@ -299,6 +300,31 @@ class Forwarder::Destination {
 
 Forwarder::Forwarder(Parts parts) : parts_(std::move(parts)) {}
 
+Status Forwarder::open_uplink(std::vector<DestinationConfig> destinations, const model::Labels& external) {
+    // Earlier releases kept an agent's offsets in files, as a server does.
+    const auto saved_offset = [this](const std::string& name) -> std::optional<uint64_t> {
+        const auto saved = PositionFile(parts_.files, parts_.dir + "/" + name + ".position").load();
+        return saved.ok() ? *saved : 0;
+    };
+    std::map<std::string, UnsentRange> first;
+    for (const DestinationConfig& one : destinations) {
+        UnsentRange& range = first[one.name];
+        range.from = saved_offset(one.name).value_or(first[one.starts_with_offset_of].from);
+        const uint64_t batch_end = saved_offset(one.name + "@batch").value_or(0);
+        if (batch_end > range.from) range = {.from = range.from, .batch_end = batch_end, .in_doubt = true};
+    }
+    direct_sender_ = std::make_unique<DirectSender>(destinations.front(), external, parts_.clock, parts_.post);
+    constexpr uint64_t UPLINK_SAMPLES_PER_SEND = 20'000;  // the uplink splits what its link cannot take
+    for (DestinationConfig& one : destinations)
+        if (one.protocol == Protocol::remote_write) one.samples_per_send = UPLINK_SAMPLES_PER_SEND;
+    spool_ = TRY(open_wal_spool(parts_.queue, parts_.config.keep_bytes));
+    const auto make_builder = [this, external](const DestinationConfig& to) {
+        return outgoing_for(to, parts_, external);
+    };
+    uplink_ = TRY(Uplink::open({*spool_, parts_.clock, std::move(destinations), make_builder, std::move(first)}));
+    return {};
+}
+
 Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
     std::unique_ptr<Forwarder> out(new Forwarder(std::move(parts)));
     const ForwardConfig& config = out->parts_.config;
@@ -321,6 +347,11 @@ Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
     if (read.list.empty()) return out;
     const model::Labels external = with_labels(out->parts_.external_labels, read.external_labels);
     TRY(out->parts_.files.make_dirs(out->parts_.dir));
+    if (config.only && !config.to.empty()) {
+        TRY(out->open_uplink({read.list.begin() + static_cast<ptrdiff_t>(server_samples_index), read.list.end()},
+                             external));
+        read.list.resize(server_samples_index);
+    }
     for (DestinationConfig& destination : read.list) {
         auto one = std::make_unique<Destination>(out->parts_, std::move(destination), external);
         std::optional<uint64_t> first_offset;
@@ -342,11 +373,13 @@ Forwarder::~Forwarder() {
 }
 
 void Forwarder::start() {
+    if (uplink_) uplink_->start();
     for (const auto& destination : destinations_)
         destination->start();
 }
 
 void Forwarder::stop() {
+    if (uplink_) uplink_->stop();
     for (const auto& destination : destinations_)
         destination->sender.stop();
     for (const auto& destination : destinations_)
@@ -354,12 +387,14 @@ void Forwarder::stop() {
 }
 
 bool Forwarder::is_server_disk_full() const {
+    if (uplink_) return uplink_->status().front().trouble.find(queue::DISK_FULL_ERROR) != std::string::npos;
     return server_samples_ != nullptr &&
            server_samples_->sender.trouble().find(queue::DISK_FULL_ERROR) != std::string::npos;
 }
 
 std::vector<DestinationStatus> Forwarder::status() const {
     std::vector<DestinationStatus> out;
+    if (uplink_) out = uplink_->status();
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
                        d->given_up(), d->sender.rejection_status(), d->has_recent_loss(), d->config.bucket.has_value(),

@@ -18,6 +18,9 @@
 
 namespace belfry::forward {
 
+class Spool;
+class Uplink;
+
 struct DestinationStatus {
     std::string consumer;  // its name in the queue
     std::string url;
@@ -28,6 +31,11 @@ struct DestinationStatus {
     bool retries_every_rejection = false;
     int64_t progress_ms = PROGRESS_IDLE;  // see pacer.h
     bool is_remote_write = false;
+    struct Backlog {
+        uint64_t records = 0;
+        int64_t age_ms = 0;  // of the oldest
+    };
+    std::optional<Backlog> backlog = {};  // of an uplink, which sends out of order, so its consumer lag says little
 };
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue
@@ -77,10 +85,13 @@ class Forwarder {
   private:
     class Destination;
     explicit Forwarder(Parts parts);
+    [[nodiscard]] Status open_uplink(std::vector<DestinationConfig> destinations, const model::Labels& external);
     const Parts parts_;
     std::vector<std::unique_ptr<Destination>> destinations_;
     const Destination* server_samples_ = nullptr;
     std::unique_ptr<DirectSender> direct_sender_;
+    std::unique_ptr<Spool> spool_;  // these two: with `forward.only`
+    std::unique_ptr<Uplink> uplink_;
 };
 
 }  // namespace belfry::forward

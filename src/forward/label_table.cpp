@@ -43,7 +43,7 @@ bool is_own_span_metric(model::LabelsView labels) {
 }  // namespace
 
 LabelTable::Place LabelTable::put(model::HeadId id, model::LabelsView labels) {
-    if (bytes_.size() + places_.size() * PLACE_BYTES > bytes_max_) {
+    if (!is_standalone_ && bytes_.size() + places_.size() * PLACE_BYTES > bytes_max_) {
         places_.clear();
         bytes_.clear();
     }
@@ -65,6 +65,12 @@ LabelTable::Place LabelTable::put(model::HeadId id, model::LabelsView labels) {
         }
     }
     return places_[id] = place;
+}
+
+void LabelTable::set_standalone(bool is_standalone) {
+    if (!std::exchange(is_standalone_, is_standalone) && !is_standalone) return;
+    places_.clear();
+    bytes_.clear();
 }
 
 void LabelTable::learn(const model::MetricBatch& batch) {

@@ -32,6 +32,8 @@ class LabelTable {
 
     /// The series that a record brings.
     void learn(const model::MetricBatch& batch);
+    /// Before each record. The IDs of a standalone one are its own, so the table holds all of its series and no others.
+    void set_standalone(bool is_standalone);
     enum class Found { wanted, dropped, unknown };
     struct Entry {
         Found found = Found::unknown;
@@ -61,6 +63,7 @@ class LabelTable {
     const uint64_t bytes_max_;
     std::unordered_map<model::HeadId, Place> places_;
     std::string bytes_;
+    bool is_standalone_ = false;
 };
 
 }  // namespace belfry::forward

@@ -83,7 +83,8 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
                                             .body = body,
                                             .timeout_ms = timeout_ms,
                                             .connect_timeout_ms = std::min(timeout_ms, CONNECT_MS),
-                                            .body_bytes_max = bytes_max}));
+                                            .body_bytes_max = bytes_max,
+                                            .progress_resets_timeout = true}));
         std::optional<uint64_t> written = parse_uint(answer.header("x-prometheus-remote-write-samples-written"));
         if (written) *written += parse_uint(answer.header("x-prometheus-remote-write-histograms-written")).value_or(0);
         return PostAnswer{.status = answer.status,
@@ -154,12 +155,9 @@ void Sender::pause(int64_t ms) {
     changed_.wait_for(lock, std::chrono::milliseconds(ms), [this] { return stopped_; });
 }
 
-Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::string_view tenant,
-                                                                         std::string_view key,
-                                                                         bool is_v2) const {
+Result<std::vector<std::pair<std::string, std::string>>> Sender::credentials(std::string_view tenant) const {
     auto out = config_.headers;
     if (!tenant.empty()) out.emplace_back("X-Scope-OrgID", tenant);
-    if (!key.empty()) out.emplace_back(IDEMPOTENCY_KEY_HEADER, key);
     if (config_.basic_auth) {
         const std::string user = TRY(secret_of(config_.basic_auth->first));
         const std::string password = TRY(secret_of(config_.basic_auth->second));
@@ -167,6 +165,14 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
     }
     for (const auto& header : config_.file_headers)
         out.emplace_back(header.name, header.prefix + TRY(secret_of({.text = "", .file = header.file})));
+    return out;
+}
+
+Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::string_view tenant,
+                                                                         std::string_view key,
+                                                                         bool is_v2) const {
+    auto out = TRY(credentials(tenant));
+    if (!key.empty()) out.emplace_back(IDEMPOTENCY_KEY_HEADER, key);
     const Form& form = form_of(config_);
     out.emplace_back("Content-Type",
                      is_v2 ? "application/x-protobuf;proto=io.prometheus.write.v2.Request" : form.content_type);
@@ -177,10 +183,39 @@ Result<std::vector<std::pair<std::string, std::string>>> Sender::headers(std::st
     return out;
 }
 
+std::string Sender::compressed(std::string_view message) const {
+    return codec::compress(form_of(config_).coding, message);
+}
+
+Sender::Outcome Sender::count_success(const PostAnswer& answer, size_t bytes, uint64_t items) {
+    const codec::OtlpPartialSuccess partial =
+        config_.protocol == Protocol::otlp ? codec::read_otlp_response(answer.body) : codec::OtlpPartialSuccess{};
+    return count_taken(bytes, items, std::min(partial.rejected, items), answer.status, partial.message);
+}
+
+Verdict Sender::account(const Result<PostAnswer>& answer, size_t bytes, uint64_t items) {
+    const Verdict verdict = answer.ok() ? judge_for(config_, *answer) : Verdict::again;
+    if (verdict == Verdict::taken)
+        return count_success(*answer, bytes, items) == Outcome::taken ? verdict : Verdict::dropped;
+    const std::string said = answer.ok()
+                                 ? fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES))
+                                 : answer.error().message;
+    if (verdict == Verdict::dropped) (void)drop("refused", items, answer->status, said);
+    if (verdict != Verdict::again) return verdict;
+    requests_retried.at({config_.name}).add();
+    const std::string before = trouble();
+    set_trouble(said, answer.ok() ? answer->status : 0);
+    // An outage can last days, and the agent collects its own log.
+    if (uint64_t more = 0; trouble() != before && failed_log.allow(&more))
+        log_warn("forward", "request to destination failed; retrying",
+                 {{"destination", config_.name}, {"error", trouble()}, {"more", more}});
+    return verdict;
+}
+
 bool Sender::send_once(const std::string& message) {
     const auto fields = headers({}, {});
     if (!fields.ok()) return false;
-    const Result<PostAnswer> answer = post_(*fields, codec::compress(form_of(config_).coding, message));
+    const Result<PostAnswer> answer = post_(*fields, compressed(message));
     return answer.ok() && judge_for(config_, *answer) == Verdict::taken;
 }
 
@@ -269,13 +304,7 @@ Sender::Outcome Sender::send(const std::string& message,
                 config_.bucket ? answer->body  // the client's diagnosis
                                : fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES));
             switch (judge_for(config_, *answer)) {
-                case Verdict::taken: {
-                    const codec::OtlpPartialSuccess partial = config_.protocol == Protocol::otlp
-                                                                  ? codec::read_otlp_response(answer->body)
-                                                                  : codec::OtlpPartialSuccess{};
-                    return count_taken(body.size(), items, std::min(partial.rejected, items), answer->status,
-                                       partial.message);
-                }
+                case Verdict::taken: return count_success(*answer, body.size(), items);
                 case Verdict::dropped:
                     if (items == 0 || config_.protocol != Protocol::remote_write ||
                         !rejects_all_for_one_sample(answer->body))

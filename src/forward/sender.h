@@ -75,6 +75,17 @@ class Sender {
     /// Waits, at most until `stop`.
     void pause(int64_t ms);
 
+    // For a caller that schedules the attempts itself.
+    [[nodiscard]] const DestinationConfig& config() const { return config_; }
+    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> credentials(std::string_view tenant) const;
+    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant,
+                                                                                   std::string_view key,
+                                                                                   bool is_v2 = false) const;
+    [[nodiscard]] std::string compressed(std::string_view message) const;
+    /// Counts and logs the outcome of one attempt. A partial success is `dropped`.
+    [[nodiscard]] Verdict account(const Result<PostAnswer>& answer, size_t bytes, uint64_t items);
+    [[nodiscard]] Outcome drop(const char* reason, uint64_t items, int status, const std::string& response);
+
     static constexpr int64_t RETRY_AFTER_MS_MAX = 300'000;  // a destination must not silence us for a day
     /// Splitting requests with rejected samples can take two requests per sample, so it gets a share of the time, and a burst.
     static constexpr int64_t SPLIT_BURST_MS = 10'000;
@@ -92,11 +103,8 @@ class Sender {
     /// Counts a request of which the destination has stored all but `rejected` items.
     [[nodiscard]] Outcome count_taken(
         size_t bytes, uint64_t items, uint64_t rejected, int status, std::string_view response);
-    [[nodiscard]] Outcome drop(const char* reason, uint64_t items, int status, const std::string& response);
+    [[nodiscard]] Outcome count_success(const PostAnswer& answer, size_t bytes, uint64_t items);
     void set_trouble(std::string text, int status = 0);
-    [[nodiscard]] Result<std::vector<std::pair<std::string, std::string>>> headers(std::string_view tenant,
-                                                                                   std::string_view key,
-                                                                                   bool is_v2 = false) const;
 
     const DestinationConfig& config_;  // outlives this
     Clock& clock_;                     // outlives this

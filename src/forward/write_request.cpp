@@ -1,8 +1,8 @@
 #include "forward/write_request.h"
 
-#include "codec/metric_record.h"
 #include "codec/prometheus_message.h"
 #include "codec/protobuf.h"
+#include "codec/standalone_samples.h"
 
 namespace belfry::forward {
 namespace {
@@ -28,9 +28,10 @@ bool WriteRequestBuilder::add(const queue::Record& record, const Emit& emit) {
     const auto* batch = static_cast<const model::MetricBatch*>(record.decoded.get());
     if (batch == nullptr) {
         // what does not decode was counted and logged by the store's consumer
-        if (!codec::decode_metric_record(record.payload, decoded_).ok()) return true;
+        if (!codec::decode_any_metric_record(record.payload, decoded_).ok()) return true;
         batch = &decoded_;
     }
+    labels_.set_standalone(codec::is_standalone_samples(record.payload));
     return add(*batch, record.next_offset(), emit);
 }
 

@@ -16,6 +16,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -122,6 +123,25 @@ void FetchConnection::close() {
 }
 
 Status FetchConnection::wait(short events, int64_t deadline_ms) {
+    if (stall_ms_ == 0) return wait_until(events, deadline_ms);
+    // The kernel can buffer a whole request, so progress shows only in its queue of unacknowledged bytes.
+    const auto queued_bytes = [this] {
+        int bytes = 0;
+        return ::ioctl(fd_, TIOCOUTQ, &bytes) == 0 ? bytes : 0;
+    };
+    constexpr int CHECKS = 8;
+    for (int queued = queued_bytes(), stalled = 0;;) {
+        Status ready = wait_until(events, clock_.monotonic_ms() + stall_ms_ / CHECKS + 1);
+        if (ready.ok() || ready.error().code != Code::timeout) return ready;
+        const int before = std::exchange(queued, queued_bytes());
+        stalled = queued < before ? 0 : stalled + 1;
+        if (stalled < CHECKS) continue;
+        stall_ms_ = 0;  // the deadline has passed too, so the rest of the exchange does not wait
+        return ready;
+    }
+}
+
+Status FetchConnection::wait_until(short events, int64_t deadline_ms) {
     while (true) {
         const int64_t left_ms = deadline_ms - clock_.monotonic_ms();
         if (left_ms <= 0) return make_error(Code::timeout, "{}: timed out waiting for a response", url_.authority());
@@ -317,7 +337,9 @@ Result<FetchResponse> FetchConnection::send(const FetchRequest& request) {
         }
         const std::string proxy = forwarding_proxy_ ? forwarding_proxy_->url.authority() : "";
         bool untouched = true;  // no byte of an answer was seen
+        stall_ms_ = request.progress_resets_timeout ? request.timeout_ms : 0;
         Result<FetchResponse> answer = exchange(request, deadline_ms, &untouched);
+        stall_ms_ = 0;
         if (!proxy.empty() && (!answer.ok() || answer->status >= 300)) {
             // The proxy itself may have responded, so the next request selects its route again.
             was_proxied_.reset();

@@ -80,6 +80,8 @@ struct FetchRequest {
     /// next call. The deadline then counts from the last part.
     std::function<Result<std::string_view>(uint64_t offset)> read_body;
     uint64_t streamed_bytes = 0;
+    /// Once connected, `timeout_ms` limits only the time in which the server neither acknowledges nor sends a byte.
+    bool progress_resets_timeout = false;
 };
 
 struct FetchResponse {
@@ -135,6 +137,7 @@ class FetchConnection {
     [[nodiscard]] Result<FetchResponse> exchange(const FetchRequest& request, int64_t deadline_ms, bool* untouched);
     [[nodiscard]] Status read_head(int64_t deadline_ms, std::string& head, std::string& rest, bool* untouched);
     [[nodiscard]] Status wait(short events, int64_t deadline_ms);
+    [[nodiscard]] Status wait_until(short events, int64_t deadline_ms);
     [[nodiscard]] Status write_all(std::string_view bytes, int64_t deadline_ms);
     /// Some bytes; none at the end.
     [[nodiscard]] Result<size_t> read_some(char* out, size_t count, int64_t deadline_ms);
@@ -148,6 +151,7 @@ class FetchConnection {
     std::optional<OutboundProxy> forwarding_proxy_;  // the peer, if it is a proxy without a tunnel
     std::function<Status(const sockaddr_storage&)> admit_;
     int64_t certificate_expiry_ms_ = 0;
+    int64_t stall_ms_ = 0;  // replaces the deadline during an exchange with `progress_resets_timeout`
     int fd_ = -1;
     std::shared_ptr<ssl_ctx_st> context_;
     ssl_st* ssl_ = nullptr;

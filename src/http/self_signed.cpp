@@ -129,7 +129,10 @@ Status write_file(const std::string& path, mode_t mode, Write write) {
 }  // namespace
 
 Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock) {
-    const TlsServer::Files files{.certificate = directory + "/certificate.pem", .key = directory + "/key.pem"};
+    const TlsServer::Files files{
+        .certificate = directory + "/certificate.pem", .key = directory + "/key.pem", .is_self_signed = true};
+    static std::mutex renewal;  // the HTTP and syslog ports share the files
+    const std::lock_guard lock(renewal);
     const int64_t now_s = clock.now_ms() / 1'000;
     const bool has_key = is_intact(files.key);
     if (has_key && is_intact(files.certificate) && is_good_for_a_while(files.certificate, now_s)) return files;
@@ -145,6 +148,12 @@ Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock)
     }));
     TRY(write_file(files.certificate, 0644, [&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); }));
     return files;
+}
+
+Status renew_if_expired(const TlsServer::Files& files, Clock& clock) {
+    if (is_good_for_a_while(files.certificate, clock.now_ms() / 1'000 - RENEW_S)) return {};
+    TRY(self_signed(parent_dir(files.certificate), clock));
+    return {};
 }
 
 Result<std::string> fingerprint(const std::string& certificate_file) {

@@ -86,6 +86,9 @@ void TlsServer::look() {
     const int64_t now_ms = clock_.monotonic_ms();
     if (now_ms - looked_ms_ < LOOK_MS) return;
     looked_ms_ = now_ms;
+    if (files_.is_self_signed)
+        if (const auto renewed = renew_if_expired(files_, clock_); !renewed.ok())
+            log_warn("http", "cannot renew the self-signed certificate", {{"error", renewed.error().message}});
     std::string fresh = stamp();
     if (fresh == stamp_) return;
     stamp_ = std::move(fresh);

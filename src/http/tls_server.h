@@ -18,8 +18,9 @@ namespace belfry::http {
 class TlsServer {
   public:
     struct Files {
-        std::string certificate;  // PEM, with its chain
-        std::string key;          // PEM; "": in the same file
+        std::string certificate;      // PEM, with its chain
+        std::string key;              // PEM; "": in the same file
+        bool is_self_signed = false;  // by `self_signed`
     };
     [[nodiscard]] static Result<std::unique_ptr<TlsServer>> open(Files files, Clock& clock);
 
@@ -44,6 +45,8 @@ class TlsServer {
 /// Makes a key and a certificate for this machine's names and addresses in `directory`, unless there is one that is good
 /// for a month: `certificate.pem`, which others may have, and `key.pem`.
 [[nodiscard]] Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock);
+/// For a running server, whose clock may have been set since. Not earlier, because clients may trust a copy of the certificate.
+[[nodiscard]] Status renew_if_expired(const TlsServer::Files& files, Clock& clock);
 /// SHA-256 of the first certificate in a file, as browsers show it: "AB:CD:...".
 [[nodiscard]] Result<std::string> fingerprint(const std::string& certificate_file);
 

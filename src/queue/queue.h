@@ -358,6 +358,12 @@ class Queue {
                                                       uint64_t offset,
                                                       uint64_t limit_bytes,
                                                       uint32_t head_bytes = UINT32_MAX) const;
+    /// `read` for a reader that saves its offset only in this log, so that lazy records need no sync first.
+    [[nodiscard]] Result<std::vector<RecordPtr>> read_unsynced(uint32_t topic,
+                                                               uint32_t partition,
+                                                               uint64_t offset,
+                                                               uint64_t limit_bytes,
+                                                               uint32_t head_bytes = UINT32_MAX) const;
     /// Runs `copy` while nothing is written and the last part of the log is empty.
     [[nodiscard]] Status copy_log(const std::function<Status()>& copy);
     /// Waits up to `timeout_ms` for something to be written after the state that `seen` stands for; gives the new one.

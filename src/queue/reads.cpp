@@ -23,20 +23,25 @@ std::vector<RecordPtr> records_of(const journal::LogSlice& slice, uint32_t topic
 
 Result<std::vector<RecordPtr>> Queue::read(
     uint32_t topic, uint32_t partition, uint64_t offset, uint64_t limit_bytes, uint32_t head_bytes) const {
+    std::vector<RecordPtr> out = TRY(read_unsynced(topic, partition, offset, limit_bytes, head_bytes));
+    if (out.empty()) return out;
+    // The reader may save its offset anywhere, so it gets only synced records.
+    std::unique_lock lock(impl_->mutex);
+    const bool has_lazy_records = std::as_const(*impl_).find(topic, partition)->lazy_index > impl_->synced_index;
+    lock.unlock();
+    if (has_lazy_records) TRY(sync());
+    return out;
+}
+
+Result<std::vector<RecordPtr>> Queue::read_unsynced(
+    uint32_t topic, uint32_t partition, uint64_t offset, uint64_t limit_bytes, uint32_t head_bytes) const {
     const Impl& m = *impl_;
     std::vector<RecordPtr> out;
     std::unique_lock lock(m.mutex);
     const PartitionState* const found = m.find(topic, partition);
     if (found == nullptr) return make_error(Code::not_found, "topic {} has no partition {}", topic, partition);
     if (offset >= found->end) return out;
-    // The reader may save its offset anywhere, so it gets only synced records.
-    const auto synced = [&](std::vector<RecordPtr> records) -> Result<std::vector<RecordPtr>> {
-        const bool has_lazy_records = found->lazy_index > m.synced_index;
-        lock.unlock();
-        if (has_lazy_records) TRY(sync());
-        return records;
-    };
-    if (m.ring.read(m.topics[topic].places[partition], offset, limit_bytes, out)) return synced(std::move(out));
+    if (m.ring.read(m.topics[topic].places[partition], offset, limit_bytes, out)) return out;
     const std::shared_ptr<const journal::Log> log = m.log;
     if (!log) return make_error(Code::unavailable, "the queue is closed");
     const journal::PartitionId id = found->id;
@@ -44,11 +49,7 @@ Result<std::vector<RecordPtr>> Queue::read(
     while (true) {
         const auto slice =
             TRY(log->read({.partition = id, .offset = offset, .limit_bytes = limit_bytes, .head_bytes = head_bytes}));
-        if (!slice.blocks.empty() || slice.next_offset <= offset) {
-            out = records_of(slice, topic, partition);
-            lock.lock();
-            return synced(std::move(out));
-        }
+        if (!slice.blocks.empty() || slice.next_offset <= offset) return records_of(slice, topic, partition);
         offset = slice.next_offset;  // past corrupt blocks: an empty result means that no record follows
     }
 }

@@ -130,6 +130,10 @@ async function installAgent(page, base) {
   await shows(page, '.way', /The key is filled in/);
   await page.getByLabel('Site').fill('lab');
   await page.getByLabel('Run uptime monitors').check();
+  await page.getByLabel('StatsD').check();
+  await shows(page, '.install pre', /--ports statsd /);
+  await page.getByLabel('StatsD').uncheck();
+  await shows(page, '.install pre', /--ports none /);
   await page.getByRole('radio', { name: 'Kubernetes manifest' }).click();
   await shows(page, '.install pre', /key: "bf_i_\w[^]*DaemonSet[^]*"--site","lab","--monitors"/);
   await page.getByRole('radio', { name: 'systemd unit' }).click();

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import time
 
-from harness import Server, check, until_value
+from harness import Server, check, until, until_value
 from logs_test import QUIET, ask, lines_of
 from ports import free_port
 
@@ -183,7 +183,7 @@ def test_an_agent_keeps_lines_while_its_line_is_cut():
                     f.write("from a file\n")
                 to = ["--udp", "-n", "127.0.0.1", "-P", str(port), "-t", "till"]
                 subprocess.run(["logger", *to, "from syslog"], timeout=10, check=True)
-                wait_lines(agent, '{service_name=~"shop|till"}', 2)
+                until("the agent has both lines", lambda: agent.counter("belfry_ingest_records_total") == 2)
                 agent.kill()
                 agent.start()
                 centre.start()

@@ -78,6 +78,7 @@ ONE_SERVER = {
     "shards_thresholds_test": "starts clusters itself",
     "resource_files_test": "reads the status of the node that applies the directory",
     "configuration_test": "each node reports its own files",
+    "edge_agent_test": "starts agents, and sets the clocks of single processes",
     "egress_test": "starts agents, and counts the connections of one process",
     "s3_test": "kills and backs up one process",
     "released_test": "asks the program, not a server",

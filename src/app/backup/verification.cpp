@@ -1,6 +1,7 @@
 #include "app/backup/verification.h"
 
 #include "cluster/membership/node_file.h"
+#include "datapath/agent_directory.h"
 #include "datapath/file_checks.h"
 #include "datapath/layout.h"
 #include "datapath/missing_data.h"
@@ -71,6 +72,8 @@ std::vector<std::string> missing_entries(FileSystem& files, const datapath::Layo
     // Every release that writes the blob store's marker also creates the entries that have no marker.
     const bool has_all_entries = files.exists(data.created_marker(datapath::entry::BLOBS));
     const auto must_exist = [&](const datapath::Entry& row) {
+        if (datapath::is_agent_directory(files, data))
+            return row.name == datapath::entry::WAL.name || row.name == datapath::entry::CATALOG.name;
         // A backup has no WAL, and no lock file until a server has run on it.
         if (row.kind == datapath::Entry::Kind::wal)
             return has_all_entries && files.exists(data.path_of(datapath::entry::LOCK));

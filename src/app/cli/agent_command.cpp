@@ -8,6 +8,7 @@
 #include "config/load.h"
 #include "http/connection_config.h"
 #include "http/trust.h"
+#include "ingest/agent/memory_uplink.h"
 #include "ingest/agent/node_metrics.h"
 #include "ingest/agent/runner.h"
 #include "ingest/agent/sender.h"
@@ -49,13 +50,29 @@ Result<SenderConfig> sender_config(const config::CommandLine& line, const AgentC
     return out;
 }
 
+/// The Monasca API is used only if --to names it, or with a Keystone token.
+Result<std::unique_ptr<MeasurementSender>> open_sender(const config::CommandLine& line, SenderConfig to) {
+    using Pointer = std::unique_ptr<MeasurementSender>;
+    if (line.to.starts_with(to.url) || !to.user.empty()) return Pointer(TRY(Sender::open(to, system_clock())));
+    to.url = line.to;
+    return Pointer(TRY(MemoryUplink::open(to, system_clock())));
+}
+
 /// Null if the server is not Belfry, or the agent has no API key but a Keystone token.
 Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& line,
                                                     const config::Config& config,
                                                     const SenderConfig& to,
-                                                    const Sender& sender) {
+                                                    const MeasurementSender& sender) {
     if (!to.url.ends_with(BELFRY_MONASCA_PATH) || !to.user.empty()) return std::unique_ptr<ManagedAgent>();
-    const auto describe = [&sender](fleet::Heartbeat& out) { out.backlog_records = sender.totals().waiting; };
+    const auto describe = [&sender](fleet::Heartbeat& out) {
+        out.backlog_records = sender.totals().waiting;
+        out.rejected_items = sender.totals().refused;
+        const auto* uplink = dynamic_cast<const MemoryUplink*>(&sender);
+        if (uplink == nullptr) return;
+        const forward::DestinationStatus status = uplink->status();
+        out.problem = status.trouble;
+        if (status.backlog) out.backlog_age_ms = status.backlog->age_ms;
+    };
     return ManagedAgent::start(
         config,
         {.url = to.url.substr(0, to.url.size() - BELFRY_MONASCA_PATH.size()), .key = line.key, .describe = describe});
@@ -92,7 +109,7 @@ Outcome agent_command(const config::CommandLine& line) {
     }
     for (const std::string& warning : warnings)
         log_warn("agent", "a check configuration file has unsupported settings", {{"what", warning}});
-    auto sender = Sender::open(*to, system_clock());
+    auto sender = open_sender(line, *to);
     if (!sender.ok()) return failed(sender.error());
     CheckRunner runner(system_clock(), *std::move(checks),
                        [raw = sender->get()](const std::string&, Measurements found) { raw->add(std::move(found)); });

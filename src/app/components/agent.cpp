@@ -22,7 +22,7 @@ void AgentComponent::start() {
                                   .asid = uses_.capture.metadata()->asid,
                                   .describe = [this](fleet::Heartbeat& out) { describe(out); }};
     if (config.capture.enabled && config.agent.scripts)
-        options.handler = pixie::fragment_handler(uses_.pxl.parts(), config.agent.payloads);
+        options.handler = pixie::fragment_handler(uses_.pxl, config.agent.payloads);
     Result<std::unique_ptr<ManagedAgent>> started = ManagedAgent::start(config, options);
     if (!started.ok()) return log_error("fleet", "cannot register as an agent", {{"error", started.error().message}});
     const std::lock_guard lock(mutex_);
@@ -34,6 +34,11 @@ void AgentComponent::describe(fleet::Heartbeat& out) const {
     const std::vector<queue::ConsumerStatus> consumers = uses_.wal.snapshot().consumers;
     for (const forward::DestinationStatus& destination : uses_.forwarding.destinations()) {
         if (out.problem.empty()) out.problem = destination.trouble;
+        if (destination.backlog) {
+            out.backlog_records += destination.backlog->records;
+            out.backlog_age_ms = std::max(out.backlog_age_ms, destination.backlog->age_ms);
+            continue;
+        }
         for (const queue::ConsumerStatus& consumer : consumers) {
             if (consumer.name != destination.consumer || consumer.end <= consumer.position) continue;
             out.backlog_records += consumer.end - consumer.position;

@@ -19,7 +19,11 @@ class AgentComponent final : public Component {
         CaptureComponent& capture;
         PxlComponent& pxl;
     };
-    AgentComponent(Shared& shared, Uses uses) : shared_(shared), uses_(uses) {}
+    AgentComponent(Shared& shared, Uses uses)
+        : AgentComponent(shared, uses.wal, uses.forwarding, uses.capture, uses.pxl.parts()) {}
+    AgentComponent(
+        Shared& shared, queue::Queue& wal, ForwardComponent& forwarding, CaptureComponent& capture, pixie::PxlParts pxl)
+        : shared_(shared), uses_{wal, forwarding, capture, std::move(pxl)} {}
 
     [[nodiscard]] Status open() override;
     void start() override;
@@ -30,7 +34,12 @@ class AgentComponent final : public Component {
     void describe(fleet::Heartbeat& out) const;
 
     Shared& shared_;
-    const Uses uses_;
+    const struct {
+        queue::Queue& wal;
+        ForwardComponent& forwarding;
+        CaptureComponent& capture;
+        pixie::PxlParts pxl;
+    } uses_;
     mutable std::mutex mutex_;  // guards agent_ while the component is in use
     std::unique_ptr<ManagedAgent> agent_;
 };

@@ -3,6 +3,7 @@
 #include "alarm/rules/data_gaps.h"
 #include "alarm/rules/live_metrics.h"
 #include "app/components/agent.h"
+#include "app/components/agent_list.h"
 #include "app/components/alarm_keeper.h"
 #include "app/components/alarm_pages.h"
 #include "app/components/alarm_topic.h"
@@ -59,6 +60,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
                                      const SettledClock& clock) {
     shared.live_metrics = std::make_shared<alarm::LiveMetrics>(shared.clock);
     shared.recent_changes = std::make_shared<events::RecentChanges>();
+    if (shared.config.forward.only) return open_agent(all, shared, router, clock);
     // An agent's server detects the events in what it forwards.
     if (shared.config.events.detect && !shared.config.agent.managed)
         shared.event_collector = std::make_shared<events::Collector>(shared.clock);

@@ -17,6 +17,7 @@ void BlobApiComponent::add_routes(http::Router& router) {
         [this](std::string_view tenant, model::Blob blob) { return blobs_.writer().write(tenant, std::move(blob)); },
         *stats_, {.bytes_max = http.decoded_bytes_max, .ratio_max = http.decoded_ratio_max},
         shared_.config.blob_store.blob_bytes_max);
+    if (shared_.config.forward.only) return;
     api::add_blob_routes(
         router, {.traces = {.source = traces_.source(), .clock = shared_.clock, .limits = shared_.config.query},
                  .blobs = blobs_.source()});

@@ -45,6 +45,13 @@ CaptureComponent::CaptureComponent(Shared& shared, datapath::Metrics& metrics, d
 CaptureComponent::~CaptureComponent() = default;
 
 Status CaptureComponent::open() {
+    if (config_.enabled && shared_.config.forward.only)
+        traces_.writer().records().set_redirect([this](queue::Append record, const auto& append) {
+            const auto* spans = static_cast<const codec::DecodedSpans*>(record.decoded.get());
+            if (spans != nullptr && spans->tenant == model::DEFAULT_TENANT)
+                recent_services_.add(spans->batch, shared_.clock.now_ns());
+            return append(std::move(record));
+        });
     if (!config_.enabled) return {};
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
@@ -120,6 +127,7 @@ void CaptureComponent::stop() {
 }
 
 std::vector<std::string> CaptureComponent::instrumented_services() const {
+    if (shared_.config.forward.only) return recent_services_.since(shared_.clock.now_ns() - RECENT_SPANS_NS);
     query::Context context(model::DEFAULT_TENANT, shared_.config.query, shared_.clock);
     context.accept_ingestion_gap();
     const int64_t now_ns = shared_.clock.now_ns();

@@ -5,6 +5,7 @@
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
 #include "fleet/heartbeat.h"
+#include "ingest/traces/recent_services.h"
 #include "query/pxl/tracer.h"
 #include "store/table/table_persistence.h"
 #include "store/table/table_store.h"
@@ -66,6 +67,7 @@ class CaptureComponent final : public Component {
     datapath::Traces& traces_;
     const capture::CaptureConfig& config_;
     store::TableStore store_;
+    ingest::RecentServices recent_services_;  // only on an agent
     LastIncrease uncounted_requests_;
     LastIncrease unknown_statuses_;
     std::unique_ptr<capture::Collector> collector_;   // null while capture is off

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "cluster/forwarding/retry_dedup.h"
 #include "cluster/replicated_log.h"
+#include "datapath/agent_directory.h"
 #include "datapath/missing_data.h"
 #include "datapath/spare_files.h"
 #include "ingest/logs/recent_requests.h"
@@ -34,7 +35,8 @@ Result<std::unique_ptr<queue::Queue>> DataPathComponent::open_wal() const {
         journal.reserve_bytes = config.disk_preallocate_bytes;
         // Only a directory that a server has used has the topics' marker; a restored backup does not.
         if (!datapath::has_essential_file(shared_.files, shared_.data, datapath::entry::WAL) &&
-            shared_.files.exists(shared_.data.created_marker(datapath::entry::TOPICS)))
+            (shared_.files.exists(shared_.data.created_marker(datapath::entry::TOPICS)) ||
+             datapath::is_agent_directory(shared_.files, shared_.data)))
             report_corruption(journal.directory, journal::MISSING_FILE);
         log = TRY(journal::SegmentLog::open(shared_.files, shared_.clock, std::move(journal)));
     }
@@ -61,6 +63,7 @@ void DataPathComponent::every_minute() {
 Status DataPathComponent::listen() {
     every_minute();
     path_->wal().start_retention();
+    if (!path_->has_stores()) return {};
     const int64_t scrub_poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
     for (datapath::StoreComponent* store : path_->stores()) {
         threads_.emplace_back(std::string(store->entry().name), MAINTAIN_MS, [store] { store->maintain(); });
@@ -70,12 +73,14 @@ Status DataPathComponent::listen() {
 }
 
 void DataPathComponent::start() {
+    if (!path_->has_stores()) return;
     path_->start();
     log_counts_.emplace("log_counts", LOG_COUNTS_MS, [this] { path_->logs().write_counts(); });
 }
 
 std::vector<TopicReader> DataPathComponent::readers() {
     std::vector<TopicReader> out;
+    if (!path_->has_stores()) return out;
     for (const datapath::StoreComponent* store : path_->stores())
         out.push_back({store->topic_consumer()});
     return out;

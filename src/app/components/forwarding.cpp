@@ -2,6 +2,7 @@
 
 #include "api/prometheus/bulk_api.h"
 #include "base/log.h"
+#include "datapath/agent_directory.h"
 
 namespace belfry::app {
 namespace {
@@ -31,6 +32,23 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
              .check = model::HealthCheck::data_loss,
              .subject = d.consumer,
              .alerts = true}};
+}
+
+/// While current data is delivered, the age of an agent's backlog is not consumer lag, and raises no alarm.
+void show_backlog(const forward::DestinationStatus::Backlog& backlog,
+                  bool is_failing,
+                  api::ConsumerFacts& consumer,
+                  api::StatusFacts& out) {
+    constexpr int64_t SHOWN_FROM_MS = 10'000;
+    const bool is_behind = backlog.age_ms >= SHOWN_FROM_MS;
+    consumer.position = consumer.end - std::min(consumer.end, backlog.records);
+    consumer.lag_ms = is_failing ? backlog.age_ms : 0;
+    consumer.state = is_behind ? api::ConsumerState::behind : api::ConsumerState::in_step;
+    if (is_behind && !is_failing)
+        out.problems.push_back({false,
+                                fmt::format("\"{}\" is delivering a backlog of {} records; current data is sent first.",
+                                            consumer.title, backlog.records),
+                                model::HealthCheck::lag, consumer.id});
 }
 
 Status validate_destinations(const cluster::ConfigFiles& replicated) {
@@ -72,19 +90,22 @@ Status ForwardComponent::open() {
         read = *shared_.startup_destinations;
     }
     forward::Destinations destinations = TRY(std::move(read));
-    forwarder_ = TRY(forward::Forwarder::open(
-        {.queue = wal_,
-         .files = shared_.files,
-         .clock = shared_.clock,
-         .dir = shared_.data.forward(),
-         .config = std::move(config),
-         .external_labels = std::move(external),
-         .names = {.labels_of = [this](auto ids, const auto& visit) { metrics_.store().head_labels(ids, visit); },
-                   .wait_applied = [this](uint64_t offset) { metrics_.wait_applied(offset); }},
-         .positions_in_log = !shared_.leadership.alone(),
-         .post = [this](const auto& to, Clock& clock,
-                        int cancel_fd) { return post_while_leading(to, clock, cancel_fd); },
-         .destinations = std::move(destinations)}));
+    forward::SeriesNames names = {
+        .labels_of = [this](auto ids, const auto& visit) { metrics_.store().head_labels(ids, visit); },
+        .wait_applied = [this](uint64_t offset) { metrics_.wait_applied(offset); }};
+    if (config.only) names = datapath::saved_series_names(shared_.files, shared_.data);
+    forwarder_ = TRY(
+        forward::Forwarder::open({.queue = wal_,
+                                  .files = shared_.files,
+                                  .clock = shared_.clock,
+                                  .dir = shared_.data.forward(),
+                                  .config = std::move(config),
+                                  .external_labels = std::move(external),
+                                  .names = std::move(names),
+                                  .positions_in_log = !shared_.leadership.alone(),
+                                  .post = [this](const auto& to, Clock& clock,
+                                                 int cancel_fd) { return post_while_leading(to, clock, cancel_fd); },
+                                  .destinations = std::move(destinations)}));
     return {};
 }
 
@@ -113,6 +134,7 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
         for (api::ConsumerFacts& consumer : out.consumers) {
             if (consumer.id != d.consumer) continue;
             consumer.error = text;
+            if (d.backlog) show_backlog(*d.backlog, !d.trouble.empty(), consumer, out);
             if (auto problem = problem_of(d, consumer.title)) out.problems.push_back(*std::move(problem));
             if (out.disk.guard == api::DiskGuard::full && consumer.position < consumer.end && !d.trouble.empty())
                 out.problems.push_back(

@@ -78,10 +78,10 @@ void FrontDoorComponent::refuse_until_ready() {
 Status FrontDoorComponent::listen() {
     const config::Config& config = shared_.config;
     audit::audit_handlers(router_, *shared_.audit_log);
-    nodes_.forward_to_leader(router_);
+    if (nodes_ != nullptr) nodes_->forward_to_leader(router_);
     api::limit_concurrent_deletions(router_);
     refuse_until_ready();
-    nodes_.serve_forwarded(router_);
+    if (nodes_ != nullptr) nodes_->serve_forwarded(router_);
     http::add_health_routes(router_, shared_.readiness);
     http::add_grpc_health(
         router_, shared_.readiness,
@@ -93,7 +93,8 @@ Status FrontDoorComponent::listen() {
     http::Server::Parts parts{.config = http_,
                               .policy = audit::with_audit_hook(access_policy(config), *shared_.audit_log),
                               .router = router_,
-                              .authenticator = nodes_.authenticator(identity_.authenticator()),
+                              .authenticator = nodes_ != nullptr ? nodes_->authenticator(identity_.authenticator())
+                                                                 : identity_.authenticator(),
                               .files = files_.get(),
                               .clock = shared_.clock,
                               .tls = tls_.get(),
@@ -153,7 +154,7 @@ std::string FrontDoorComponent::local_url() const {
 }
 
 std::string FrontDoorComponent::login_link() const {
-    std::string link = local_url() + "/";
+    std::string link = local_url() + (shared_.config.forward.only ? "/status" : "/");
     if (identity_.authenticator().off()) return link;
     // With provisioned keys, nobody needs a link in the log, which agents may collect for users without admin rights.
     if (!shared_.config.auth.admin_key_file.empty()) return link;

@@ -22,7 +22,10 @@ class FrontDoorComponent final : public Component {
                        CatalogComponent& catalog,
                        IdentityComponent& identity,
                        NodesComponent& nodes)
-        : shared_(shared), router_(router), catalog_(catalog), identity_(identity), nodes_(nodes) {}
+        : shared_(shared), router_(router), catalog_(catalog), identity_(identity), nodes_(&nodes) {}
+    /// For an agent, which is never part of a cluster.
+    FrontDoorComponent(Shared& shared, http::Router& router, CatalogComponent& catalog, IdentityComponent& identity)
+        : shared_(shared), router_(router), catalog_(catalog), identity_(identity) {}
 
     /// For programs of this machine, which need no TLS; without a path.
     [[nodiscard]] std::string local_url() const;
@@ -44,7 +47,7 @@ class FrontDoorComponent final : public Component {
     http::Router& router_;
     CatalogComponent& catalog_;
     IdentityComponent& identity_;
-    NodesComponent& nodes_;
+    NodesComponent* const nodes_ = nullptr;
     http::HttpConfig http_;  // with the host of the public URL
     std::unique_ptr<http::StaticFiles> files_;
     std::unique_ptr<http::TlsServer> tls_;  // null without server.tls_certificate

@@ -74,7 +74,7 @@ void HealthComponent::run_checks() {
     shared_.data_gaps->note_running();
     const api::StatusFacts facts = status_.facts();
     const Findings findings = api::health_findings(facts);
-    update_gauges(facts, findings);
+    gauges_.update(host_, facts, findings);
     if (std::ranges::any_of(findings, blocks_samples)) shared_.data_gaps->note_outage();
     if (facts.disk.guard == api::DiskGuard::full && !shared_.config.shards.is_enabled())
         shared_.data_gaps->note_full_disk();
@@ -83,19 +83,6 @@ void HealthComponent::run_checks() {
     if (!shared_.readiness.reasons().empty() || !shared_.leadership.may_act()) return;
     if (std::ranges::none_of(findings, withholds_heartbeat)) heartbeat_.send_if_due(stopping_.fd());
     if (shared_.config.alarm_desk.ready_made && std::ranges::none_of(findings, blocks_samples)) read_other_hosts();
-}
-
-void HealthComponent::update_gauges(const api::StatusFacts& facts, const Findings& findings) {
-    for (const alarm::HealthCheckSpec& spec : alarm::health_checks()) {
-        if (!api::check_applies(spec, facts)) continue;
-        const CounterLabels labels = {{"check", std::string(spec.id)}, {"host", host_}};
-        Gauge& gauge =
-            gauges_
-                .try_emplace(spec.check, "belfry_health_level",
-                             "Result of a health check: 0 OK, 1 notice, 2 warning (raises its alarm), 3 error.", labels)
-                .first->second;
-        gauge.set(static_cast<double>(api::level_of(spec.check, findings)));
-    }
 }
 
 alarm::LiveSample HealthComponent::sample_of(const api::ProblemFacts& finding) const {

@@ -6,10 +6,10 @@
 #include "app/components/queries.h"
 #include "app/configuration/prometheus_file.h"
 #include "app/direct_alarms.h"
+#include "app/health_gauges.h"
 #include "app/outgoing_heartbeat.h"
 #include "app/periodic.h"
 #include "app/status_facts.h"
-#include "base/counter.h"
 #include "base/event_flag.h"
 
 #include <map>
@@ -38,7 +38,6 @@ class HealthComponent final : public Component {
     using Findings = std::vector<api::ProblemFacts>;
 
     void run_checks();
-    void update_gauges(const api::StatusFacts& facts, const Findings& findings);
     void publish(const Findings& findings);
     void read_other_hosts();
     [[nodiscard]] alarm::LiveSample sample_of(const api::ProblemFacts& finding) const;
@@ -50,7 +49,7 @@ class HealthComponent final : public Component {
     const AppStatus status_;
     const std::string host_;
     mutable PrometheusFile prometheus_{shared_.config.scrape.config_file};
-    std::map<model::HealthCheck, Gauge> gauges_;
+    HealthGauges gauges_;
     std::vector<alarm::LiveSample> other_hosts_;                     // the failing checks of followers and agents
     int64_t other_hosts_due_ms_ = 0;                                 // monotonic
     std::map<std::string, std::vector<alarm::LiveSample>> samples_;  // by tenant

@@ -27,27 +27,32 @@ Status LogPortComponent::listen() {
             TRY(http::TlsServer::open(files, shared_.clock).context("server.tls_certificate"));
         accept_tls = [tls] { return tls->accept(); };
     }
-    ports_.push_back({TRY(ingest::syslog::open(config.syslog, {.clock = shared_.clock,
-                                                               .sink = sink,
-                                                               .stats = shared_.receivers.add("syslog", "Syslog", ""),
-                                                               .own_host = shared_.server.node,
-                                                               .accept_tls = std::move(accept_tls)})),
-                      "syslog.listen, syslog.tls_listen"});
+    const bool opens_all = !config.forward.only;  // an agent starts no threads for a protocol without an address
+    if (opens_all || !config.syslog.listen.empty() || (accept_tls && !config.syslog.tls_listen.empty()))
+        ports_.push_back(
+            {TRY(ingest::syslog::open(config.syslog, {.clock = shared_.clock,
+                                                      .sink = sink,
+                                                      .stats = shared_.receivers.add("syslog", "Syslog", ""),
+                                                      .own_host = shared_.server.node,
+                                                      .accept_tls = std::move(accept_tls)})),
+             "syslog.listen, syslog.tls_listen"});
     const codec::DecompressLimits unpacked{.bytes_max = config.http.decoded_bytes_max,
                                            .ratio_max = config.http.decoded_ratio_max};
-    ports_.push_back(
-        {TRY(ingest::fluent::open(config.fluent, {.clock = shared_.clock,
-                                                  .sink = sink,
-                                                  .stats = shared_.receivers.add("fluent", "Fluent forward", ""),
-                                                  .own_host = shared_.server.node,
-                                                  .unpacked = unpacked})),
-         "fluent.listen"});
-    ports_.push_back({TRY(ingest::gelf::open(config.gelf, {.clock = shared_.clock,
-                                                           .sink = sink,
-                                                           .stats = shared_.receivers.add("gelf", "GELF", ""),
-                                                           .own_host = shared_.server.node,
-                                                           .unpacked = unpacked})),
-                      "gelf.listen"});
+    if (opens_all || !config.fluent.listen.empty())
+        ports_.push_back(
+            {TRY(ingest::fluent::open(config.fluent, {.clock = shared_.clock,
+                                                      .sink = sink,
+                                                      .stats = shared_.receivers.add("fluent", "Fluent forward", ""),
+                                                      .own_host = shared_.server.node,
+                                                      .unpacked = unpacked})),
+             "fluent.listen"});
+    if (opens_all || !config.gelf.listen.empty())
+        ports_.push_back({TRY(ingest::gelf::open(config.gelf, {.clock = shared_.clock,
+                                                               .sink = sink,
+                                                               .stats = shared_.receivers.add("gelf", "GELF", ""),
+                                                               .own_host = shared_.server.node,
+                                                               .unpacked = unpacked})),
+                          "gelf.listen"});
     return {};
 }
 

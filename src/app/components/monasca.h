@@ -26,7 +26,11 @@ class MonascaComponent final : public Component {
         AlarmComponent& alarms;
         QueryComponent& queries;
     };
-    MonascaComponent(Shared& shared, const Uses& uses) : shared_(shared), uses_(uses) {}
+    MonascaComponent(Shared& shared, const Uses& uses)
+        : shared_(shared), wal_(uses.wal), logs_(uses.logs), metrics_(uses.metrics), uses_(uses) {}
+    /// Ingestion only, for an agent.
+    MonascaComponent(Shared& shared, queue::Queue& wal, datapath::Logs& logs, datapath::Metrics& metrics)
+        : shared_(shared), wal_(wal), logs_(logs), metrics_(metrics) {}
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
@@ -40,7 +44,10 @@ class MonascaComponent final : public Component {
     void nobody_is_behind() { events_kept_->applied_up_to(events_kept_->end()); }
 
     Shared& shared_;
-    const Uses uses_;
+    queue::Queue& wal_;
+    datapath::Logs& logs_;
+    datapath::Metrics& metrics_;
+    const std::optional<Uses> uses_;
     std::unique_ptr<queue::Consumer> events_kept_;  // nobody reads them yet
     ingest::ReceiverStats* metric_stats_ = nullptr;
     ingest::ReceiverStats* log_stats_ = nullptr;

@@ -1,10 +1,12 @@
 #include "app/components/receivers.h"
 
+#include "forward/uplink/receiver.h"
 #include "ingest/csv/listener.h"
 #include "ingest/datadog/listener.h"
 #include "ingest/elasticsearch/listener.h"
 #include "ingest/exposition/listener.h"
 #include "ingest/gelf/listener.h"
+#include "ingest/haystack/blobs.h"
 #include "ingest/haystack/listener.h"
 #include "ingest/influx/listener.h"
 #include "ingest/jaeger/listener.h"
@@ -92,6 +94,27 @@ Status ReceiverComponent::open() {
     return {};
 }
 
+void ReceiverComponent::add_uplink_route(http::Router& router) {
+    const config::Config& config = shared_.config;
+    const codec::DecompressLimits limits{.bytes_max = config.http.decoded_bytes_max,
+                                         .ratio_max = config.http.decoded_ratio_max};
+    // A leader's component has a router of its own, which lacks the blob API.
+    http::Router blob_routes;
+    ingest::haystack::register_blob_routes(
+        blob_routes,
+        [this](std::string_view tenant, model::Blob blob) { return blobs_.writer().write(tenant, std::move(blob)); },
+        shared_.receivers.add("haystack_blobs", "Request and response bodies", config.server.listen), limits,
+        config.blob_store.blob_bytes_max);
+    const http::Route& blobs = *blob_routes.find("POST", "/api/v1/belfry/blobs").route;
+    forward::add_uplink_route(router,
+                              {.clock = shared_.clock,
+                               .files = shared_.files,
+                               .receipts_path = shared_.data.forward() + "/receipts",
+                               .limits = limits,
+                               .handlers = {{forward::Protocol::blobs, blobs.handler}}},
+                              blobs.options.body_bytes_max);
+}
+
 void ReceiverComponent::add_routes(http::Router& router) {
     const size_t first_route = router.routes().size();
     if (part_ != Part::stateful) ingest::xray::register_sampling(router, shared_.config.xray.sampling_ratio);
@@ -108,6 +131,7 @@ void ReceiverComponent::add_routes(http::Router& router) {
              .stats = *stats_[i],
              .unpacked = {.bytes_max = http.decoded_bytes_max, .ratio_max = http.decoded_ratio_max}});
     }
+    if (part_ != Part::stateful) add_uplink_route(router);
     for (size_t i = first_route; part_ == Part::stateless && i < router.routes().size(); ++i)
         shared_.unproxied_routes.insert(&router.routes()[i]);
 }

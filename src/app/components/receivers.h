@@ -14,16 +14,24 @@ class ReceiverComponent final : public Component {
     /// With shards, the protocols that keep no state between requests run on every node, and the others on the leader.
     enum class Part { all, stateless, stateful };
     ReceiverComponent(Shared& shared, datapath::DataPath& path, Part part)
-        : shared_(shared), traces_(path.traces()), logs_(path.logs()), metrics_(path.metrics()), part_(part) {}
+        : shared_(shared),
+          traces_(path.traces()),
+          logs_(path.logs()),
+          metrics_(path.metrics()),
+          blobs_(path.blobs()),
+          part_(part) {}
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;
 
   private:
+    void add_uplink_route(http::Router& router);
+
     Shared& shared_;
     datapath::Traces& traces_;
     datapath::Logs& logs_;
     datapath::Metrics& metrics_;
+    datapath::Blobs& blobs_;
     const Part part_;
     std::vector<ingest::ReceiverStats*> stats_;  // of each protocol; null if it is in the other part
 };

@@ -15,21 +15,28 @@ Status SocketReceiverComponent::open() {
 }
 
 Status SocketReceiverComponent::listen() {
-    graphite_ =
-        TRY(ingest::graphite::GraphiteReceiver::open(shared_.clock, shared_.config.graphite, metrics_.sink("graphite"),
-                                                     shared_.receivers.add("graphite", "Graphite", "")));
+    const config::Config& config = shared_.config;
+    // Each receiver has two threads, which an agent starts only for an address.
+    const auto is_used = [&](const auto&... addresses) { return !config.forward.only || (!addresses.empty() || ...); };
+    if (is_used(config.graphite.listen, config.graphite.pickle_listen))
+        graphite_ = TRY(ingest::graphite::GraphiteReceiver::open(shared_.clock, shared_.config.graphite,
+                                                                 metrics_.sink("graphite"),
+                                                                 shared_.receivers.add("graphite", "Graphite", "")));
     ingest::MetricSink statsd_sink = metrics_.sink("statsd");
     // The first node keeps the series that it wrote before it was part of a cluster.
     if (shared_.cluster != nullptr && shared_.cluster->file.node != 1)
         statsd_sink = cluster::with_node_label(std::move(statsd_sink), shared_.server.node);
     auto statsd = shared_.config.statsd;
     if (statsd.hostname == "auto") statsd.hostname = host_name(shared_.config);
-    statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, statsd, std::move(statsd_sink),
-                                                       shared_.receivers.add("statsd", "statsd", "")));
-    jaeger_ = TRY(ingest::jaeger::open_agent(shared_.clock, shared_.config.jaeger, traces_.sink(),
-                                             shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));
-    xray_ = TRY(ingest::xray::open_daemon(shared_.clock, shared_.config.xray, traces_.sink(),
-                                          shared_.receivers.add("xray", "AWS X-Ray", "")));
+    if (is_used(statsd.listen))
+        statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, statsd, std::move(statsd_sink),
+                                                           shared_.receivers.add("statsd", "statsd", "")));
+    if (is_used(config.jaeger.listen, config.jaeger.binary_listen))
+        jaeger_ = TRY(ingest::jaeger::open_agent(shared_.clock, shared_.config.jaeger, traces_.sink(),
+                                                 shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));
+    if (is_used(config.xray.listen))
+        xray_ = TRY(ingest::xray::open_daemon(shared_.clock, shared_.config.xray, traces_.sink(),
+                                              shared_.receivers.add("xray", "AWS X-Ray", "")));
     return {};
 }
 
@@ -41,18 +48,18 @@ std::vector<std::string> SocketReceiverComponent::not_open() const {
             line += (line.empty() ? "" : "; ") + reason;
         if (!line.empty()) out.push_back(fmt::format("{} ({})", line, keys));
     };
-    add(graphite_->not_open(), "graphite.listen, graphite.pickle_listen");
-    add(statsd_->not_open(), "statsd.listen");
-    add(jaeger_->not_open(), "jaeger.listen, jaeger.binary_listen");
-    add(xray_->not_open(), "xray.listen");
+    if (graphite_) add(graphite_->not_open(), "graphite.listen, graphite.pickle_listen");
+    if (statsd_) add(statsd_->not_open(), "statsd.listen");
+    if (jaeger_) add(jaeger_->not_open(), "jaeger.listen, jaeger.binary_listen");
+    if (xray_) add(xray_->not_open(), "xray.listen");
     return out;
 }
 
 void SocketReceiverComponent::start() {
-    graphite_->start();
-    statsd_->start();
-    jaeger_->start();
-    xray_->start();
+    if (graphite_) graphite_->start();
+    if (statsd_) statsd_->start();
+    if (jaeger_) jaeger_->start();
+    if (xray_) xray_->start();
 }
 
 void SocketReceiverComponent::add_status(api::StatusFacts& out) const {

@@ -22,6 +22,7 @@ struct AgentConfig {
     bool scripts = true;
     bool payloads = true;
     bool monitors = false;
+    std::vector<std::string> ports = {"all"};
 };
 
 }  // namespace belfry::ingest::agent

@@ -41,6 +41,10 @@ Keys<AgentConfig> agent_keys() {
         switch_key("agent.monitors", &AgentConfig::monitors,
                    "Run the uptime monitors that the server assigns to this agent. They can connect to any address "
                    "that this host reaches."),
+        list_key(
+            "agent.ports", "protocol", &AgentConfig::ports,
+            "Protocols whose standard ports are opened: otlp, jaeger, zipkin, datadog, xray, haystack, monasca, "
+            "statsd, graphite, syslog, fluent, gelf, all or none. A listen address that you set is always opened."),
         bytes_key("agent.backlog_bytes_max", {64 * KIB, 16 * GIB}, &AgentConfig::backlog_bytes_max,
                   "Buffer size of belfry agent while its server is unreachable. When the buffer is full, the oldest "
                   "data is dropped."),

@@ -133,6 +133,7 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
             .method = "POST", .target = target_, .headers = {{"Content-Type", "application/json"}}, .body = body};
         if (!token_.empty()) request.headers.emplace_back("X-Auth-Token", token_);
         request.timeout_ms = request.connect_timeout_ms = config_.timeout_ms;
+        request.progress_resets_timeout = true;
         const auto response = connection_.send(request);
         if (!response.ok()) return failed(response.error().message);
         const forward::Verdict verdict = forward::judge(response->status, response->body);

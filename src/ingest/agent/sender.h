@@ -24,23 +24,32 @@ struct SenderConfig {
     http::ConnectionOptions connection = {};  // Keystone shares only the proxy
 };
 
-/// Sends measurements by POST .../metrics, newest first, from a thread of its own. What cannot be sent waits, within
-/// its limit, and is tried again after 1, 2, 4 ... 30 s; what the server refuses for good is dropped and counted.
-class Sender {
+/// Where an agent without a data directory puts its measurements.
+class MeasurementSender {
   public:
-    [[nodiscard]] static Result<std::unique_ptr<Sender>> open(const SenderConfig& config, Clock& clock);
-    ~Sender();
-    Sender(const Sender&) = delete;
-    Sender& operator=(const Sender&) = delete;
-
-    void add(Measurements measurements);  // any thread
+    virtual ~MeasurementSender() = default;
+    virtual void add(Measurements measurements) = 0;  // any thread
     /// Tries once more to send what waits, then ends.
-    void stop();
+    virtual void stop() = 0;
 
     struct Totals {
         uint64_t sent = 0, refused = 0, dropped = 0, waiting = 0;  // measurements
     };
-    [[nodiscard]] Totals totals() const;
+    [[nodiscard]] virtual Totals totals() const = 0;
+};
+
+/// Sends measurements by POST .../metrics, newest first, from a thread of its own. What cannot be sent waits, within
+/// its limit, and is tried again after 1, 2, 4 ... 30 s; what the server refuses for good is dropped and counted.
+class Sender final : public MeasurementSender {
+  public:
+    [[nodiscard]] static Result<std::unique_ptr<Sender>> open(const SenderConfig& config, Clock& clock);
+    ~Sender() override;
+    Sender(const Sender&) = delete;
+    Sender& operator=(const Sender&) = delete;
+
+    void add(Measurements measurements) override;
+    void stop() override;
+    [[nodiscard]] Totals totals() const override;
 
     static constexpr int64_t RETRY_MS_MAX = 30'000;
 

@@ -7,6 +7,7 @@
 #include "ingest/metric/dictionary_tables.h"
 #include "ingest/metric/label_check.h"
 #include "ingest/metric/sample_check.h"
+#include "ingest/metric/standalone.h"
 #include "ingest/metric/stats.h"
 #include "ingest/metric/valid_series_cache.h"
 
@@ -672,6 +673,29 @@ Result<WriteOutcome> MetricWriter::write(const WireBatch& batch, std::string_vie
     samples_accepted.add(outcome.accepted_samples);
     count_refusals(outcome);
     return outcome;
+}
+
+Result<WriteOutcome> MetricWriter::write_standalone(const WireBatch& batch, std::string_view receiver) {
+    Result<ValidRows> valid = validate(batch);
+    if (const std::lock_guard lock(cache_mutex_); cache_)
+        cache_.reset();  // so that memory does not grow with the series
+    if (!valid.ok()) return valid.error();
+    std::vector<queue::Ticket> tickets;
+    for (std::string& payload : standalone_records(batch, *valid)) {
+        queue::Append record;
+        record.topic = static_cast<uint32_t>(queue::Topic::metrics);
+        record.admission = admission_of(receiver);
+        record.durability = durability_of(receiver);
+        record.payload = std::move(payload);
+        tickets.push_back(TRY(queue_.append(std::move(record))));
+    }
+    WriteOutcome& outcome = valid->outcome;
+    for (const queue::Ticket& ticket : tickets)
+        outcome.offset = TRY(ticket.wait());
+    histograms_accepted.add(outcome.accepted_histograms);
+    exemplars_accepted.add(outcome.accepted_exemplars);
+    samples_accepted.add(outcome.accepted_samples);
+    return std::move(outcome);
 }
 
 Status MetricWriter::validate_series(const WireBatch& batch, Scratch& s, ValidRows& out) const {

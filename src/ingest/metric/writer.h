@@ -92,6 +92,9 @@ class MetricWriter {
     /// The checks of `write` that need no dictionary, for a batch that another node stores. Series limits are not among them.
     [[nodiscard]] Result<ValidRows> validate(const WireBatch& batch) const;
 
+    /// For an agent: appends records that need no dictionary (standalone.h). Series limits are left to its server.
+    [[nodiscard]] Result<WriteOutcome> write_standalone(const WireBatch& batch, std::string_view receiver);
+
     /// Erases all samples accepted before, of the tenant's series that all matchers accept (at least one matcher). Durable
     /// when it returns, with the record's offset; done when the metric store has applied it.
     [[nodiscard]] Result<uint64_t> erase(std::string_view tenant,

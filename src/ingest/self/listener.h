@@ -14,6 +14,7 @@ namespace belfry::ingest::self {
 struct SelfConfig {
     bool enabled = true;
     int64_t interval_ms = 10'000;
+    bool all_metrics = true;  // otherwise only what a server needs to know about its agent
 };
 
 /// Writes Belfry's own counters through the same door as everybody's: job="belfry", instance=<host name>. A thread of

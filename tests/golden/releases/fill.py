@@ -328,8 +328,17 @@ def write_shards(work):
 
 
 def write_backlog(work):
-    with releases_test.buffering_agent(f"{work}/backlog", *SMALL_SEGMENTS) as agent:
-        return {"backlog": write_telemetry(agent)}
+    # An agent answers no queries, so a server with the same data gives the expected answers.
+    with releases_test.Server(*releases_test.FLAGS) as reference:
+        fixture = write_telemetry(reference)
+    flags = (*SMALL_SEGMENTS, "--set", "queue.disk_preallocate_bytes=0")
+    with releases_test.buffering_agent(f"{work}/backlog", *flags) as agent:
+        samples(agent, fixture["begin_s"] * 1000)
+        spans(agent, fixture["begin_s"])
+        lines(agent, fixture["begin_s"])
+        wait("a request has failed", lambda: agent.counter("belfry_forward_retries_total"))
+    shutil.rmtree(f"{agent.data}/diagnostics")
+    return {"backlog": fixture}
 
 
 def write_captured(work):

@@ -11,6 +11,7 @@ export interface InstallOptions {
   image: string;
   capture: boolean;
   monitors: boolean;
+  ports: string[];
 }
 
 const AGENTS = '/api/v1/belfry/agents';
@@ -29,6 +30,7 @@ export async function getInstallText(o: InstallOptions, signal?: AbortSignal): P
     image: o.format === 'kubernetes' ? o.image.trim() : '',
     capture: o.capture ? 'true' : '',
     monitors: o.monitors ? 'true' : '',
+    ports: o.ports.join(','),
   });
   return (await ask<string>(`${AGENTS}/install${query}`, { signal, plain: true })).body;
 }

@@ -1722,6 +1722,10 @@ export type Responses = {
   "GET /api/v1/pxl/scripts": {
     scripts: ScriptEntry[];
   };
+  "POST agents/data": {
+    uplink: number;
+    time_ms: number;
+  };
   "POST agents/heartbeat": {
     heartbeat_ms: number;
     monitors: { [key: string]: unknown }[];

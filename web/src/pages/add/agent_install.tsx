@@ -20,6 +20,20 @@ const FORMATS = [
   ['systemd', 'systemd unit'],
   ['kubernetes', 'Kubernetes manifest'],
 ] as const;
+const PORTS = [
+  ['otlp', 'OpenTelemetry'],
+  ['jaeger', 'Jaeger'],
+  ['zipkin', 'Zipkin'],
+  ['datadog', 'Datadog'],
+  ['xray', 'X-Ray'],
+  ['haystack', 'Haystack'],
+  ['monasca', 'Monasca'],
+  ['statsd', 'StatsD'],
+  ['graphite', 'Graphite'],
+  ['syslog', 'Syslog'],
+  ['fluent', 'Fluent'],
+  ['gelf', 'GELF'],
+] as const;
 const INSTRUCTIONS = {
   command: 'Install Belfry on the host, stop the package’s belfry service, then run:',
   systemd: 'Install Belfry on the host, then follow the comments in this unit:',
@@ -66,6 +80,7 @@ export default function AgentInstall({
       image: '',
       capture: false,
       monitors: false,
+      ports: [],
     }),
     set = (change: Partial<InstallOptions>): void => setOptions({ ...options, ...change }),
     l = useAsk((s) => getInstallText(options, s), [options]).value;
@@ -111,6 +126,24 @@ export default function AgentInstall({
         <Check checked={options.monitors} onChange={(monitors) => set({ monitors })}>
           Run uptime monitors from this host
         </Check>
+      </div>
+      <div class="step" role="group" aria-labelledby="agent-ports">
+        <span id="agent-ports" class="small dim">
+          Local applications can send to port 2353. Also open the standard ports of:
+        </span>
+        <div class="prow">
+          {PORTS.map(([id, title]) => (
+            <Check
+              key={id}
+              checked={options.ports.includes(id)}
+              onChange={(on) =>
+                set({ ports: on ? [...options.ports, id] : options.ports.filter((p) => p !== id) })
+              }
+            >
+              {title}
+            </Check>
+          ))}
+        </div>
       </div>
       <div class="prow">
         <Seg

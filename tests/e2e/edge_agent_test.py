@@ -1,0 +1,208 @@
+"""An agent on a small machine with a bad link: its footprint, its ports, lost responses, older servers and a wrong clock."""
+import contextlib
+import http.server
+import json
+import os
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import time
+
+from alarms_test import call
+from capture_rig import in_namespace
+from drill_clock import DrillClock
+from fleet_rig import new_key, plain_agent
+from harness import BINARY, CONNECTION_ERRORS, NO_PORTS, Server, check, skip, until
+from relay_test import QUIET, Agent, count_lines, has_trace, push_lines, send_span
+
+UPLINK = "/api/v1/belfry/agents/data"
+DAY_S = 86400
+
+
+@contextlib.contextmanager
+def link_to(server, state="up"):
+    """A proxy whose `state` is up, down, lossy (drops the responses to data) or old (hides the uplink route)."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            body, mode = self.rfile.read(int(self.headers["Content-Length"])), link.state
+            if mode == "down":
+                return
+            path = "/api/v1/belfry/unknown" if mode == "old" and self.path == UPLINK else self.path
+            with contextlib.suppress(*CONNECTION_ERRORS):
+                status, response, headers = server.request("POST", path, body, dict(self.headers))
+                link.requests.append((self.path, len(body)))
+                if mode == "lossy" and body:
+                    return
+                self.send_response(status)
+                for header in headers.items():
+                    self.send_header(*header)
+                self.end_headers()
+                self.wfile.write(response)
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as link:
+        link.state, link.requests = state, []
+        threading.Thread(target=link.serve_forever, daemon=True).start()
+        yield link
+        link.shutdown()
+
+
+@contextlib.contextmanager
+def wall_clock(shift_s=0):
+    """Yields the environment of a process, and a function that steps its clock."""
+    with tempfile.TemporaryDirectory() as directory:
+        clock = DrillClock(directory, 0)
+        clock.shift_wall("host", shift_s)
+        yield QUIET | clock.environment("host"), lambda seconds: clock.shift_wall("host", seconds)
+
+
+def listening_ports():
+    ports = set()
+    for table, state in (("tcp", "0A"), ("udp", "07")):
+        with open(f"/proc/thread-self/net/{table}") as rows:
+            ports |= {int(row[1].split(":")[1], 16) for row in map(str.split, rows) if row[3] == state}
+    return ports
+
+
+@in_namespace
+def test_an_agent_opens_only_the_ports_that_it_forwards_or_was_given():
+    def ports_with(*flags):
+        agent = Agent(1, *flags, env=QUIET)
+        for name in NO_PORTS:
+            if name.endswith(("LISTEN", "ALIASES")):
+                del agent.env[name]
+        with agent:
+            return listening_ports() - {agent.port}
+
+    default = ports_with()
+    check({4317, 4318, 8125, 5514, 9411, 8070} <= default and not {9092, 5000} & default, default)
+    check(ports_with("--ports", "otlp,statsd") == {4317, 4318, 8125}, "chosen ports")
+    check(ports_with("--ports", "none", "--set", "gelf.listen=127.0.0.1:999") == {999}, "an explicit address")
+    with Server(env=QUIET) as server:
+        for query, expected in (
+            ("", b"--ports none"),
+            ("otlp,gelf", b"--ports otlp,gelf"),
+            ("kafka", b"unknown protocol"),
+        ):
+            text = server.request("GET", "/api/v1/belfry/agents/install?url=http://belfry:2353&ports=" + query)[1]
+            check(expected in text, text)
+
+
+def test_an_agent_has_no_stores_unless_a_setting_needs_them():
+    with Server(env=QUIET) as server:
+        with Agent(server.port, "--set", "self.interval=1s") as agent:
+            until("the health checks arrive", lambda: server.query("belfry_health_level"))
+            check(len(server.query('{job="belfry"}')) < 60, "too many self metrics")
+            check(not {"metrics", "logs", "traces", "topics", "alarms.sqlite"} & set(os.listdir(agent.data)), "stores")
+            agent.stop()
+            serve = [BINARY, "serve", "--data", agent.data, "--listen", "127.0.0.1:0"]
+            refused = subprocess.run(serve, env=agent.env, capture_output=True, text=True, timeout=30)
+            check("belongs to an agent" in refused.stderr, refused)
+        with Agent(server.port, "--set", "kafka.listen=127.0.0.1:0", env=QUIET) as agent:
+            push_lines(agent, [(time.time_ns(), "line")])
+            until("both have the line", lambda: count_lines(agent) == count_lines(server) == 1)
+
+
+def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sides():
+    with wall_clock(-7 * DAY_S) as (env, step), Server(env=env) as server, link_to(server, "lossy") as link:
+        with Agent(link.server_port, env=env) as agent:
+            then_ns = time.time_ns() - 7 * DAY_S * 10**9
+            push_lines(agent, [(then_ns, "stored, but not acknowledged")])
+            until("a response is lost", lambda: any(path == UPLINK and size for path, size in link.requests))
+            link.state = "down"
+            push_lines(agent, [(then_ns, "offline")] * 10)
+            agent.kill()
+            server.kill()
+            step(7 * DAY_S)
+            server.start()
+            agent.start()
+            link.state = "up"
+            until("the backlog arrives", lambda: count_lines(server) >= 11)
+            check(count_lines(server) == 11, "a line is duplicated")
+
+
+def test_both_agent_modes_deliver_to_a_server_without_the_uplink_route():
+    with Server(env=QUIET) as server, link_to(server, "old") as link, Agent(link.server_port, env=QUIET) as agent:
+        url = f"http://127.0.0.1:{link.server_port}"
+        with plain_agent(url, new_key(server, "ingest"), "diskless", "--set", "agent.interval=1s"):
+            for number, link.state in enumerate(("old",), 1):
+                fresh = f'timestamp({{"mem.total_mb", hostname="diskless"}}) > {time.time()}'
+                send_span(agent, number)
+                push_lines(agent, [(time.time_ns(), "line")])
+                until(
+                    "the span and the line arrive", lambda: has_trace(server, number) and count_lines(server) == number
+                )
+                until("the samples arrive", lambda: server.query(fresh))
+                wrapped = {"/api/v1/write", "/v1/traces", "/loki/api/v1/push"}
+                expected = wrapped if link.state == "old" else set()
+                until("the routes match the server", lambda: wrapped & {path for path, _ in link.requests} == expected)
+
+
+def test_an_old_backlog_fires_no_alarm():
+    with Server(env=QUIET) as server, link_to(server, "down") as link, Agent(link.server_port, env=QUIET) as agent:
+        definition = {"name": "hot", "expression": "max(boiler) > 90", "match_by": ["room"]}
+        call(server, "POST", "/api/v1/belfry/alarm-definitions", definition, 201)
+        now_ms = int(time.time() * 1000)
+        server.write([({"__name__": "boiler", "room": "cooled"}, [(now_ms, 20)])])
+        week = [(now_ms - hours * 3_600_000, 99) for hours in range(168, 0, -1)]
+        agent.write([({"__name__": "boiler", "room": "cooled"}, week)])
+        link.state = "up"
+        until("the backlog arrives", lambda: server.query("count_over_time(boiler[8d]) == 169"))
+
+        def firing():
+            agent.write([({"__name__": "boiler", "room": "burning"}, [(int(time.time() * 1000), 99)])])
+            return [a for a in call(server, "GET", "/api/v1/belfry/alarms")["alarms"] if a["state"] == "ALARM"]
+
+        alarms = until("current data fires", firing, pause_s=0.3)
+        check("cooled" not in json.dumps(alarms), alarms)
+
+
+def test_data_and_the_certificate_of_1970_are_corrected_when_the_clock_is_set():
+    error_s = int(time.time()) - 2 * DAY_S
+    with wall_clock(-error_s) as (env, step), Server(env=QUIET) as server:
+        with Agent(server.port, "--set", "server.tls_certificate=self-signed", env=env) as agent:
+            span = {"traceId": f"{1:032x}", "id": "1", "name": "boot"}
+            for path, kind, body in (
+                ("/api/v1/import/logs?extra_label=app=till", "text/plain", "booted\n"),
+                ("/api/v1/import/prometheus", "text/plain", "booted 1\n"),
+                ("/api/v2/spans", "application/json", json.dumps([span])),
+            ):
+                check(agent.request("POST", path, body, {"Content-Type": kind})[0] < 300, path)
+            until(
+                "the status names the clock",
+                lambda: "until NTP" in json.dumps(call(agent, "GET", "/api/v1/belfry/status")),
+            )
+            step(error_s)
+            until("all arrives", lambda: count_lines(server) == 1 and server.query("booted") and has_trace(server, 1))
+
+            def handshake():
+                context = ssl.create_default_context(cafile=f"{agent.data}/tls/certificate.pem")
+                with socket.create_connection(("127.0.0.1", agent.port), 10) as plain:
+                    with context.wrap_socket(plain, server_hostname="127.0.0.1"):
+                        return True
+
+            until("the certificate is valid", handshake, retry=ssl.SSLError, pause_s=0.5)
+
+
+@in_namespace
+def test_a_request_that_makes_progress_outlasts_its_timeout():
+    with Server(env=QUIET) as server, link_to(server) as link, tempfile.NamedTemporaryFile("w") as file:
+        for command in (
+            "ip link set lo mtu 1500 gso_max_segs 1 txqueuelen 1000",
+            "tc qdisc add dev lo root handle 1: htb",
+            "tc class add dev lo parent 1: classid 1:1 htb rate 128kbit quantum 1514",
+            f"tc filter add dev lo parent 1: protocol ip u32 match ip dport {link.server_port} 0xffff flowid 1:1",
+        ):
+            if subprocess.run(command, shell=True).returncode != 0:
+                skip(f"no traffic shaping: {command}")
+        url = f"http://127.0.0.1:{link.server_port}/loki/api/v1/push"
+        file.write(json.dumps({"belfry_logs": [{"url": url, "remote_timeout": "2s"}]}))
+        file.flush()
+        with Server("--set", f"forward.file={file.name}", env=QUIET) as source:
+            push_lines(source, [(time.time_ns(), os.urandom(400).hex()) for _ in range(100)])  # five seconds
+            until("the request is acknowledged", lambda: source.counter("belfry_forward_lines_total") == 100, 40)

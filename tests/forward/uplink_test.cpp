@@ -1,0 +1,325 @@
+#include "forward/uplink/uplink.h"
+
+#include "codec/prometheus_message.h"
+#include "codec/protobuf.h"
+#include "codec/standalone_samples.h"
+#include "forward/line_requests.h"
+#include "forward/uplink/receiver.h"
+#include "forward/write_request.h"
+#include "journal/segment_log.h"
+#include "support/faulty_file.h"
+
+#include <doctest/doctest.h>
+
+#include <random>
+
+using namespace belfry;
+using namespace belfry::forward;
+
+namespace {
+
+constexpr int64_t SITE_HOUR_MS = 3'600'000;
+constexpr int64_t SITE_START_MS = 1'800'000'000'000;
+
+std::vector<std::string_view> nested(std::string_view message, uint32_t field) {
+    std::vector<std::string_view> out;
+    for (codec::ProtoReader in(message); in.next();)
+        if (in.field() == field) out.push_back(in.bytes());
+    return out;
+}
+
+int64_t integer_field(std::string_view message, uint32_t field) {
+    for (codec::ProtoReader in(message); in.next();)
+        if (in.field() == field) return in.int64();
+    return 0;
+}
+
+/// An agent, its server, and a link of 32 kbit/s with 600 ms of latency, in simulated time.
+struct EdgeSite {
+    explicit EdgeSite(uint64_t seed, int64_t clock_error_ms = 0) : random(seed), disk(seed) {
+        clock.jump_ms(clock_error_ms);
+        start_server();
+        start_agent();
+    }
+
+    void start_server() {
+        const auto store = [this](bool is_lines) {
+            return [this, is_lines](const http::Request& request) {
+                const std::string message = codec::decompress(codec::Coding::snappy, request.body).value();
+                for (const std::string_view series : nested(message, 1))
+                    for (const std::string_view item : nested(series, 2)) {
+                        if (is_lines)
+                            lines.emplace(nested(item, 2).at(0), integer_field(nested(item, 1).at(0), 1));
+                        else
+                            samples.emplace(nested(series, 1).at(0), integer_field(item, 2));
+                    }
+                return http::empty_response();
+            };
+        };
+        server = std::make_unique<UplinkReceiver>(
+            UplinkReceiver::Parts{true_clock,
+                                  server_disk,
+                                  "/forward/receipts",
+                                  {},
+                                  {{Protocol::loki, store(true)}, {Protocol::remote_write, store(false)}}});
+    }
+
+    void start_agent() {
+        journal::JournalConfig journal;
+        journal.directory = "/log";
+        journal.segment_bytes = 64 << 10;
+        wal = queue::Queue::open(journal::SegmentLog::open(disk, clock, journal).value(), clock, {.gather_ms = 0})
+                  .value();
+        spool = open_wal_spool(*wal, spool_bytes).value();
+        const std::vector<DestinationConfig> all = destinations_at("http://server", {});
+        const auto make_builder = [this](const DestinationConfig& to) -> std::unique_ptr<Outgoing> {
+            if (to.protocol == Protocol::loki) return std::make_unique<LineRequestBuilder>(to);
+            return std::make_unique<WriteRequestBuilder>(to, model::Labels(), names, 0);
+        };
+        uplink = Uplink::open({*spool,
+                               clock,
+                               {all[0], all[2]},
+                               make_builder,
+                               {},
+                               std::bind_front(&EdgeSite::exchange, this),
+                               [this] { return true_clock.now_ms(); }})
+                     .value();
+        wal->start_retention();
+    }
+
+    void cut_power(int64_t clock_step_ms = 0) {
+        wal->housekeep_now();
+        disk.die_after_operations(0);
+        uplink.reset();
+        spool.reset();
+        wal.reset();
+        disk.power_cut();
+        clock.jump_ms(clock_step_ms);
+        start_agent();
+    }
+
+    Result<http::FetchResponse> exchange(const http::FetchRequest& request) {
+        if (!is_online) return make_error(Code::unavailable, "no route");
+        sent_bytes += request.body.size();
+        pass(600 + static_cast<int64_t>(request.body.size()) / 4);
+        if (request.body.size() > proxy_bytes_max) return http::FetchResponse{413, {}, ""};
+        const http::Response response = server->receive({.body = std::string(request.body)});
+        if (loses_one_in != 0 && random() % loses_one_in == 0) return make_error(Code::timeout, "lost response");
+        return http::FetchResponse{response.status, response.headers, response.body};
+    }
+
+    void pass(int64_t ms) {
+        clock.advance_ms(ms);
+        true_clock.advance_ms(ms);
+    }
+
+    void run_for(int64_t ms) {
+        for (const int64_t end_ms = true_clock.now_ms() + ms; true_clock.now_ms() < end_ms;)
+            pass(std::min<int64_t>(uplink->step(), 1'000));
+    }
+
+    /// Returns the last line.
+    std::string write(uint32_t line_count, uint32_t series_count = 1) {
+        model::MetricBatch batch;
+        batch.times_ms = {clock.now_ms()};
+        for (uint32_t id = 0; id < series_count; ++id) {
+            batch.add_series(id,
+                             model::Labels::from({{"__name__", fmt::format("node_{:x}", id * 2654435761U)}}).bytes());
+            batch.ids.push_back(id);
+            batch.time_index.push_back(0);
+            batch.values.push_back(static_cast<double>(id % 5 == 0 ? random() % 1'000'000 : id));
+        }
+        REQUIRE(wal->append(queue::Topic::metrics, codec::encode_standalone_samples(batch))->wait().ok());
+        written_samples += series_count;
+        if (line_count == 0) return "";
+        model::LogLines logs;
+        logs.tenant = "default";
+        logs.streams.push_back(
+            {logs.texts.emplace_back(model::Labels::from({{"app", "pump"}}).bytes()), 0, line_count});
+        for (uint32_t i = 0; i < line_count; ++i) {
+            logs.lines.push_back(
+                {clock.now_ns(), logs.texts.emplace_back(fmt::format("{} {} {}", random(), random(), random()))});
+            written_lines.emplace(logs.texts.back(), true_clock.now_ms() / 1'000);
+        }
+        REQUIRE(wal->append(queue::Topic::logs, codec::encode_log_lines(logs))->wait().ok());
+        return logs.texts.back();
+    }
+
+    void check_delivered() const {
+        CHECK(lines.size() == written_lines.size());
+        CHECK((lines == written_lines));
+        CHECK(samples.size() == written_samples);
+        for (const DestinationStatus& status : uplink->status())
+            CHECK(status.records_given_up == 0);
+    }
+
+    std::mt19937_64 random;
+    tests::FaultyFileSystem disk;
+    tests::FaultyFileSystem server_disk{0};
+    ManualClock clock{SITE_START_MS};
+    ManualClock true_clock{SITE_START_MS};
+    SeriesNames names;
+    bool is_online = false;
+    uint64_t loses_one_in = 0;
+    uint64_t spool_bytes = 1 << 30;
+    size_t proxy_bytes_max = SIZE_MAX;
+    size_t sent_bytes = 0;
+    size_t written_samples = 0;
+    std::multimap<std::string, int64_t> lines, written_lines;  // with their second
+    std::set<std::pair<std::string, int64_t>> samples;
+    std::unique_ptr<UplinkReceiver> server;
+    std::unique_ptr<queue::Queue> wal;
+    std::unique_ptr<Spool> spool;
+    std::unique_ptr<Uplink> uplink;
+};
+
+}  // namespace
+
+TEST_CASE("uplink: a week offline, power cuts and lost responses lose and duplicate nothing") {
+    for (uint64_t seed = 1; seed <= 3; ++seed) {
+        CAPTURE(seed);
+        EdgeSite site(seed);
+        for (int hour = 0; hour < 7 * 24; ++hour) {
+            site.write(60);
+            site.run_for(2'000);
+            site.pass(SITE_HOUR_MS);
+            if (site.random() % 24 == 0) site.cut_power();
+        }
+        site.is_online = true;
+        site.loses_one_in = 4;
+        for (int round = 0; round < 40; ++round) {
+            site.write(10);
+            site.run_for(static_cast<int64_t>(1 + site.random() % 12'000));
+            if (site.random() % 3 == 0) site.cut_power();
+            if (site.random() % 5 == 0) site.start_server();
+            if (site.random() % 10 == 0) site.pass(48 * SITE_HOUR_MS);
+        }
+        site.run_for(SITE_HOUR_MS / 2);
+        site.check_delivered();
+    }
+}
+
+TEST_CASE("uplink: current data arrives within 30 s while a backlog drains at 32 kbit/s") {
+    EdgeSite site(1);
+    for (int hour = 0; hour < 5; ++hour) {
+        site.write(5'000, 5'000);
+        site.run_for(20'000);
+        site.pass(SITE_HOUR_MS);
+    }
+    site.is_online = true;
+    site.run_for(1);
+    for (int round = 0; round < 4; ++round) {
+        const int64_t written_ms = site.clock.now_ms();
+        const std::string line = site.write(1);
+        const auto is_current = [&](const auto& sample) { return sample.second == written_ms; };
+        while (!site.lines.contains(line) || std::ranges::none_of(site.samples, is_current)) {
+            site.run_for(1);
+            REQUIRE(site.clock.now_ms() - written_ms <= 30'000);
+        }
+    }
+    CHECK(site.lines.size() < site.written_lines.size() / 2);
+    site.run_for(600'000);
+    site.check_delivered();
+}
+
+TEST_CASE("uplink: recurring series take under two bytes per sample") {
+    EdgeSite site(1);
+    site.is_online = true;
+    for (int round = 0; round <= 20; ++round) {
+        site.write(0, 300);
+        site.run_for(10'000);
+        if (round == 0) site.sent_bytes = 0;
+    }
+    site.check_delivered();
+    CHECK(site.sent_bytes < size_t{2} * 20 * 300);
+}
+
+TEST_CASE("uplink: a request that a proxy rejects for its size is split") {
+    EdgeSite site(1);
+    site.is_online = true;
+    site.proxy_bytes_max = 1'000;
+    site.write(200, 500);
+    site.run_for(300'000);
+    site.check_delivered();
+}
+
+TEST_CASE("uplink: a full spool drops its oldest records and reports them") {
+    EdgeSite site(1);
+    site.spool_bytes = 200 << 10;
+    site.cut_power();
+    std::string last;
+    for (int i = 0; i < 100; ++i) {
+        last = site.write(100);
+        site.run_for(1'000);
+        site.wal->housekeep_now();
+    }
+    site.is_online = true;
+    site.run_for(600'000);
+    const DestinationStatus status = site.uplink->status().back();
+    CHECK(status.has_recent_loss);
+    CHECK(site.lines.contains(last));
+    CHECK(site.lines.size() == 100 * (100 - status.records_given_up));
+}
+
+TEST_CASE("uplink: data from before the clock was set arrives at its true time") {
+    for (const int64_t error_ms : {60'000 - SITE_START_MS, -72 * SITE_HOUR_MS}) {
+        EdgeSite site(1, error_ms);
+        site.write(3);
+        site.run_for(100'000);
+        site.is_online = true;  // before NTP
+        site.write(3);
+        site.run_for(20'000);
+        CHECK(site.uplink->status().back().trouble.find("clock") != std::string::npos);
+        site.is_online = false;
+        site.clock.jump_ms(-error_ms);
+        site.write(3);
+        site.run_for(1'000);
+        site.cut_power();
+        site.is_online = true;
+        site.run_for(30'000);
+        site.check_delivered();
+        CHECK(site.samples.begin()->second == SITE_START_MS);
+    }
+}
+
+TEST_CASE("uplink: a run that never learned the time is placed before the next one") {
+    EdgeSite site(1, 60'000 - SITE_START_MS);
+    site.write(1);
+    site.pass(SITE_HOUR_MS);
+    site.write(1);
+    site.pass(1'000);
+    site.cut_power(60'000 - site.clock.now_ms());
+    site.write(1);
+    site.clock.jump_ms(site.true_clock.now_ms() - site.clock.now_ms());
+    site.is_online = true;
+    site.run_for(30'000);
+    site.check_delivered();
+}
+
+TEST_CASE("uplink: a step after the server has confirmed the clock changes no timestamp") {
+    EdgeSite site(1);
+    site.is_online = true;
+    site.write(1);
+    site.run_for(10'000);
+    site.write(1);
+    site.clock.jump_ms(5 * SITE_HOUR_MS);
+    site.run_for(10'000);
+    site.check_delivered();
+}
+
+TEST_CASE("uplink: sample columns keep every bit, and reject truncation and excess") {
+    std::string series;
+    codec::append_prometheus_labels(series, 1, model::Labels::from({{"__name__", "a"}}));
+    for (const int64_t time_ms : {INT64_MAX, INT64_MIN, int64_t{0}})
+        for (const double value :
+             {0.0, -0.0, 0.1, -7.0, 0x1p53 - 1, 1 - 0x1p53, 1e300, std::bit_cast<double>(0x7ff0000000000002)})
+            codec::append_prometheus_sample(series, 2, time_ms, value);
+    std::string request;
+    codec::ProtoWriter(request).bytes(1, series);
+    const std::string columns = to_columns(request);
+    for (size_t size = 0; size < columns.size(); ++size)
+        CHECK(!from_columns(columns.substr(0, size), 1 << 20).ok());
+    CHECK(from_columns(columns, 100).error().code == Code::too_large);
+    codec::ProtoWriter(request).bytes(3, "metadata");
+    CHECK(from_columns(to_columns(request), 1 << 20).value() == request);
+}
