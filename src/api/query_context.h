@@ -17,7 +17,9 @@ namespace belfry::api {
     return {delegated_tenant.value_or(request.identity.tenant),
             limits,
             clock,
-            {.disconnected = request.disconnected, .warnings = request.warnings}};
+            {.disconnected = request.disconnected,
+             .warnings = request.warnings,
+             .accepts_cached = request.param("nocache").value_or("0") == "0"}};
 }
 
 /// An empty request for calling another handler on behalf of this one. Its queries get the same context.

@@ -48,6 +48,11 @@ class CurrentSource final : public query::MetricSource {
         context.once(catch_up_);
         return source_.tenants(context, range);
     }
+    [[nodiscard]] Result<model::DataChanges> changes_since(query::Context& context,
+                                                           const model::Revision& known) const override {
+        context.once(catch_up_);
+        return source_.changes_since(context, known);
+    }
 
   private:
     const query::MetricSource& source_;

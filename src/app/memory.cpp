@@ -3,6 +3,7 @@
 #include "app/process_stats.h"
 #include "base/file.h"
 #include "base/number.h"
+#include "query/result_cache.h"
 
 #include <fcntl.h>
 #include <link.h>
@@ -160,11 +161,13 @@ config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
         fit("queue.ring_bytes", c.queue.ring_bytes, 32);
         fit("queue.pending_bytes_max", c.queue.pending_bytes_max, 32);
         fit("http.unsent_bytes_max", c.http.unsent_bytes_max, 8);
+        fit("query.cache_bytes_max", c.query.cache_bytes_max, 32);
         fit("query.memory_bytes_max", c.query.memory_bytes_max, 4);
     }
     uint64_t all_bytes = c.query.all_memory_bytes_max;
     if (all_bytes == 0 && memory_bytes != NO_LIMIT) all_bytes = memory_bytes / 5 * 2;
     if (all_bytes != 0) c.query.all_memory = make_query_pool(all_bytes);
+    query::add_result_cache(c.query);
     return loaded;
 }
 

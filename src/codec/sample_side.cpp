@@ -104,6 +104,13 @@ void encode_side(const model::SampleColumns& samples, size_t begin, size_t count
     out.append(bytes);
 }
 
+bool side_has_histograms(std::string_view bytes) {
+    ByteReader in(bytes);
+    std::string_view starts;
+    uint64_t pieces = 0;
+    return !in.sized(&starts) || !in.varint(&pieces) || pieces > 0;
+}
+
 Status decode_side(
     std::string_view bytes, size_t count, size_t low, size_t high, model::SampleColumns& out, size_t at) {
     INVARIANT(low <= high && high <= count && at + (high - low) <= out.size(), "the rows are there");

@@ -25,6 +25,9 @@ namespace belfry::codec {
 /// Has any of the rows [begin, begin + count) a histogram or a start time?
 [[nodiscard]] bool has_side(const model::SampleColumns& samples, size_t begin, size_t count);
 
+/// Whether encoded side columns have more than start times. Malformed ones count as having more.
+[[nodiscard]] bool side_has_histograms(std::string_view bytes);
+
 /// Appends what the rows [begin, begin + count) have.
 void encode_side(const model::SampleColumns& samples, size_t begin, size_t count, std::string& out);
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -9,7 +10,7 @@ namespace belfry::model {
 /// values and growth of any union of windows. Stale markers are not counted.
 struct SampleRecord {
     int64_t end_ms = 0;   // the window is (end - span, end]
-    int64_t span_ms = 0;  // 0: a single sample as it was received, at end_ms
+    int64_t span_ms = 0;  // 0: a sample at end_ms, or a summary of samples (SelectHints::Summary)
     double count = 0;
     double sum = 0;
     double min = 0;  // NaN only when all values are
@@ -37,6 +38,21 @@ struct SelectHints {
     int64_t first_ms = 0;   // the first step
     int64_t step_ms = 0;    // 0: there is one step
     int64_t window_ms = 0;  // window
+
+    /// What the query needs to know of the samples in each window. A source may summarize samples that are in the same
+    /// windows: as records of span 0 at their last time, and for `last` and `sum` also as samples.
+    enum class Summary : uint8_t {
+        none,
+        last,  // the newest sample, which may be a staleness marker
+        ends,  // the count, and the first and last sample; the following kinds include these
+        extremes,
+        sum,
+        mean,
+        growth,  // what a counter has lost in resets
+    };
+    Summary summary = Summary::none;
+    size_t steps = 1;
+    int64_t anchor_ms = 0;  // each window also needs the samples in this interval before it
 
     /// Every window begins and ends where records of this span do.
     [[nodiscard]] bool fits(int64_t span_ms) const {

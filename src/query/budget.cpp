@@ -10,6 +10,13 @@ void MemoryPool::trim_if_due() {
     if (trim_ && bytes >= bytes_max_ / SHARE && untrimmed_bytes_.compare_exchange_strong(bytes, 0)) trim_();
 }
 
+bool MemoryPool::take_or_reclaim(uint64_t bytes) {
+    if (take(bytes)) return true;
+    if (!reclaim_) return false;
+    reclaim_();
+    return take(bytes);
+}
+
 uint64_t BudgetLimits::usable_memory_bytes() const {
     return std::min(memory_bytes_max == 0 ? UINT64_MAX : memory_bytes_max,
                     all_memory ? all_memory->bytes_max() : UINT64_MAX);
@@ -63,7 +70,7 @@ Status Budget::charge_memory(uint64_t bytes) {
                           bytes_max >> 20, own_limit ? "query.memory_bytes_max" : "query.all_memory_bytes_max");
     }
     if (limits_.admit_memory) TRY(limits_.admit_memory(*this, held + bytes));
-    if (all != nullptr && !all->take(bytes)) {
+    if (all != nullptr && !all->take_or_reclaim(bytes)) {
         return make_error(Code::try_again, "{} of {} MiB (query.all_memory_bytes_max). Retry shortly", POOL_EXHAUSTED,
                           all->bytes_max() >> 20);
     }

@@ -23,6 +23,10 @@ class MemoryPool {
     }
     /// Calls `trim` if much was given back since the last time. A query does so as it starts, when earlier results are freed.
     void trim_if_due();
+    /// `reclaim` gives back memory that is only borrowed, such as the result cache's. Set before the pool is shared.
+    void set_reclaim(std::function<void()> reclaim) { reclaim_ = std::move(reclaim); }
+    /// `take`, for which borrowed memory makes way.
+    [[nodiscard]] bool take_or_reclaim(uint64_t bytes);
     /// False: other queries hold too much; nothing was reserved.
     [[nodiscard]] bool take(uint64_t bytes) {
         if (used_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= bytes_max_) return true;
@@ -39,15 +43,17 @@ class MemoryPool {
   private:
     const uint64_t bytes_max_;
     const std::function<void()> trim_;
+    std::function<void()> reclaim_;
     std::atomic<uint64_t> used_{0};
     std::atomic<uint64_t> untrimmed_bytes_{0};
 };
 
 class Budget;
+class ResultCache;
 
 /// Limits of one query. 0 = no limit.
 struct BudgetLimits {
-    uint64_t samples_max = 50'000'000;       // samples, log lines or spans read
+    uint64_t samples_max = 0;                // samples, log lines or spans read
     uint64_t series_max = 1'000'000;         // series selected
     uint64_t memory_bytes_max = 2ULL << 30;  // estimate of what results and buffers hold
     int64_t wall_ms_max = 120'000;
@@ -56,6 +62,8 @@ struct BudgetLimits {
     bool is_background = false;              // a rule or an alarm, whose memory pool is separate from that of clients
     /// If set, it is called with the new total before each charge of memory, and may block.
     std::function<Status(const Budget& budget, uint64_t bytes)> admit_memory;
+    uint64_t cache_bytes_max = 128ULL << 20;
+    std::shared_ptr<ResultCache> cache;  // created from that at startup; null: results are not cached
 
     /// The smaller of `memory_bytes_max` and the size of the pool.
     [[nodiscard]] uint64_t usable_memory_bytes() const;
@@ -82,6 +90,7 @@ class Budget {
     [[nodiscard]] Status charge_log_lines(uint64_t count) { return charge_read(count, "log lines"); }
     [[nodiscard]] Status charge_spans(uint64_t count) { return charge_read(count, "spans"); }
     [[nodiscard]] Status charge_series(uint64_t count);
+    void release_series(uint64_t count) { series_.fetch_sub(count, std::memory_order_relaxed); }
     [[nodiscard]] Status charge_memory(uint64_t bytes);
     void release_memory(uint64_t bytes);
     /// For loops without charges: time and cancellation only.

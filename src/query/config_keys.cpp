@@ -18,6 +18,10 @@ Keys<BudgetLimits> query_keys() {
         bytes_key(
             "query.all_memory_bytes_max", {0, 1024 * GIB}, &BudgetLimits::all_memory_bytes_max,
             "Maximum estimated memory of all concurrent queries. 0 uses 40% of the memory of the machine or cgroup."),
+        bytes_key("query.cache_bytes_max", {0, 1024 * GIB}, &BudgetLimits::cache_bytes_max,
+                  "Size of the result cache, which counts toward query.all_memory_bytes_max. The default is capped at "
+                  "1/32 of "
+                  "the available memory. 0 disables the cache."),
         duration_key("query.wall_max", {0, DAY}, &BudgetLimits::wall_ms_max, "Query timeout. 0s disables it."),
     };
 }

@@ -2,7 +2,7 @@
 
 #include "base/result.h"
 #include "model/log_lines.h"
-#include "query/context.h"
+#include "query/change_source.h"
 
 #include <functional>
 #include <string_view>
@@ -31,10 +31,8 @@ struct LogVolume {
 }
 
 /// What query engines and APIs read logs from. Any thread.
-class LogSource {
+class LogSource : public ChangeSource {
   public:
-    virtual ~LogSource() = default;
-
     /// One call a line, until `visit` returns false. With an order, lines of all streams come by their time; equal times in
     /// the order in which they were received (newest first: in its reverse).
     using Visit = std::function<bool(const LogLine& line)>;

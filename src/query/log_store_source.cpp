@@ -54,4 +54,9 @@ Result<std::vector<LogVolume>> LogStoreSource::volumes(Context& context, const L
     return out;
 }
 
+Result<model::DataChanges> LogStoreSource::changes_since(Context& context, const model::Revision& known) const {
+    context.once(catch_up_);
+    return store_.changes_since(known);
+}
+
 }  // namespace belfry::query

@@ -22,6 +22,8 @@ class LogStoreSource final : public LogSource {
     [[nodiscard]] Status measure(Context& context, const LogScan& scan, const VisitExtent& visit) const override;
     [[nodiscard]] Result<std::vector<model::Labels>> streams(Context& context, const LogScan& scan) const override;
     [[nodiscard]] Result<std::vector<LogVolume>> volumes(Context& context, const LogScan& scan) const override;
+    [[nodiscard]] Result<model::DataChanges> changes_since(Context& context,
+                                                           const model::Revision& known) const override;
 
   private:
     const store::LogStore& store_;

@@ -5,7 +5,7 @@
 #include "model/matcher.h"
 #include "model/sample.h"
 #include "model/sample_record.h"
-#include "query/context.h"
+#include "query/change_source.h"
 
 #include <cstdint>
 #include <memory>
@@ -53,9 +53,8 @@ struct LabelQuery {
 };
 
 /// What query engines read metrics from. Any thread.
-class MetricSource {
+class MetricSource : public ChangeSource {
   public:
-    virtual ~MetricSource() = default;
     [[nodiscard]] virtual Result<std::unique_ptr<SeriesSet>> select(Context& context,
                                                                     const model::Matchers& matchers,
                                                                     model::TimeRange range) const = 0;

@@ -109,4 +109,8 @@ Result<std::vector<model::Labels>> MetricStoreSource::series(Context& context, c
     return found;
 }
 
+Result<model::DataChanges> MetricStoreSource::changes_since(Context&, const model::Revision& known) const {
+    return store_.changes_since(known);
+}
+
 }  // namespace belfry::query

@@ -27,6 +27,8 @@ class MetricStoreSource : public MetricSource {
                                                                 const LabelQuery& query) const override;
     [[nodiscard]] Result<std::vector<model::Labels>> series(Context& context, const LabelQuery& query) const override;
     [[nodiscard]] Result<std::vector<std::string>> tenants(Context& context, model::TimeRange range) const override;
+    [[nodiscard]] Result<model::DataChanges> changes_since(Context& context,
+                                                           const model::Revision& known) const override;
 
   private:
     const store::MetricStore& store_;  // outlives this

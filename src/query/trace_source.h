@@ -3,7 +3,7 @@
 #include "base/result.h"
 #include "model/span.h"
 #include "model/span_condition.h"
-#include "query/context.h"
+#include "query/change_source.h"
 
 #include <cstdint>
 #include <functional>
@@ -20,10 +20,8 @@ using model::SpanOperator;
 using model::TraceScan;
 
 /// What query engines and APIs read spans from. Any thread.
-class TraceSource {
+class TraceSource : public ChangeSource {
   public:
-    virtual ~TraceSource() = default;
-
     /// All spans of a trace, each once, by start time; none: an empty batch. What it holds is valid until `visit` returns.
     using Visit = std::function<void(const model::SpanBatch& trace)>;
     [[nodiscard]] virtual Status find(Context& context, const model::TraceId& id, const Visit& visit) const = 0;

@@ -147,4 +147,9 @@ Result<std::vector<TraceSource::Seen>> TraceStoreSource::values(
     return sorted(counter.counts(), context);
 }
 
+Result<model::DataChanges> TraceStoreSource::changes_since(Context& context, const model::Revision& known) const {
+    context.once(catch_up_);
+    return store_.changes_since(known);
+}
+
 }  // namespace belfry::query

@@ -34,6 +34,8 @@ class TraceStoreSource final : public TraceSource {
                                                  int64_t to_ns) const override;
     [[nodiscard]] Result<std::vector<Seen>> values(
         Context& context, AttributeScope scope, std::string_view key, int64_t from_ns, int64_t to_ns) const override;
+    [[nodiscard]] Result<model::DataChanges> changes_since(Context& context,
+                                                           const model::Revision& known) const override;
 
   private:
     const store::TraceStore& store_;

@@ -12,6 +12,10 @@ class ShardedLogs final : public query::LogSource, public logql::PartitionedSour
     /// `reader` outlives this.
     explicit ShardedLogs(const ShardReader& reader) : reader_(reader) {}
     [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
+    [[nodiscard]] Result<model::DataChanges> changes_since(query::Context& context,
+                                                           const model::Revision& known) const override {
+        return reader_.changes_since(context, ReadKind::log_changes, known);
+    }
 
     [[nodiscard]] Status scan(query::Context& context,
                               const model::LogScan& lines,

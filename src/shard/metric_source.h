@@ -36,6 +36,10 @@ class ShardedMetrics final : public query::MetricSource,
     ShardedMetrics(const ShardReader& reader, const store::MetricStore& local_store)
         : reader_(reader), local_store_(local_store) {}
     [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
+    [[nodiscard]] Result<model::DataChanges> changes_since(query::Context& context,
+                                                           const model::Revision& known) const override {
+        return reader_.changes_since(context, ReadKind::metric_changes, known);
+    }
 
     [[nodiscard]] Result<std::unique_ptr<query::SeriesSet>> select(query::Context& context,
                                                                    const model::Matchers& matchers,

@@ -50,9 +50,9 @@ void interleave_by_owner(std::vector<uint32_t>& shards, const ShardDirectory& di
 }
 
 const datapath::StoreComponent& store_of(ReadKind kind, datapath::DataPath& path) {
-    if (kind < ReadKind::lines) return path.metrics();
-    if (kind < ReadKind::trace) return path.logs();
-    if (kind < ReadKind::blob) return path.traces();
+    if (kind < ReadKind::lines || kind == ReadKind::metric_changes) return path.metrics();
+    if (kind < ReadKind::trace || kind == ReadKind::log_changes) return path.logs();
+    if (kind < ReadKind::blob || kind == ReadKind::trace_changes) return path.traces();
     return path.blobs();
 }
 
@@ -85,7 +85,7 @@ Status ReadServer::serve(const ReadExchange::Served& served) {
     WireReader in(served.request);
     ReadHeader header;
     TRY(in.read(header));
-    if (header.kind > ReadKind::trace_blobs)
+    if (header.kind > ReadKind::trace_changes)
         return make_error(Code::invalid, "its node's version does not support this read");
     std::optional<Ticket> ticket;
     if (is_aggregation(header.kind))
@@ -116,9 +116,10 @@ Status ReadServer::serve(const ReadExchange::Served& served) {
     };
     ItemWriter out(paged, context, header.kind);
     const ReadCall call{header.kind, in, *path, context, out, header.shard, clock_};
-    TRY(header.kind < ReadKind::lines   ? serve_metric_read(call)
-        : header.kind < ReadKind::trace ? serve_log_read(call)
-                                        : serve_trace_read(call));
+    TRY(header.kind < ReadKind::lines          ? serve_metric_read(call)
+        : header.kind < ReadKind::trace        ? serve_log_read(call)
+        : header.kind <= ReadKind::trace_blobs ? serve_trace_read(call)
+                                               : serve_changes(call));
     is_searching = false;
     return out.flush();
 }

@@ -24,7 +24,7 @@ inline constexpr uint32_t LOCAL_STORES = UINT32_MAX;
     return shard == LOCAL_STORES || shard == ADOPTED_SHARD;
 }
 
-/// Grouped by store. The numbers are part of the protocol between nodes.
+/// Grouped by store, except for the changes. The numbers are part of the protocol between nodes.
 enum class ReadKind : uint8_t {
     samples,
     label_names,
@@ -52,6 +52,9 @@ enum class ReadKind : uint8_t {
     trace_values,
     blob,
     trace_blobs,
+    metric_changes,
+    log_changes,
+    trace_changes,
 };
 
 /// What a shard has read so far.
@@ -105,6 +108,7 @@ struct ReadCall {
 [[nodiscard]] Status serve_label_pairs(const ReadCall& call);
 [[nodiscard]] Status serve_cardinality(const ReadCall& call);
 [[nodiscard]] Status serve_new_lines(const ReadCall& call);
+[[nodiscard]] Status serve_changes(const ReadCall& call);
 [[nodiscard]] Status serve_log_read(const ReadCall& call);
 [[nodiscard]] Status serve_trace_read(const ReadCall& call);
 
@@ -166,6 +170,11 @@ struct ShardReader {
     [[nodiscard]] Result<std::vector<T>> collect(query::Context& context,
                                                  ReadKind kind,
                                                  const std::string& arguments) const;
+
+    /// As `query::ChangeSource`, for one store of all shards.
+    [[nodiscard]] Result<model::DataChanges> changes_since(query::Context& context,
+                                                           ReadKind kind,
+                                                           const model::Revision& known) const;
 
     /// How long a query waits for a shard that has no owner.
     static constexpr int64_t OWNER_WAIT_MS = 2'000;

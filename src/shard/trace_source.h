@@ -13,6 +13,10 @@ class ShardedTraces final : public query::TraceSource, public traceql::Partition
     /// `reader` outlives this.
     explicit ShardedTraces(const ShardReader& reader) : reader_(reader) {}
     [[nodiscard]] bool is_pushdown_enabled() const override { return reader_.pushdown; }
+    [[nodiscard]] Result<model::DataChanges> changes_since(query::Context& context,
+                                                           const model::Revision& known) const override {
+        return reader_.changes_since(context, ReadKind::trace_changes, known);
+    }
 
     [[nodiscard]] Status find(query::Context& context, const model::TraceId& id, const Visit& visit) const override;
     [[nodiscard]] Status scan(query::Context& context,

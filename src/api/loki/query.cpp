@@ -5,6 +5,7 @@
 #include "api/query_context.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "query/logql/cached_series.h"
 #include "query/logql/parser.h"
 #include "query/logql/print.h"
 #include "query/logql/search.h"
@@ -107,7 +108,8 @@ Answer answer_series(const LokiParts& parts,
                      bool instant) {
     query::Context context = api::query_context(request, parts.limits, parts.clock);
     query::Workspace space(context, parts.workers);
-    logql::SeriesAnswer answer = TRY(logql::run(source, query, {grid, instant}, space));
+    logql::SeriesAnswer answer =
+        TRY(logql::run_cached(source, query, request.param("query").value_or(""), {grid, instant}, space));
     promql::QueryResult result;
     result.time_ms = grid.start_ms;
     result.kind = instant ? promql::QueryResult::Kind::vector : promql::QueryResult::Kind::matrix;

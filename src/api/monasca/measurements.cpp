@@ -31,6 +31,7 @@ Result<std::vector<Row>> read_rows(const query::SeriesSet& set,
         const auto first = static_cast<std::ptrdiff_t>(out.size());
         for (const size_t i : group.series) {
             TRY(set.read(i, {range.from_ms, end}, samples, budget));
+            TRY(budget.charge_memory(samples.size() * sizeof(Row)));
             for (size_t k = 0; k < samples.size(); k++) {
                 if (model::is_stale(samples.values[k])) continue;
                 if (!samples.histograms.empty() && samples.histograms[k] != nullptr) continue;

@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "base/rfc3339.h"
 #include "model/span_text.h"
+#include "query/traceql/cached_series.h"
 #include "query/traceql/parser.h"
 #include "query/traceql/series.h"
 #include "query/traceql/series_label.h"
@@ -156,7 +157,7 @@ Result<http::Response> answer_with(const TraceApiParts& parts,
     query::Context context = api::query_context(request, parts.limits, parts.clock);
     query::Workers alone(0);  // spans are read by one thread, and what is left to calculate is little
     query::Workspace space(context, alone);
-    const auto answer = TRY(traceql::run(parts.source, query, {windows, exemplars_max}, space));
+    const auto answer = TRY(traceql::run_cached(parts.source, query, text, {windows, exemplars_max}, space));
     JsonWriter json;
     json.begin_object().key("series").begin_array();
     for (size_t i = 0; i < answer.series.size(); ++i)

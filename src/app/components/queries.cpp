@@ -7,6 +7,7 @@
 #include "app/configuration/prometheus_file.h"
 #include "base/number.h"
 #include "model/external_labels.h"
+#include "query/result_cache.h"
 #include "shard/metric_source.h"
 
 #include <algorithm>
@@ -96,8 +97,12 @@ query::BudgetLimits QueryComponent::own_limits() const {
 }
 
 void QueryComponent::add_status(api::StatusFacts& out) const {
-    if (const auto& pool = shared_.config.query.all_memory)
-        out.memory.parts.push_back({.title = "running queries", .bytes = pool->used()});
+    const query::BudgetLimits& limits = shared_.config.query;
+    const uint64_t cached_bytes = limits.cache ? limits.cache->bytes() : 0;
+    if (const auto& pool = limits.all_memory)
+        out.memory.parts.push_back(
+            {.title = "running queries", .bytes = std::max(pool->used(), cached_bytes) - cached_bytes});
+    if (cached_bytes > 0) out.memory.parts.push_back({.title = "query result cache", .bytes = cached_bytes});
 }
 
 }  // namespace belfry::app

@@ -2,6 +2,8 @@
 
 #include "query/promql/exec.h"
 #include "query/promql/parser.h"
+#include "query/promql/print.h"
+#include "query/promql/reach.h"
 
 namespace belfry::promql {
 namespace {
@@ -132,8 +134,29 @@ Result<QueryResult> Engine::run_range(const Expr& expr,
                                       const QueryOptions& options,
                                       query::Context& context) const {
     const Grid grid = TRY(query::grid_of(range));
-    return run(source_, workers_, expr, text, {.grid = grid, .end_ms = range.end_ms, .step_ms = range.step_ms}, options,
-               context);
+    const auto run_steps = [&](const Grid& steps) {
+        return run(source_, workers_, expr, text, {.grid = steps, .end_ms = range.end_ms, .step_ms = range.step_ms},
+                   options, context);
+    };
+    if (context.result_cache() == nullptr) return run_steps(grid);
+    const ExprPtr resolved = clone(expr);
+    TRY(resolve_durations(*resolved, {.step_ms = range.step_ms, .range_ms = range.end_ms - grid.start_ms}, text));
+    const std::optional<query::Reach> reach = reach_of(*resolved, options.lookback_ms);
+    if (!reach) return run_steps(grid);
+    const auto evaluate = [&](const Grid& steps) -> Result<query::RangeResult> {
+        QueryResult part = TRY(run_steps(steps));
+        return query::RangeResult{std::move(part.series), std::move(part.warnings), std::move(part.infos)};
+    };
+    // Annotations have positions in the text, and callers may have edited the expression since they parsed it.
+    const std::string key =
+        fmt::format("PromQL {} {} {}\n{}", options.lookback_ms, options.default_step_ms, print(expr), text);
+    query::RangeResult found = TRY(query::evaluate_cached(context, {source_, key, grid, *reach, evaluate}));
+    return QueryResult{.kind = QueryResult::Kind::matrix,
+                       .time_ms = grid.start_ms,
+                       .series = std::move(found.series),
+                       .warnings = std::move(found.warnings),
+                       .infos = std::move(found.infos),
+                       .stats = query::stats_of(context)};
 }
 
 Result<QueryResult> Engine::run_instant(std::string_view text,

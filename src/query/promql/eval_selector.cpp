@@ -33,7 +33,22 @@ model::SelectHints hints_for(model::SelectHints::Use use,
     return {.use = use,
             .first_ms = reference.of(grid.start_ms),
             .step_ms = grid.count == 1 || reference.fixed ? 0 : grid.step_ms,
-            .window_ms = window_ms};
+            .window_ms = window_ms,
+            .steps = reference.fixed ? 1 : grid.count};
+}
+
+// Summaries pay off if each replaces many samples. Except for rates, a step then costs one visit to each in its window.
+// A limit on the samples that a query reads needs them counted, so it turns summaries off.
+bool is_worth_summarizing(const Exec& exec, const model::SelectHints& hints, Summary summary) {
+    constexpr int64_t STEP_MS_MIN = 240'000;
+    constexpr int64_t RANGE_MS_MIN = 2 * 3'600'000;
+    constexpr int64_t OVERLAP_MAX = 64;
+    constexpr size_t SUMMARIZED_STEPS_MAX = 50'000;  // bounds the records of a series, which are not charged
+    const int64_t range_ms = hints.window_ms + static_cast<int64_t>(hints.steps - 1) * hints.step_ms;
+    if (exec.budget().limits().samples_max != 0 || range_ms < RANGE_MS_MIN || hints.steps > SUMMARIZED_STEPS_MAX)
+        return false;
+    return hints.steps == 1 || (hints.step_ms >= STEP_MS_MIN &&
+                                (summary == Summary::growth || hints.window_ms / hints.step_ms <= OVERLAP_MAX));
 }
 
 // Marks every histogram of unknown history as a counter reset or as none.
@@ -222,13 +237,14 @@ class MatrixRows : public RangeRows {
                const Windows& windows,
                model::TimeRange read_range,
                bool mark,
-               bool by_records,
+               const model::SelectHints& hints,
                Span at)
         : RangeRows(windows),
           set_(std::move(set)),
           read_range_(read_range),
           mark_resets_(mark),
-          by_records_(by_records),
+          by_records_(hints.use == model::SelectHints::Use::window),
+          by_summaries_(hints.summary != Summary::none),
           at_(at) {
         heads_.reserve(set_->series().size());
         for (const query::SelectedSeries& series : set_->series())
@@ -256,8 +272,10 @@ class MatrixRows : public RangeRows {
     }
 
     [[nodiscard]] Result<bool> read_records(size_t row, Reader& reader) const override {
-        if (!by_records_) return false;
-        return set_->read_records(row, read_range_, reader.records, reader.budget);
+        if (!by_records_ && !by_summaries_) return false;
+        if (!TRY(set_->read_records(row, read_range_, reader.records, reader.budget))) return false;
+        return by_records_ ||
+               std::ranges::none_of(reader.records, [](const auto& record) { return record.span_ms > 0; });
     }
 
   private:
@@ -308,6 +326,7 @@ class MatrixRows : public RangeRows {
     model::TimeRange read_range_;
     bool mark_resets_;
     bool by_records_;
+    bool by_summaries_;
     Span at_;
 };
 
@@ -320,13 +339,15 @@ Result<RowsPtr> eval_selector(Exec& exec, const VectorSelector& node, const Grid
     const auto [from, to] = reference_span(reference, grid);
     const bool newest = !smoothed && !exec.observe_resets() && shows != SelectorShows::start_time;
     const auto use = newest ? model::SelectHints::Use::newest : model::SelectHints::Use::samples;
-    auto set = TRY(exec.select(node.matchers, from - lookback_ms + 1, to + (smoothed ? lookback_ms : 0),
-                               hints_for(use, reference, grid, lookback_ms)));
+    model::SelectHints hints = hints_for(use, reference, grid, lookback_ms);
+    if (newest && is_worth_summarizing(exec, hints, Summary::last)) hints.summary = Summary::last;
+    auto set = TRY(exec.select(node.matchers, from - lookback_ms + 1, to + (smoothed ? lookback_ms : 0), hints));
     return RowsPtr(std::make_unique<SelectorRows>(std::move(set), grid, reference, lookback_ms,
                                                   Reading{shows, smoothed, exec.observe_resets(), node.at}));
 }
 
-Result<RangeRowsPtr> eval_matrix_selector(Exec& exec, const MatrixSelector& node, const Grid& grid, bool by_records) {
+Result<RangeRowsPtr> eval_matrix_selector(
+    Exec& exec, const MatrixSelector& node, const Grid& grid, bool by_records, Summary summary) {
     const Windows windows{.grid = grid,
                           .reference = reference_time(node.selector->at_time, node.selector->offset),
                           .range_ms = node.range_ms,
@@ -341,10 +362,13 @@ Result<RangeRowsPtr> eval_matrix_selector(Exec& exec, const MatrixSelector& node
     if (windows.edges == RangeEdges::smoothed) to += windows.lookback_ms;
     by_records = by_records && windows.edges == RangeEdges::plain && !exec.observe_resets();
     const auto use = by_records ? model::SelectHints::Use::window : model::SelectHints::Use::samples;
-    auto set =
-        TRY(exec.select(node.selector->matchers, from, to, hints_for(use, windows.reference, grid, node.range_ms)));
+    model::SelectHints hints = hints_for(use, windows.reference, grid, node.range_ms);
+    if (windows.edges != RangeEdges::smoothed && !exec.observe_resets() && is_worth_summarizing(exec, hints, summary))
+        hints.summary = summary;
+    if (windows.edges == RangeEdges::anchored) hints.anchor_ms = windows.lookback_ms;
+    auto set = TRY(exec.select(node.selector->matchers, from, to, hints));
     return RangeRowsPtr(std::make_unique<MatrixRows>(std::move(set), windows, model::TimeRange{from, to + 1},
-                                                     exec.observe_resets(), by_records, node.at));
+                                                     exec.observe_resets(), hints, node.at));
 }
 
 }  // namespace belfry::promql

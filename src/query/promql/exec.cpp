@@ -77,12 +77,13 @@ Result<std::unique_ptr<Table>> Exec::table(const Expr& expr, const Grid& grid) {
     return materialise(*this, TRY(vector(expr, grid)));
 }
 
-Result<RangeRowsPtr> Exec::range(const Expr& expr, const Grid& grid, bool by_records) {
+Result<RangeRowsPtr> Exec::range(const Expr& expr, const Grid& grid, bool by_records, Summary summary) {
     switch (expr.kind) {
-        case ExprKind::paren: return range(*as<Paren>(expr).expr, grid, by_records);
+        case ExprKind::paren: return range(*as<Paren>(expr).expr, grid, by_records, summary);
         // A window with @ is the same at every step by itself.
-        case ExprKind::step_invariant: return range(*as<StepInvariant>(expr).expr, grid, by_records);
-        case ExprKind::matrix_selector: return eval_matrix_selector(*this, as<MatrixSelector>(expr), grid, by_records);
+        case ExprKind::step_invariant: return range(*as<StepInvariant>(expr).expr, grid, by_records, summary);
+        case ExprKind::matrix_selector:
+            return eval_matrix_selector(*this, as<MatrixSelector>(expr), grid, by_records, summary);
         case ExprKind::subquery: return eval_subquery(*this, as<Subquery>(expr), grid);
         default: break;
     }

@@ -33,6 +33,7 @@ using query::Rows;
 using query::RowsPtr;
 using query::Table;
 using query::Windows;
+using Summary = model::SelectHints::Summary;
 
 /// The most times a subquery evaluates its expression at (a column of 40 MB).
 inline constexpr size_t SUBQUERY_STEPS_MAX = 5'000'000;
@@ -56,7 +57,10 @@ class Exec : public query::Workspace {
     [[nodiscard]] Result<RowsPtr> vector(const Expr& expr, const Grid& grid);
     /// `vector`, in memory, without empty rows.
     [[nodiscard]] Result<std::unique_ptr<Table>> table(const Expr& expr, const Grid& grid);
-    [[nodiscard]] Result<RangeRowsPtr> range(const Expr& expr, const Grid& grid, bool by_records = false);
+    [[nodiscard]] Result<RangeRowsPtr> range(const Expr& expr,
+                                             const Grid& grid,
+                                             bool by_records = false,
+                                             Summary summary = Summary::none);
     /// The value of a string literal (checked by the parser to be one).
     [[nodiscard]] static const std::string& string(const Expr& expr);
 
@@ -104,10 +108,8 @@ enum class SelectorShows { value, time, start_time, presence };
                                             const VectorSelector& node,
                                             const Grid& grid,
                                             SelectorShows shows);
-[[nodiscard]] Result<RangeRowsPtr> eval_matrix_selector(Exec& exec,
-                                                        const MatrixSelector& node,
-                                                        const Grid& grid,
-                                                        bool by_records);
+[[nodiscard]] Result<RangeRowsPtr> eval_matrix_selector(
+    Exec& exec, const MatrixSelector& node, const Grid& grid, bool by_records, Summary summary = Summary::none);
 [[nodiscard]] Result<RangeRowsPtr> eval_subquery(Exec& exec, const Subquery& node, const Grid& grid);
 [[nodiscard]] Result<RowsPtr> eval_aggregate(Exec& exec, const Aggregate& node, const Grid& grid);
 [[nodiscard]] Result<RowsPtr> eval_binary(Exec& exec, const Binary& node, const Grid& grid);

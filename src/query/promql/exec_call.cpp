@@ -5,7 +5,7 @@ namespace belfry::promql {
 namespace {
 
 Result<RowsPtr> call_range(Exec& exec, const Call& node, const Binding& binding, const Grid& grid) {
-    const RecordKernel records = record_kernel(binding.id);
+    const SummaryKernel records = summary_kernel(binding.id);
     RangeRowsPtr windows;
     std::vector<std::vector<double>> params;
     Span at;
@@ -17,10 +17,10 @@ Result<RowsPtr> call_range(Exec& exec, const Call& node, const Binding& binding,
             continue;
         }
         at = arg->at;
-        windows = TRY(exec.range(*arg, grid, records != nullptr));
+        windows = TRY(exec.range(*arg, grid, record_kernel(binding.id) != nullptr, records.needs));
     }
     if (node.function->id == FunctionId::double_exponential_smoothing) TRY(check_smoothing_factors(params));
-    return query::over_windows({.run = binding.range, .run_on_records = records, .keeps_name = binding.keeps_name},
+    return query::over_windows({.run = binding.range, .run_on_records = records.run, .keeps_name = binding.keeps_name},
                                std::move(windows), std::move(params), at);
 }
 

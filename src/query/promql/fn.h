@@ -13,6 +13,12 @@ using ScalarFunction = Result<std::vector<double>> (*)(Exec& exec, const Call& n
 
 /// Null when the function cannot be answered from records.
 [[nodiscard]] RecordKernel record_kernel(FunctionId id);
+/// How a function is answered from summaries of samples. Those of `record_kernel` also accept downsampled records.
+struct SummaryKernel {
+    RecordKernel run = nullptr;
+    Summary needs = Summary::none;
+};
+[[nodiscard]] SummaryKernel summary_kernel(FunctionId id);
 /// Says that an answer is coarser than asked for.
 void note_resolution(Annotations& annotations, int64_t span_ms, model::LabelsView labels, Span at);
 

@@ -115,21 +115,51 @@ void last_over_time(const RangeCall& call, Records records, Cells out) {
     slide_records(call, records, [&](size_t i, const RecordWindow& w) { out.values[i] = w.records.back().last; });
 }
 
-// Resets inside records are in `lost`, those between two records show in their ends.
+void ts_of_first_over_time(const RangeCall& call, Records records, Cells out) {
+    slide_records(call, records, [&](size_t i, const RecordWindow& w) {
+        out.values[i] = static_cast<double>(w.records.front().first_ms) / 1000;
+    });
+}
+
+void ts_of_last_over_time(const RangeCall& call, Records records, Cells out) {
+    slide_records(call, records, [&](size_t i, const RecordWindow& w) {
+        out.values[i] = static_cast<double>(w.records.back().last_ms) / 1000;
+    });
+}
+
+// Resets inside records are in `lost`, those between two records show in their ends. A step visits only the records with
+// resets, so long sliding windows stay cheap.
 template <RateKind KIND>
 void rate(const RangeCall& call, Records records, Cells out) {
+    const auto falls_at = [&](size_t k) { return k > 0 && records[k].first < records[k - 1].last; };
+    std::vector<double>& samples_before = call.reader.work;
+    std::vector<size_t>& resets = call.reader.indexes;
+    samples_before.assign(1, 0);
+    resets.clear();
+    for (size_t k = 0; k < records.size(); k++) {
+        samples_before.push_back(samples_before.back() + records[k].count);
+        if (KIND != RateKind::delta && (records[k].lost != 0 || falls_at(k))) resets.push_back(k);
+    }
+    const bool is_anchored = call.windows.edges == RangeEdges::anchored;
     slide_records(call, records, [&](size_t i, const RecordWindow& w) {
+        const auto from = static_cast<size_t>(w.records.data() - records.data());
+        const size_t to = from + w.records.size();
         const model::SampleRecord& first = w.records.front();
         const model::SampleRecord& last = w.records.back();
-        const double count = count_of(w.records);
-        if (count < 2) return;
-        double growth = last.last - first.first;
-        if (KIND != RateKind::delta) {
-            for (size_t k = 0; k < w.records.size(); k++) {
-                growth += w.records[k].lost;
-                if (k > 0 && w.records[k].first < w.records[k - 1].last) growth += w.records[k - 1].last;
-            }
+        const bool has_anchor =
+            is_anchored && from > 0 && records[from - 1].last_ms > w.start_ms - call.windows.lookback_ms;
+        double growth = last.last - (has_anchor ? records[from - 1].last : first.first);
+        for (auto k = std::ranges::lower_bound(resets, from); k != resets.end() && *k < to; ++k) {
+            growth += records[*k].lost;
+            if ((*k > from || has_anchor) && falls_at(*k)) growth += records[*k - 1].last;
         }
+        if (is_anchored) {
+            out.values[i] =
+                KIND == RateKind::rate ? growth / (static_cast<double>(call.windows.range_ms) / 1000) : growth;
+            return;
+        }
+        const double count = samples_before[to] - samples_before[from];
+        if (count < 2) return;
         const double per = KIND == RateKind::rate ? 1 : w.share;
         out.values[i] = growth * per *
                         rate_stretch(KIND, w.start_ms, w.end_ms,
@@ -146,21 +176,29 @@ void note_resolution(Annotations& annotations, int64_t span_ms, model::LabelsVie
                      at);
 }
 
-RecordKernel record_kernel(FunctionId id) {
+SummaryKernel summary_kernel(FunctionId id) {
     switch (id) {
-        case FunctionId::sum_over_time: return sum_over_time;
-        case FunctionId::avg_over_time: return avg_over_time;
-        case FunctionId::count_over_time: return count_over_time;
-        case FunctionId::present_over_time: return present_over_time;
-        case FunctionId::min_over_time: return min_over_time;
-        case FunctionId::max_over_time: return max_over_time;
-        case FunctionId::first_over_time: return first_over_time;
-        case FunctionId::last_over_time: return last_over_time;
-        case FunctionId::rate: return rate<RateKind::rate>;
-        case FunctionId::increase: return rate<RateKind::increase>;
-        case FunctionId::delta: return rate<RateKind::delta>;
-        default: return nullptr;
+        case FunctionId::sum_over_time: return {sum_over_time, Summary::sum};
+        case FunctionId::avg_over_time: return {avg_over_time, Summary::mean};
+        case FunctionId::count_over_time: return {count_over_time, Summary::ends};
+        case FunctionId::present_over_time: return {present_over_time, Summary::ends};
+        case FunctionId::min_over_time: return {min_over_time, Summary::extremes};
+        case FunctionId::max_over_time: return {max_over_time, Summary::extremes};
+        case FunctionId::first_over_time: return {first_over_time, Summary::ends};
+        case FunctionId::last_over_time: return {last_over_time, Summary::ends};
+        case FunctionId::ts_of_first_over_time: return {ts_of_first_over_time, Summary::ends};
+        case FunctionId::ts_of_last_over_time: return {ts_of_last_over_time, Summary::ends};
+        case FunctionId::rate: return {rate<RateKind::rate>, Summary::growth};
+        case FunctionId::increase: return {rate<RateKind::increase>, Summary::growth};
+        case FunctionId::delta: return {rate<RateKind::delta>, Summary::ends};
+        default: return {};
     }
+}
+
+RecordKernel record_kernel(FunctionId id) {
+    // A widened window would give a time outside the range.
+    const bool returns_time = id == FunctionId::ts_of_first_over_time || id == FunctionId::ts_of_last_over_time;
+    return returns_time ? nullptr : summary_kernel(id).run;
 }
 
 }  // namespace belfry::promql

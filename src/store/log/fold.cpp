@@ -326,6 +326,7 @@ Status LogStoreImpl::erase(std::string_view tenant,
         std::erase_if(next.manifest.erasures, [&](const LogErasure& one) { return one.offset == offset; });
         next.manifest.erasures.push_back(std::move(erasure));
         TRY(shelf_.publish(std::move(next)));
+        shelf_.changes().record(INT64_MIN, INT64_MAX);
         shelf_.crash_point("erase.published");
     }
     const std::lock_guard write_lock(write_mutex_);

@@ -41,11 +41,20 @@ HeadLoad LogStoreImpl::load_of(const LogEpoch& head) const {
 
 // ---------------------------------------------------------------- writing and reading
 
+model::DataChanges LogStoreImpl::changes_since(const model::Revision& known) const {
+    shelf_.changes().record_expiry(retentions_of(options_.config.retention_rules), kept_now_ms());
+    return shelf_.changes().since(known);
+}
+
 Status LogStoreImpl::apply(std::shared_ptr<const model::LogLines> lines, uint64_t offset) {
     if (offset < applied_offset()) return {};
     const auto lock = TRY(begin_write());
     const uint64_t count = lines->lines.size();
-    if (count > 0) live_->add(lines, blocks_);
+    if (count > 0) {
+        live_->add(lines, blocks_);
+        const auto times = std::ranges::minmax_element(lines->lines, {}, &model::LogLines::Line::time_ns);
+        shelf_.changes().record(times.min->time_ns / MS_NS, times.max->time_ns / MS_NS);
+    }
     applied_lines_.fetch_add(count, std::memory_order_relaxed);
     log_stats::lines_applied.add(count);
     set_applied(offset);

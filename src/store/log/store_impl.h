@@ -21,6 +21,7 @@ class LogStoreImpl final : public Lifecycle<LogStore, LogView, LogEpoch> {
   public:
     LogStoreImpl(FileSystem& files, Clock& clock, Options options);
 
+    model::DataChanges changes_since(const model::Revision& known) const override;
     Status apply(std::shared_ptr<const model::LogLines> lines, uint64_t offset) override;
     Status erase(std::string_view tenant,
                  const model::LogScan& scan,

@@ -34,9 +34,6 @@ int64_t window_of(std::span<const int64_t> times) {
     return best;
 }
 
-/// A chunk is encoded in pieces of about PIECE_SAMPLES, so that a query for its end need not decode all of it. Three pieces of
-/// 480 cost 1.5 % more bytes than one chunk of 1,440.
-constexpr size_t PIECE_SAMPLES = 512;
 struct Pieces {
     size_t samples;
     size_t count;
@@ -102,6 +99,7 @@ Status ChunkWriter::add_chunk(uint32_t id, bool late, const model::SampleColumns
         put_varint(record_, piece_ends_[p] - (p == 0 ? 0 : piece_ends_[p - 1]));
     record_.append(scratch_);
     TRY(slab_.add(id, record_));
+    totals_.sample_bytes += record_.size();
     totals_.samples += times.size();
     totals_.chunks++;
     totals_.min_ms = std::min(totals_.min_ms, times.front());

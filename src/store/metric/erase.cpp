@@ -41,6 +41,7 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
     next.manifest.drop_spent_tombstones();
     shelf_.crash_point("erase.sealed");
     TRY(shelf_.publish(std::move(next)));
+    shelf_.changes().record(INT64_MIN, INT64_MAX);
     flush_lock.unlock();
     shelf_.crash_point("erase.published");
     if (!whole_series) return {};

@@ -12,7 +12,7 @@ namespace belfry::store {
 //
 //   seal-<seq>.mdb    slab tcol meta head mdat exm   the samples of the head by slot; the series that are new or were logged again
 //   series-<seq>.mdb  meta head mdat                 all series of the head at the time of a fold
-//   part-<day>-<seq>.mdb, late-<day>-<seq>.mdb     slab tcol meta ser sym post exm
+//   part-<day>-<seq>.mdb, late-<day>-<seq>.mdb     slab tcol meta ser sym post exm summ
 //   records-<day>-<seq>.mdb                        the same, of chunks of kind 2; its meta says the resolution
 //
 //   slab   by id   local id (part) or slot (seal) -> one record a chunk, in order of time:
@@ -35,6 +35,7 @@ namespace belfry::store {
 //   mdat   dense   sized tenant | sized name | u8 type | sized unit | sized help
 //   exm    by id   local id (part) or slot (seal) -> exemplars, ascending in time:
 //                    count | count x (zigzag time delta | value (codec/plain_value.h) | sized labels); files from before it lack the table
+//   summ   by id   local id -> its summary (summary.h); the table and each summary are optional
 //   meta   key "meta" -> u32 crc32c | version | fields; see part_meta.cpp
 inline constexpr uint32_t FORMAT_VERSION = 1;
 
@@ -45,10 +46,10 @@ inline constexpr uint8_t CHUNK_KIND_MASK = 15;
 inline constexpr uint8_t CHUNK_LATE = 128;
 
 enum SealTable : size_t { SLAB = 0, TCOL = 1, META = 2, HEAD = 3, MDAT = 4, SEAL_EXM = 5 };
-enum PartTable : size_t { SER = 3, SYM = 4, POST = 5, PART_EXM = 6 };
+enum PartTable : size_t { SER = 3, SYM = 4, POST = 5, PART_EXM = 6, SUMM = 7 };
 
 inline const std::vector<std::string> SEAL_TABLES = {"slab", "tcol", "meta", "head", "mdat", "exm"};
-inline const std::vector<std::string> PART_TABLES = {"slab", "tcol", "meta", "ser", "sym", "post", "exm"};
+inline const std::vector<std::string> PART_TABLES = {"slab", "tcol", "meta", "ser", "sym", "post", "exm", "summ"};
 
 inline constexpr size_t SYMBOLS_PER_RECORD = 16;
 

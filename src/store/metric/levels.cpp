@@ -138,7 +138,7 @@ Result<bool> StoreSelection::read_records(size_t i,
                                           model::SampleRecords& out,
                                           ReadCounts& counts) const {
     out.clear();
-    if (!has_records(i)) return false;
+    if (!has_records(i)) return read_summaries(i, range, out, counts);
     range = kept(i, range);
     if (range.from_ms >= range.to_ms) return true;
     const std::span<const HiddenRange> erased = erased_of(i);

@@ -46,7 +46,7 @@ class MetricSelection {
     /// Before the first read: what the samples are wanted for. Without hints `read` gives what was received where it still is.
     virtual void set_hints(const model::SelectHints& hints) = 0;
     /// Replaces `out` by records of `series()[i]` that overlap `range`, none of them empty, with what was received as records of
-    /// span 0. False: there are none in files, or histograms among them; `read` has it all.
+    /// span 0, summarized if the hints allow it. False: there are none in files, or histograms among them; `read` has it all.
     [[nodiscard]] virtual Result<bool> read_records(size_t i,
                                                     model::TimeRange range,
                                                     model::SampleRecords& out,

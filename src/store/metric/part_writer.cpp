@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "store/metric/posting_list.h"
+#include "store/metric/summary.h"
 
 namespace belfry::store {
 namespace {
@@ -51,7 +52,8 @@ class SymbolWriter {
 PartWriter::PartWriter(kv::Builder builder)
     : builder_(std::move(builder)),
       chunks_(std::make_unique<ChunkWriter>(builder_)),
-      exemplars_(std::make_unique<ExemplarWriter>(builder_, PART_EXM)) {}
+      exemplars_(std::make_unique<ExemplarWriter>(builder_, PART_EXM)),
+      summaries_(builder_, SUMM, BlockWriter::Kind::by_id, 2, 256) {}
 
 Result<std::unique_ptr<PartWriter>> PartWriter::create(const std::string& path) {
     auto builder = TRY(kv::Builder::create(path, PART_TABLES));
@@ -62,7 +64,9 @@ Status PartWriter::add(model::LabelsView labels,
                        const model::SampleColumns& samples,
                        std::span<const model::Exemplar> exemplars) {
     const auto id = narrow<uint32_t>(series_.size());
+    const uint64_t bytes_before = totals().sample_bytes;
     TRY(chunks_->add(id, false, samples));
+    TRY(add_summary(id, samples, totals().sample_bytes - bytes_before));
     if (!exemplars.empty()) TRY(exemplars_->add(id, exemplars));
     add_series(labels);
     return {};
@@ -72,6 +76,16 @@ Status PartWriter::add(model::LabelsView labels, std::span<const model::SampleRe
     TRY(chunks_->add_records(narrow<uint32_t>(series_.size()), records));
     add_series(labels);
     return {};
+}
+
+Status PartWriter::add_summary(uint32_t id, const model::SampleColumns& samples, uint64_t sample_bytes) {
+    constexpr uint64_t SIZE_RATIO = 11;  // with its time columns and block entry, a summary adds about a tenth at most
+    const std::optional<EncodedSummary> summary = encode_series_summary(samples, sample_bytes / SIZE_RATIO);
+    if (!summary) return {};
+    std::string record;
+    put_varint(record, TRY(chunks_->column_of(summary->firsts_ms)));
+    put_varint(record, TRY(chunks_->column_of(summary->lasts_ms)));
+    return summaries_.add(id, record + summary->bytes);
 }
 
 void PartWriter::add_series(model::LabelsView labels) {
@@ -171,6 +185,7 @@ Status PartWriter::write_series(const PartMeta& meta) {
 Result<uint64_t> PartWriter::finish(PartMeta& meta) {
     TRY(chunks_->finish());
     TRY(exemplars_->finish());
+    TRY(summaries_.finish());
     meta.min_ms = totals().min_ms;
     meta.max_ms = totals().max_ms;
     meta.samples = totals().samples;

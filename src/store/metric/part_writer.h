@@ -40,6 +40,7 @@ class PartWriter {
         uint32_t schema = 0;
         size_t values_begin = 0;  // in values_
     };
+    [[nodiscard]] Status add_summary(uint32_t id, const model::SampleColumns& samples, uint64_t sample_bytes);
     void add_series(model::LabelsView labels);
     [[nodiscard]] Status write_symbols(PartMeta& meta);
     [[nodiscard]] Status write_series(const PartMeta& meta);
@@ -47,6 +48,7 @@ class PartWriter {
     kv::Builder builder_;
     std::unique_ptr<ChunkWriter> chunks_;
     std::unique_ptr<ExemplarWriter> exemplars_;
+    BlockWriter summaries_;
     std::unordered_map<std::string, Name> names_;
     std::map<std::vector<uint32_t>, uint32_t> schemas_;
     std::vector<Series> series_;

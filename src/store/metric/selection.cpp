@@ -180,7 +180,17 @@ Status StoreSelection::read_file(size_t number,
         overlay(out, newer);
     }
     give_back(number, std::move(reader));
-    return done;
+    TRY(std::move(done));
+    return check_memory(out);
+}
+
+Status StoreSelection::check_memory(const model::SampleColumns& samples) const {
+    constexpr uint64_t UNCHECKED_BYTES = 1 << 20;
+    uint64_t bytes = samples.times_ms.capacity() * sizeof(model::Sample);
+    const auto newest = std::find_if(samples.histograms.rbegin(), samples.histograms.rend(),
+                                     [](const auto& one) { return one != nullptr; });
+    if (newest != samples.histograms.rend()) bytes += samples.size() * (*newest)->memory_bytes();
+    return bytes < UNCHECKED_BYTES ? Status() : HeldMemory(context_).grow_to(bytes);
 }
 
 std::unique_ptr<ChunkReader> StoreSelection::take_reader(size_t number) const {
@@ -243,6 +253,8 @@ Status StoreSelection::read(size_t i, model::TimeRange range, model::SampleColum
     if (range.from_ms >= range.to_ms) return {};
     const std::span<const HiddenRange> erased = erased_of(i);
     if (has_records(i)) return read_with_records(i, range, out, counts);
+    if (segments_ && (hints_.summary == SummaryKind::last || hints_.summary == SummaryKind::sum))
+        return read_reduced(i, range, out, counts);
     for (uint32_t r = refs_begin_[i]; r < refs_begin_[i + 1]; r++) {
         const PartRef& ref = refs_[r];
         const PartMeta& meta = view_->parts[ref.part]->meta;
@@ -266,6 +278,15 @@ Status StoreSelection::read_newer(size_t i,
         if (meta.min_ms >= range.to_ms || meta.max_ms < range.from_ms) continue;
         TRY(read_file(view_->parts.size() + s, slot, erased, range, out, counts));
     }
+    return read_head(i, range, out, counts);
+}
+
+Status StoreSelection::read_head(size_t i,
+                                 model::TimeRange range,
+                                 model::SampleColumns& out,
+                                 ReadCounts& counts) const {
+    const Slot slot = slots_[i];
+    if (slot == NO_SLOT) return {};
     model::SampleColumns layer;
     model::SampleColumns newer;
     for (size_t e = 0; e < view_->epochs.size(); e++) {

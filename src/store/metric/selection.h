@@ -26,7 +26,7 @@ class StoreSelection final : public MetricSelection {
                        bool with_value,
                        model::SampleColumns& out,
                        ReadCounts& counts) const override;
-    void set_hints(const model::SelectHints& hints) override { hints_ = hints; }
+    void set_hints(const model::SelectHints& hints) override;
     Result<bool> read_records(size_t i,
                               model::TimeRange range,
                               model::SampleRecords& out,
@@ -80,6 +80,41 @@ class StoreSelection final : public MetricSelection {
         if (!kept_from_.empty()) range.from_ms = std::max(range.from_ms, kept_from_[i]);
         return range;
     }
+    [[nodiscard]] Status read_head(size_t i,
+                                   model::TimeRange range,
+                                   model::SampleColumns& out,
+                                   ReadCounts& counts) const;
+    /// Fails if the samples of one series do not fit in the query's memory.
+    [[nodiscard]] Status check_memory(const model::SampleColumns& samples) const;
+
+    // selection_summaries.cpp
+    /// A series in one file.
+    struct Layer {
+        size_t file = 0;
+        uint32_t id = 0;
+        model::TimeRange extent;
+        bool is_unordered = false;
+        bool needs_samples = false;  // it cannot be summarized on its own
+    };
+    /// In the order of time.
+    [[nodiscard]] Result<std::vector<Layer>> layers_of(size_t i,
+                                                       model::TimeRange range,
+                                                       const model::SampleColumns& head) const;
+    /// Reads the head and the layers that need their samples, and returns the other layers.
+    [[nodiscard]] Result<std::vector<Layer>> read_overlapping(size_t i,
+                                                              model::TimeRange range,
+                                                              model::SampleColumns& out,
+                                                              ReadCounts& counts) const;
+    [[nodiscard]] Result<bool> read_summaries(size_t i,
+                                              model::TimeRange range,
+                                              model::SampleRecords& out,
+                                              ReadCounts& counts) const;
+    /// Fewer samples with the same last sample, or the same total of histograms, in each segment.
+    [[nodiscard]] Status read_reduced(size_t i,
+                                      model::TimeRange range,
+                                      model::SampleColumns& out,
+                                      ReadCounts& counts) const;
+
     // levels.cpp
     /// The files of one span that hold a series.
     struct Levels {
@@ -118,6 +153,13 @@ class StoreSelection final : public MetricSelection {
     uint32_t add(const Hash128& hash, model::LabelsView labels, Slot slot);
     [[nodiscard]] std::unique_ptr<ChunkReader> take_reader(size_t file) const;
     void give_back(size_t file, std::unique_ptr<ChunkReader> reader) const;
+    template <typename Use>
+    [[nodiscard]] auto with_reader(size_t number, const Use& use) const {
+        std::unique_ptr<ChunkReader> reader = take_reader(number);
+        auto result = use(*reader);
+        give_back(number, std::move(reader));
+        return result;
+    }
 
     const std::shared_ptr<const MetricView> view_;
     mutable ColumnCache columns_;
@@ -136,6 +178,7 @@ class StoreSelection final : public MetricSelection {
     bool use_hashes_ = false;
     std::vector<model::TimeRange> span_of_part_;  // its days, by place in view_->parts; empty: there are no records
     model::SelectHints hints_;
+    std::optional<Segments> segments_;      // none: no summaries are read
     std::vector<HiddenRange> erased_;       // by series
     std::vector<uint32_t> erased_begin_;    // empty: nothing is erased
     std::vector<int64_t> kept_from_;        // by series; empty: no rules

@@ -30,6 +30,11 @@ MetricStoreImpl::MetricStoreImpl(FileSystem& files, Clock& clock, Options option
       last_keep_ms_(clock.monotonic_ms()),
       last_apply_ms_(clock.monotonic_ms()) {}
 
+model::DataChanges MetricStoreImpl::changes_since(const model::Revision& known) const {
+    shelf_.changes().record_expiry(retentions_of(options_.config.retention_rules), kept_now_ms());
+    return shelf_.changes().since(known);
+}
+
 Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
     if (!batch.deletions.empty()) TRY(erase(batch).context("delete series"));
@@ -61,6 +66,8 @@ Status MetricStoreImpl::apply(const model::MetricBatch& batch, uint64_t offset) 
         }
     }
     const HeadEpoch::Applied done = live_->apply(batch, index_);
+    if (!batch.times_ms.empty())
+        shelf_.changes().record(std::ranges::min(batch.times_ms), std::ranges::max(batch.times_ms));
     applied_samples_.fetch_add(done.samples, std::memory_order_relaxed);
     out_of_order_samples_.fetch_add(done.out_of_order, std::memory_order_relaxed);
     dropped_samples_.fetch_add(done.unknown, std::memory_order_relaxed);

@@ -47,6 +47,7 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
     MetricStoreImpl(FileSystem& files, Clock& clock, Options options);
     [[nodiscard]] Status recover_with_series();
 
+    model::DataChanges changes_since(const model::Revision& known) const override;
     Status apply(const model::MetricBatch& batch, uint64_t offset) override;
     void head_labels(std::span<const model::HeadId> ids,
                      const std::function<void(size_t place, std::string_view canonical)>& visit) const override;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/kv/verify.h"
+#include "store/shelf/change_tracker.h"
 #include "store/shelf/folder.h"
 #include "store/shelf/retention.h"
 #include "store/shelf/stats.h"
@@ -44,6 +45,9 @@ class Shelf : public Folder {
     /// All records below are in files.
     [[nodiscard]] uint64_t covered_offset() const { return covered_offset_.load(std::memory_order_acquire); }
 
+    /// Any thread. Published views are recorded here; the store records its writes and deletions.
+    [[nodiscard]] ChangeTracker& changes() const { return changes_; }
+
     /// For a view whose manifest is that of the one before.
     void swap(View next);
     /// After an error readers keep the view before. On disk is its manifest or the new one, whole: both name only files that
@@ -74,6 +78,7 @@ class Shelf : public Folder {
     ShelfStats& stats_;
     const kv::CheckValues check_values_;
     std::set<std::string> orphans_;
+    mutable ChangeTracker changes_;
     std::atomic<uint64_t> covered_offset_{0};
     std::atomic<uint64_t> files_past_retention_{0};
     std::atomic<uint64_t> bytes_past_size_{0};
@@ -134,7 +139,9 @@ Status Shelf<View>::publish(View next) {
     INVARIANT(files.empty() || files.back().seq < next.manifest.next_seq, "sequence numbers are never used again");
     INVARIANT(next.manifest.covered_offset >= covered_offset(), "the WAL may be trimmed up to the covered offset");
     TRY(write_manifest(next.manifest.encode()));
+    const std::shared_ptr<const View> before = view();
     swap(std::move(next));
+    changes_.record_replacement(before->manifest, view()->manifest);
     remove(std::exchange(orphans_, {}));
     return {};
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "model/data_changes.h"
 #include "store/shelf/manifest.h"
 #include "store/shelf/read_context.h"
 
@@ -69,6 +70,8 @@ class Store {
     [[nodiscard]] virtual uint64_t applied_offset() const = 0;
     /// All records below are durable here; replay starts at this one.
     [[nodiscard]] virtual uint64_t covered_offset() const = 0;
+    /// What reads can see differently than at the revision `known`, up to the applied offset.
+    [[nodiscard]] virtual model::DataChanges changes_since(const model::Revision& /*known*/) const { return {}; }
 
     /// Seals, folds and removes what is due. Call every second or so; mostly returns at once. What fails holds up nothing
     /// else and has a pause of its own that grows; gives the first error of this call.

@@ -57,6 +57,11 @@ HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {
 
 // ---------------------------------------------------------------- writing
 
+model::DataChanges TraceStoreImpl::changes_since(const model::Revision& known) const {
+    // Retention rules hide whole traces, so one span can change what is visible at any other time.
+    return options_.config.retention_rules.empty() ? shelf_.changes().since(known) : model::DataChanges();
+}
+
 Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
     const auto oldest = std::ranges::min_element(batch.spans, {}, &model::Span::start_ns);
@@ -76,14 +81,10 @@ Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& ba
             rows.set_joined(static_cast<uint32_t>(i));
         epoch.memory_bytes += rows.memory_bytes() - bytes_before;
         epoch.spans += batch.spans.size();
-        int64_t newest_ns = epoch.newest_ns;
-        int64_t oldest_ns = epoch.oldest_ns;
-        for (const model::Span& s : batch.spans) {
-            newest_ns = std::max(newest_ns, s.start_ns);
-            oldest_ns = std::min(oldest_ns, s.start_ns);
-        }
-        epoch.newest_ns = newest_ns;
-        epoch.oldest_ns = oldest_ns;
+        const int64_t newest_ns = std::ranges::max_element(batch.spans, {}, &model::Span::start_ns)->start_ns;
+        epoch.newest_ns = std::max<int64_t>(epoch.newest_ns, newest_ns);
+        epoch.oldest_ns = std::min<int64_t>(epoch.oldest_ns, oldest->start_ns);
+        shelf_.changes().record(oldest->start_ns / MS_NS, newest_ns / MS_NS);
     }
     applied_spans_.fetch_add(batch.spans.size(), std::memory_order_relaxed);
     trace_stats::spans_applied.add(batch.spans.size());

@@ -22,6 +22,7 @@ class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> 
   public:
     TraceStoreImpl(FileSystem& files, Clock& clock, Options options);
 
+    model::DataChanges changes_since(const model::Revision& known) const override;
     Status apply(std::string_view tenant, const model::SpanBatch& batch, uint64_t offset) override;
     Status erase(std::string_view tenant, std::string_view key, std::string_view value, uint64_t offset) override;
     Status find(std::string_view tenant,

@@ -104,7 +104,7 @@ def path_of(peer, query, start_s):
     end_s = start_s + 3600
     if peer != "belfry":
         return "/select/logsql/query?" + urllib.parse.urlencode({"query": logsql, "start": start_s, "end": end_s})
-    params = {"query": logql, "start": start_s + (step_s or 0), "end": end_s, "limit": 100}
+    params = {"query": logql, "start": start_s + (step_s or 0), "end": end_s, "limit": 100, "nocache": 1}
     if step_s:
         params["step"] = step_s
     return "/loki/api/v1/query_range?" + urllib.parse.urlencode(params)
