@@ -120,9 +120,9 @@ class Periodic::Pool {
         return nullptr;
     }
 
-    [[nodiscard]] int64_t next_deadline_ms(int64_t slack_ms) const {
+    [[nodiscard]] int64_t next_deadline_ms(int64_t ticks_from_ms) const {
         return std::min(requests_.empty() ? NOT_SCHEDULED : requests_.begin()->first,
-                        ticks_.empty() ? NOT_SCHEDULED : ticks_.begin()->first + slack_ms);
+                        ticks_.empty() ? NOT_SCHEDULED : std::max(ticks_.begin()->first, ticks_from_ms));
     }
 
     void set_timer(int64_t at_ms) {
@@ -148,7 +148,8 @@ class Periodic::Pool {
         dequeue(task);
         task.is_running = true;
         if (++running_ == threads_.size()) add_thread();  // at the thread limit, the other tasks have to wait
-        set_timer(next_deadline_ms(SLACK_MS));
+        // The slack counts from now, or on a busy machine every late task would wake another thread.
+        set_timer(next_deadline_ms(timer_now_ms() + SLACK_MS));
         lock.unlock();
         ::pthread_setname_np(::pthread_self(), task.name.c_str());
         task.work();
