@@ -29,8 +29,7 @@ def tailed(server):
 
 def test_only_acknowledged_writes_are_synced():
     with tempfile.TemporaryDirectory() as logs:
-        with open(f"{logs}/app.log", "w") as log:
-            log.write("the first lines identify the file\n" * 100)
+        open(f"{logs}/app.log", "w").close()
         env = {**SAMPLING, "BELFRY_FILES__PATHS": f"{logs}/*.log", "BELFRY_ALARMS__WINDOWS_INTERVAL": "1s"}
         with Server(env=env) as server:
 

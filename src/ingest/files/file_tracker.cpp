@@ -96,8 +96,12 @@ void FileTracker::set_target(const FileId& id, const std::string& target) {
 void FileTracker::set_line_hashes(const FileId& id, const std::string& hashes) {
     const auto tracked = tracked_.find(id);
     if (tracked == tracked_.end() || tracked->second.position.line_hashes == hashes) return;
+    const bool has_grown = hashes.starts_with(tracked->second.position.line_hashes);
     tracked->second.position.line_hashes = hashes;
-    record(std::string(LINE_HASHES) + id.to_string(), hashes);
+    const std::string source = std::string(LINE_HASHES) + id.to_string();
+    if (!has_grown) return record(source, hashes);
+    unsaved_[source] = hashes;  // it reaches the WAL with the new lines
+    parts_.positions.set_lazily({{source, hashes}});
 }
 
 void FileTracker::forget(const FileId& id) {
