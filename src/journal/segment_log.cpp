@@ -319,6 +319,8 @@ Status SegmentLog::Impl::begin_segment(bool from_reserve) {
         segments_recycled.add();
     } else {
         segment->file = TRY(files.open(from, OpenMode::create_empty));
+        // In one extent with the header. On a full disk, `make_room` reports the error.
+        (void)segment->file->allocate(0, std::min(bytes.size() + GROW_BYTES_MIN, config.segment_bytes)).ok();
     }
     TRY(write_all(*segment->file, bytes, 0));
     TRY(segment->file->sync_data());
@@ -395,7 +397,9 @@ Status SegmentLog::Impl::make_room(uint64_t bytes) {
     }
     if (write_at + bytes <= open->allocated_bytes) return {};
     // Grow ahead in steps that follow the size, so that neither a small log takes much disk nor a busy one many calls.
-    const uint64_t step = std::clamp(write_at, GROW_BYTES_MIN, GROW_BYTES_MAX);
+    // Few extents also make a sync cheaper: ext4 keeps only four in the inode.
+    const uint64_t step =
+        write_at < GROW_BYTES_MIN / 2 ? GROW_BYTES_MIN : std::clamp(write_at, 8 * GROW_BYTES_MIN, GROW_BYTES_MAX);
     uint64_t wanted = std::max(write_at + bytes, std::min(open->allocated_bytes.load() + step, config.segment_bytes));
     if (!open->file->allocate(open->allocated_bytes, wanted - open->allocated_bytes).ok()) {
         wanted = write_at + bytes;  // a nearly full disk may still take the record that deletes a topic
