@@ -213,13 +213,15 @@ class Run {
             const std::vector<SetOfSpans> sets = TRY(traceql::run(leaves_[leaf].spans(), trace, space_.budget()));
             SpanSink& sink = *sinks[leaf];
             sink.begin_batch(batch);
-            for (const SetOfSpans& set : sets)
+            for (const SetOfSpans& set : sets) {
+                if (!is_sampled && TRY(sink.add_counts(trace, set.spans))) continue;
                 for (const uint32_t span : set.spans) {
                     if (!trace.check().proceed(SPAN_WORK)) return trace.check().status();
                     if (is_sampled && !one_trace && is_left_out(batch.spans[span])) continue;
                     const double weight = is_sampled ? weight_of(query_.sampling, batch.spans[span]) : 1;
                     if (weight > 0) TRY(sink.add(trace, span, weight));
                 }
+            }
         }
         return trace.check().status();
     }

@@ -29,6 +29,9 @@ class MeasuredRows final : public MergeableRows, public SampleSink {
     [[nodiscard]] Status add(TraceView& trace, uint32_t span, double weight) override {
         return sampler_.add(trace, span, weight);
     }
+    [[nodiscard]] Result<bool> add_counts(TraceView& trace, std::span<const uint32_t> spans) override {
+        return sampler_.add_counts(trace, spans);
+    }
     [[nodiscard]] std::unique_ptr<SpanBuffer> make_buffer() override {
         return make_sample_buffer({series_, windows_, by_end_}, *this, exemplars_, space_.budget());
     }

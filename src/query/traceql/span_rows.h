@@ -31,6 +31,10 @@ class SpanSink {
     virtual void begin_batch(const model::SpanBatch& /*batch*/) {}
     /// A span that counts `weight` times; one outside the windows changes nothing.
     [[nodiscard]] virtual Status add(TraceView& trace, uint32_t span, double weight) = 0;
+    /// A shortcut for adding spans with weight 1. False: there is none for this query, and nothing was added.
+    [[nodiscard]] virtual Result<bool> add_counts(TraceView& /*trace*/, std::span<const uint32_t> /*spans*/) {
+        return false;
+    }
 };
 
 /// Collects samples for rows that belong to another thread, while those rows do not change.

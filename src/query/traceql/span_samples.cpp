@@ -40,6 +40,9 @@ class SampleBuffer final : public SpanBuffer, public SampleSink {
 
     void begin_batch(const model::SpanBatch& batch) override { sampler_.begin_batch(batch); }
     Status add(TraceView& trace, uint32_t span, double weight) override { return sampler_.add(trace, span, weight); }
+    Result<bool> add_counts(TraceView& trace, std::span<const uint32_t> spans) override {
+        return sampler_.add_counts(trace, spans);
+    }
     [[nodiscard]] uint64_t memory_bytes() const override {
         return label_bytes_ + samples_.capacity() * sizeof(SpanSample);
     }
@@ -162,6 +165,12 @@ Result<size_t> SpanSampler::find_row(TraceView& trace, uint32_t span, const Valu
     return latest_row_;
 }
 
+inline bool SpanSampler::is_exemplar(const model::Span& span) {
+    if (exemplars_ == nullptr || is_same_trace(span, candidate_)) return false;
+    candidate_.trace_id = span.trace_id;
+    return exemplars_->wants(time_ms_of(span), span.trace_id);
+}
+
 void SpanSampler::add_exemplar(TraceView& trace, uint32_t span, const Value& measured) {
     const model::Span& own = trace.batch().spans[span];
     Exemplar exemplar{.time_ms = time_ms_of(own),
@@ -180,10 +189,7 @@ Status SpanSampler::add_value(TraceView& trace, uint32_t span, const Value& meas
     const model::Span& own = trace.batch().spans[span];
     size_t row = scope_rows_.empty() ? NO_ROW : scope_rows_[own.scope];
     if (row == NO_ROW) row = TRY(find_row(trace, span, measured));
-    if (exemplars_ != nullptr && !is_same_trace(own, candidate_)) {
-        candidate_.trace_id = own.trace_id;
-        if (exemplars_->wants(time_ms_of(own), own.trace_id)) add_exemplar(trace, span, measured);
-    }
+    if (is_exemplar(own)) add_exemplar(trace, span, measured);
     return sink_.add_sample({row, steps_, value, weight});
 }
 
@@ -198,6 +204,37 @@ Status SpanSampler::add(TraceView& trace, uint32_t span, double weight) {
     for (const Value& element : *value.elements)
         TRY(add_value(trace, span, element, weight));
     return {};
+}
+
+// Spans of one scope in the same windows become one sample.
+Result<bool> SpanSampler::add_counts(TraceView& trace, std::span<const uint32_t> spans) {
+    constexpr size_t SPANS_MIN = 32;  // with fewer, hardly any share a sample
+    if (scope_rows_.empty() || options_.series.field || options_.by_end || spans.size() < SPANS_MIN) return false;
+    const std::span<const model::Span> all = trace.batch().spans;
+    std::vector<uint32_t> counts(scope_rows_.size());
+    std::vector<uint32_t> firsts;  // the first span of each scope that has a count
+    for (size_t i = 0; i < spans.size();) {
+        find_steps(time_ms_of(all[spans[i]]));
+        if (steps_.first >= steps_.end) {
+            ++i;
+            continue;
+        }
+        for (; i < spans.size(); ++i) {
+            const model::Span& own = all[spans[i]];
+            const int64_t time_ms = time_ms_of(own);
+            if (time_ms <= steps_after_ms_ || time_ms > steps_until_ms_) break;
+            if (counts[own.scope]++ == 0) firsts.push_back(spans[i]);
+            if (is_exemplar(own)) add_exemplar(trace, spans[i], {});
+        }
+        for (const uint32_t span : firsts) {
+            if (!trace.check().proceed(steps_.end - steps_.first)) return trace.check().status().error();
+            const uint32_t scope = all[span].scope;
+            const size_t row = scope_rows_[scope] != NO_ROW ? scope_rows_[scope] : TRY(find_row(trace, span, {}));
+            TRY(sink_.add_sample({row, steps_, 0, static_cast<double>(std::exchange(counts[scope], 0))}));
+        }
+        firsts.clear();
+    }
+    return true;
 }
 
 std::unique_ptr<SpanBuffer> make_sample_buffer(const SpanSampler::Options& options,

@@ -47,6 +47,7 @@ class SpanSampler {
     /// As in SpanSink.
     void begin_batch(const model::SpanBatch& batch);
     [[nodiscard]] Status add(TraceView& trace, uint32_t span, double weight);
+    [[nodiscard]] Result<bool> add_counts(TraceView& trace, std::span<const uint32_t> spans);
     [[nodiscard]] bool has_dimensions() const { return !dimensions_.empty(); }
 
   private:
@@ -58,6 +59,8 @@ class SpanSampler {
     void find_labels(TraceView& trace, uint32_t span, const Value& measured);
     [[nodiscard]] Result<size_t> find_row(TraceView& trace, uint32_t span, const Value& measured);
     [[nodiscard]] Status add_value(TraceView& trace, uint32_t span, const Value& measured, double weight);
+    /// True at most once for consecutive spans of a trace.
+    [[nodiscard]] bool is_exemplar(const model::Span& span);
     void add_exemplar(TraceView& trace, uint32_t span, const Value& measured);
 
     const Options options_;

@@ -291,7 +291,7 @@ void LineBlockWriter::write(std::span<const Line> lines, Output& out) {
             if (is_level(label)) level = level_of(label.value);
         levels_ += static_cast<char>(level);
         ++out.summary.levels[level];
-        while (line.line->time_ns % UNITS_NS[unit] != 0)
+        while (UNITS_NS[unit] > 1 && line.line->time_ns % UNITS_NS[unit] != 0)
             ++unit;
     }
     out.summary.text_bytes = texts_.size();
@@ -309,9 +309,7 @@ void LineBlockWriter::write(std::span<const Line> lines, Output& out) {
     put_varint(out.bytes, metadata_.size());
     put_le<uint8_t>(out.bytes, POWERS[unit] | (in_columns ? IN_COLUMNS : 0));
     const auto put_integers = [&](auto&& value) {
-        integers_.clear();
-        for (const Line& line : lines)
-            integers_.push_back(value(*line.line));
+        std::ranges::transform(lines, integers_.begin(), [&](const Line& line) { return value(*line.line); });
         frame_.clear();
         codec::encode_integers(integers_, frame_);
         put_sized(out.bytes, frame_);

@@ -129,6 +129,8 @@ int64_t TimeForm::units_a_day() const {
 int64_t TimeForm::of_timestamp(int64_t time_ns) const {
     constexpr int64_t DAY_NS = 86'400'000'000'000;
     const int64_t of_day = (time_ns % DAY_NS + DAY_NS) % DAY_NS;
+    if (digits == 0) return of_day / 1'000'000'000;  // the common units need no division instruction
+    if (digits == 3) return of_day / 1'000'000;
     return of_day / (DAY_NS / units_a_day());
 }
 
@@ -152,6 +154,7 @@ bool ValueFinder::find_word(const char* run, const char* run_end, TextValue& out
         letters += (c & ALPHANUMERIC & ~DIGIT) != 0 ? 1 : 0;
     }
     examined_ = p;
+    if (letters == 0) return false;
     int changes = 0;
     bool run_has_letters = false;
     for (const char* c = run; c != run_end; ++c) {
@@ -159,9 +162,7 @@ bool ValueFinder::find_word(const char* run, const char* run_end, TextValue& out
         run_has_letters = run_has_letters || !is_digit(*c);
     }
     if (letters >= 2 * digits) ++digit_runs;
-    if ((digit_runs < DIGIT_RUNS || letters == 0) &&
-        (!run_has_letters || (changes < CHANGES && run_end - run < LONG_RUN)))
-        return false;
+    if (digit_runs < DIGIT_RUNS && (!run_has_letters || (changes < CHANGES && run_end - run < LONG_RUN))) return false;
     while (p != run_end && !is_alphanumeric(p[-1]))
         --p;
     out = {TextValue::word, 0, begin, p};
@@ -229,15 +230,18 @@ int64_t integer_of(const TextValue& value) {
         out = static_cast<uint64_t>(two_digits(p) * 3'600 + two_digits(p + 3) * 60 + two_digits(p + 6));
         p += 8;
     }
-    uint64_t octet = 0;
-    for (; p != value.end; ++p) {
-        if (value.kind == TextValue::address) {
-            octet = *p == '.' ? 0 : octet * 10 + static_cast<uint64_t>(*p - '0');
-            out = *p == '.' ? out << 8 : (out & ~uint64_t{255}) | octet;
-        } else if (is_digit(*p)) {
-            out = out * 10 + static_cast<uint64_t>(*p - '0');
+    const auto digit = [](char c) { return static_cast<uint64_t>(c - '0'); };
+    if (value.kind == TextValue::address) {
+        uint64_t octet = 0;
+        for (; p != value.end; ++p) {  // without branches, because the lengths of octets are unpredictable
+            const uint64_t is_dot = *p == '.' ? 1 : 0;
+            out = (out | (octet & -is_dot)) << (8 * is_dot);
+            octet = (octet * 10 + digit(*p)) & (is_dot - 1);
         }
+        return static_cast<int64_t>(out | octet);
     }
+    for (; p != value.end; ++p)
+        if (is_digit(*p)) out = out * 10 + digit(*p);
     return static_cast<int64_t>(out);
 }
 

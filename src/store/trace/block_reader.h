@@ -148,7 +148,7 @@ class SpanBlockReader {
     [[nodiscard]] Result<Marks> matching_spans(const model::TraceScan& scan, const IsLeftOut& is_left_out);
     [[nodiscard]] Status begin_batch(const Marks& columns);
     void add_attributes(AttributeWalk& walk, size_t row, model::Rows& out);
-    void add_span(const SpanColumns& columns, size_t row, AttributeWalk& attributes);
+    void read_span(const SpanColumns& columns, size_t row, AttributeWalk& attributes, model::Span& s);
 
     BlockHead head_;
     std::string_view streams_;

@@ -67,9 +67,8 @@ Status SpanBlockReader::begin_batch(const Marks& columns) {
     return {};
 }
 
-void SpanBlockReader::add_span(const SpanColumns& c, size_t row, AttributeWalk& attributes) {
-    static constexpr model::Span BLANK;  // copying it is faster than the string instruction that zeroes a new one
-    model::Span& s = batch_.spans.emplace_back(BLANK);
+// Sets the same fields for every row of a block, so `s` can be reused without clearing it.
+inline void SpanBlockReader::read_span(const SpanColumns& c, size_t row, AttributeWalk& attributes, model::Span& s) {
     std::memcpy(s.trace_id.data(), c.trace_ids.data() + c.traces[row] * s.trace_id.size(), s.trace_id.size());
     if (!c.ids.empty()) std::memcpy(s.span_id.data(), c.ids.data() + row * s.span_id.size(), s.span_id.size());
     s.scope = static_cast<uint32_t>(c.scopes[row]);
@@ -105,17 +104,20 @@ Result<bool> SpanBlockReader::visit_spans(const model::TraceScan& scan,
     for (size_t i = 0; i < columns.size() && attributes.rows() == 0; ++i)
         if (columns[i] != 0 && columns_[i].owner == Owner::span) attributes = TRY(walk_of(Owner::span, columns));
     size_t read = 0;
+    size_t count = 0;  // of the spans in the batch
     for (size_t row = 0; row < wanted.size(); ++row) {
         if (wanted[row] == 0) continue;
-        if (batch_.spans.size() >= BATCH_SPANS && c.traces[row] != c.traces[row - 1]) {
+        if (count >= BATCH_SPANS && c.traces[row] != c.traces[row - 1]) {
+            batch_.spans.resize(std::exchange(count, 0));
             if (!TRY(visit(batch_))) return false;
-            batch_.spans.clear();
             batch_.attributes.resize(shared_attributes);
         }
         if (read < row) attributes.skip(read, row);
-        add_span(c, row, attributes);
+        if (count == batch_.spans.size()) batch_.spans.emplace_back();
+        read_span(c, row, attributes, batch_.spans[count++]);
         read = row + 1;
     }
+    batch_.spans.resize(count);
     return visit(batch_);
 }
 

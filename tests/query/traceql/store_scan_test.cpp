@@ -5,6 +5,7 @@
 #include "query/traceql/print.h"
 #include "query/traceql/search.h"
 #include "query/traceql/series.h"
+#include "support/shop_spans.h"
 #include "support/temp_dir.h"
 #include "support/trace_store_model.h"
 
@@ -167,6 +168,36 @@ TEST_CASE("parallel scan: TraceQL gives the answers of whole traces that one thr
         for (const std::string_view text : SEARCHES)
             CHECK_MESSAGE(found_by(source, text) == found_by(whole, text), text);
     }
+}
+
+TEST_CASE("parallel scan: spans of large blocks are counted in the windows in which they start") {
+    const tests::TempDir dir;
+    ManualClock clock(NOW_MS);
+    const auto store = store::TraceStore::open(real_file_system(), clock, {dir.path(), {}, {}}).value();
+    tests::ShopSpans shop(5);
+    std::mt19937_64 random(5);
+    std::array<int, 12> counts{};
+    for (uint64_t file = 0; file < 8; ++file) {
+        model::SpanBatch batch = shop.make(file % 3 == 0 ? 2'200 : 200, NOW_MS * 1'000'000);
+        for (model::Span& span : batch.spans) {  // at the edges of windows, a nanosecond off, and out of the range
+            const int64_t edge = static_cast<int64_t>(2 * file + random() % 2) - 3;
+            const int64_t after_ns = edge * 30'000'000'000 + static_cast<int64_t>(random() % 3) - 1;
+            span.start_ns = NOW_MS * 1'000'000 + after_ns;
+            span.end_ns = span.start_ns + 1'000'000;
+            for (int64_t step = 0; step < std::ssize(counts); ++step)
+                if (after_ns > (step - 2) * 30'000'000'000 && after_ns <= step * 30'000'000'000) ++counts[step];
+        }
+        REQUIRE(store->apply("default", batch, file).ok());
+        REQUIRE(store->seal().ok());
+    }
+    const query::TraceStoreSource source(*store, [] {});
+    std::string expected;
+    for (const int count : counts)
+        expected += fmt::format(" {}", count);
+    CHECK(answer_of(source, "{} | count_over_time()").ends_with(expected + " "));
+    for (const char* text : {"{} | rate() by(resource.service.name)", "{} | rate() by(name, span.url.scheme)",
+                             "{ span.url.path =~ `.*7/op.*` } | count_over_time() by(resource.host.name)"})
+        CHECK_MESSAGE(answer_of(source, text) == answer_of(WholeTraces(source), text), text);
 }
 
 }  // namespace belfry::traceql
