@@ -96,6 +96,11 @@ drills: release test-deps $(NODE_CLIENTS) $(REDIS)
 	@BELFRY=build/release/belfry TEST_JOBS=$${TEST_JOBS:-$$(($$(nproc) + 1))} python3 tests/e2e/run.py \
 	  $(basename $(notdir $(wildcard tests/e2e/drills_*_test.py))) $(call report,3-drills)
 
+## floods: flood a server that has 256 MiB, one dimension at a time (needs a memory cgroup); BELFRY=path tests that program
+.PHONY: floods
+floods: $(if $(BELFRY),,release)
+	@BELFRY=$(or $(BELFRY),build/release/belfry) python3 tests/e2e/run.py floods_test
+
 ## torture: three nodes in network namespaces (as root) while nodes die, links are cut and disks fill up; S=seconds
 .PHONY: torture
 torture: release test-deps tests/clients/otel-metrics/node_modules/.package-lock.json

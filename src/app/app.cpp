@@ -6,6 +6,7 @@
 #include "app/components/all.h"
 #include "app/components/cluster.h"
 #include "app/components/known_time.h"
+#include "app/components/retention.h"
 #include "app/greeting.h"
 #include "app/host_name.h"
 #include "app/memory.h"
@@ -142,6 +143,8 @@ Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clo
     if (cluster) TRY(cluster::use_agreed_settings(in_effect, cluster->file.settings));
     in_effect = fit_to_memory(std::move(in_effect), memory_limit_bytes());
     limit_allocator_retention(in_effect.config);
+    shed_load_below(memory_limit_bytes());
+    share_live_retention(in_effect.config);
     std::unique_ptr<App> app(new App);
     app->running_ = std::make_unique<Running>(std::move(in_effect), clock, *std::move(data), std::move(cluster));
     const Status opened = app->running_->open();

@@ -2,7 +2,9 @@
 
 #include "app/process_stats.h"
 #include "base/file.h"
+#include "base/memory_ceiling.h"
 #include "base/number.h"
+#include "http/server.h"
 #include "query/result_cache.h"
 
 #include <fcntl.h>
@@ -73,6 +75,34 @@ std::shared_ptr<query::MemoryPool> make_query_pool(uint64_t bytes) {
     return std::make_shared<query::MemoryPool>(bytes, trim);
 }
 
+bool is_configured(const config::Loaded& loaded, std::string_view key) {
+    return std::ranges::any_of(loaded.sources, [&](const auto& source) { return source.first == key; });
+}
+
+void add_cardinality_budget(config::Loaded& loaded, uint64_t memory_bytes) {
+    constexpr uint64_t FIXED_BYTES = 96ULL << 20;  // code, threads and the smallest buffers
+    config::Config& c = loaded.config;
+    const bool is_explicit = c.server.cardinality_bytes_max > 0;
+    // A shard's writer applies records that Kafka has acknowledged, and must decide alike on every node.
+    if (c.shards.is_enabled() || (!is_explicit && memory_bytes == NO_LIMIT)) return;
+    const uint64_t share = std::max((memory_bytes - std::min(memory_bytes, FIXED_BYTES)) / 2, memory_bytes / 8);
+    c.server.cardinality_budget =
+        std::make_shared<CardinalityBudget>(is_explicit ? c.server.cardinality_bytes_max : share);
+    c.logs.budget = c.server.cardinality_budget;
+    c.metric.is_budget_enforced = is_explicit || !is_configured(loaded, "metric.max_series");
+    c.logs.is_budget_enforced = is_explicit || !is_configured(loaded, "logs.streams_max");
+}
+
+/// Alarms and small queries keep running at the ceiling.
+Status admit_query_memory(const query::Budget& budget, uint64_t total_bytes) {
+    constexpr uint64_t SMALL_BYTES = 1 << 20;
+    constexpr uint64_t MARGIN = 2;  // charges are estimates, and other queries allocate meanwhile
+    if (total_bytes <= SMALL_BYTES || budget.limits().is_background ||
+        has_memory_for(MARGIN * (total_bytes - std::min(total_bytes, budget.memory_bytes()))))
+        return {};
+    return make_error(Code::try_again, "the server is near its memory limit. Retry shortly, or narrow the query");
+}
+
 }  // namespace
 
 uint64_t memory_limit_bytes(const std::string& root) {
@@ -118,6 +148,17 @@ void limit_allocator_retention(const config::Config& config) {
     ::mallopt(M_TRIM_THRESHOLD, static_cast<int>(2 * bytes));
 }
 
+void shed_load_below(uint64_t memory_bytes) {
+    constexpr uint64_t SMALL_BYTES = 1ULL << 30;
+    constexpr uint64_t BYTES_PER_ARENA = 128ULL << 20;  // memory that is free in one arena is of no use to the others
+    if (memory_bytes <= SMALL_BYTES)
+        ::mallopt(M_ARENA_MAX, static_cast<int>(std::max<uint64_t>(memory_bytes / BYTES_PER_ARENA, 1)));
+    // For code, socket buffers, flushes, compactions and what admitted work has yet to allocate.
+    const uint64_t reserve_bytes = std::min(memory_bytes / 3, (64 << 20) + memory_bytes / 16);
+    set_memory_ceiling(
+        {.bytes = memory_bytes - reserve_bytes, .measure = allocated_bytes, .trim = [] { ::malloc_trim(0); }});
+}
+
 void release_start_code() {
     const auto release = [](dl_phdr_info* program, size_t, void*) {
         const auto page_bytes = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
@@ -145,11 +186,10 @@ void FreedMemory::release(bool is_in_use) {
 
 config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
     config::Config& c = loaded.config;
-    const auto fit = [&](std::string_view key, uint64_t& value, uint64_t share) {
-        const bool is_set = std::any_of(loaded.sources.begin(), loaded.sources.end(),
-                                        [&](const auto& source) { return source.first == key; });
-        if (is_set || value <= memory_bytes / share) return;
-        value = memory_bytes / share;
+    const auto fit = [&]<typename T>(std::string_view key, T& value, uint64_t share, uint64_t least = 0) {
+        const uint64_t most = std::max(memory_bytes / share, least);
+        if (is_configured(loaded, key) || value <= most) return;
+        value = static_cast<T>(most);
         loaded.sources.emplace_back(key, "memory of this machine");
     };
     if (memory_bytes != NO_LIMIT) {
@@ -163,7 +203,24 @@ config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
         fit("http.unsent_bytes_max", c.http.unsent_bytes_max, 8);
         fit("query.cache_bytes_max", c.query.cache_bytes_max, 32);
         fit("query.memory_bytes_max", c.query.memory_bytes_max, 4);
+        fit("http.in_flight_bytes_max", c.http.in_flight_bytes_max, 8, c.http.body_bytes_max + c.http.head_bytes_max);
+        fit("scrape.in_flight_bytes_max", c.scrape.in_flight_bytes_max, 8, c.scrape.body_bytes_max);
+        fit("kafka.waiting_bytes_max", c.kafka.waiting_bytes_max, 16);
+        fit("fluent.waiting_bytes_max", c.fluent.sockets.waiting_bytes_max, 16, c.fluent.sockets.message_bytes_max);
+        // Counts: one for so many bytes of memory.
+        fit("http.connections_max", c.http.connections_max, 128 << 10, 1'000);
+        fit("entities.label_sets_max", c.entities.label_sets_max, 16 << 10);
+        fit("statsd.keys_max", c.statsd.keys_max, 8 << 10);
+        fit("otlp.delta_streams_max", c.otlp.delta_streams_max, 4 << 10);
+        if (const uint64_t most = std::max<uint64_t>(memory_bytes / (48 << 20), 6);
+            c.http.workers == 0 && http::configured_workers(c.http) > most) {
+            c.http.workers = most;
+            loaded.sources.emplace_back("http.workers", "memory of this machine");
+        }
+        c.http.decoding_bytes_max = memory_bytes / 64;
     }
+    add_cardinality_budget(loaded, memory_bytes);
+    if (c.query.all_memory_bytes_max == 0) c.query.admit_memory = admit_query_memory;
     uint64_t all_bytes = c.query.all_memory_bytes_max;
     if (all_bytes == 0 && memory_bytes != NO_LIMIT) all_bytes = memory_bytes / 5 * 2;
     if (all_bytes != 0) c.query.all_memory = make_query_pool(all_bytes);

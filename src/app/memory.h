@@ -16,6 +16,9 @@ namespace belfry::app {
 /// name "memory of this machine" as the source of these values.
 [[nodiscard]] config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes);
 
+/// Sheds queries, large requests and connections before the process reaches `memory_bytes`. Process-wide.
+void shed_load_below(uint64_t memory_bytes);
+
 /// Charges `pool` until the result is destroyed. Null: the pool does not have that much.
 [[nodiscard]] std::shared_ptr<void> reserve_from(const std::shared_ptr<query::MemoryPool>& pool, uint64_t bytes);
 

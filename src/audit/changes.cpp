@@ -140,6 +140,13 @@ std::vector<Entry> describe_definition(const catalog::Definition& definition,
         const auto found = before.keys.find(revoked->id);
         if (found != before.keys.end()) return {key_entry(found->second, "delete", before)};
     }
+    if (const auto* setting = std::get_if<catalog::Setting>(&definition); setting && setting->name == "retention") {
+        const auto stored = before.settings.find(setting->name);
+        return {{.action = "update",
+                 .target = setting->name,
+                 .changes = narrow_change(
+                     {"storage", stored == before.settings.end() ? "{}" : stored->second, setting->json})}};
+    }
     // An account has more to record than the fields of its kind, such as a new password.
     if (const auto difference = resources.describe(before, definition); difference && difference->kind != "user")
         return {resource_entry(*difference)};

@@ -1,5 +1,8 @@
 #pragma once
 
+#include "base/cardinality_budget.h"
+#include "base/live_retention.h"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -28,6 +31,11 @@ struct ServerConfig {
     bool allow_open = false;  // listen beyond loopback without TLS or without login
     std::string log_level = "info";
     std::string log_format = "logfmt";
+    uint64_t retention_bytes = 0;        // of all stores together; 0: no limit
+    uint64_t cardinality_bytes_max = 0;  // 0: a share of the memory
+    // Created at startup; may be null.
+    std::shared_ptr<LiveRetention> live_retention = {};
+    std::shared_ptr<CardinalityBudget> cardinality_budget = {};
 };
 
 }  // namespace belfry::config

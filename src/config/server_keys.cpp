@@ -43,6 +43,14 @@ Keys<ServerConfig> server_keys() {
         duration_key(
             "server.retention", {HOUR, 1000 * YEAR}, &ServerConfig::retention_ms,
             "Retention period for metrics, logs and traces. Older data is deleted, and rejected at ingestion."),
+        bytes_key(
+            "server.retention_bytes", {0, 1ULL << 50}, &ServerConfig::retention_bytes,
+            "Disk budget for metrics, logs, traces and blobs together, at least 16MiB. Beyond it, the oldest data is "
+            "deleted. With 0, the budget from Settings > Storage applies, which is off by default."),
+        bytes_key(
+            "server.cardinality_bytes_max", {0, 1ULL << 50}, &ServerConfig::cardinality_bytes_max,
+            "Memory budget for active series and log streams. Beyond it, new series are rejected (400), and the labels "
+            "of new streams become fields. 0 derives it from the memory limit."),
         duration_key("server.scrub_interval", {SECOND, 1000 * YEAR}, &ServerConfig::scrub_interval_ms,
                      "How often the background scrubber verifies the checksums of all stored data."),
         switch_key("server.allow_open", &ServerConfig::allow_open,

@@ -11,6 +11,20 @@ ingest::MetricSink derived_sink(const Environment& with, const ingest::MetricSin
     return with.wrap_derived_sink ? with.wrap_derived_sink(sink) : sink;
 }
 
+/// Span names beyond the limit are counted in overflow rows, so service totals stay correct, unlike with rejected series.
+trend::TrendConfig within_budget(trend::TrendConfig config, const Environment& with) {
+    constexpr uint64_t BUDGET_BYTES_PER_ROW = 48 << 10;  // twice the cost of a row's series
+    constexpr uint64_t BUDGET_BYTES_PER_WAITING_SPAN = 512;
+    constexpr uint64_t BUDGET_BYTES_MIN = 16 << 20;
+    const auto& budget = with.config.server.cardinality_budget;
+    // All nodes of a cluster must derive the same rows from the WAL, whatever their memory.
+    if (!budget || !with.config.metric.is_budget_enforced || !with.leadership.alone()) return config;
+    const uint64_t bytes = std::max(budget->bytes_max(), BUDGET_BYTES_MIN);
+    config.rows_max = std::min(config.rows_max, bytes / BUDGET_BYTES_PER_ROW);
+    config.waiting_spans_max = std::min(config.waiting_spans_max, bytes / BUDGET_BYTES_PER_WAITING_SPAN);
+    return config;
+}
+
 }  // namespace
 
 DataPath::DataPath(const Environment& with, std::unique_ptr<queue::Queue> wal, store::MetricStoreConfig metric_store)
@@ -46,16 +60,18 @@ Status DataPath::open_span_metrics(const Environment& with) {
                        write = derived_sink(with, metrics_.sink("trend"))](const ingest::WireBatch& batch) {
         return leadership.leads_now() ? write(batch) : Result<ingest::WriteOutcome>(ingest::WriteOutcome());
     };
-    span_metrics_ = TRY(trend::TrendRunner::open(
-                            {.queue = *wal_,
-                             .files = with.files,
-                             .clock = with.clock,
-                             .path = with.data.span_metrics(),
-                             .config = {.writers_max = SPAN_METRIC_WRITERS, .fills_gaps = with.watermark_ms != nullptr},
-                             .sink = sink,
-                             .replicated = !with.leadership.alone(),
-                             .watermark_ms = with.watermark_ms})
-                            .context("open the span metrics"));
+    span_metrics_ =
+        TRY(trend::TrendRunner::open(
+                {.queue = *wal_,
+                 .files = with.files,
+                 .clock = with.clock,
+                 .path = with.data.span_metrics(),
+                 .config = within_budget(
+                     {.writers_max = SPAN_METRIC_WRITERS, .fills_gaps = with.watermark_ms != nullptr}, with),
+                 .sink = sink,
+                 .replicated = !with.leadership.alone(),
+                 .watermark_ms = with.watermark_ms})
+                .context("open the span metrics"));
     return {};
 }
 

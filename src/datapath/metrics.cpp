@@ -49,7 +49,9 @@ Status Metrics::open_writer() {
                                                                   .max_series_per_tenant = limits.max_series_per_tenant,
                                                                   .max_series_per_metric = limits.max_series_per_metric,
                                                                   .max_values_per_label = limits.max_values_per_label,
-                                                                  .pairs_max = limits.cardinality_pairs_max});
+                                                                  .pairs_max = limits.cardinality_pairs_max,
+                                                                  .budget = with.config.server.cardinality_budget,
+                                                                  .is_budget_enforced = limits.is_budget_enforced});
     writer_ = std::make_unique<ingest::MetricWriter>(with.clock, wal(), *dictionary_, limits);
     if (const ingest::SpanRulesConfig& rules = with.config.span_rules;
         !rules.secrets.empty() || !rules.secret_patterns.empty())
@@ -135,14 +137,22 @@ Status Metrics::erase(std::string_view tenant, const model::Matchers& matchers, 
     return wait_for_deletion(offset);
 }
 
+void Metrics::after_maintenance() {
+    if (dictionary_->has_retired_series()) dictionary_->set_indexed_series(store_->status().head_series);
+}
+
 void Metrics::add_status(api::StatusFacts& out) const {
     const store::MetricStoreStatus status = store_->status();
     add_limit(out, "metric.max_series", environment().config.metric.max_series, dictionary_->series_count(), "series");
     if (const model::CardinalityLimit label = dictionary_->largest_label(); label.value > 0)
         add_limit(out, label.key, label.value, label.used, "values");
+    if (const auto& budget = environment().config.server.cardinality_budget;
+        budget && dictionary_->limits().is_budget_enforced)
+        add_limit(out, std::string(CardinalityBudget::KEY), budget->bytes_max(), budget->used_bytes(), "bytes");
+    add_offender(out, "series", "New series are rejected", dictionary_->offender(environment().clock.now_ms()));
     add_limit(out, "metric.tombstones_max", config_.tombstones_max, status.tombstones, "deletions");
     add_store_status(status,
-                     {.retention_ms = config_.retention_ms,
+                     {.retention_ms = current_retention_ms(config_),
                       .retention_bytes = config_.retention_bytes,
                       .retention_rules = config_.retention_rules.size(),
                       .head_bytes_max = config_.head_bytes_max,

@@ -67,6 +67,7 @@ class Metrics final : public StoreComponent {
     static constexpr int64_t APPLY_MS = 10'000;
 
     [[nodiscard]] Result<store::Store*> open_store(const std::string& directory) override;
+    void after_maintenance() override;
     /// If a full disk rejects the batch, its current host metrics are stored anyway. The sender still has to retry all of it.
     [[nodiscard]] Result<ingest::WriteOutcome> write_locally(const ingest::WireBatch& batch, std::string_view receiver);
     /// Empty if redaction changes nothing.

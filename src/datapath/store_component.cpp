@@ -89,11 +89,18 @@ Status StoreComponent::prepare_deletion() {
                       queue::DISK_FULL_ERROR, description_.store);
 }
 
+uint64_t StoreComponent::disk_budget_bytes() const {
+    const auto& live = environment_.config.server.live_retention;
+    return live ? live->bytes_max.load() : 0;
+}
+
 void StoreComponent::maintain() {
+    base_->set_disk_budget(disk_budget_bytes());
     update_disk_pressure();
     if (Status done = base_->maintain(); !done.ok())
         log_warn("app", fmt::format("{} maintenance failed; will retry", description_.store),
                  {{"error", done.error().message}});
+    after_maintenance();
 }
 
 void StoreComponent::scrub_if_due() {
@@ -177,6 +184,27 @@ void StoreComponent::add_store_status(const store::StoreStatus& status,
     if (usage.retention_bytes > 0)
         add_limit(out, section + ".retention_bytes", usage.retention_bytes, status.disk_bytes, "bytes");
     add_limit(out, section + ".head_bytes_max", usage.head_bytes_max, usage.head_bytes, "bytes");
+}
+
+void StoreComponent::add_offender(api::StatusFacts& out,
+                                  const std::string& subject,
+                                  std::string_view effect,
+                                  const std::optional<CardinalityOffender>& offender) const {
+    if (!offender) return;
+    const std::string size =
+        format_size(static_cast<double>(environment_.config.server.cardinality_budget->bytes_max()));
+    const auto tell = [&](std::string_view tenant, std::string_view cause) {
+        out.problems.push_back({.sentence = fmt::format("{} to stay within the memory budget of {} ({}): {}.", effect,
+                                                        size, CardinalityBudget::KEY, cause),
+                                .check = model::HealthCheck::cardinality,
+                                .subject = subject,
+                                .tenant = std::string(tenant),
+                                .alerts = true});
+    };
+    // Only the offending tenant sees its names. The operators learn which tenant it is.
+    const std::string_view tenant = offender->tenant.empty() ? model::DEFAULT_TENANT : offender->tenant;
+    tell(tenant, offender->description);
+    if (tenant != model::DEFAULT_TENANT) tell(model::DEFAULT_TENANT, fmt::format("tenant {} uses the most", tenant));
 }
 
 void StoreComponent::add_limit(

@@ -59,6 +59,8 @@ class StoreComponent : public consumer::Stage {
     [[nodiscard]] consumer::TopicConsumer& topic_consumer() const { return *consumer_; }
     [[nodiscard]] store::Store& base_store() const { return *base_; }
     [[nodiscard]] store::StoreStatus store_status() const { return base_->store_status(); }
+    /// Of all stores together; 0: none.
+    [[nodiscard]] uint64_t disk_budget_bytes() const;
     /// Before a read: waits briefly until the store has applied what was acknowledged.
     void settle() const { consumer_->settle(SETTLE_MS); }
     [[nodiscard]] Status snapshot(const Layout& target, bool with_head);
@@ -109,6 +111,12 @@ class StoreComponent : public consumer::Stage {
     /// Adds the store's row, its background work, its memory and its limits.
     void add_store_status(const store::StoreStatus& status, const Usage& usage, api::StatusFacts& out) const;
     static void add_limit(api::StatusFacts& out, std::string key, uint64_t value, uint64_t used, std::string unit);
+    /// Reports that the cardinality budget has this `effect`, if there is an offender.
+    void add_offender(api::StatusFacts& out,
+                      const std::string& subject,
+                      std::string_view effect,
+                      const std::optional<CardinalityOffender>& offender) const;
+    virtual void after_maintenance() {}
 
   private:
     static constexpr int64_t SETTLE_MS = 1'000;

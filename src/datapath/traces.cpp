@@ -66,7 +66,7 @@ void Traces::add_status(api::StatusFacts& out) const {
     const store::TraceStoreConfig& config = environment().config.trace_store;
     const store::TraceStoreStatus status = store_->status();
     add_store_status(status,
-                     {.retention_ms = config.retention_ms,
+                     {.retention_ms = current_retention_ms(config),
                       .retention_bytes = config.retention_bytes,
                       .retention_rules = config.retention_rules.size(),
                       .head_bytes_max = config.head_bytes_max,

@@ -109,7 +109,7 @@ Result<http::Response> post_event(const EventApi& api, const http::Request& requ
     const int64_t now_ms = api.parts.clock.now_ms();
     Event event = TRY(read_posted_event(request, now_ms));
     if (event.time_ms > now_ms + POSTED_FUTURE_MS_MAX) return make_error(Code::invalid, "time is in the future");
-    if (event.time_ms < now_ms - api.retention_ms)
+    if (event.time_ms < now_ms - current_retention_ms(api))
         return make_error(Code::invalid, "time is older than server.retention");
     for (std::string* text : {&event.title, &event.description, &event.url})
         *text = api.redact(*text);

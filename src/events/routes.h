@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/live_retention.h"
 #include "events/tracker.h"
 #include "http/router.h"
 
@@ -15,6 +16,7 @@ struct EventApi {
     query::BudgetLimits limits;
     int64_t retention_ms = 0;
     std::function<std::string(std::string_view)> redact;
+    std::shared_ptr<const LiveRetention> live_retention = {};  // overrides `retention_ms`; may be null
 };
 /// `events` and `errors`, on the leader.
 void add_event_routes(http::Router& router, const EventApi& api);

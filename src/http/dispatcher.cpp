@@ -1,7 +1,9 @@
 #include "http/dispatcher.h"
 
 #include "base/ascii.h"
+#include "base/bytes.h"
 #include "base/log.h"
+#include "base/memory_ceiling.h"
 #include "base/text.h"
 #include "http/authenticator.h"
 #include "http/content_encoding.h"
@@ -105,6 +107,26 @@ std::string escape_stray_percents(std::string_view query) {
         if (query[at] == '%' && !(is_hex(at + 1) && is_hex(at + 2))) out += "25";
     }
     return out;
+}
+
+uint64_t decoded_size_guess(const Request& request, std::string_view body) {
+    constexpr uint64_t COMPRESSION_RATIO = 10;
+    const bool is_compressed = !request.header("content-encoding").empty() || !request.header("grpc-encoding").empty();
+    return body.size() * (is_compressed ? COMPRESSION_RATIO : 1);
+}
+
+/// The size that a whole gzip body declares in its trailer, if that is plausible, and else the size as sent.
+uint64_t declared_size(const Request& request, std::string_view body, const HttpConfig& config) {
+    const bool is_gzip =
+        body.starts_with("\x1f\x8b") || (request.header("grpc-encoding") == "gzip" && body.starts_with('\1'));
+    if (!is_gzip || body.size() < sizeof(uint32_t)) return body.size();
+    const uint64_t bytes = get_le<uint32_t>(body.data() + body.size() - sizeof(uint32_t));
+    return bytes <= std::min(config.decoded_bytes_max, body.size() * config.decoded_ratio_max) ? bytes : body.size();
+}
+
+bool has_memory_to_decode(uint64_t bytes) {
+    constexpr uint64_t COPIES = 4;  // parsed, mapped, encoded and queued
+    return bytes <= RequestMemory::SMALL_BYTES || has_memory_for(COPIES * bytes);
 }
 
 }  // namespace
@@ -238,6 +260,13 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
             request.identity.loopback = loopback;
         }
     }
+    const std::string_view ingested = access == Access::ingest ? job.body : std::string_view();
+    const uint64_t bytes =
+        match.route->options.long_body ? ingested.size() : declared_size(request, ingested, parts_.config);
+    const RequestMemory::Hold turn(decoding_, std::max(bytes, decoded_size_guess(request, ingested)));
+    if (!has_memory_to_decode(bytes))
+        return refuse("memory", 503, "unavailable",
+                      "the server is near its memory limit; retry, or send smaller requests");
     if (match.route->options.long_body) return begin_long_body(job, request, *match.route);
     if (auto refused = take_body(job, request, match.route->options)) return *std::move(refused);
     return attempt(job, request, *match.route, parts_.clock.monotonic_ms());
@@ -309,6 +338,7 @@ Response Dispatcher::begin_long_body(Job& job, Request& request, const Route& ro
 Response Dispatcher::take_part(Job& job) const {
     Upload& upload = *job.upload;
     upload.body->request().disconnected = job.disconnected;
+    const RequestMemory::Hold turn(decoding_, decoded_size_guess(upload.body->request(), job.body));
     std::optional<Response> response = upload.body->take(job.body, job.last_part);
     upload.goes_on = !response;
     return finish(job, upload.body->request(), response ? *std::move(response) : Response(), upload.route_label);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/request_memory.h"
 #include "http/access.h"
 #include "http/fwd.h"
 #include "http/host_policy.h"
@@ -63,6 +64,7 @@ class Dispatcher {
 
     Parts parts_;
     HostPolicy hosts_;
+    mutable RequestMemory decoding_{parts_.config.decoding_bytes_max};
 };
 
 /// [A-Za-z0-9_.-]{1,64}

@@ -1,6 +1,7 @@
 #include "http/http1_connection.h"
 
 #include "base/log.h"
+#include "base/memory_ceiling.h"
 #include "http/http2_connection.h"
 #include "http/long_body.h"
 #include "http/refusal.h"
@@ -186,7 +187,10 @@ size_t Http1Connection::receive_head(std::string_view bytes) {
                fmt::format("request line and headers are longer than {} bytes", front_.config.head_bytes_max));
         return 0;
     }
-    if (bytes.size() > HttpConfig::HEAD_FREE_BYTES && !lease_.grow_to(bytes.size())) {
+    constexpr size_t ORDINARY_HEAD_BYTES = 8 << 10;
+    const bool is_shed =
+        (head_bytes == 0 ? bytes.size() : head_bytes) > ORDINARY_HEAD_BYTES && !has_memory_for(bytes.size());
+    if (is_shed || (bytes.size() > HttpConfig::HEAD_FREE_BYTES && !lease_.grow_to(bytes.size()))) {
         refuse(503, "body_memory", "too many large requests in memory; try again");
         return 0;
     }

@@ -1,6 +1,7 @@
 #include "http/http2_connection.h"
 
 #include "base/log.h"
+#include "base/memory_ceiling.h"
 #include "http/grpc.h"
 #include "http/live_body.h"
 #include "http/long_body.h"
@@ -111,6 +112,8 @@ void Http2Connection::resume_body() {
 
 bool Http2Connection::on_head(int32_t stream, RequestHead head) {
     if (leaving_ || front_.draining()) return false;
+    constexpr uint64_t STREAM_BYTES = 16 << 10;
+    if (!exchanges_.empty() && !has_memory_for(STREAM_BYTES)) return false;
     if (jobs_out_ >= front_.config.streams_max) {  // of streams that were reset, too: else resets cost nothing
         refused_total.at({"http2_streams"}).add();
         return false;

@@ -28,6 +28,7 @@ struct HttpConfig {
     uint64_t stream_resets_max = 1'000;                // a minute of one HTTP/2 connection; more end it
     uint64_t control_frames_max = 3'000;               // a minute: PING, SETTINGS, PRIORITY, empty DATA; more end it
     std::vector<std::string> hosts;                    // Host names served beside loopback and addresses
+    uint64_t decoding_bytes_max = UINT64_MAX;  // ingested bodies that workers decode at once; follows the memory limit
 
     static constexpr uint64_t HEAD_FREE_BYTES = 64 * 1024;   // what is longer counts as a body's memory
     static constexpr uint64_t BODY_WINDOW_BYTES = 8 * 1024;  // a modem of 1990 sends this in 10 s

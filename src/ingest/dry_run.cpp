@@ -61,9 +61,9 @@ Result<WriteOutcome> DryRun::look(const WireBatch& batch) {
             const model::Sample& s = batch.samples[sample];
             if (wrong) {
                 refuse(wrong->reason, wrong->message);
-            } else if (s.time_ms < now_ms_ - limits_.retention_ms) {
+            } else if (s.time_ms < now_ms_ - current_retention_ms(limits_)) {
                 refuse(Refusal::too_old, fmt::format("{} is older than the retention period of {} (server.retention)",
-                                                     name, format_duration_ms(limits_.retention_ms)));
+                                                     name, format_duration_ms(current_retention_ms(limits_))));
             } else if (s.time_ms > now_ms_ + limits_.future_ms_max) {
                 refuse(Refusal::too_far_ahead, fmt::format("{} is more than {} in the future (metric.future_max)", name,
                                                            format_duration_ms(limits_.future_ms_max)));

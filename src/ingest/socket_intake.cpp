@@ -114,6 +114,8 @@ std::optional<net::Address> SocketIntake::open_udp(std::string_view address, Wan
 void SocketIntake::count_loss(net::FrameLoss loss, const MessageLimit& limit, const std::string& sender) {
     if (loss == net::FrameLoss::cut_short)
         return stats_.refused("cut_short", 1, "the connection closed in the middle of a message", sender);
+    if (loss == net::FrameLoss::no_memory)
+        return stats_.refused("overloaded", 1, "the server is near its memory limit; closing the connection", sender);
     if (loss == net::FrameLoss::http)
         return stats_.refused("http", 1, "received an HTTP request on a non-HTTP port; closing the connection", sender);
     stats_.refused("too_large", 1, fmt::format("message exceeds {} bytes ({})", limit.bytes_max, limit.key), sender);

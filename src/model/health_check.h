@@ -27,6 +27,7 @@ enum class HealthCheck : uint8_t {
     replication,
     lag,
     ingestion,
+    cardinality,
     crash,
 };
 

@@ -1,6 +1,7 @@
 #include "net/framed_stream.h"
 
 #include "base/bytes.h"
+#include "base/memory_ceiling.h"
 
 namespace belfry::net {
 namespace {
@@ -83,6 +84,11 @@ void FramedStream::on_bytes(std::string_view bytes) {
     bytes.remove_prefix(skip(bytes));
     buffer_.append(bytes);
     hand_on();
+    constexpr size_t ORDINARY_BYTES = 16 << 10;
+    if (waiting_ || connection_.closing() || buffer_.size() <= ORDINARY_BYTES || has_memory_for(buffer_.size())) return;
+    options_->on_lost(FrameLoss::no_memory, connection_.peer());
+    std::string().swap(buffer_);
+    connection_.close();
 }
 
 // A page of another site may post to any port of this machine, and every line of its body would be taken. A request

@@ -40,6 +40,7 @@ enum class FrameLoss {
     too_large,  // a message beyond `frame_bytes_max`: skipped, or of sized_be32 and own: the connection is closed
     cut_short,  // the peer ended in the middle of a message whose length is known
     http,       // lines that begin as an HTTP request: a browser can be made to send them here; closed
+    no_memory,  // a large unfinished message while the process is near its memory limit; closed
 };
 
 struct FramedStreamOptions {

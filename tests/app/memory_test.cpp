@@ -67,6 +67,17 @@ TEST_CASE("budgets that nobody set follow the memory, and the others stay") {
     CHECK(small.config.query.all_memory->bytes_max() / MIB == 409);
 }
 
+TEST_CASE("a configured series limit replaces the default cardinality budget, but not a configured one") {
+    config::Loaded own;
+    own.sources.emplace_back("metric.max_series", "flag");
+    const config::Config fitted = app::fit_to_memory(own, 256 * MIB).config;
+    CHECK(fitted.server.cardinality_budget->bytes_max() == 80 * MIB);
+    CHECK_FALSE(fitted.metric.is_budget_enforced);
+    CHECK(fitted.logs.is_budget_enforced);
+    own.config.server.cardinality_bytes_max = 10 * MIB;
+    CHECK(app::fit_to_memory(own, 256 * MIB).config.metric.is_budget_enforced);
+}
+
 #if !defined(__SANITIZE_THREAD__) && !defined(__SANITIZE_ADDRESS__)  // they replace the allocator
 TEST_CASE("freed memory goes back to the kernel, though something behind it is in use") {
     constexpr size_t BLOCKS = 100'000;

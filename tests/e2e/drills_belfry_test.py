@@ -39,6 +39,16 @@ def test_the_series_limit_is_reached(site):
 
 
 @drill()
+def test_series_exceed_the_memory_budget(site):
+    site.install("server.cardinality_bytes_max=4MiB")
+    explode_cardinality(site)
+    offender = r"metric \W+requests\W+ has \d+ series, and label \W+id"
+    fired = site.expect({"Belfry: cardinality exceeds its memory budget": offender}, within_s=360)
+    del site.routines["sender"]
+    site.expect_resolved(*fired, within_s=840)
+
+
+@drill()
 def test_a_rule_file_is_broken_and_a_rule_fails(site):
     rules = lambda expression: site.file(
         "rules.yml", json.dumps({"groups": [{"name": "shop", "rules": [{"alert": "Errors", "expr": expression}]}]})

@@ -84,6 +84,7 @@ def create_definitions(call):
     call("POST", "anomaly-monitors/preview", {"monitor": anomaly})
     call("POST", "silences/match", {"matchers": matchers})
     call("PUT", "routing", {"yaml": call("GET", "routing")["yaml"]})
+    call("PUT", "storage", {"retention_bytes": "100GiB", "confirm": True})
     call("PUT", "transforms", call("GET", "transforms"))
     return list(out.values())
 

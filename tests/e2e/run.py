@@ -13,7 +13,7 @@ CRASH_TESTS = ("crash_test", "alarms_crash_test")  # programs of their own, with
 # These saturate the CPU. They start first, so that they do not end last.
 LOAD = ("torture_test", "any_node_test", "kafka_faults_test", "mixed_load_test")
 BUILDS = ("package_test",)  # needs what `make package-test` builds
-# Slow, so they run only by name: `make drills`, `make runbook-test`, `make test-image` and `make test-kubernetes`.
+# Slow, so they run only by name: `make drills`, `make floods`, `make runbook-test`, `make test-image` and `make test-kubernetes`.
 BY_NAME = (
     "drills_belfry_test",
     "drills_causes_test",
@@ -23,6 +23,7 @@ BY_NAME = (
     "drills_machine_test",
     "drills_services_test",
     "drills_slos_test",
+    "floods_test",
     "cluster_upgrade_test",
     "cluster_hosts_test",
     "cluster_outage_test",
@@ -34,6 +35,7 @@ BY_NAME = (
 )
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
+    "budgets_test": "restarts servers, and starts a cluster itself",
     "cluster_test": "starts clusters itself",
     "cluster_operations_test": "starts clusters itself",
     "cluster_repair_test": "starts clusters itself",

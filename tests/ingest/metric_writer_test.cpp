@@ -157,6 +157,26 @@ TEST_CASE("a series not written for two days is forgotten and comes back under a
     CHECK(b.dictionary->largest_metrics(5).size() == 2);
 }
 
+TEST_CASE("forgotten series return their memory budget once the store has dropped them") {
+    Bench b;
+    const auto budget = std::make_shared<CardinalityBudget>(100'000);
+    b.dictionary = std::make_unique<Dictionary>(SeriesLimits{.budget = budget});
+    b.writer = std::make_unique<MetricWriter>(b.clock, *b.q, *b.dictionary, MetricConfig());
+    for (int i = 0; i < 1'000; ++i)
+        b.add(Labels{{"__name__", "orders"}, {"id", std::to_string(i)}}, 1);
+    const uint64_t accepted = b.write().new_series;
+    CHECK(b.dictionary->offender(NOON_MS).value().description ==
+          fmt::format(R"(metric "orders" has {0} series, and label "id" has {0} values)", accepted));
+    b.clock.advance_ms(2 * 86'400'000LL);
+    b.add(Labels{{"__name__", "orders"}}, 1);
+    CHECK(b.write().new_series == 1);
+    b.dictionary->set_indexed_series(accepted + 1);
+    CHECK(budget->used_bytes() > 30'000);
+    b.dictionary->set_indexed_series(1);
+    CHECK(budget->used_bytes() < 1'500);
+    CHECK_FALSE(b.dictionary->offender(b.clock.now_ms()));
+}
+
 TEST_CASE("the store's series are known after a start") {
     Bench b;
     const Labels labels{{"__name__", "m"}};

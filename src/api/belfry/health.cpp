@@ -23,7 +23,8 @@ struct RejectionReason {
 };
 // A rejection's own message can quote any tenant's data, so findings use these texts.
 constexpr RejectionReason REJECTION_REASONS[] = {
-    {"series_limit", "a series limit has been reached (metric.max_series); the Cardinality page shows the cause",
+    {"series_limit",
+     "a series limit has been reached (metric.max_series or the memory budget); the Cardinality page shows the cause",
      600'000},
     {"too_old", "its timestamps are too old; check the sender's clock"},
     {"too_far_ahead", "its timestamps are in the future; check the sender's clock"},

@@ -62,7 +62,7 @@ double bytes_per_day(const StatusFacts& facts) {
 
 std::optional<double> days_to_full(const StatusFacts& facts) {
     const double growth = bytes_per_day(facts);
-    if (growth <= 0) return std::nullopt;
+    if (growth <= 0 || facts.disk.budget_left_bytes.value_or(UINT64_MAX) < facts.disk.free_bytes) return std::nullopt;
     return rounded(static_cast<double>(facts.disk.free_bytes) / growth);
 }
 

@@ -79,6 +79,7 @@ struct DiskFacts {
     uint64_t free_bytes = 0;
     uint64_t belfry_bytes = 0;
     DiskGuard guard = DiskGuard::ok;
+    std::optional<uint64_t> budget_left_bytes = {};  // growth stops there
 };
 
 struct MemoryPart {

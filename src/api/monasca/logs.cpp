@@ -45,11 +45,16 @@ Result<http::Response> lines(const LogParts& parts, const http::Request& request
     std::vector<Line> found;
     size_t passed = 0;
     bool more = false;
+    Status charged;
     TRY(parts.source.scan(context, scan, newest_first ? query::LogOrder::newest_first : query::LogOrder::oldest_first,
                           [&](const query::LogLine& line) {
                               if (passed++ < offset) return true;
                               more = found.size() == limit;
                               if (more) return false;
+                              constexpr uint64_t COPIES = 3;  // the line, its JSON and the response
+                              charged = context.charge_memory(
+                                  COPIES * (sizeof(Line) + line.text.size() + line.stream.bytes().size()));
+                              if (!charged.ok()) return false;
                               Line& next = found.emplace_back();
                               next.time_ns = line.time_ns;
                               next.message = line.text;
@@ -57,6 +62,7 @@ Result<http::Response> lines(const LogParts& parts, const http::Request& request
                                   next.dimensions.emplace_back(label.name, label.value);
                               return true;
                           }));
+    TRY(std::move(charged));
     JsonWriter elements;
     elements.begin_array();
     for (const Line& line : found)

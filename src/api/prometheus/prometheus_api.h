@@ -31,6 +31,7 @@ class PrometheusApi {
         std::map<std::string, std::string> flags;
         const query::ExemplarSource* exemplars = nullptr;  // outlives the API; null: none are kept
         std::function<bool()> has_config_error = {};
+        std::function<std::string()> current_retention = {};  // replaces `retention`
     };
 
     /// All outlive this; `router` must not outlive it.

@@ -59,7 +59,7 @@ PrometheusApi::Answer PrometheusApi::runtime_info(const http::Request&) const {
     json.field("GOMEMLIMIT", 0)
         .field("GOGC", "")
         .field("GODEBUG", "")
-        .field("storageRetention", options_.retention)
+        .field("storageRetention", options_.current_retention ? options_.current_retention() : options_.retention)
         .end_object();
     return success(json.text());
 }

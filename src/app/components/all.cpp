@@ -39,6 +39,7 @@
 #include "app/components/receivers.h"
 #include "app/components/resource_api.h"
 #include "app/components/resource_directory.h"
+#include "app/components/retention.h"
 #include "app/components/shard_backups.h"
 #include "app/components/shards.h"
 #include "app/components/slos.h"
@@ -66,6 +67,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
         shared.event_collector = std::make_shared<events::Collector>(shared.clock);
     TRY(all.open<KnownTimeComponent>(shared, clock));
     TRY(all.open<ClusterComponent>(shared));
+    RetentionComponent::suspend_expiry(shared);
     datapath::DataPath& data_path = TRY(all.open<DataPathComponent>(shared))->path();
     auto& wal = data_path.wal();
     auto& metrics = data_path.metrics();
@@ -75,6 +77,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     auto& topics = *TRY(all.open<TopicJournalComponent>(shared));
     auto& catalog = *TRY(all.open<CatalogComponent>(shared, wal));
     TRY(all.open<AuditComponent>(shared, wal, catalog));
+    TRY(all.open<RetentionComponent>(shared, data_path, catalog));
     TRY(all.open<EventCollectorComponent>(shared));
     auto& shards = *TRY(all.open<ShardComponent>(shared, data_path, catalog));
     if (!shared.data_gaps) shared.data_gaps = std::make_shared<alarm::DataGaps>(shared.clock, [] { return false; });

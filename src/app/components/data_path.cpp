@@ -7,6 +7,7 @@
 #include "cluster/forwarding/retry_dedup.h"
 #include "cluster/replicated_log.h"
 #include "datapath/agent_directory.h"
+#include "datapath/disk_budget.h"
 #include "datapath/missing_data.h"
 #include "datapath/spare_files.h"
 #include "ingest/logs/recent_requests.h"
@@ -66,7 +67,11 @@ Status DataPathComponent::listen() {
     if (!path_->has_stores()) return {};
     const int64_t scrub_poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
     for (datapath::StoreComponent* store : path_->stores()) {
-        threads_.emplace_back(std::string(store->entry().name), MAINTAIN_MS, [store] { store->maintain(); });
+        threads_.emplace_back(std::string(store->entry().name), MAINTAIN_MS,
+                              [store, budget = datapath::DiskBudget(*path_, shared_.clock)]() mutable {
+                                  store->maintain();
+                                  budget.enforce(*store);
+                              });
         threads_.emplace_back("scrubber", scrub_poll_ms, [store] { store->scrub_if_due(); });
     }
     return {};

@@ -127,9 +127,9 @@ void EventComponent::add_routes(http::Router& router) {
         if (!is_started_) return make_error(Code::unavailable, "the server is starting; retry");
         return &*tracker_;
     };
-    events::add_event_routes(router,
-                             {parts_, tracker, shared_.config.query, shared_.config.logs.retention_ms,
-                              [this](std::string_view text) { return uses_.data.logs().writer().redact(text); }});
+    events::add_event_routes(router, {parts_, tracker, shared_.config.query, shared_.config.logs.retention_ms,
+                                      [this](std::string_view text) { return uses_.data.logs().writer().redact(text); },
+                                      shared_.config.logs.live_retention});
 }
 
 void EventComponent::start() {
@@ -287,8 +287,8 @@ Status EventComponent::backfill() {
         next_backfill_ms_ = INT64_MAX;
         return {};
     }
-    const int64_t history_ms =
-        std::min({shared_.config.span.retention_ms, shared_.config.logs.retention_ms, EVENTS_HOUR_MS * 24 * 90});
+    const int64_t history_ms = std::min({current_retention_ms(shared_.config.span),
+                                         current_retention_ms(shared_.config.logs), EVENTS_HOUR_MS * 24 * 90});
     const model::TimeRange range{started_ms_ - history_ms, started_ms_};
     const std::vector<std::string> all = TRY(tenants(range));
     Status out;

@@ -150,7 +150,7 @@ Status KubernetesComponent::record_events() {
 
 Status KubernetesComponent::store_events(std::vector<events::Event> found) {
     const int64_t oldest_ms =
-        shared_.clock.now_ms() - std::min(shared_.config.logs.retention_ms, events::RecentChanges::HISTORY_MS);
+        shared_.clock.now_ms() - std::min(current_retention_ms(shared_.config.logs), events::RecentChanges::HISTORY_MS);
     std::erase_if(found, [&](const events::Event& event) { return event.time_ms < oldest_ms; });
     query::Context context = context_of(model::INTERNAL_TENANT);
     context.accept_ingestion_gap();

@@ -52,13 +52,14 @@ Status QueryComponent::open() {
     };
     prometheus_ = std::make_unique<api::PrometheusApi>(
         *engine_, *source_, *admin_, shared_.clock,
-        api::PrometheusApi::Options{.limits = config.query,
-                                    .start_ms = shared_.server.start_ms,
-                                    .version = shared_.server.version,
-                                    .retention = format_duration_ms(config.metric_store.retention_ms),
-                                    .flags = std::move(flags),
-                                    .exemplars = exemplars_,
-                                    .has_config_error = has_config_error});
+        api::PrometheusApi::Options{
+            .limits = config.query,
+            .start_ms = shared_.server.start_ms,
+            .version = shared_.server.version,
+            .flags = std::move(flags),
+            .exemplars = exemplars_,
+            .has_config_error = has_config_error,
+            .current_retention = [&config] { return format_duration_ms(current_retention_ms(config.metric_store)); }});
     model::Labels external = TRY(api::parse_external_labels(config.bulk.external_labels));
     const auto with_global = [external, file = std::make_shared<PrometheusFile>(config.scrape.config_file)] {
         const ingest::scrape::TextPairs pairs = file->current().external_labels;

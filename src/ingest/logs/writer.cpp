@@ -47,7 +47,7 @@ LineBuilder LogWriter::begin(std::string_view tenant) const {
     LineBuilder out{tenant,
                     config_,
                     {.now_ns = now_ns,
-                     .oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
+                     .oldest_ns = ns_of_ms(clock_.settled_ms() - expiry_age_ms(config_)),
                      .newest_ns = now_ns + config_.future_ms_max * MS_NS,
                      .is_clock_behind = clock_.behind()},
                     &recent_};
@@ -62,7 +62,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
         key = key_of(*all, *part);
     lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields(), config_.line_bytes_max));
     lines.truncate(*all);
-    lines_past_streams.add(streams_.apply(*all, clock_.now_ns()));
+    lines_past_streams.add(streams_.apply(*all, clock_.now_ns(), current_retention_ms(config_)));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};
     constexpr size_t SAMPLE_BYTES = 200;
     // redacted first, because half a secret is not recognized

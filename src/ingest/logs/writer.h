@@ -45,7 +45,7 @@ class LogWriter final : public LogSink {
           records_(queue),
           config_(config),
           secrets_(std::move(secrets)),
-          streams_(config.streams_max),
+          streams_(config.streams_max, config.budget, config.is_budget_enforced),
           recent_(clock, queue) {}
 
     [[nodiscard]] LineBuilder begin(std::string_view tenant) const override;
@@ -65,6 +65,9 @@ class LogWriter final : public LogSink {
     [[nodiscard]] RecordWriter& records() { return records_; }
     /// Sources of today.
     [[nodiscard]] uint64_t streams() const { return streams_.used(); }
+    [[nodiscard]] std::optional<CardinalityOffender> stream_offender() const {
+        return streams_.offender(clock_.now_ms());
+    }
 
   private:
     Clock& clock_;  // outlives this

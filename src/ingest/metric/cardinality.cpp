@@ -154,6 +154,10 @@ std::string_view Cardinality::over_limit(std::string_view tenant, model::LabelsV
     return {};
 }
 
+bool Cardinality::has_pair(std::string_view tenant, const model::Label& label) const {
+    return find_slot(pair_hash(name_hash(tenant, label.name), label.value)) != NONE;
+}
+
 void Cardinality::count(
     std::string_view tenant, model::LabelsView labels, int32_t day, std::optional<int32_t> before, int64_t now_ms) {
     if (day > day_) turn_day(day);

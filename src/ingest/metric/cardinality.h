@@ -51,6 +51,9 @@ class Cardinality {
     /// for new series.
     [[nodiscard]] std::string_view over_limit(std::string_view tenant, model::LabelsView labels) const;
 
+    /// False also for a pair that is not tracked.
+    [[nodiscard]] bool has_pair(std::string_view tenant, const model::Label& label) const;
+
     /// A series was logged on `day`; `before`: when it was counted last, if that was the day before or this day.
     void count(
         std::string_view tenant, model::LabelsView labels, int32_t day, std::optional<int32_t> before, int64_t now_ms);

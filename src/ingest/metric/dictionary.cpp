@@ -1,5 +1,6 @@
 #include "ingest/metric/dictionary.h"
 
+#include "base/result.h"
 #include "ingest/metric/dictionary_tables.h"
 #include "ingest/metric/stats.h"
 
@@ -57,13 +58,42 @@ uint32_t Dictionary::Tables::add_series(const Hash128& hash, uint32_t metric, mo
     return place;
 }
 
+uint64_t Dictionary::Tables::series_cost_bytes(model::LabelsView labels) const {
+    constexpr uint64_t SERIES_BYTES = 300;
+    constexpr uint64_t POSTING_BYTES = 16;
+    constexpr uint64_t PAIR_BYTES = 220;
+    constexpr uint64_t METRIC_BYTES = 400;
+    const std::string_view tenant = labels.tenant();
+    uint64_t bytes = SERIES_BYTES + labels.bytes().size() / 2;
+    for (const model::Label& label : labels) {
+        bytes += POSTING_BYTES;
+        if (label.name == model::TENANT_LABEL || cardinality.has_pair(tenant, label)) continue;
+        bytes += PAIR_BYTES + 2 * label.name.size() + label.value.size();
+        if (label.name == model::METRIC_NAME) bytes += METRIC_BYTES + 2 * label.value.size();
+    }
+    return bytes;
+}
+
+void Dictionary::Tables::charge(uint32_t metric, uint64_t bytes) {
+    metrics[metric].bytes += bytes;
+    account.set(account.bytes() + bytes);
+}
+
 void Dictionary::Tables::sweep(int32_t day) {
     swept_day = day;
     cardinality.turn_day(day);
     std::vector<uint32_t> moved(series.size(), NONE);
     std::vector<Series> kept;
     for (size_t i = 0; i < series.size(); ++i) {
-        if (series[i].logged_day < day - 1) continue;
+        if (series[i].logged_day < day - 1) {
+            Metric& metric = metrics[series[i].metric];
+            const uint64_t bytes = metric.bytes / metric.series--;
+            metric.bytes -= bytes;
+            ++retired_series;
+            retired_bytes += bytes / 2;  // the index's part
+            account.set(account.bytes() - bytes + bytes / 2);
+            continue;
+        }
         moved[i] = static_cast<uint32_t>(kept.size());
         kept.push_back(series[i]);
     }
@@ -140,7 +170,8 @@ uint64_t Dictionary::Tables::memory_bytes() const {
 Dictionary::Dictionary(SeriesLimits limits)
     : limits_(limits),
       tables_(std::make_unique<Tables>(
-          Cardinality::Limits{.values_per_label = limits.max_values_per_label, .pairs_max = limits.pairs_max})) {
+          Cardinality::Limits{.values_per_label = limits.max_values_per_label, .pairs_max = limits.pairs_max},
+          limits)) {
     std::random_device random;
     for (uint64_t& seed : tables_->seeds)
         seed = static_cast<uint64_t>(random()) << 32 | random();
@@ -156,8 +187,11 @@ void Dictionary::seed(model::HeadId id, model::LabelsView labels, int32_t logged
     const std::optional<int32_t> counted = place == Tables::NONE || t.series[place].logged_day <= Tables::AGAIN
                                                ? std::nullopt
                                                : std::optional(t.series[place].logged_day);
+    if (place == Tables::NONE) {
+        place = t.add_series(hash, t.metric_place(labels), id);
+        t.charge(t.series[place].metric, t.series_cost_bytes(labels));
+    }
     t.cardinality.count(labels.tenant(), labels, logged_day, counted, 0);
-    if (place == Tables::NONE) place = t.add_series(hash, t.metric_place(labels), id);
     t.series[place].id = id;  // the last record wins, as in the store
     t.series[place].logged_day = logged_day;
     t.next_id = std::max(t.next_id, id + 1);
@@ -202,6 +236,50 @@ std::vector<MetricSeriesCount> Dictionary::largest_metrics(size_t count) const {
     std::partial_sort(out.begin(), out.begin() + keep, out.end(),
                       [](const auto& a, const auto& b) { return a.series > b.series; });
     out.resize(static_cast<size_t>(keep));
+    return out;
+}
+
+bool Dictionary::has_retired_series() const {
+    const std::shared_lock lock(mutex_);
+    return tables_->retired_series > 0;
+}
+
+void Dictionary::set_indexed_series(uint64_t count) {
+    const std::unique_lock lock(mutex_);
+    Tables& t = *tables_;
+    const uint64_t left = count - std::min<uint64_t>(count, t.series.size());
+    if (left >= t.retired_series) return;
+    const uint64_t bytes = t.retired_bytes / t.retired_series * left;
+    t.account.set(t.account.bytes() - t.retired_bytes + bytes);
+    t.retired_bytes = bytes;
+    t.retired_series = left;
+}
+
+std::optional<CardinalityOffender> Dictionary::offender(int64_t now_ms) const {
+    constexpr uint64_t NAMED_DIVISOR = 10;  // a metric with a smaller share is not the cause
+    const std::shared_lock lock(mutex_);
+    const Tables& t = *tables_;
+    if (!t.account.has_rejected_recently(now_ms) || t.metrics.empty()) return std::nullopt;
+    std::vector<uint64_t> tenant_bytes(t.tenants.size());
+    for (const Tables::Metric& metric : t.metrics)
+        tenant_bytes[metric.tenant] += metric.bytes;
+    const auto tenant = static_cast<size_t>(std::ranges::max_element(tenant_bytes) - tenant_bytes.begin());
+    const Tables::Metric& largest = *std::ranges::max_element(
+        t.metrics, {}, [&](const Tables::Metric& metric) { return metric.tenant == tenant ? metric.bytes : 0; });
+    CardinalityOffender out{t.tenants[tenant].name, fmt::format("{} series are active", t.tenants[tenant].series)};
+    if (largest.bytes >= tenant_bytes[tenant] / NAMED_DIVISOR)
+        out.description = fmt::format("metric {} has {} series", quote_offender(largest.name), largest.series);
+    model::CardinalityReport report;
+    t.cardinality.report(out.tenant, now_ms, 1, report);
+    if (report.labels.empty()) return out;
+    const model::LabelCardinality& label = report.labels.front();
+    if (report.labels_count > label.values)
+        out.description += fmt::format(", and there are at least {} label names", report.labels_count);
+    else
+        out.description += fmt::format(", and label {} has {} values", quote_offender(label.name), label.values);
+    const Tables::Metric& typical = t.metrics[t.metrics.size() / 2];
+    if (label.name == model::METRIC_NAME && report.labels_count <= label.values && typical.tenant == tenant)
+        out.description += ", such as " + quote_offender(typical.name);
     return out;
 }
 
@@ -259,6 +337,9 @@ model::CardinalityReport Dictionary::cardinality(std::string_view tenant, int64_
                           .value = limits_.max_values_per_label,
                           .used = out.labels.empty() ? 0 : out.labels[0].values,
                           .user = out.labels.empty() ? "" : out.labels[0].name});
+    if (limits_.budget && limits_.is_budget_enforced)
+        out.limits.push_back(
+            {std::string(CardinalityBudget::KEY), limits_.budget->bytes_max(), limits_.budget->used_bytes(), ""});
     return out;
 }
 

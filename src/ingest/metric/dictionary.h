@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/cardinality_budget.h"
 #include "base/hash.h"
 #include "model/cardinality.h"
 #include "model/labels.h"
@@ -18,11 +19,13 @@
 namespace belfry::ingest {
 
 struct SeriesLimits {
-    uint64_t max_series = 2'000'000;     // of all tenants, of today and yesterday
-    uint64_t max_series_per_tenant = 0;  // 0: no own limit
-    uint64_t max_series_per_metric = 0;  // of one metric name of one tenant; 0: no own limit
-    uint64_t max_values_per_label = 0;   // distinct values of a label name of one tenant; 0: no own limit
-    uint64_t pairs_max = 4'000'000;      // label values that are counted one by one
+    uint64_t max_series = 2'000'000;                 // of all tenants, of today and yesterday
+    uint64_t max_series_per_tenant = 0;              // 0: no own limit
+    uint64_t max_series_per_metric = 0;              // of one metric name of one tenant; 0: no own limit
+    uint64_t max_values_per_label = 0;               // distinct values of a label name of one tenant; 0: no own limit
+    uint64_t pairs_max = 4'000'000;                  // label values that are counted one by one
+    std::shared_ptr<CardinalityBudget> budget = {};  // may be null
+    bool is_budget_enforced = true;
 };
 
 struct MetricSeriesCount {
@@ -54,6 +57,11 @@ class Dictionary {
     /// The label name of any tenant with the most values.
     [[nodiscard]] model::CardinalityLimit largest_label() const;
     [[nodiscard]] const SeriesLimits& limits() const { return limits_; }
+    /// None unless the budget has rejected a series recently.
+    [[nodiscard]] std::optional<CardinalityOffender> offender(int64_t now_ms) const;
+    /// Series that were forgotten here stay in the store's index, and on the budget, until its next compaction.
+    [[nodiscard]] bool has_retired_series() const;
+    void set_indexed_series(uint64_t count);
 
     struct Tables;  // dictionary_tables.h
 

@@ -69,7 +69,8 @@ struct Dictionary::Tables {
     static constexpr int32_t NEVER = INT32_MIN;      // never logged, as far as is known
     static constexpr int32_t AGAIN = INT32_MIN + 1;  // logged, but the store may have forgotten it
 
-    explicit Tables(Cardinality::Limits limits) : cardinality(limits) {}
+    explicit Tables(Cardinality::Limits limits, const SeriesLimits& series_limits = {})
+        : cardinality(limits), account(series_limits.budget, series_limits.is_budget_enforced) {}
 
     /// One form in which a series comes: hash of its wire bytes (with protocol and tenant).
     struct Alias {
@@ -90,6 +91,7 @@ struct Dictionary::Tables {
         uint64_t refused_total = 0;  // series, by a limit
         MinuteRing created;
         MinuteRing refused;
+        uint64_t bytes = 0;  // charged for its series
     };
     struct Tenant {
         std::string name;
@@ -97,6 +99,9 @@ struct Dictionary::Tables {
     };
 
     Cardinality cardinality;
+    CardinalityAccount account;
+    uint64_t retired_series = 0;  // see `has_retired_series`
+    uint64_t retired_bytes = 0;
     std::vector<Alias> aliases;
     std::vector<Series> series;
     std::vector<Metric> metrics;
@@ -127,6 +132,9 @@ struct Dictionary::Tables {
     [[nodiscard]] uint32_t find_metric(model::LabelsView labels) const;
     [[nodiscard]] uint32_t find_tenant(std::string_view tenant) const;
     uint32_t add_series(const Hash128& hash, uint32_t metric, model::HeadId id);
+    /// An estimate of what a new series takes here, in the store's index and head, and during their compaction.
+    [[nodiscard]] uint64_t series_cost_bytes(model::LabelsView labels) const;
+    void charge(uint32_t metric, uint64_t bytes);
     /// Forgets series not logged on `day` or the day before, and metadata of that age.
     void sweep(int32_t day);
     /// Whether a writer on `day` may skip `move_to`. A writer that read the clock just before midnight is one day behind.

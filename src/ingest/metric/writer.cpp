@@ -365,6 +365,13 @@ std::optional<OverLimit> over_limit(
     return std::nullopt;
 }
 
+OverLimit over_budget(const CardinalityBudget& budget) {
+    return {fmt::format("no room for another series of this metric in the memory budget of {} MiB ({})",
+                        budget.bytes_max() >> 20, CardinalityBudget::KEY),
+            CardinalityBudget::KEY,
+            {}};
+}
+
 /// Under the exclusive lock: gives every fresh row its series, new where need be, and lists what must be logged.
 void add_rows(Tables& t,
               const SeriesLimits& limits,
@@ -384,9 +391,17 @@ void add_rows(Tables& t,
         if (place == NONE) {
             const model::LabelsView labels(fresh.canonical);
             const uint32_t known = t.find_metric(labels);
-            // Self metrics report the rejections, so no limit applies to them.
-            if (const auto over = over_limit(t, limits, labels, known, t.find_tenant(labels.tenant()));
-                over && receiver != SELF_RECEIVER) {
+            const CardinalityAccount::Request cost{
+                .bytes = t.series_cost_bytes(labels),
+                .owner_bytes = known == NONE ? 0 : t.metrics[known].bytes,
+                .is_monitoring = admission_of(receiver) == queue::Admission::monitoring,
+                .now_ms = now_ms};
+            std::optional<OverLimit> over;
+            if (receiver != SELF_RECEIVER) {  // self metrics report the rejections, so no limit applies to them
+                over = over_limit(t, limits, labels, known, t.find_tenant(labels.tenant()));
+                if (!over && !t.account.admit(cost)) over = over_budget(*limits.budget);
+            }
+            if (over) {
                 row.refused = true;
                 t.cardinality.refused(labels.tenant(), labels, over->label, over->key, receiver, now_ms);
                 if (known != NONE) {
@@ -404,6 +419,7 @@ void add_rows(Tables& t,
             }
             const uint32_t metric = known != NONE ? known : t.metric_place(labels);
             place = t.add_series(fresh.hash, metric, t.next_id);
+            t.charge(metric, cost.bytes);
             ++outcome.new_series;
             MinuteRing& created = t.metrics[metric].created;
             created.add(now_ms / MINUTE_MS);
@@ -560,7 +576,7 @@ Result<queue::Ticket> MetricWriter::append_rows(const WireBatch& batch,
         const int64_t now_ms = clock_.now_ms();
         s.day = day_of(now_ms);
         s.ms_of_day = now_ms - static_cast<int64_t>(s.day) * DAY_MS;
-        s.oldest_ms = clock_.settled_ms() - config_.retention_ms;
+        s.oldest_ms = clock_.settled_ms() - expiry_age_ms(config_);
         s.newest_ms = now_ms + config_.future_ms_max;
         check_histograms(batch, config_, s, outcome);
         check_exemplars(batch, s, outcome);
@@ -735,7 +751,7 @@ Status MetricWriter::validate_series(const WireBatch& batch, Scratch& s, ValidRo
 Result<ValidRows> MetricWriter::validate(const WireBatch& batch) const {
     ValidRows out;
     WriteOutcome& outcome = out.outcome;
-    Scratch s{.oldest_ms = clock_.settled_ms() - config_.retention_ms,
+    Scratch s{.oldest_ms = clock_.settled_ms() - expiry_age_ms(config_),
               .newest_ms = clock_.now_ms() + config_.future_ms_max,
               .last_row = batch.series.size()};
     check_histograms(batch, config_, s, outcome);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/live_retention.h"
 #include "base/result.h"
 #include "ingest/metric/dictionary.h"
 #include "ingest/metric/wire_batch.h"
@@ -27,8 +28,10 @@ struct MetricConfig {
     uint32_t label_value_bytes_max = 256 << 10;
     uint32_t labels_per_series_max = 1'024;
     uint32_t histogram_buckets_max = 2'000;
-    int64_t retention_ms = 15 * 86'400'000LL;  // samples older than this are refused
-    int64_t future_ms_max = 10 * 60'000;       // samples further ahead of the clock are refused
+    int64_t retention_ms = 15 * 86'400'000LL;                  // samples older than this are refused
+    int64_t future_ms_max = 10 * 60'000;                       // samples further ahead of the clock are refused
+    std::shared_ptr<const LiveRetention> live_retention = {};  // overrides `retention_ms`; may be null
+    bool is_budget_enforced = true;  // false: `max_series` is configured, and replaces the cardinality budget
 };
 
 /// Why a row was refused: 400, for the batch's other rows are stored.

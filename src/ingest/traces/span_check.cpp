@@ -60,7 +60,7 @@ std::string explain(SpanRefusal reason, const SpanConfig& config) {
         case SpanRefusal::invalid_time: return "start time is missing or outside the years 1970 to 2262";
         case SpanRefusal::too_old:
             return fmt::format("span started more than {} ago (server.retention)",
-                               format_duration_ms(config.retention_ms));
+                               format_duration_ms(current_retention_ms(config)));
         case SpanRefusal::too_far_ahead:
             return fmt::format("span ends more than {} in the future (span.future_max)",
                                format_duration_ms(config.future_ms_max));

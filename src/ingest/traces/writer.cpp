@@ -88,7 +88,7 @@ SpanWriter::SpanWriter(Clock& clock,
 /// Takes refused spans out of the batch.
 SpanOutcome SpanWriter::check(std::string_view tenant, model::SpanBatch& batch, bool& changed) {
     SpanOutcome outcome;
-    const SpanTimes times{.oldest_ns = ns_of_ms(clock_.settled_ms() - config_.retention_ms),
+    const SpanTimes times{.oldest_ns = ns_of_ms(clock_.settled_ms() - expiry_age_ms(config_)),
                           .newest_ns = (clock_.now_ms() + config_.future_ms_max) * NS_PER_MS};
     const std::vector<ServiceLimits::Verdict> verdicts = limits_.evaluate(tenant, batch);
     const auto has = [&](size_t i, ServiceLimits::Verdict verdict) {

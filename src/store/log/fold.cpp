@@ -97,8 +97,12 @@ class LogStoreImpl::PartWriter {
             if (line.time_ns < kept_from_ns_ || erased.contain(line)) continue;
             waiting_.push_back({lines.get(), &line});
             waiting_bytes_ += line.text.size();
+            for (const model::Label& field : lines->metadata_of(line))
+                field_bytes_ += field.value.size();
         }
         held_.push_back(std::move(lines));
+        constexpr uint64_t FIELD_BYTES_MAX = 8ULL << 20;  // short lines can have large fields
+        if (field_bytes_ >= FIELD_BYTES_MAX) return flush();
         return waiting_bytes_ < text_bytes_ && waiting_.size() < BLOCK_LINES ? Status() : flush();
     }
     [[nodiscard]] Status end_stream() {
@@ -134,7 +138,7 @@ class LogStoreImpl::PartWriter {
 
     [[nodiscard]] static int32_t day_of_line(int64_t time_ns) { return day_of(time_ns / MS_NS); }
     [[nodiscard]] DaySpan days_of(int64_t time_ns) const {
-        return store::days_of(day_of_line(time_ns), others_, store_.options_.config.retention_ms);
+        return store::days_of(day_of_line(time_ns), others_, current_retention_ms(store_.options_.config));
     }
 
     [[nodiscard]] Result<Part*> part_of(const DaySpan& days) {
@@ -204,6 +208,7 @@ class LogStoreImpl::PartWriter {
         waiting_.clear();
         waiting_bytes_ = 0;
         held_.clear();
+        field_bytes_ = 0;
         return {};
     }
 
@@ -221,6 +226,7 @@ class LogStoreImpl::PartWriter {
     std::map<const LogFile*, Result<LogFile::StreamLetters>> letters_;  // of the current stream, by input file
     std::vector<LineBlockWriter::Line> waiting_;
     uint64_t waiting_bytes_ = 0;
+    uint64_t field_bytes_ = 0;
     std::vector<std::unique_ptr<model::LogLines>> held_;  // those that wait
 };
 
@@ -232,7 +238,7 @@ Status LogStoreImpl::write_parts(const LogView& view, Compaction& job) {
             tenants.insert(tenant.name);
     PartWriter writer(*this, view.manifest, job);
     const int64_t now_ms = kept_now_ms();
-    const int64_t oldest_ns = ns_of_ms(now_ms - options_.config.retention_ms);
+    const int64_t oldest_ns = ns_of_ms(now_ms - expiry_age_ms(options_.config));
     for (const std::string& tenant : tenants) {
         writer.begin_tenant(tenant);
         for (const auto& [labels, blocks] : blocks_of(inputs, tenant)) {

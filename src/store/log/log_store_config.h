@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/live_retention.h"
 #include "model/matcher.h"
 
 #include <cstdint>
@@ -30,6 +31,7 @@ struct LogStoreConfig {
     uint64_t head_bytes_max = 128ULL << 20;
     /// Files of the head become parts of a day at least this often.
     int64_t fold_interval_ms = 3'600'000;
+    std::shared_ptr<const LiveRetention> live_retention = {};  // overrides `retention_ms`; may be null
 };
 
 }  // namespace belfry::store

@@ -31,7 +31,8 @@ LogStoreImpl::LogStoreImpl(FileSystem& files, Clock& clock, Options options)
                  .head_bytes_max = options.config.head_bytes_max,
                  .head_bytes_key = "logs.head_bytes_max",
                  .check_values = check_log_values,
-                 .origin = options.origin}),
+                 .origin = options.origin,
+                 .expiry_age_ms = [config = options.config] { return expiry_age_ms(config); }}),
       options_(std::move(options)) {}
 
 HeadLoad LogStoreImpl::load_of(const LogEpoch& head) const {

@@ -137,7 +137,7 @@ std::vector<MetricStoreImpl::FoldPlan> MetricStoreImpl::plan_fold(const MetricVi
                                                                   const std::map<int32_t, uint64_t>& days,
                                                                   bool everything) const {
     const int32_t today = day_of(kept_now_ms());
-    const int64_t retention_days = std::max<int64_t>(1, options_.config.retention_ms / DAY_MS);
+    const int64_t retention_days = std::max<int64_t>(1, current_retention_ms(options_.config) / DAY_MS);
     int64_t span_days_max = std::max<int64_t>(1, retention_days / RETENTION_PER_SPAN);
     // rules fall due for a span as a whole
     const auto follow = [&](int64_t age_ms) {
@@ -148,7 +148,7 @@ std::vector<MetricStoreImpl::FoldPlan> MetricStoreImpl::plan_fold(const MetricVi
     for (const DownsampleRule& rule : options_.config.downsample_rules)
         follow(rule.after_ms);
     const auto expired = [&](int32_t day) {
-        return (static_cast<int64_t>(day) + 1) * DAY_MS <= kept_now_ms() - options_.config.retention_ms;
+        return (static_cast<int64_t>(day) + 1) * DAY_MS <= kept_now_ms() - expiry_age_ms(options_.config);
     };
 
     // days that still grow keep a file of their own; past days and future ones do not share

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/live_retention.h"
 #include "store/metric/keep_rules.h"
 
 #include <cstdint>
@@ -44,6 +45,7 @@ struct MetricStoreConfig {
     uint32_t exemplars_max = 100'000;
     /// Decoded time columns that one query may keep, bytes.
     uint64_t column_cache_bytes_max = 64ULL << 20;
+    std::shared_ptr<const LiveRetention> live_retention = {};  // overrides `retention_ms`; may be null
 };
 
 }  // namespace belfry::store

@@ -25,7 +25,8 @@ MetricStoreImpl::MetricStoreImpl(FileSystem& files, Clock& clock, Options option
                  .head_bytes_max = options.config.head_bytes_max,
                  .head_bytes_key = "metric.head_bytes_max",
                  .check_values = check_metric_values,
-                 .origin = options.origin}),
+                 .origin = options.origin,
+                 .expiry_age_ms = [config = options.config] { return expiry_age_ms(config); }}),
       options_(std::move(options)),
       last_keep_ms_(clock.monotonic_ms()),
       last_apply_ms_(clock.monotonic_ms()) {}

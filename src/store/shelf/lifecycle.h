@@ -25,6 +25,7 @@ struct LifecycleOptions {
     std::string head_bytes_key;  // of the configuration, for messages
     kv::CheckValues check_values = nullptr;
     kv::Origin* origin = nullptr;
+    std::function<int64_t()> expiry_age_ms = {};  // if set, it replaces `retention.keep_ms`
 };
 
 /// What the life cycle needs to know about a head.
@@ -83,6 +84,13 @@ class Lifecycle : public Api {
         const std::lock_guard flush_lock(flush_mutex_);
         return shelf_.drop_expired({}, time_ms);
     }
+    void set_disk_budget(uint64_t bytes) final { disk_budget_bytes_ = bytes; }
+    StoreFiles stored_files() const final {
+        StoreFiles out{shelf_.view()->manifest.files, retention()};
+        out.limits.future_from_ms = clock_.now_ms() + FUTURE_MARGIN_MS;
+        return out;
+    }
+    Status evict_parts(const std::set<std::string>& names) final;
 
     /// Once, before anything else.
     [[nodiscard]] Status recover();
@@ -139,7 +147,11 @@ class Lifecycle : public Api {
     [[nodiscard]] ReadContext observed(const ReadContext& caller) const;
     /// What retention and its rules count back from (retention.h).
     [[nodiscard]] int64_t kept_now_ms() const;
-    [[nodiscard]] uint64_t part_bytes_max() const { return store::part_bytes_max(cycle_.retention.bytes_max); }
+    [[nodiscard]] uint64_t part_bytes_max() const {
+        constexpr uint64_t STORES = 4;
+        return std::min(store::part_bytes_max(cycle_.retention.bytes_max),
+                        store::part_bytes_max(disk_budget_bytes_ / STORES));
+    }
     void add_status(StoreStatus& out, const View& seen) const {
         shelf_.add_to(out, seen);
         housekeeping_.add_to(out);
@@ -177,6 +189,11 @@ class Lifecycle : public Api {
     [[nodiscard]] bool has_two_full_heads() const {
         return (frozen_bytes_ + load_of(*live_).memory_bytes) / 2 >= cycle_.head_bytes_max;
     }
+    [[nodiscard]] RetentionLimits retention() const {
+        RetentionLimits out = cycle_.retention;
+        if (cycle_.expiry_age_ms) out.keep_ms = cycle_.expiry_age_ms();
+        return out;
+    }
     void freeze();
     [[nodiscard]] Status write_frozen();
     void flush_if_due(Status& first_error);
@@ -205,6 +222,7 @@ class Lifecycle : public Api {
     std::atomic<bool> uses_clock_for_retention_{false};
     std::atomic<uint64_t> disk_reserve_bytes_{0};
     std::atomic<bool> is_disk_full_{false};
+    std::atomic<uint64_t> disk_budget_bytes_{0};
 
     // under compaction_mutex_
     int64_t last_compaction_ms_;
@@ -251,7 +269,7 @@ Status Lifecycle<Api, View, Head>::maintain() {
     };
     const auto prefetch = [&] { return deferred_.open_from(INT64_MIN, PREFETCH_FILES); };
     const auto compact_due = [&] {
-        is_routine_ = !retention_needs_compaction(shelf_.view()->manifest.files, cycle_.retention, kept_now_ms());
+        is_routine_ = !retention_needs_compaction(shelf_.view()->manifest.files, retention(), kept_now_ms());
         Status done = compact_flushed(false);
         is_routine_ = false;
         return done;
@@ -259,7 +277,7 @@ Status Lifecycle<Api, View, Head>::maintain() {
     const auto rewrite_due = [&] { return rewrite(false); };
     const auto drop_expired = [&] {
         const std::lock_guard flush_lock(flush_mutex_);
-        return shelf_.drop_expired(cycle_.retention, kept_now_ms());
+        return shelf_.drop_expired(retention(), kept_now_ms());
     };
     housekeeping_.attempt("repair", repair, first_error);
     if (clock_.monotonic_ms() >= prefetch_from_ms_) housekeeping_.attempt("prefetch", prefetch, first_error);
@@ -277,6 +295,30 @@ int64_t Lifecycle<Api, View, Head>::kept_now_ms() const {
     for (const auto& head : seen->epochs)
         newest_ms = std::max(newest_ms, load_of(*head).newest_ms);
     return store::kept_now_ms(clock_, seen->manifest.files, newest_ms);
+}
+
+template <typename Api, typename View, typename Head>
+Status Lifecycle<Api, View, Head>::evict_parts(const std::set<std::string>& names) {
+    const auto run = [&]() -> Status {
+        if (names.empty()) return {};
+        const std::lock_guard compaction_lock(compaction_mutex_);
+        const std::lock_guard flush_lock(flush_mutex_);
+        View next = *shelf_.view();
+        uint64_t bytes = 0;
+        for (const std::string& name : names) {
+            const FileEntry* file = next.manifest.find(name);
+            if (file == nullptr) return {};
+            bytes += file->bytes;
+        }
+        next.leave_out(names);
+        TRY(shelf_.publish(std::move(next), names, "retention"));
+        disk_budget_evicted_bytes.add(bytes);
+        log_info("store", "the disk budget evicted files", {{"data", cycle_.folder.holds}, {"bytes", bytes}});
+        return {};
+    };
+    Status error;
+    housekeeping_.attempt("eviction", run, error);
+    return error;
 }
 
 // ---------------------------------------------------------------- flush
@@ -372,7 +414,7 @@ bool Lifecycle<Api, View, Head>::wants_compaction() {
     }
     return bytes > 0 && (clock_.monotonic_ms() - last_compaction_ms_ >= cycle_.compaction_interval_ms ||
                          bytes > part_bytes_max() || small_files >= SMALL_FLUSHES_MAX || is_compaction_due(items) ||
-                         retention_needs_compaction(shelf_.view()->manifest.files, cycle_.retention, kept_now_ms()));
+                         retention_needs_compaction(shelf_.view()->manifest.files, retention(), kept_now_ms()));
 }
 
 template <typename Api, typename View, typename Head>

@@ -9,6 +9,16 @@ int64_t kept_now_ms(const Clock& clock, const std::vector<FileEntry>& files, int
     return newest_ms == std::numeric_limits<int64_t>::min() ? now_ms : std::min(now_ms, newest_ms);
 }
 
+void sort_for_eviction(std::vector<const FileEntry*>& files, RetentionLimits limits) {
+    // Ordered by the time of the data: a rewrite gives old data a new sequence number.
+    const auto age = [&](const FileEntry* file) {
+        const int64_t begin_ms = limits.is_layered ? file->first_day * DAY_MS : file->min_ms;
+        return std::tuple(begin_ms < limits.future_from_ms, file->first_day, limits.is_layered ? 0 : file->max_ms,
+                          file->seq);
+    };
+    std::sort(files.begin(), files.end(), [&](const FileEntry* a, const FileEntry* b) { return age(a) < age(b); });
+}
+
 ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits limits, int64_t now_ms) {
     ExpiredFiles out;
     uint64_t bytes = 0;
@@ -23,13 +33,7 @@ ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits 
     }
     out.by_time = out.names.size();
     if (limits.bytes_max == 0 || bytes <= limits.bytes_max) return out;
-    // Ordered by the time of the data: a rewrite gives old data a new sequence number.
-    const auto age = [&](const FileEntry* file) {
-        const int64_t begin_ms = limits.is_layered ? file->first_day * DAY_MS : file->min_ms;
-        return std::tuple(begin_ms < limits.future_from_ms, file->first_day, limits.is_layered ? 0 : file->max_ms,
-                          file->seq);
-    };
-    std::sort(left.begin(), left.end(), [&](const FileEntry* a, const FileEntry* b) { return age(a) < age(b); });
+    sort_for_eviction(left, limits);
     for (size_t i = 0; i + 1 < left.size() && bytes - out.bytes_by_size > limits.bytes_max; ++i) {
         out.bytes_by_size += left[i]->bytes;
         out.names.insert(left[i]->name);

@@ -34,6 +34,8 @@ struct ExpiredFiles {
     uint64_t bytes_by_size = 0;
 };
 
+/// The order in which a size limit deletes the files of one store.
+void sort_for_eviction(std::vector<const FileEntry*>& files, RetentionLimits limits);
 /// Files go whole, and only those that hold a span of days.
 [[nodiscard]] ExpiredFiles expired_files(const std::vector<FileEntry>& files, RetentionLimits limits, int64_t now_ms);
 /// Whether flushed files have data that must be deleted first: it is older than a file that exceeds the size limit, or a whole

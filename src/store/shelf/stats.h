@@ -20,4 +20,7 @@ struct ShelfStats {
     Timing fold_seconds;
 };
 
+inline Counter disk_budget_evicted_bytes{"belfry_disk_budget_evicted_bytes_total",
+                                         "Bytes of telemetry deleted by the disk budget (server.retention_bytes)."};
+
 }  // namespace belfry::store

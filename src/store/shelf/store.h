@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "model/data_changes.h"
+#include "store/shelf/disk_budget.h"
 #include "store/shelf/manifest.h"
 #include "store/shelf/read_context.h"
 
@@ -105,6 +106,11 @@ class Store {
     virtual void set_disk_pressure(uint64_t /*reserve_bytes*/, bool /*is_full*/) {}
     /// Deletes the compacted files that end before this time, regardless of the retention.
     [[nodiscard]] virtual Status remove_parts_before(int64_t time_ms) = 0;
+    /// Keeps files small in relation to the budget of all stores, so that eviction can delete a little at a time. 0: none.
+    virtual void set_disk_budget(uint64_t /*bytes*/) {}
+    [[nodiscard]] virtual StoreFiles stored_files() const { return {}; }
+    /// Deletes files that `plan_eviction` chose. Does nothing if a compaction has replaced one of them meanwhile.
+    [[nodiscard]] virtual Status evict_parts(const std::set<std::string>& /*names*/) { return {}; }
 
     [[nodiscard]] virtual StoreStatus store_status() const = 0;
 };

@@ -94,7 +94,13 @@ class TraceStoreImpl::PartWriter {
         part_->newest_ns = std::max(part_->newest_ns, newest_ns);
         rows_.add(trace);
         if (is_elsewhere) rows_.set_joined(*rows_.find(trace.spans.front().trace_id));
-        return rows_.table().spans.size() < TraceFileWriter::BLOCK_SPANS ? Status() : flush();
+        for (const model::Attribute& attribute : trace.attributes)
+            text_bytes_ += attribute.value.text.size();
+        constexpr size_t COLUMNS_MAX = 16'384;  // distinct attribute keys, which take about 500 bytes each
+        const bool is_full = rows_.table().spans.size() >= TraceFileWriter::BLOCK_SPANS ||
+                             rows_.table().columns.size() >= COLUMNS_MAX ||
+                             text_bytes_ >= TraceFileWriter::BLOCK_TEXT_BYTES;
+        return is_full ? flush() : Status();
     }
     /// Traces as a block of a file has them, in their order. False: they have to be added one by one.
     [[nodiscard]] Result<bool> add(const SpanTable& block) {
@@ -138,7 +144,7 @@ class TraceStoreImpl::PartWriter {
 
   private:
     [[nodiscard]] Result<OpenPart*> open_part(int32_t day) {
-        const DaySpan days = days_of(day, manifest_.files, store_.options_.config.retention_ms);
+        const DaySpan days = days_of(day, manifest_.files, current_retention_ms(store_.options_.config));
         OpenPart& part = parts_[days.first];
         if (!part.writer) {
             FileEntry& entry = part.entry;
@@ -160,6 +166,7 @@ class TraceStoreImpl::PartWriter {
         std::iota(places_.begin(), places_.end(), 0);
         TRY(part_->writer->add(rows_.table(), rows_.texts().hashes(), places_));
         rows_.clear();
+        text_bytes_ = 0;
         return {};
     }
 
@@ -171,6 +178,7 @@ class TraceStoreImpl::PartWriter {
     std::map<int32_t, OpenPart> parts_;  // by first day
     OpenPart* part_ = nullptr;           // of the rows
     SpanRows rows_;
+    uint64_t text_bytes_ = 0;  // of their attributes
     std::vector<uint32_t> places_;
     std::vector<uint64_t> hashes_;  // of a block's texts
 };
@@ -188,7 +196,7 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
     const std::optional<SamplingRule> sampling = sampling_rule(options_.config, v.manifest, clock_.now_ms());
     uint64_t sampled_out = 0;
     const int64_t now_ms = kept_now_ms();
-    const int64_t oldest_ms = now_ms - options_.config.retention_ms;
+    const int64_t oldest_ms = now_ms - expiry_age_ms(options_.config);
     for (const std::string& tenant : tenants) {
         const auto is_elsewhere = [&](const model::TraceId& id) {
             return std::any_of(others.files.begin(), others.files.end(), [&](const auto& file) {

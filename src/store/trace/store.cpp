@@ -47,7 +47,8 @@ TraceStoreImpl::TraceStoreImpl(FileSystem& files, Clock& clock, Options options)
                  .head_bytes_max = options.config.head_bytes_max,
                  .head_bytes_key = "trace.head_bytes_max",
                  .check_values = check_trace_values,
-                 .origin = options.origin}),
+                 .origin = options.origin,
+                 .expiry_age_ms = [config = options.config] { return expiry_age_ms(config); }}),
       options_(std::move(options)) {}
 
 HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {

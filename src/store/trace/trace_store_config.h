@@ -1,5 +1,7 @@
 #pragma once
 
+#include "base/live_retention.h"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -36,6 +38,7 @@ struct TraceStoreConfig {
     int64_t fold_interval_ms = 3'600'000;
     /// The same early, when they hold more spans together.
     uint64_t fold_spans_max = 16'000'000;
+    std::shared_ptr<const LiveRetention> live_retention = {};  // overrides `retention_ms`; may be null
 };
 
 }  // namespace belfry::store

@@ -1647,6 +1647,8 @@ export type Responses = {
     }[];
   };
   "GET status": ServerStatus;
+  "GET storage": StorageReport;
+  "GET storage/preview": StorageReport;
   "GET traces": {
     traces: TraceRow[];
   } & TraceListing;
@@ -1800,6 +1802,7 @@ export type Responses = {
   "PUT routing": Routing;
   "PUT scrape-jobs/:id": ScrapeJob;
   "PUT silences/:id": Silence;
+  "PUT storage": StorageReport;
   "PUT transforms": { [key: string]: unknown };
   "PUT users/:name": User;
   "PUT /api/v1/pxl/schedules/:id": Schedule;
@@ -2377,6 +2380,26 @@ export type SpanRow = MatchedSpan & {
   status: string;
 };
 
+export type StorageReport = {
+  retention_ms: number;
+  /** The disk budget of each node; 0 if there is none. */
+  retention_bytes: number;
+  /** The configuration sets the value. */
+  retention_locked: boolean;
+  retention_bytes_locked: boolean;
+  /** The data is in a bucket, so `stores` is empty. */
+  sharded: boolean;
+  /** The previewed limits are lower than the current ones. */
+  needs_confirmation: boolean;
+  stores: StoreUsage[];
+  wal_bytes: number;
+  /** The size that the stores can grow to. */
+  capacity_bytes: number;
+  limited_by: "budget" | "disk";
+  /** Missing until the growth is known. */
+  days_that_fit?: number;
+};
+
 export type StoreStatus = {
   id: string;
   title: string;
@@ -2387,6 +2410,15 @@ export type StoreStatus = {
   series?: number;
   samples?: number;
   detail?: string;
+};
+
+export type StoreUsage = {
+  id: "metrics" | "traces" | "logs" | "blobs";
+  bytes: number;
+  /** An estimate of what the retention and the disk budget delete. */
+  excess_bytes: number;
+  oldest_ms?: number;
+  bytes_per_day?: number;
 };
 
 export type StoredDashboard = DashboardHead & {

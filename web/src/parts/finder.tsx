@@ -200,7 +200,7 @@ const PAGE_WORDS: Partial<Record<PageId, string>> = {
   add: 'ingestion integrations setup otlp opentelemetry remote write import',
   status: 'health ingestion wal storage retention disk limits configuration',
   nodes: 'cluster high availability replication failover leader quorum',
-  settings: 'api keys tokens users roles authentication preferences',
+  settings: 'api keys tokens users roles authentication preferences retention disk budget',
 };
 const keysFor = (id: string): string | undefined => KEYS.find((k) => k.id === id)?.keys[0];
 

@@ -6,6 +6,7 @@ import {
   type MetricGrowth,
   type SeriesExample,
 } from '../../api/cardinality.ts';
+import { MEMORY_BUDGET_KEY, nearestSeriesLimit } from '../../lib/series_limit.ts';
 import { getLabels } from '../../api/metrics.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
@@ -161,17 +162,13 @@ const Tile = ({
   </div>
 );
 const Tiles = ({ d }: { d: Cardinality }) => {
-  const limit = d.limits.find((x) => x.key === 'metric.max_series');
+  const limit = nearestSeriesLimit(d.limits);
   return (
     <div class="tiles t4">
       <Tile
         label="Series"
         big={fmt(d.series, 'count')}
-        why={
-          limit?.value
-            ? `${fmt(limit.used / limit.value, 'ratio')} of the limit`
-            : 'written today or yesterday'
-        }
+        why={limit?.text ?? 'written today or yesterday'}
       />
       <Tile
         label="New"
@@ -515,6 +512,7 @@ const Limits = ({ d }: { d: Cardinality }) => (
       <tbody>
         {d.limits.map((x) => {
           const share = x.value ? x.used / x.value : 0;
+          const unit = x.key === MEMORY_BUDGET_KEY ? 'bytes' : 'count';
           return (
             <tr key={x.key}>
               <td>
@@ -526,9 +524,9 @@ const Limits = ({ d }: { d: Cardinality }) => (
                 </span>
               </td>
               <td class="num" title={x.user}>
-                {fmt(x.used, 'count')}
+                {fmt(x.used, unit)}
               </td>
-              <td class="num">{x.value ? fmt(x.value, 'count') : 'none'}</td>
+              <td class="num">{x.value ? fmt(x.value, unit) : 'none'}</td>
               <td class="only-l">
                 <Bar
                   ratio={share}

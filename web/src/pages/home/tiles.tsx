@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { AlarmList } from '../../api/alarms.ts';
 import type { Status } from '../../api/status.ts';
 import { listHosts } from '../../api/hosts.ts';
+import { nearestSeriesLimit } from '../../lib/series_limit.ts';
 import { diskLasts } from '../../lib/disk_lasts.ts';
 import { shortOf, STATES, WORD } from '../../lib/alarm_words.ts';
 import { lasted } from '../../lib/timespec.ts';
@@ -55,7 +56,7 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
     hosts = usePoll((s) => listHosts(serverNow(), held, s), HOSTS_MS, false, [held]).value.data,
     silent = hosts?.filter((h) => !h.up) ?? [];
   const [rate, rateUnit] = Big(f ? show(f.received_per_s, 'per_s') : null);
-  const limit = status?.limits.find((l) => /max_series$/.test(l.key));
+  const limit = nearestSeriesLimit(status?.limits ?? []);
   const lasts = status && diskLasts(status),
     store = status?.stores.find((x) => x.id === 'metric');
   const disk = status?.disk;
@@ -183,13 +184,10 @@ export function Tiles({ status, bell }: { status: Status | null; bell: Loaded<Al
         label="Series"
         big={total == null ? '–' : whole(total)}
       >
-        {limit?.value ? (
+        {limit ? (
           <span class="grow tile-bar">
-            <Bar ratio={(limit.used ?? total ?? 0) / limit.value} tone="c-bronze" />
-            <span class="small">
-              {fmt((limit.used ?? total ?? 0) / limit.value, 'ratio')} of the {fmt(limit.value)}{' '}
-              limit
-            </span>
+            <Bar ratio={limit.ratio} tone="c-bronze" />
+            <span class="small">{limit.text}</span>
           </span>
         ) : (
           <span>{metrics.value ? plural(metrics.value.metrics.length, 'metric name') : '–'}</span>

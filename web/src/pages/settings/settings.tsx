@@ -1,5 +1,4 @@
-// Settings: browser preferences, API keys, users, the own account, members and the audit log.
-import type { ComponentChildren } from 'preact';
+// Settings: browser preferences, API keys, users, the own account, members, storage and the audit log.
 import { Seg } from '../../parts/seg.tsx';
 import { can, canSignIn, session, signedIn } from '../../api/session.ts';
 import { floating } from '../../state/floating.ts';
@@ -9,26 +8,10 @@ import { go, param } from '../../state/url.ts';
 import { PasswordPanel, SessionsPanel } from './account_panel.tsx';
 import { AuditPanel } from './audit_panel.tsx';
 import { InvitationsPanel, MembersPanel } from './members_panel.tsx';
+import { Row } from './row.tsx';
+import { StoragePanel } from './storage_panel.tsx';
 import { UsersPanel } from './users_panel.tsx';
 import { KeysPanel } from './keys_panel.tsx';
-
-const Row = ({
-  title,
-  sub,
-  children,
-}: {
-  title: string;
-  sub: string;
-  children: ComponentChildren;
-}) => (
-  <div class="set-row">
-    <div class="two">
-      <span>{title}</span>
-      <span class="faint small">{sub}</span>
-    </div>
-    {children}
-  </div>
-);
 
 const noticesWords = (): string =>
   noticesMissing() ||
@@ -112,6 +95,7 @@ export default function Settings() {
   const tabs: [string, string][] = [['', 'General']];
   if (signedIn(s)) tabs.push(['account', 'Account']);
   if (can('members.manage')) tabs.push(['members', 'Members']);
+  if (can('server.read')) tabs.push(['storage', 'Storage']);
   if (can('audit.read')) tabs.push(['audit', 'Audit log']);
   const tab = tabs.find(([id]) => id === param('tab'))?.[0] ?? '';
   return (
@@ -166,6 +150,7 @@ export default function Settings() {
           <InvitationsPanel />
         </>
       )}
+      {tab === 'storage' && <StoragePanel />}
       {tab === 'audit' && <AuditPanel />}
     </div>
   );

@@ -1,3 +1,4 @@
+import { can } from '../../api/session.ts';
 import type { Status } from '../../api/status.ts';
 import { clock, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, unitFromWord } from '../../lib/units.ts';
@@ -17,6 +18,11 @@ export function Stores({ s }: { s: Status }) {
       <header>
         <h2 id="sx">Storage</h2>
         <span class="sub">{fmt(all, 'bytes_si')} total</span>
+        {can('server.read') && (
+          <a class="r small" href={href('/settings', { tab: 'storage' })}>
+            Retention settings
+          </a>
+        )}
       </header>
       {!s.stores.length ? (
         <Empty icon="db" title="No stores are open" />

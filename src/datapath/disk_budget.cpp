@@ -1,0 +1,37 @@
+#include "datapath/disk_budget.h"
+
+#include "base/log.h"
+
+namespace belfry::datapath {
+namespace {
+
+constexpr uint64_t WAL_SHARE_DIVISOR = 4;
+constexpr int64_t BUDGET_FLUSH_INTERVAL_MS = 30'000;
+
+}  // namespace
+
+std::vector<store::StoreFiles> DiskBudget::files() const {
+    std::vector<store::StoreFiles> out;
+    for (const StoreComponent* one : path_.stores())
+        out.push_back(one->base_store().stored_files());
+    return out;
+}
+
+uint64_t DiskBudget::bytes_for_stores(uint64_t budget_bytes) const {
+    return budget_bytes - std::min(path_.wal().log_use().used_bytes, budget_bytes / WAL_SHARE_DIVISOR);
+}
+
+void DiskBudget::enforce(StoreComponent& store) {
+    const uint64_t budget_bytes = store.disk_budget_bytes();
+    if (budget_bytes == 0) return;
+    const auto index = static_cast<size_t>(std::ranges::find(path_.stores(), &store) - path_.stores().begin());
+    Status done = store.base_store().evict_parts(store::plan_eviction(files(), bytes_for_stores(budget_bytes))[index]);
+    const bool is_wal_too_large = path_.wal().log_use().used_bytes > budget_bytes / WAL_SHARE_DIVISOR;
+    if (done.ok() && is_wal_too_large && clock_.monotonic_ms() >= next_flush_ms_) {
+        next_flush_ms_ = clock_.monotonic_ms() + BUDGET_FLUSH_INTERVAL_MS;
+        done = store.flush();
+    }
+    if (!done.ok()) log_warn("app", "cannot enforce the disk budget; will retry", {{"error", done.error().message}});
+}
+
+}  // namespace belfry::datapath
