@@ -63,7 +63,7 @@ def test_the_server_and_both_agent_modes_see_the_whole_machine():
                 f"sys/fs/cgroup/system.slice/{cgroup}/memory.stat": "active_file 5\ninactive_file 1000",
                 "sys/class/thermal/thermal_zone0/temp": 81500,
                 "sys/class/power_supply/BAT0/capacity": 17,
-                "text/backup.prom": 'backup_bytes{job="nightly"} 42',
+                "text/backup.prom": 'backup_bytes{job="nightly",path="a=(b)"} 42',
             },
         )
         named = lambda name: flags(
@@ -81,14 +81,14 @@ def test_the_server_and_both_agent_modes_see_the_whole_machine():
                 'container_cpu_usage_seconds_total{name="web"} == 2.5',
                 'container_memory_working_set_bytes{name="web"} == 8000',
                 'container_memory_working_set_bytes{name="db"} == 40e6',
-                'backup_bytes{exported_job="nightly"} == 42',
+                'backup_bytes{exported_job="nightly",path="a=(b)"} == 42',
             )
             expect_lines(server, '{container="web"}', ["listening"] * 2)  # an agent without a disk sends no logs
             systemd.units["backup.service"] = "active"
             engine.version = "1.52"
             del engine.containers[db["Id"]]
             on_all('node_systemd_unit_state{state="failed"} == 0')
-            expect(server, {'count(belfry_container_state{instance!="b"})': 2})
+            on_all("belfry_container_state")
             expect(server, {"min(node_scrape_collector_success)": 1})
 
 

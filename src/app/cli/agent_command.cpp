@@ -51,9 +51,13 @@ Result<SenderConfig> sender_config(const config::CommandLine& line, const AgentC
 }
 
 /// The Monasca API is used only if --to names it, or with a Keystone token.
+bool uses_monasca_api(const config::CommandLine& line, const SenderConfig& to) {
+    return line.to.starts_with(to.url) || !to.user.empty();
+}
+
 Result<std::unique_ptr<MeasurementSender>> open_sender(const config::CommandLine& line, SenderConfig to) {
     using Pointer = std::unique_ptr<MeasurementSender>;
-    if (line.to.starts_with(to.url) || !to.user.empty()) return Pointer(TRY(Sender::open(to, system_clock())));
+    if (uses_monasca_api(line, to)) return Pointer(TRY(Sender::open(to, system_clock())));
     to.url = line.to;
     return Pointer(TRY(MemoryUplink::open(to, system_clock())));
 }
@@ -66,6 +70,7 @@ Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& l
     if (!to.url.ends_with(BELFRY_MONASCA_PATH) || !to.user.empty()) return std::unique_ptr<ManagedAgent>();
     const auto describe = [&sender](fleet::Heartbeat& out) {
         out.backlog_records = sender.totals().waiting;
+        out.rejected_items = sender.totals().refused;
         out.rejected_items = sender.totals().refused;
         const auto* uplink = dynamic_cast<const MemoryUplink*>(&sender);
         if (uplink == nullptr) return;
@@ -105,7 +110,8 @@ Outcome agent_command(const config::CommandLine& line) {
     if (ingest::host::HostConfig host = loaded->config.host; host.enabled && to->url.ends_with(BELFRY_MONASCA_PATH)) {
         if (host.instance.empty()) host.instance = agent.hostname;
         checks->push_back({"node", "host.enabled", std::min(agent.interval_ms, NODE_INTERVAL_MS_MAX),
-                           make_node_check(system_clock(), host)});
+                           make_node_check(system_clock(), host,
+                                           uses_monasca_api(line, *to) ? Encoding::monasca : Encoding::lossless)});
     }
     for (const std::string& warning : warnings)
         log_warn("agent", "a check configuration file has unsupported settings", {{"what", warning}});
