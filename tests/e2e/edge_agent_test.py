@@ -100,6 +100,8 @@ def test_an_agent_has_no_stores_unless_a_setting_needs_them():
             check(len(server.query('{job="belfry"}')) < 60, "too many self metrics")
             check(not {"metrics", "logs", "traces", "topics", "alarms.sqlite"} & set(os.listdir(agent.data)), "stores")
             agent.stop()
+            verified = subprocess.run([BINARY, "verify", agent.data], capture_output=True, text=True, timeout=30)
+            check(verified.returncode == 0, verified)
             serve = [BINARY, "serve", "--data", agent.data, "--listen", "127.0.0.1:0"]
             refused = subprocess.run(serve, env=agent.env, capture_output=True, text=True, timeout=30)
             check("belongs to an agent" in refused.stderr, refused)
@@ -126,11 +128,11 @@ def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sid
             check(count_lines(server) == 11, "a line is duplicated")
 
 
-def test_both_agent_modes_deliver_to_a_server_without_the_uplink_route():
-    with Server(env=QUIET) as server, link_to(server, "old") as link, Agent(link.server_port, env=QUIET) as agent:
+def test_both_agent_modes_follow_their_server_through_a_downgrade():
+    with Server(env=QUIET) as server, link_to(server) as link, Agent(link.server_port, env=QUIET) as agent:
         url = f"http://127.0.0.1:{link.server_port}"
         with plain_agent(url, new_key(server, "ingest"), "diskless", "--set", "agent.interval=1s"):
-            for number, link.state in enumerate(("old",), 1):
+            for number, link.state in enumerate(("up", "old"), 1):
                 fresh = f'timestamp({{"mem.total_mb", hostname="diskless"}}) > {time.time()}'
                 send_span(agent, number)
                 push_lines(agent, [(time.time_ns(), "line")])

@@ -143,7 +143,8 @@ Result<Verification> verify_directory(FileSystem& files, const std::string& dire
         out.problems.push_back(name + ": missing");
     for (const std::string& name : missing_cluster_files(files, data))
         out.problems.push_back(name + ": missing");
-    if (!has_store) return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
+    if (!has_store && !datapath::is_agent_directory(files, data))
+        return make_error(Code::invalid, "{} is neither a data directory nor a backup", directory);
     TRY(verify_other_files(files, data, out));
     for (std::string& loss : TRY(earlier_losses(files, directory)))
         out.problems.push_back(std::move(loss));

@@ -81,9 +81,9 @@ Result<PostAnswer> Link::send(const Request& request) {
         request_bytes_ = REQUEST_BYTES_MIN;
         return response.error();
     }
-    // The server may have been replaced by another version.
-    const bool is_missing = response->status == 404 || response->status == 405;
-    if (has_uplink_protocol_ ? is_missing : judge(response->status, response->body) == Verdict::again) reset();
+    // The server may have been replaced by another version, which answers an unknown route with 403 or 404.
+    if (judge(response->status, response->body) == Verdict::again && response->status != UNKNOWN_DICTIONARY_STATUS)
+        reset();
     const int64_t took_ms = std::max<int64_t>(clock_.monotonic_ms() - began_ms, 1);
     const size_t fitting_bytes = request.body.size() * REQUEST_MS / static_cast<size_t>(took_ms);
     // A small, quick request measures only the latency.
