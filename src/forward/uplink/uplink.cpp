@@ -20,6 +20,10 @@ constexpr int64_t LOSS_SHOWN_MS = 3'600'000;
 // Between two checkpoints at most. They release the spool, and limit the samples that a crash sends again.
 constexpr int64_t CHECKPOINT_MS = 300'000;
 constexpr uint64_t CHECKPOINT_BYTES = 1 << 20;
+// A request with a checkpoint costs a sync, about 40 KB of writes on ext4. After a burst, small ones are therefore spaced out.
+constexpr size_t TRICKLE_BYTES = 4 << 10;
+constexpr int64_t TRICKLE_MS = 8'000;
+constexpr int64_t TRICKLE_BURST = 10;
 
 LogLimiter checkpoint_log;
 LogLimiter overflow_log;
@@ -66,6 +70,7 @@ struct Uplink::Stream {
     int64_t batch_due_ms = NEVER_MS;
     int64_t retry_ms = INT64_MIN;
     int64_t backoff_ms = 0;
+    int64_t trickle_due_ms = INT64_MIN;
     uint64_t catch_up_offset = 0;  // what is below it and not sent by `catch_up_ms` is deferred
     int64_t catch_up_ms = 0;
     uint64_t oldest_offset = OPEN_END;  // of `oldest_ms`
@@ -175,7 +180,8 @@ bool Uplink::is_sendable(const Stream& stream, const Backlog::Range& range) cons
 int64_t Uplink::current_due_ms(Stream& stream) const {
     if (!is_sendable(stream, stream.backlog.current())) return stream.batch_due_ms = NEVER_MS;
     if (stream.batch_due_ms == NEVER_MS)
-        stream.batch_due_ms = parts_.clock.monotonic_ms() + stream.config.batch_deadline_ms;
+        stream.batch_due_ms =
+            std::max(parts_.clock.monotonic_ms() + stream.config.batch_deadline_ms, stream.trickle_due_ms);
     return draining_ ? stream.retry_ms : std::max(stream.batch_due_ms, stream.retry_ms);
 }
 
@@ -259,6 +265,11 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
         return {};
     }
     stream.backoff_ms = 0;
+    if (range.unsent.in_doubt && request.body.size() < TRICKLE_BYTES) {
+        const int64_t now_ms = parts_.clock.monotonic_ms();
+        stream.trickle_due_ms =
+            std::clamp(stream.trickle_due_ms, now_ms - TRICKLE_BURST * TRICKLE_MS, now_ms) + TRICKLE_MS;
+    }
     range.unsent.in_doubt = false;
     if (verdict == Verdict::split) {
         if (stream.backlog.split(range)) return {};
