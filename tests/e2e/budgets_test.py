@@ -66,6 +66,15 @@ def test_a_saved_retention_is_confirmed_audited_and_survives_a_crash():
         check(call(server, "GET", "storage")[1]["retention_ms"] == 90 * DAY_MS, "a replaced value has returned")
 
 
+def test_forwarding_keeps_the_saved_retention():
+    with Server() as central, Server() as server:
+        check(call(server, "PUT", "storage", {"retention": "1y"})[0] == 200, "saved")
+        server.stop()
+        server.flags += ["--set", f"forward.to=http://127.0.0.1:{central.port}"]
+        server.start()
+        check(server.api("status/runtimeinfo")["storageRetention"] == "1y", "the default retention would delete data")
+
+
 def test_the_disk_budget_evicts_the_oldest_data_of_any_signal():
     settings = ["server.retention_bytes=16MiB", "metric.seal_interval=1s", "metric.fold_interval=1s"]
     with Server(*FAST, *(word for setting in settings for word in ("--set", setting))) as server:

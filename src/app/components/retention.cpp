@@ -73,9 +73,7 @@ void RetentionComponent::every_second() {
 }
 
 bool RetentionComponent::is_period_locked() const {
-    // A server that forwards accepts older data than it keeps, so one period cannot describe it.
-    return shared_.config.server.retention_ms != config::ServerConfig().retention_ms ||
-           !shared_.config.forward.to.empty();
+    return shared_.config.server.retention_ms != config::ServerConfig().retention_ms;
 }
 
 bool RetentionComponent::is_budget_locked() const {
