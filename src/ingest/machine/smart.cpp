@@ -112,6 +112,10 @@ Result<Readings> SmartReader::read_disk(const std::string& device, const EventFl
     const std::string type = separator == std::string::npos ? "auto" : device.substr(separator + 1);
     const JsonView report = TRY(run(
         {"--info", "--health", "--attributes", "--log=error", "--nocheck=standby", "--device=" + type, path}, cancel));
+    // A scan also finds USB sticks and card readers, which have no health status.
+    const std::string message = report.get("smartctl").get("messages").at(0).string_or("string", "");
+    if (options_.devices.empty() && message.find("USB bridge") != std::string::npos && !report.has("smart_status"))
+        return Readings();
     std::vector<std::string_view> name = split_fields(type.find(',') == std::string::npos ? path : device, "/;,");
     std::erase(name, "dev");
     return parse_smart_report(report, fmt::format("{}", fmt::join(name, "_")));
