@@ -144,8 +144,11 @@ def test_a_server_with_a_full_disk_stores_the_host_metrics_of_agents(disk):
             until("ingestion is rejected", lambda: write_status(server) == 503)
             put(agent, "buffered", 1)
             until("the agent retries", lambda: any("the disk is full" in line for line in agent.output))
-            with plain_agent(f"http://127.0.0.1:{server.port}", new_key(server, "ingest"), "web-1"):
+            url, key = f"http://127.0.0.1:{server.port}", new_key(server, "ingest")
+            with plain_agent(url, key, "web-1", "--set", "agent.interval=1s"):
                 until("an agent without a buffer reports", lambda: server.query('node_load1{instance="web-1"}'))
+                newer = f'timestamp(node_load1{{instance="web-1"}}) > {time.time() + 5}'
+                until("it keeps reporting", lambda: server.query(newer), 90)
             wait_for_sample_of_full_disk(server)
             check(not server.query("buffered"), "other metrics use the reserve")
         until("the buffered sample arrives", lambda: server.query("buffered"))

@@ -6,6 +6,7 @@
 #include "app/managed_agent.h"
 #include "base/log.h"
 #include "config/load.h"
+#include "forward/direct_sender.h"
 #include "http/connection_config.h"
 #include "http/trust.h"
 #include "ingest/agent/memory_uplink.h"
@@ -60,6 +61,30 @@ Result<std::unique_ptr<MeasurementSender>> open_sender(const config::CommandLine
     if (uses_monasca_api(line, to)) return Pointer(TRY(Sender::open(to, system_clock())));
     to.url = line.to;
     return Pointer(TRY(MemoryUplink::open(to, system_clock())));
+}
+
+/// A server with a full disk stores only current host metrics. These bypass the uplink, which repeats a rejected request.
+CheckRunner::Sink sink_of(MeasurementSender& sender, const config::CommandLine& line, const SenderConfig& to) {
+    auto* const uplink = dynamic_cast<MemoryUplink*>(&sender);
+    if (uplink == nullptr) return [&sender](const std::string&, Measurements found) { sender.add(std::move(found)); };
+    forward::DestinationConfig samples = forward::destinations_at(line.to, {to.key, ""}).front();
+    samples.tls = to.connection.tls;
+    samples.proxy = to.connection.proxy;
+    const auto bypass =
+        std::make_shared<forward::DirectSender>(std::move(samples), model::Labels(), system_clock(), forward::post_to);
+    return [uplink, bypass](const std::string& plugin, Measurements found) {
+        if (plugin == "node" && uplink->status().trouble.find(queue::DISK_FULL_ERROR) != std::string::npos) {
+            ingest::WireBatch batch;
+            std::deque<std::string> storage;
+            to_batch(found, batch, storage);
+            std::vector<forward::DirectSender::Row> rows;
+            rows.reserve(batch.series.size());
+            for (size_t row = 0; row < batch.series.size(); ++row)
+                rows.push_back({model::LabelsView(batch.series[row].wire), batch.samples[row]});
+            (void)bypass->send(rows);
+        }
+        uplink->add(std::move(found));
+    };
 }
 
 /// Null if the server is not Belfry, or the agent has no API key but a Keystone token.
@@ -117,8 +142,7 @@ Outcome agent_command(const config::CommandLine& line) {
         log_warn("agent", "a check configuration file has unsupported settings", {{"what", warning}});
     auto sender = open_sender(line, *to);
     if (!sender.ok()) return failed(sender.error());
-    CheckRunner runner(system_clock(), *std::move(checks),
-                       [raw = sender->get()](const std::string&, Measurements found) { raw->add(std::move(found)); });
+    CheckRunner runner(system_clock(), *std::move(checks), sink_of(**sender, line, *to));
     runner.start();
     Result<std::unique_ptr<ManagedAgent>> managed = start_managed(line, loaded->config, *to, **sender);
     if (!managed.ok()) return failed(managed.error());
