@@ -1,5 +1,6 @@
 #include "app/components/agent_list.h"
 
+#include "api/pixie/profile_route.h"
 #include "app/components/agent.h"
 #include "app/components/audit.h"
 #include "app/components/blob_api.h"
@@ -17,6 +18,9 @@
 #include "app/components/socket_receivers.h"
 #include "app/health_gauges.h"
 #include "base/time_units.h"
+#include "http/access.h"
+#include "http/permission.h"
+#include "notify/net_line.h"
 
 namespace belfry::app {
 namespace {
@@ -54,6 +58,36 @@ pixie::PxlParts fragment_parts(Shared& shared, CatalogComponent& catalog, Captur
             .version = shared.server.version};
 }
 
+/// Runs local scripts on the captured tables. Tracepoints work only this way, not through the server.
+class AgentPxlComponent final : public Component {
+  public:
+    AgentPxlComponent(Shared& shared, const http::Router& router, CatalogComponent& catalog, CaptureComponent& capture)
+        : parts_(fragment_parts(shared, catalog, capture)) {
+        parts_.tracer = capture.tracer();
+        parts_.ingest = [&router](const http::Request& request) {
+            const http::Route* route = router.find(request.method, request.path).route;
+            INVARIANT(route != nullptr, "the OTLP routes are always registered");
+            return route->handler(request);
+        };
+        parts_.fetch = [&shared](const http::Url& url, const http::FetchRequest& request,
+                                 const http::Identity& caller) -> Result<http::FetchResponse> {
+            const auto& rules = shared.config.notify;
+            notify::Networks networks = TRY(notify::Networks::make(rules.allow_networks, rules.deny_networks));
+            if (!http::may(caller, "server.manage")) networks.deny_unlisted_loopback();
+            return notify::NetLine(shared.clock, networks, -1).fetch(url, request);
+        };
+    }
+
+    void add_routes(http::Router& router) override {
+        pixie::add_pxl_routes(router, parts_);
+        pixie::add_vizier_methods(router, parts_);
+        pixie::add_profile_route(router, parts_);
+    }
+
+  private:
+    pixie::PxlParts parts_;
+};
+
 }  // namespace
 
 // The catalog holds the API keys of the agent's own clients, and its scrape jobs.
@@ -77,6 +111,7 @@ Result<FrontDoorComponent*> open_agent(ComponentList& all,
     TRY(all.open<MonascaComponent>(shared, wal, logs, metrics));
     auto& collectors = *TRY(all.open<CollectorComponent>(shared, metrics, &forwarding));
     auto& capture = *TRY(all.open<CaptureComponent>(shared, metrics, traces));
+    if (shared.config.capture.enabled) TRY(all.open<AgentPxlComponent>(shared, router, catalog, capture));
     TRY(all.open<LogSourceComponent>(shared, wal, logs));
     TRY(all.open<ScrapeComponent>(shared, metrics, catalog, files));
     TRY(all.open<CheckComponent>(shared, metrics, CheckComponent::Looks::at_itself, nullptr));
