@@ -94,8 +94,8 @@ void DataPath::settle_derived_metrics(int64_t timeout_ms) {
 
 void DataPath::add_status(api::StatusFacts& out) const {
     const auto wal_row = static_cast<ptrdiff_t>(out.stores.size());
-    add_wal_status(*wal_, out);  // first, because the stores add their errors to its consumers
-    if (!has_stores_) return;
+    add_wal_status(*wal_, out);                      // first, because the stores add their errors to its consumers
+    if (!has_stores_) return logs_.add_status(out);  // the stream limits also apply to an agent
     for (const StoreComponent* store : stores_)
         store->add_status(out);
     std::rotate(out.stores.begin() + wal_row, out.stores.begin() + wal_row + 1, out.stores.end());

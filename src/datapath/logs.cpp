@@ -82,18 +82,20 @@ Status Logs::erase(std::string_view tenant, const codec::LogDeletion& deletion) 
 }
 
 void Logs::add_status(api::StatusFacts& out) const {
-    const store::LogStoreConfig& config = environment().config.log_store;
-    const store::LogStoreStatus status = store_->status();
-    add_store_status(status,
-                     {.retention_ms = current_retention_ms(config),
-                      .retention_bytes = config.retention_bytes,
-                      .retention_rules = config.retention_rules.size(),
-                      .head_bytes_max = config.head_bytes_max,
-                      .head_bytes = status.head_bytes,
-                      .head_items = status.head_lines,
-                      .stored_items = status.stored_lines,
-                      .series = status.stored_streams},
-                     out);
+    if (store_) {
+        const store::LogStoreConfig& config = environment().config.log_store;
+        const store::LogStoreStatus status = store_->status();
+        add_store_status(status,
+                         {.retention_ms = current_retention_ms(config),
+                          .retention_bytes = config.retention_bytes,
+                          .retention_rules = config.retention_rules.size(),
+                          .head_bytes_max = config.head_bytes_max,
+                          .head_bytes = status.head_bytes,
+                          .head_items = status.head_lines,
+                          .stored_items = status.stored_lines,
+                          .series = status.stored_streams},
+                         out);
+    }
     add_limit(out, "logs.streams_max", environment().config.logs.streams_max, writer_->streams(), "streams");
     add_offender(out, "streams", "The labels of new log streams are stored as fields", writer_->stream_offender());
 }

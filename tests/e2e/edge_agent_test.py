@@ -110,6 +110,14 @@ def test_an_agent_has_no_stores_unless_a_setting_needs_them():
             until("both have the line", lambda: count_lines(agent) == count_lines(server) == 1)
 
 
+def test_an_agent_reports_log_streams_beyond_its_memory_budget():
+    with Agent(1, "--set", "server.cardinality_bytes_max=64KiB", env=QUIET) as agent:
+        streams = [{"stream": {"id": str(n)}, "values": [[str(time.time_ns()), "line"]]} for n in range(200)]
+        body = json.dumps({"streams": streams})
+        check(agent.request("POST", "/loki/api/v1/push", body, {"Content-Type": "application/json"})[0] == 204, "push")
+        until("it is reported", lambda: "stored as fields" in json.dumps(call(agent, "GET", "/api/v1/belfry/status")))
+
+
 def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sides():
     with wall_clock(-7 * DAY_S) as (env, step), Server(env=env) as server, link_to(server, "lossy") as link:
         with Agent(link.server_port, env=env) as agent:
