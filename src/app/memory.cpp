@@ -93,16 +93,6 @@ void add_cardinality_budget(config::Loaded& loaded, uint64_t memory_bytes) {
     c.logs.is_budget_enforced = is_explicit || !is_configured(loaded, "logs.streams_max");
 }
 
-/// Alarms and small queries keep running at the ceiling.
-Status admit_query_memory(const query::Budget& budget, uint64_t total_bytes) {
-    constexpr uint64_t SMALL_BYTES = 1 << 20;
-    constexpr uint64_t MARGIN = 2;  // charges are estimates, and other queries allocate meanwhile
-    if (total_bytes <= SMALL_BYTES || budget.limits().is_background ||
-        has_memory_for(MARGIN * (total_bytes - std::min(total_bytes, budget.memory_bytes()))))
-        return {};
-    return make_error(Code::try_again, "the server is near its memory limit. Retry shortly, or narrow the query");
-}
-
 }  // namespace
 
 uint64_t memory_limit_bytes(const std::string& root) {
@@ -220,7 +210,6 @@ config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
         c.http.decoding_bytes_max = memory_bytes / 64;
     }
     add_cardinality_budget(loaded, memory_bytes);
-    if (c.query.all_memory_bytes_max == 0) c.query.admit_memory = admit_query_memory;
     uint64_t all_bytes = c.query.all_memory_bytes_max;
     if (all_bytes == 0 && memory_bytes != NO_LIMIT) all_bytes = memory_bytes / 5 * 2;
     if (all_bytes != 0) c.query.all_memory = make_query_pool(all_bytes);

@@ -1,8 +1,11 @@
 #include "query/budget.h"
 
+#include "base/memory_ceiling.h"
+
 namespace belfry::query {
 
 constexpr std::string_view POOL_EXHAUSTED = "concurrent queries reached their shared memory limit";
+constexpr std::string_view NEAR_CEILING = "the server is near its memory limit";
 
 void MemoryPool::trim_if_due() {
     constexpr uint64_t SHARE = 8;
@@ -29,7 +32,8 @@ BudgetLimits background_limits(BudgetLimits limits) {
 }
 
 bool is_pool_exhausted(const Error& error) {
-    return error.code == Code::try_again && error.message.find(POOL_EXHAUSTED) != std::string::npos;
+    return error.code == Code::try_again && (error.message.find(POOL_EXHAUSTED) != std::string::npos ||
+                                             error.message.find(NEAR_CEILING) != std::string::npos);
 }
 
 Budget::Budget(const BudgetLimits& limits, const Clock& clock, std::shared_ptr<const std::atomic<bool>> cancel_flag)
@@ -70,6 +74,12 @@ Status Budget::charge_memory(uint64_t bytes) {
                           bytes_max >> 20, own_limit ? "query.memory_bytes_max" : "query.all_memory_bytes_max");
     }
     if (limits_.admit_memory) TRY(limits_.admit_memory(*this, held + bytes));
+    // Alarms and small queries keep running at the ceiling, and a configured pool replaces it.
+    constexpr uint64_t SMALL_BYTES = 1 << 20;
+    constexpr uint64_t MARGIN = 2;  // charges are estimates, and other queries allocate meanwhile
+    if (all != nullptr && limits_.all_memory_bytes_max == 0 && !limits_.is_background && held + bytes > SMALL_BYTES &&
+        !has_memory_for(MARGIN * bytes))
+        return make_error(Code::try_again, "{}. Retry shortly, or narrow the query", NEAR_CEILING);
     if (all != nullptr && !all->take_or_reclaim(bytes)) {
         return make_error(Code::try_again, "{} of {} MiB (query.all_memory_bytes_max). Retry shortly", POOL_EXHAUSTED,
                           all->bytes_max() >> 20);

@@ -16,6 +16,8 @@ Result<std::vector<SeriesExemplars>> MetricStoreExemplars::query(Context& contex
     out.reserve(found.size());
     for (store::SeriesExemplars& series : found) {
         TRY(context.charge_samples(series.exemplars.size()));
+        constexpr uint64_t EXEMPLAR_BYTES = 400;  // with its labels, and as text in the response
+        TRY(context.charge_memory(series.exemplars.size() * EXEMPLAR_BYTES));
         out.push_back({std::move(series.series), std::move(series.exemplars)});
     }
     return out;

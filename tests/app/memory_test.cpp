@@ -1,6 +1,7 @@
 #include "app/memory.h"
 
 #include "app/process_stats.h"
+#include "query/store_reads.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -95,3 +96,8 @@ TEST_CASE("freed memory goes back to the kernel, though something behind it is i
     CHECK(app::allocated_bytes() + BLOCKS * BLOCK_BYTES * 9 / 10 < before);
 }
 #endif
+
+TEST_CASE("the default memory limits leave scans parallel") {
+    query::Context context("default", app::fit_to_memory({}, 4'096 * MIB).config.query, system_clock());
+    CHECK(static_cast<bool>(query::read_context(context).run_parts));
+}
