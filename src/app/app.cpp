@@ -38,6 +38,12 @@ std::vector<api::ConfigRow> config_rows(const config::Loaded& loaded) {
     std::vector<api::ConfigRow> out;
     for (const config::Difference& d : config::differences(loaded))
         out.push_back({.key = d.key, .value = d.value, .default_value = d.default_value, .source = d.source});
+    // Even at its default value, this key overrides the retention that is saved in the UI.
+    for (const auto& [key, source] : loaded.sources) {
+        if (key != "server.retention" || std::ranges::count(out, key, &api::ConfigRow::key) > 0) continue;
+        const std::string value = format_duration_ms(loaded.config.server.retention_ms);
+        out.push_back({.key = key, .value = value, .default_value = value, .source = source});
+    }
     return out;
 }
 

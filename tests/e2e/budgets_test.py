@@ -135,3 +135,10 @@ def test_the_cardinality_budget_rejects_only_the_offender():
         check('metric "orders" has' in status_for("shop"), "the tenant learns the cause")
         operators = status_for("default")
         check("tenant shop uses the most" in operators and "orders" not in operators + status_for("lab"), operators)
+
+
+def test_a_configured_retention_wins_even_at_its_default_value():
+    with Server("--retention", "90d") as server:
+        body = json.dumps({"retention": "7d", "confirm": True})
+        status, text, _ = server.request("PUT", "/api/v1/belfry/storage", body, server.admin())
+        check(status == 409 and b"server.retention" in text, text)

@@ -65,7 +65,8 @@ void RetentionComponent::every_second() {
     apply();
     // A value that the configuration has replaced must not return, and delete data, when the key is removed again.
     const Limits stored = saved();
-    const bool is_replaced = (stored.keep_ms > 0 && is_period_locked()) || (stored.bytes_max > 0 && is_budget_locked());
+    const bool is_replaced = (stored.keep_ms > 0 && is_period_locked()) ||
+                             (stored.bytes_max > 0 && is_budget_locked() && shared_.leadership.alone());
     if (!is_replaced || !shared_.leadership.leads() || shared_.clock.monotonic_ms() < next_cleanup_ms_) return;
     next_cleanup_ms_ = shared_.clock.monotonic_ms() + CLEANUP_RETRY_MS;
     if (const Status done = save(stored, "configuration"); !done.ok())
@@ -73,7 +74,9 @@ void RetentionComponent::every_second() {
 }
 
 bool RetentionComponent::is_period_locked() const {
-    return shared_.config.server.retention_ms != config::ServerConfig().retention_ms;
+    const auto row = std::ranges::find(shared_.server.config, "server.retention", &api::ConfigRow::key);
+    return row != shared_.server.config.end() ||
+           shared_.config.server.retention_ms != config::ServerConfig().retention_ms;
 }
 
 bool RetentionComponent::is_budget_locked() const {
@@ -101,6 +104,8 @@ Status RetentionComponent::save(Limits limits, std::string_view by) {
     json.begin_object();
     if (!is_period_locked()) json.field("retention_ms", limits.keep_ms);
     if (!is_budget_locked()) json.field("retention_bytes", limits.bytes_max);
+    // Each node of a cluster can configure its own budget, and the others keep the saved one.
+    if (is_budget_locked() && !shared_.leadership.alone()) json.field("retention_bytes", saved().bytes_max);
     return catalog_.changes().make(catalog::Setting{.name = RETENTION_SETTING, .json = json.end_object().take()}, by);
 }
 
