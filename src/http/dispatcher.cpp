@@ -264,9 +264,14 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
     const uint64_t bytes =
         match.route->options.long_body ? ingested.size() : declared_size(request, ingested, parts_.config);
     const RequestMemory::Hold turn(decoding_, std::max(bytes, decoded_size_guess(request, ingested)));
-    if (!has_memory_to_decode(bytes))
+    if (!has_memory_to_decode(bytes)) {
+        constexpr uint64_t HOPELESS_RATIO = 8;  // an eighth of the memory, for which retries would fail forever
+        if (bytes / HOPELESS_RATIO > parts_.config.decoding_bytes_max)
+            return refuse("memory", 413, "too_large",
+                          "the request is too large for this server's memory; send smaller ones");
         return refuse("memory", 503, "unavailable",
                       "the server is near its memory limit; retry, or send smaller requests");
+    }
     if (match.route->options.long_body) return begin_long_body(job, request, *match.route);
     if (auto refused = take_body(job, request, match.route->options)) return *std::move(refused);
     return attempt(job, request, *match.route, parts_.clock.monotonic_ms());
