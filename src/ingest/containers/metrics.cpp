@@ -143,9 +143,9 @@ Status ContainerMetrics::read(const EventFlag& cancel, Readings& out) {
     const int64_t deadline_ms = clock.monotonic_ms() + ENGINE_STATS_BUDGET_MS;
     if (!engine_) engine_.emplace(address_, cancel.fd());
     for (const Container& container : TRY(engine_->list())) {
-        if (!container.is_running() && container.state != "failed" &&
-            now_ms - container.finished_ms > STOPPED_REPORTED_MS)
-            continue;
+        constexpr int64_t FAILED_REPORTED_MS = 7 * int64_t{86'400'000};  // a new installation ignores old crashes
+        const int64_t reported_ms = container.state == "failed" ? FAILED_REPORTED_MS : STOPPED_REPORTED_MS;
+        if (!container.is_running() && now_ms - container.finished_ms > reported_ms) continue;
         const LabelList labels = {{"name", container.name},
                                   {"image", container.image},
                                   {"container_label_com_docker_compose_project", container.project},
