@@ -148,7 +148,7 @@ def test_a_server_with_a_full_disk_stores_the_host_metrics_of_agents(disk):
             with plain_agent(url, key, "web-1", "--set", "agent.interval=1s"):
                 until("an agent without a buffer reports", lambda: server.query('node_load1{instance="web-1"}'))
                 newer = f'timestamp(node_load1{{instance="web-1"}}) > {time.time() + 5}'
-                until("it keeps reporting", lambda: server.query(newer), 90)
+                until("it keeps reporting", lambda: server.query(newer))
             wait_for_sample_of_full_disk(server)
             check(not server.query("buffered"), "other metrics use the reserve")
         until("the buffered sample arrives", lambda: server.query("buffered"))
