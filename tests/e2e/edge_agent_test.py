@@ -216,3 +216,11 @@ def test_a_request_that_makes_progress_outlasts_its_timeout():
         with Server("--set", f"forward.file={file.name}", env=QUIET) as source:
             push_lines(source, [(time.time_ns(), os.urandom(400).hex()) for _ in range(100)])  # five seconds
             until("the request is acknowledged", lambda: source.counter("belfry_forward_lines_total") == 100, 40)
+
+
+def test_the_uplink_route_never_decodes_its_body_as_text():
+    with Server(*QUIET) as server:
+        for tail in (b"z", b"zz"):  # the start looks like UTF-16
+            body = b"\x01\x00\x41\x00abcdefABCDEFGH\x00" + tail
+            status, text, _ = server.request("POST", UPLINK, body, {"Content-Type": "application/octet-stream"})
+            check(status == 412 and b"dictionary" in text, (status, text))

@@ -122,7 +122,7 @@ void add_uplink_route(http::Router& router, UplinkReceiver::Parts parts, uint64_
                                  std::string(UPLINK_PATH),
                                  http::Access::ingest,
                                  receive,
-                                 {.plain_body = true, .body_bytes_max = body_bytes_max}}});
+                                 {.raw_body = true, .body_bytes_max = body_bytes_max}}});
 }
 
 }  // namespace belfry::forward
