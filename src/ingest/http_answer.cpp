@@ -39,8 +39,9 @@ WriteAnswer judge_write(const WriteOutcome& outcome, const http::Request& reques
 WriteAnswer answer_of(const WriteOutcome& outcome) {
     if (outcome.rejected_samples == 0) return {};
     return {400, "bad_data",
-            fmt::format("{} of {} samples rejected, the rest were stored; first error: {}", outcome.rejected_samples,
-                        outcome.rejected_samples + outcome.accepted_samples, outcome.first_message)};
+            fmt::format("{} of {} samples rejected{}; first error: {}", outcome.rejected_samples,
+                        outcome.rejected_samples + outcome.accepted_samples,
+                        outcome.accepted_samples > 0 ? ", the rest were stored" : "", outcome.first_message)};
 }
 
 WriteAnswer judge_error(const Error& error, std::string_view reason, ReceiverStats& stats) {

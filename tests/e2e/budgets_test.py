@@ -130,6 +130,7 @@ def test_the_cardinality_budget_rejects_only_the_offender():
             status, body, _ = send(f'orders{{id="{start + i}"}} 1' for i in range(10_000))
             check(status == 400 and b"server.cardinality_bytes_max" in body, (status, body))
             check(send(['orders{id="1"} 2'])[0] == 204, "an existing series")
+            check(send(f'orders{{run="{start}",code="{i}"}} 1' for i in range(20))[0] == 204, "without the label")
             check(send([f'level{{start="{start}"}} 1'], "lab")[0] == 204, "a new series of a small metric")
         check(server.counter("belfry_ingest_series") < 8000, "a restart must not renew the budget")
         check('metric "orders" has' in status_for("shop"), "the tenant learns the cause")

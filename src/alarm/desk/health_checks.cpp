@@ -41,7 +41,8 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .alarm_name = "Belfry: data is lost or corrupt",
      .severity = model::Severity::critical,
      .failure = "has lost data or found a corrupt file",
-     .what_to_do = "Check the disk with `dmesg`, run `belfry verify`, and restore a backup if you need the data."},
+     .what_to_do = "If forwarded data was rejected, the log has the reason. Otherwise check the disk with `dmesg`, run "
+                   "`belfry verify`, and restore a backup if you need the data."},
     {.check = model::HealthCheck::storage,
      .id = "storage",
      .title = "Disk writes",
@@ -216,8 +217,9 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .alarm_name = "Belfry: cardinality exceeds its memory budget",
      .page = "/cardinality",
      .failure = "has no memory for new series or log streams",
-     .what_to_do = "Remove the label with unbounded values at the sender, or give Belfry more memory. Existing series "
-                   "are still stored."},
+     .what_to_do =
+         "Remove the label with unbounded values at the sender, or give Belfry more memory. Existing series "
+         "are still stored. Unused ones free their memory within two days, or when you delete them and restart."},
     {.check = model::HealthCheck::crash,
      .id = "crash",
      .title = "Crashes",

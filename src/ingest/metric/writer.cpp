@@ -365,9 +365,9 @@ std::optional<OverLimit> over_limit(
     return std::nullopt;
 }
 
-OverLimit over_budget(const CardinalityBudget& budget) {
-    return {fmt::format("no room for another series of this metric in the memory budget of {} MiB ({})",
-                        budget.bytes_max() >> 20, CardinalityBudget::KEY),
+OverLimit over_budget(const CardinalityBudget& budget, model::LabelsView labels) {
+    return {fmt::format("no room for another series of metric {} in the memory budget of {} MiB ({})",
+                        quote_offender(labels.metric_name()), budget.bytes_max() >> 20, CardinalityBudget::KEY),
             CardinalityBudget::KEY,
             {}};
 }
@@ -384,6 +384,13 @@ void add_rows(Tables& t,
     s.logged.clear();
     s.logged_before.clear();
     record.series_day = s.day;
+    // A flooded metric keeps some room for series without the offending label, so that fixing the sender helps at once.
+    std::optional<std::string> largest_label;
+    const auto owner_bytes = [&](uint64_t bytes, model::LabelsView labels) {
+        if (!limits.budget || bytes < limits.budget->bytes_max() / 16) return bytes;
+        if (!largest_label) largest_label = t.cardinality.largest_label().user;
+        return labels.get(*largest_label).empty() ? bytes / 2 : bytes;
+    };
     for (const Scratch::Fresh& fresh : s.fresh) {
         Scratch::Row& row = s.rows[fresh.row];
         row.alias = t.find_alias(row.key);  // another thread may have been faster
@@ -393,13 +400,13 @@ void add_rows(Tables& t,
             const uint32_t known = t.find_metric(labels);
             const CardinalityAccount::Request cost{
                 .bytes = t.series_cost_bytes(labels),
-                .owner_bytes = known == NONE ? 0 : t.metrics[known].bytes,
+                .owner_bytes = known == NONE ? 0 : owner_bytes(t.metrics[known].bytes, labels),
                 .is_monitoring = admission_of(receiver) == queue::Admission::monitoring,
                 .now_ms = now_ms};
             std::optional<OverLimit> over;
             if (receiver != SELF_RECEIVER) {  // self metrics report the rejections, so no limit applies to them
                 over = over_limit(t, limits, labels, known, t.find_tenant(labels.tenant()));
-                if (!over && !t.account.admit(cost)) over = over_budget(*limits.budget);
+                if (!over && !t.account.admit(cost)) over = over_budget(*limits.budget, labels);
             }
             if (over) {
                 row.refused = true;
