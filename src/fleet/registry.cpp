@@ -242,7 +242,13 @@ Status Registry::maintain() {
             if (view->state != AgentState::silent || view_of(view->agent).state != AgentState::silent) continue;
             const int64_t limit_ms = parts_.config.retire_after_ms;
             const bool has_expired = limit_ms > 0 && parts_.clock.settled_ms() - view->agent.seen_ms > limit_ms;
-            if (has_expired ||
+            // A host that shared its name and was renamed registers again from its address.
+            const auto is_successor = [&](const AgentView& other) {
+                return other.agent.tenant == view->agent.tenant && other.agent.address == view->agent.address &&
+                       replaces(other, *view);
+            };
+            const bool was_duplicate = end - first > 1 || view->agent.facts.name == parts_.own_host.name;
+            if (has_expired || (was_duplicate && std::ranges::any_of(views, is_successor)) ||
                 std::any_of(first, end, [&](const AgentView& other) { return replaces(other, *view); })) {
                 TRY(retire(view->agent.tenant, view->agent.facts.id, REGISTRY_AUTHOR));
                 ++writes;

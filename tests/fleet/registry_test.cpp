@@ -113,6 +113,24 @@ TEST_CASE("a reinstalled host replaces its old entry, but a second host of the s
     CHECK(states(f).find("edge=healthy") != std::string::npos);
 }
 
+TEST_CASE("renaming one of two hosts with the same name retires its old entry") {
+    FleetFixture f;
+    const auto beat = [&](const char* name, const char* machine, const char* address) {
+        f.clock.advance_ms(1'000);
+        REQUIRE(f.registry->receive("default", FleetFixture::heartbeat_of(name, machine), address).ok());
+    };
+    beat("pi", "a", "192.0.2.1");
+    beat("pi", "b", "192.0.2.2");
+    f.clock.advance_ms(60'001);
+    beat("pi", "a", "192.0.2.1");
+    beat("unrelated", "c", "192.0.2.3");
+    REQUIRE(f.registry->maintain().ok());
+    CHECK(states(f).find("pi=silent") != std::string::npos);
+    beat("pi2", "b", "192.0.2.2");
+    REQUIRE(f.registry->maintain().ok());
+    CHECK(states(f) == "pi=healthy pi2=healthy unrelated=healthy ");
+}
+
 TEST_CASE("the older of two processes with one ID is rejected until the newer falls silent") {
     FleetFixture f;
     const fleet::Heartbeat older = FleetFixture::heartbeat_of("edge");

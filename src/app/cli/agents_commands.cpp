@@ -33,7 +33,9 @@ Outcome agents_list_command(const config::CommandLine& line, const Remote& remot
         const std::string name = agent.string_or("name", "");
         const std::string site = agent.string_or("site", "");
         const int64_t age_ms = agent.int_or("heartbeat_age_ms", 0);
-        rows.push_back({name, site.empty() ? "-" : site, agent.string_or("state", ""),
+        const std::string state = agent.string_or("state", "");
+        const bool is_degraded = state == "healthy" && agent.get("issues").size() > 0;
+        rows.push_back({name, site.empty() ? "-" : site, is_degraded ? "degraded" : state,
                         format_duration_ms(age_ms - age_ms % 1'000) + " ago",
                         describe_version(agent.string_or("version", ""), agent.string_or("commit", "")) +
                             (agent.bool_or("outdated", false) ? " (outdated)" : ""),
