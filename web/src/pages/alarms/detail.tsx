@@ -362,7 +362,10 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
           </>
         )}
         {told.length === 0 && a.state === 'ALARM' && (
-          <span class="faint"> No notifications were sent.</span>
+          <span class="faint">
+            {' '}
+            It has no notification of its own, but may be listed in that of its group.
+          </span>
         )}
       </p>
       <div class="tags">

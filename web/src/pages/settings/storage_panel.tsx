@@ -102,6 +102,15 @@ function Consequences({ preview }: { preview: StorageReport }) {
           <b>This deletes about {deleted.join(', ')} now.</b>
         </p>
       )}
+      {deleted.length === 0 && <p>No data files are deleted now.</p>}
+      {preview.retention_bytes > 0 && preview.limited_by === 'disk' && (
+        <p>
+          <b>
+            The disk has space for only {size(preview.capacity_bytes)}, so it would fill up before
+            this budget applies.
+          </b>
+        </p>
+      )}
       {preview.days_that_fit !== undefined && (
         <p>There will be space for {fitText(preview.days_that_fit)}.</p>
       )}
