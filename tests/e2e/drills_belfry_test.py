@@ -241,6 +241,7 @@ def test_the_server_crashes_repeatedly(site):
     crash(site.server, signal.SIGSEGV)
     site.server.start(60)
     fired = site.expect({"Belfry: it has crashed": "after a crash.*SIGSEGV"})
+    site.stay_silent(60)  # a crash before the delivery is saved would repeat it
     for _ in range(2):
         crash(site.server, signal.SIGABRT)
         site.server.start(60)
