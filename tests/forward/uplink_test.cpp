@@ -50,6 +50,8 @@ struct EdgeSite {
                     for (const std::string_view item : nested(series, 2)) {
                         if (is_lines)
                             lines.emplace(nested(item, 2).at(0), integer_field(nested(item, 1).at(0), 1));
+                        else if (postpones_future && integer_field(item, 2) > true_clock.now_ms() + 600'000)
+                            return http::error_response(503, "unavailable", "(metric.future_max): retry later");
                         else
                             samples.emplace(nested(series, 1).at(0), integer_field(item, 2));
                     }
@@ -159,6 +161,7 @@ struct EdgeSite {
     ManualClock clock{SITE_START_MS};
     ManualClock true_clock{SITE_START_MS};
     SeriesNames names;
+    bool postpones_future = false;
     bool is_online = false;
     uint64_t loses_one_in = 0;
     uint64_t spool_bytes = 1 << 30;
@@ -322,4 +325,21 @@ TEST_CASE("uplink: sample columns keep every bit, and reject truncation and exce
     CHECK(from_columns(columns, 100).error().code == Code::too_large);
     codec::ProtoWriter(request).bytes(3, "metadata");
     CHECK(from_columns(to_columns(request), 1 << 20).value() == request);
+}
+
+TEST_CASE("samples that the server postpones do not block those from after the clock's correction") {
+    EdgeSite site(1, 2 * SITE_HOUR_MS);
+    site.postpones_future = site.is_online = true;
+    for (int round = 0; round < 50; ++round) {
+        site.write(0);
+        site.run_for(60'000);
+    }
+    CHECK(site.samples.empty());
+    site.clock.jump_ms(-2 * SITE_HOUR_MS);
+    site.write(0);
+    site.run_for(60'000);
+    CHECK(site.samples.size() == 1);
+    site.postpones_future = false;
+    site.run_for(120'000);
+    site.check_delivered();
 }

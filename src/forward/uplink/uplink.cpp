@@ -259,6 +259,9 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     const uint64_t items = range.pieces.front().content.items;
     const Verdict verdict = stream.sender.account(answer, request.body.size(), items);
     if (verdict == Verdict::again) {
+        // A server that doubts its own clock postpones samples from its future. They must not block those that follow.
+        if (answer.body.find("metric.future_max") != std::string::npos && &range == &stream.backlog.current())
+            stream.backlog.defer_below(parts_.spool.end_offset(stream.topic));
         const bool is_forbidden = answer.status == 403 && stream.config.other_tenants;
         back_off(stream, retry_after_ms(answer.retry_after, parts_.clock.now_ms())
                              .value_or(is_forbidden ? FORBIDDEN_TENANT_BACKOFF_MS : 0));
