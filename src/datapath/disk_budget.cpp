@@ -8,6 +8,20 @@ namespace {
 constexpr uint64_t WAL_SHARE_DIVISOR = 4;
 constexpr int64_t BUDGET_FLUSH_INTERVAL_MS = 30'000;
 
+/// The store with the newest file of a plan evicts last. Otherwise, it could end the excess while older files remain.
+bool waits_for_others(size_t index,
+                      const std::vector<store::StoreFiles>& stores,
+                      const std::vector<std::set<std::string>>& plan) {
+    std::pair<int64_t, size_t> newest{INT64_MIN, index};
+    bool has_others = false;
+    for (size_t i = 0; i < stores.size(); ++i) {
+        has_others = has_others || (i != index && !plan[i].empty());
+        for (const store::FileEntry& file : stores[i].files)
+            if (plan[i].contains(file.name)) newest = std::max(newest, std::pair(file.max_ms, i));
+    }
+    return has_others && newest.second == index;
+}
+
 }  // namespace
 
 std::vector<store::StoreFiles> DiskBudget::files() const {
@@ -25,7 +39,9 @@ void DiskBudget::enforce(StoreComponent& store) {
     const uint64_t budget_bytes = store.disk_budget_bytes();
     if (budget_bytes == 0) return;
     const auto index = static_cast<size_t>(std::ranges::find(path_.stores(), &store) - path_.stores().begin());
-    Status done = store.base_store().evict_parts(store::plan_eviction(files(), bytes_for_stores(budget_bytes))[index]);
+    const std::vector<store::StoreFiles> stores = files();
+    const auto plan = store::plan_eviction(stores, bytes_for_stores(budget_bytes));
+    Status done = waits_for_others(index, stores, plan) ? Status() : store.base_store().evict_parts(plan[index]);
     const bool is_wal_too_large = path_.wal().log_use().used_bytes > budget_bytes / WAL_SHARE_DIVISOR;
     if (done.ok() && is_wal_too_large && clock_.monotonic_ms() >= next_flush_ms_) {
         next_flush_ms_ = clock_.monotonic_ms() + BUDGET_FLUSH_INTERVAL_MS;
