@@ -152,6 +152,7 @@ Result<TlsServer::Files> self_signed(const std::string& directory, Clock& clock)
 
 Status renew_if_expired(const TlsServer::Files& files, Clock& clock) {
     if (is_good_for_a_while(files.certificate, clock.now_ms() / 1'000 - RENEW_S)) return {};
+    if (!read_certificate(files.certificate)) return {};  // the loaded one stays in use
     TRY(self_signed(parent_dir(files.certificate), clock));
     return {};
 }
