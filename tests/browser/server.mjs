@@ -75,6 +75,12 @@ export async function startBinary(args = [], program = process.env.BELFRY) {
       fail(new Error(`the server ended with ${code}; it said:\n${said}`));
     });
   });
+  // The link can be printed before the server is ready.
+  for (const deadline = Date.now() + START_MS; Date.now() < deadline;) {
+    const ready = await fetch(new URL('/-/ready', login)).catch(() => null);
+    if (ready?.status !== 503) break;
+    await new Promise((done) => setTimeout(done, 20));
+  }
   const stop = () =>
     new Promise((done) => {
       child.removeAllListeners('exit');
