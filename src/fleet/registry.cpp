@@ -2,6 +2,7 @@
 
 #include "base/duration.h"
 #include "base/version.h"
+#include "fleet/agent_health.h"
 
 #include <algorithm>
 #include <charconv>
@@ -143,6 +144,9 @@ Status Registry::receive(const std::string& tenant,
         const std::lock_guard lock(mutex_);
         const auto last = received_.find(key);
         if (last != received_.end() && last->second.heartbeat->started_ms > heartbeat.started_ms &&
+            // also by the server's clock, because the agent's may have been corrected before its restart
+            last->second.heartbeat->started_ms - last->second.clock_skew_ms.value_or(0) + CLOCK_SKEW_MS_MAX >
+                heartbeat.started_ms - skew_ms.value_or(0) &&
             now_ms - last->second.at_ms <= parts_.config.silent_after_ms) {
             last->second.duplicate_address = address;
             last->second.duplicate_at_ms = now_ms;

@@ -123,12 +123,12 @@ TEST_CASE("renaming one of two hosts with the same name retires its old entry") 
     beat("pi", "b", "192.0.2.2");
     f.clock.advance_ms(60'001);
     beat("pi", "a", "192.0.2.1");
-    beat("unrelated", "c", "192.0.2.3");
+    beat("pi2", "b", "192.0.2.3");  // from elsewhere, it could be any host
     REQUIRE(f.registry->maintain().ok());
     CHECK(states(f).find("pi=silent") != std::string::npos);
     beat("pi2", "b", "192.0.2.2");
     REQUIRE(f.registry->maintain().ok());
-    CHECK(states(f) == "pi=healthy pi2=healthy unrelated=healthy ");
+    CHECK(states(f) == "pi=healthy pi2=healthy ");
 }
 
 TEST_CASE("the older of two processes with one ID is rejected until the newer falls silent") {

@@ -33,7 +33,8 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .for_ms = 90'000,
      .covered_by = "host_disk_space host_disk_inodes",
      .failure = "is running out of disk space",
-     .what_to_do = "Free up space on the file system of the data directory, or reduce retention (server.retention)."},
+     .what_to_do = "Free up space on the file system of the data directory, or reduce retention (server.retention), "
+                   "or an agent's backlog (forward.keep_bytes)."},
     {.check = model::HealthCheck::data_loss,
      .id = "data_loss",
      .title = "Data integrity",
@@ -41,7 +42,8 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .alarm_name = "Belfry: data is lost or corrupt",
      .severity = model::Severity::critical,
      .failure = "has lost data or found a corrupt file",
-     .what_to_do = "If forwarded data was rejected, the log has the reason. Otherwise check the disk with `dmesg`, run "
+     .what_to_do = "If forwarded data was rejected or exceeded forward.keep_bytes, the log has the details. "
+                   "Otherwise check the disk with `dmesg`, run "
                    "`belfry verify`, and restore a backup if you need the data."},
     {.check = model::HealthCheck::storage,
      .id = "storage",

@@ -96,7 +96,6 @@ Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& l
     const auto describe = [&sender](fleet::Heartbeat& out) {
         out.backlog_records = sender.totals().waiting;
         out.rejected_items = sender.totals().refused;
-        out.rejected_items = sender.totals().refused;
         const auto* uplink = dynamic_cast<const MemoryUplink*>(&sender);
         if (uplink == nullptr) return;
         const forward::DestinationStatus status = uplink->status();

@@ -41,6 +41,8 @@ Result<FileSource> read_source(const RawTable& table) {
         out.*(member->second) = value;
     }
     if (out.path.empty()) return make_error(Code::invalid, "an entry of files.sources needs a path");
+    for (const auto& [name, value] : out.labels)
+        if (name == "service" && out.service.empty()) out.service = value;
     return out;
 }
 

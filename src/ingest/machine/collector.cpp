@@ -85,7 +85,7 @@ void MachineCollector::report(Slot& slot, Result<Readings> result, int64_t time_
     slot.has_worked |= error.empty();
     // Nobody is alerted about a source that was merely detected and never granted, such as Docker's socket.
     const bool alerts = slot.has_worked || slot.is_overdue || !slot.source.detect;
-    if (alerts && !error.empty() && slot.last_status.error.empty())
+    if (alerts && !error.empty() && error != slot.last_status.error)
         log_warn("host", "collector failed", {{"collector", slot.source.name}, {"error", error}});
     Readings status{.error = error};
     const LabelList collector = {{"collector", slot.source.name}};

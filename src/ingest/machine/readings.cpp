@@ -32,7 +32,11 @@ void Readings::merge(const Readings& other) {
 }
 
 void Readings::fail(std::string_view message) {
-    if (error.empty()) error = message;
+    constexpr std::string_view MORE = " (and further errors)";
+    if (error.empty())
+        error = message;
+    else if (!message.empty() && message != error && !error.ends_with(MORE))
+        error += MORE;
 }
 
 LabelList with_label(LabelList labels, std::string_view name, std::string_view value) {

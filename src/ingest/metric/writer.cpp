@@ -389,7 +389,7 @@ void add_rows(Tables& t,
     const auto owner_bytes = [&](uint64_t bytes, model::LabelsView labels) {
         if (!limits.budget || bytes < limits.budget->bytes_max() / 16) return bytes;
         if (!largest_label) largest_label = t.cardinality.largest_label().user;
-        return labels.get(*largest_label).empty() ? bytes / 2 : bytes;
+        return labels.get(*largest_label).empty() ? bytes / 16 : bytes;
     };
     for (const Scratch::Fresh& fresh : s.fresh) {
         Scratch::Row& row = s.rows[fresh.row];
