@@ -10,6 +10,7 @@ import { onNewServer, press } from './alarm_forms.mjs';
 import { sendExceptions } from './calls.mjs';
 import { startAgent } from './fleet.mjs';
 import { QUIET, startBinary } from './server.mjs';
+import { journeys as storage } from './storage.mjs';
 import { picture, signIn, text, until, watched } from './tools.mjs';
 
 const SOURCES = fileURLToPath(new URL('../../web/src', import.meta.url));
@@ -487,6 +488,7 @@ const TESTS = [
     },
   ],
   [{ name: 'Form defaults: cluster nodes', run: cluster }, { 'pages/nodes/nodes.tsx': 1 }],
+  [storage[0], { 'pages/settings/storage_panel.tsx': 2 }],
 ];
 
 /** A form is a <form> or an <Ask>, or else the <FormFields> of a page with its own submit button. */

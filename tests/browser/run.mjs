@@ -34,7 +34,6 @@ import { journeys as services } from './services.mjs';
 import { journeys as slos } from './slos.mjs';
 import { journeys as slowSearch } from './slow_search.mjs';
 import { journeys as states } from './states.mjs';
-import { journeys as storage } from './storage.mjs';
 import { journeys as resources } from './resources.mjs';
 import { journeys as targets } from './targets.mjs';
 import { journeys as team } from './team.mjs';
@@ -56,7 +55,6 @@ const all = [
   ...services,
   ...slos,
   ...states,
-  ...storage,
   ...targets,
   ...resources,
   ...team,

@@ -49,6 +49,9 @@ async function editRetention(browser, server) {
     await page.getByLabel('Disk budget').fill(budget);
     await press(page, 'Save');
   };
+  await press(page, 'Edit…');
+  assert.ok(await page.getByRole('button', { name: 'Save', exact: true }).isDisabled());
+  await press(page, 'Cancel');
   await edit('10 days', 'plenty');
   await shows(page, /disk budget: .*a size like/);
   await press(page, 'Cancel');

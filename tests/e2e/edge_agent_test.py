@@ -219,7 +219,7 @@ def test_a_request_that_makes_progress_outlasts_its_timeout():
 
 
 def test_the_uplink_route_never_decodes_its_body_as_text():
-    with Server(*QUIET) as server:
+    with Server(env=QUIET) as server:
         for tail in (b"z", b"zz"):  # the start looks like UTF-16
             body = b"\x01\x00\x41\x00abcdefABCDEFGH\x00" + tail
             status, text, _ = server.request("POST", UPLINK, body, {"Content-Type": "application/octet-stream"})

@@ -88,6 +88,11 @@ function Consequences({ preview }: { preview: StorageReport }) {
   const deleted = preview.stores
     .filter((store) => store.excess_bytes > 0)
     .map((store) => `${size(store.excess_bytes)} of ${TITLES[store.id].toLowerCase()}`);
+  const keptBytes = preview.stores.reduce(
+      (sum, store) => sum + store.bytes - store.excess_bytes,
+      preview.wal_bytes,
+    ),
+    mayDeleteMore = preview.retention_bytes > 0 && keptBytes > preview.retention_bytes;
   return (
     <>
       <p>
@@ -102,7 +107,15 @@ function Consequences({ preview }: { preview: StorageReport }) {
           <b>This deletes about {deleted.join(', ')} now.</b>
         </p>
       )}
-      {deleted.length === 0 && <p>No data files are deleted now.</p>}
+      {mayDeleteMore && (
+        <p>
+          <b>
+            Recent data exceeds the budget too, so up to {size(keptBytes - preview.retention_bytes)}{' '}
+            will be deleted after the next compaction.
+          </b>
+        </p>
+      )}
+      {deleted.length === 0 && !mayDeleteMore && <p>No data files are deleted now.</p>}
       {preview.retention_bytes > 0 && preview.limited_by === 'disk' && (
         <p>
           <b>
