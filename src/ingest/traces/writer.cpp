@@ -80,7 +80,7 @@ SpanWriter::SpanWriter(Clock& clock,
                        TailSamplingConfig sampling)
     : clock_(clock),
       records_(queue),
-      config_(config),
+      config_(std::move(config)),
       rules_(std::move(rules)),
       limits_(clock, std::move(limits)),
       sampler_(clock, sampling) {}
