@@ -99,13 +99,13 @@ async function incident(page, base, post) {
   await page.getByRole('button', { name: 'Export Markdown' }).click();
   assert.match(readFileSync(await (await download).path(), 'utf8'), /^# [^]*payments[^]*Timeline/);
 
-  // Without a cause, the page leads with what the alarm says.
+  // Without a cause, the page leads with what the first alarm says. Either one may fire first.
   const detail = /belfry\/incidents\/[^/]+$/;
   await page.route(detail, async (route) =>
     route.fulfill({ json: { ...(await (await route.fetch()).json()), cause: null } }),
   );
   await page.reload();
-  await shows(page, /web/, '.alarm-lead');
+  await shows(page, /^(web|payments) \(production\): .* of requests fail/, '.alarm-lead');
   await shows(page, /Timeline[^]*No likely cause found/, '.cause-page');
   await page.unroute(detail);
 
