@@ -220,7 +220,7 @@ async function dataSources(p, base, call) {
 
   await p.goto(`${base}/add?tab=agent`);
   await press(p, 'Create a write-only key');
-  await shows(p, /^BELFRY_KEY=bf_/, '.install pre');
+  await shows(p, /^BELFRY_KEY=bf_i_\w/, '.install pre');
   const stop = startAgent(await text(p, '.install pre'), 'edge-1'),
     agent = await agents.has('edge-1').finally(stop);
   await p.goto(`${base}/agents?refresh=1s&sel=${agent.id}`);
