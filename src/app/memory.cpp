@@ -208,6 +208,7 @@ config::Loaded fit_to_memory(config::Loaded loaded, uint64_t memory_bytes) {
             loaded.sources.emplace_back("http.workers", "memory of this machine");
         }
         c.http.decoding_bytes_max = memory_bytes / 64;
+        c.trace_store.memory_bytes = memory_bytes;
     }
     add_cardinality_budget(loaded, memory_bytes);
     uint64_t all_bytes = c.query.all_memory_bytes_max;

@@ -21,6 +21,8 @@ class Stage {
     [[nodiscard]] virtual bool saves_cheaply() const { return false; }
     /// See `queue::ConsumerOptions::reads_unsynced`.
     [[nodiscard]] virtual bool reads_unsynced() const { return false; }
+    /// False if `apply` keeps no pointer to `decoded`. A batch is limited by its compressed size, so it can be huge when decoded.
+    [[nodiscard]] virtual bool keeps_decoded() const { return true; }
     /// All records below are durable in the stage's own store. Asked at start (replay begins here) and after each
     /// batch.
     [[nodiscard]] virtual uint64_t stored_offset() const = 0;

@@ -92,6 +92,7 @@ struct TopicConsumer::Impl {
         in_use.reserve(slot.batch.size());
         for (const queue::RecordPtr& record : slot.batch) {
             if (record->offset < next) continue;
+            if (!slot.stage.keeps_decoded()) in_use.clear();
             Result<std::shared_ptr<const void>> value = decoder->decode(*record);
             if (value.ok()) {
                 in_use.push_back(*std::move(value));

@@ -67,6 +67,7 @@ class StoreComponent : public consumer::Stage {
     virtual void add_status(api::StatusFacts& out) const = 0;
 
     [[nodiscard]] std::string_view name() const final { return description_.consumer; }
+    [[nodiscard]] bool keeps_decoded() const override { return false; }
     [[nodiscard]] uint64_t stored_offset() const override { return base_->covered_offset(); }
     [[nodiscard]] bool reads_unsynced() const final { return true; }
     [[nodiscard]] Status flush() final { return base_->seal(); }

@@ -21,6 +21,16 @@ constexpr std::string_view OTHER = "(other)";
 constexpr int COVERED_LEVELS_MAX = 4;   // bounds the recursion
 constexpr int WRAPPER_LEVELS_MAX = 64;  // likewise
 
+uint64_t bytes_of(const Node& node) {
+    constexpr uint64_t MAP_ENTRY_BYTES = 64;
+    return MAP_ENTRY_BYTES + sizeof node + 3 * node.key.size();
+}
+
+/// Spans usually share a few nodes. If each has its own, they take more memory than the spans.
+uint64_t node_bytes_max(const WindowBudget& budget) {
+    return (1 << 20) + 32 * budget.max;
+}
+
 bool calls(SpanKind kind) {
     return kind == SpanKind::client || kind == SpanKind::producer;
 }
@@ -92,6 +102,7 @@ Node* ServiceGraph::use(std::string_view name, ServiceScope scope) {
             Node added{std::string(name), 0, std::string(scope.name_space), std::string(scope.environment),
                        std::string(key)};
             at = nodes_.try_emplace(std::string(key), std::move(added)).first;
+            node_bytes_ += bytes_of(at->second);
         }
         node = &at->second;
     }
@@ -102,6 +113,7 @@ Node* ServiceGraph::use(std::string_view name, ServiceScope scope) {
 void ServiceGraph::release(Node* node) {
     if (node == nullptr || --node->uses > 0) return;
     recent_nodes_[sampled_hash(node->key) % recent_nodes_.size()] = nullptr;
+    node_bytes_ -= bytes_of(*node);
     nodes_.erase(nodes_.find(node->key));
 }
 
@@ -426,7 +438,7 @@ void ServiceGraph::let_wait() {
     for (const WaitingSpan& span : read_)
         window_.prefetch_places(span);
     for (const WaitingSpan& span : read_) {
-        while (budget_.used >= budget_.max && waits()) {
+        while ((budget_.used >= budget_.max || node_bytes_ > node_bytes_max(budget_)) && waits()) {
             if (counting_) trend_settled_early.add();
             settle_oldest();
         }

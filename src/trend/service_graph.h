@@ -103,6 +103,7 @@ class ServiceGraph {
     std::vector<WaitingSpan> read_;
     std::unordered_map<std::string, Node, RowTable::Hash, std::equal_to<>> nodes_;  // of spans in the window
     std::array<Node*, 128> recent_nodes_{};                                         // by `sampled_hash`
+    uint64_t node_bytes_ = 0;                                                       // an estimate
     std::string key_;                                                               // keeps its memory
     int64_t time_ms_ = 0;                                                           // these two: of the call that runs
     bool counting_ = true;

@@ -119,6 +119,31 @@ TEST_CASE("a stage sees every record once, and after a restart what it had not s
     CHECK(stage.seen == std::vector<std::string>{"decoded c"});
 }
 
+TEST_CASE("a stage that copies what it needs has one decoded record at a time during a replay") {
+    static std::weak_ptr<const void> previous;
+    static std::atomic<int> overlaps;
+    struct CopyingStage final : consumer::Stage {
+        [[nodiscard]] std::string_view name() const override { return "copying"; }
+        [[nodiscard]] bool keeps_decoded() const override { return false; }
+        [[nodiscard]] uint64_t stored_offset() const override { return 0; }
+        [[nodiscard]] Status apply(const queue::Record& /*record*/, const void* /*decoded*/) override { return {}; }
+    } stage;
+    const tests::TempDir dir;
+    const auto queue = open_queue(dir.path());
+    for (const char* payload : {"a", "b", "c"})
+        append(*queue, payload);
+    consumer::TopicConsumer consumer(*queue, TOPIC, [](std::string_view payload) {
+        overlaps += !previous.expired();
+        Result<std::shared_ptr<const void>> value = decode(payload);
+        previous = *value;
+        return value;
+    });
+    consumer.add_stage(stage);
+    REQUIRE(consumer.start().ok());
+    REQUIRE(consumer.catch_up(10'000));
+    CHECK(overlaps == 0);
+}
+
 TEST_CASE("an error holds up one stage and not the other, and a record that does not decode is passed over") {
     const tests::TempDir dir;
     const auto queue = open_queue(dir.path());

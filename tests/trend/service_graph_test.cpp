@@ -277,6 +277,17 @@ TEST_CASE("with too many spans waiting the oldest give way") {
     CHECK(f.spans.used == 10);
 }
 
+TEST_CASE("the names of waiting spans' services are limited by their size") {
+    Fixture f;
+    f.spans.max = 1'000;
+    for (uint64_t i = 0; i < 500; ++i) {
+        const std::string service = fmt::format("{:01000}", i);
+        f.put({.service = service, .id = 100 + i, .parent = 99});
+    }
+    CHECK(f.spans.used < 400);
+    CHECK(f.spans.used > 300);
+}
+
 TEST_CASE("spans that were counted before only wait for others") {
     Fixture f;
     f.put({.service = "web", .kind = SpanKind::server, .id = 1}, 0, false);

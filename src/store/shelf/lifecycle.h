@@ -26,6 +26,7 @@ struct LifecycleOptions {
     kv::CheckValues check_values = nullptr;
     kv::Origin* origin = nullptr;
     std::function<int64_t()> expiry_age_ms = {};  // if set, it replaces `retention.keep_ms`
+    uint64_t part_bytes_max = UINT64_MAX;
 };
 
 /// What the life cycle needs to know about a head.
@@ -87,7 +88,7 @@ class Lifecycle : public Api {
     void set_disk_budget(uint64_t bytes) final { disk_budget_bytes_ = bytes; }
     StoreFiles stored_files() const final {
         StoreFiles out{shelf_.view()->manifest.files, retention()};
-        out.limits.future_from_ms = clock_.now_ms() + FUTURE_MARGIN_MS;
+        out.limits.future_from_ms = future_from_ms(clock_);
         return out;
     }
     Status evict_parts(const std::set<std::string>& names) final;
@@ -149,8 +150,8 @@ class Lifecycle : public Api {
     [[nodiscard]] int64_t kept_now_ms() const;
     [[nodiscard]] uint64_t part_bytes_max() const {
         constexpr uint64_t STORES = 4;
-        return std::min(store::part_bytes_max(cycle_.retention.bytes_max),
-                        store::part_bytes_max(disk_budget_bytes_ / STORES));
+        return std::min({cycle_.part_bytes_max, store::part_bytes_max(cycle_.retention.bytes_max),
+                         store::part_bytes_max(disk_budget_bytes_ / STORES)});
     }
     void add_status(StoreStatus& out, const View& seen) const {
         shelf_.add_to(out, seen);

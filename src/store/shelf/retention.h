@@ -25,8 +25,11 @@ struct RetentionLimits {
     /// Files that begin later were written while the clock was ahead. `bytes_max` deletes them before current data.
     int64_t future_from_ms = INT64_MAX;
 };
-/// Clients' clocks may be this far ahead without their data counting as future-dated.
-inline constexpr int64_t FUTURE_MARGIN_MS = 3'600'000;
+/// Nothing counts as future-dated while the clock is known to be behind.
+[[nodiscard]] inline int64_t future_from_ms(const Clock& clock) {
+    constexpr int64_t MARGIN_MS = 3'600'000;  // clients' clocks may be this far ahead
+    return clock.behind() ? INT64_MAX : clock.now_ms() + MARGIN_MS;
+}
 
 struct ExpiredFiles {
     std::set<std::string> names;

@@ -178,7 +178,7 @@ Status Shelf<View>::record_gap() {
 template <typename View>
 Status Shelf<View>::drop_expired(RetentionLimits limits, int64_t now_ms) {
     const std::shared_ptr<const View> seen = view();
-    limits.future_from_ms = clock_.now_ms() + FUTURE_MARGIN_MS;
+    limits.future_from_ms = future_from_ms(clock_);
     const ExpiredFiles expired = expired_files(seen->manifest.files, limits, now_ms);
     const auto is_expired = [&](const Loss& loss) { return loss.max_ms < now_ms - limits.keep_ms; };
     const std::vector<Loss>& losses = seen->manifest.losses;

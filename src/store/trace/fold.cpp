@@ -96,9 +96,8 @@ class TraceStoreImpl::PartWriter {
         if (is_elsewhere) rows_.set_joined(*rows_.find(trace.spans.front().trace_id));
         for (const model::Attribute& attribute : trace.attributes)
             text_bytes_ += attribute.value.text.size();
-        constexpr size_t COLUMNS_MAX = 16'384;  // distinct attribute keys, which take about 500 bytes each
         const bool is_full = rows_.table().spans.size() >= TraceFileWriter::BLOCK_SPANS ||
-                             rows_.table().columns.size() >= COLUMNS_MAX ||
+                             rows_.table().columns.size() >= TraceFileWriter::BLOCK_COLUMNS / 2 ||
                              text_bytes_ >= TraceFileWriter::BLOCK_TEXT_BYTES;
         return is_full ? flush() : Status();
     }
@@ -194,6 +193,8 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
     PartWriter writer(*this, others.manifest, job, FileKind::part);
     PartWriter pending(*this, others.manifest, job, PENDING);
     const std::optional<SamplingRule> sampling = sampling_rule(options_.config, v.manifest, clock_.now_ms());
+    ReadContext reading = job.reading();
+    reading.memory_bytes_max = options_.config.memory_bytes / 2;  // limits the cache of decoded blocks
     uint64_t sampled_out = 0;
     const int64_t now_ms = kept_now_ms();
     const int64_t oldest_ms = now_ms - expiry_age_ms(options_.config);
@@ -209,7 +210,7 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
         std::optional<CompactionSampler> sampler;
         if (sampling) sampler.emplace(*sampling, others, tenant);
         TraceMerge traces(
-            {inputs, {}}, tenant, [&](uint64_t, uint64_t) { return job.checkpoint(); }, job.reading());
+            {inputs, {}}, tenant, [&](uint64_t, uint64_t) { return job.checkpoint(); }, reading);
         const auto add = [&](const model::SpanBatch& trace, bool is_joined) -> Result<bool> {
             TRY(job.checkpoint());
             const bool is_old = trace.spans.back().start_ns / MS_NS < oldest_ms;

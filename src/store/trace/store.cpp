@@ -48,7 +48,8 @@ TraceStoreImpl::TraceStoreImpl(FileSystem& files, Clock& clock, Options options)
                  .head_bytes_key = "trace.head_bytes_max",
                  .check_values = check_trace_values,
                  .origin = options.origin,
-                 .expiry_age_ms = [config = options.config] { return expiry_age_ms(config); }}),
+                 .expiry_age_ms = [config = options.config] { return expiry_age_ms(config); },
+                 .part_bytes_max = options.config.memory_bytes / 8}),
       options_(std::move(options)) {}
 
 HeadLoad TraceStoreImpl::load_of(const SpanEpoch& head) const {

@@ -233,6 +233,19 @@ uint64_t TraceFileWriter::large_text_bytes(const SpanTable& table, const SpanTab
     return out;
 }
 
+void TraceFileWriter::count_columns(const SpanTable& table, const SpanTable::Span& span) {
+    const auto count = [&](AttributeRow row) {
+        if (shapes_.insert(row.shape).second) columns_ += table.shapes[row.shape].count;
+    };
+    count(span.attributes);
+    count(table.scopes[span.scope].attributes);
+    count(table.resources[table.scopes[span.scope].resource].attributes);
+    for (uint32_t i = 0; i < span.events.count; ++i)
+        count(table.events[span.events.begin + i].attributes);
+    for (uint32_t i = 0; i < span.links.count; ++i)
+        count(table.links[span.links.begin + i].attributes);
+}
+
 Status TraceFileWriter::add(const SpanTable& table,
                             std::span<const uint64_t> text_hashes,
                             std::span<const uint32_t> traces,
@@ -259,11 +272,12 @@ Status TraceFileWriter::add(const SpanTable& table,
             ++pieces_.back().count;
             spans_.push_back(key.place);
             if (has_large) text_bytes_ += large_text_bytes(table, table.spans[key.place]);
+            if (table.columns.size() > BLOCK_COLUMNS) count_columns(table, table.spans[key.place]);
         }
         const bool is_cut = pieces_.back().count < order_.keys.size();
         if (trace.joined || is_cut || has_parts)
             joined_.push_back({trace.id, trace.begin_ns, trace.newest_ns, trace.end_ns});
-        if (spans_.size() >= BLOCK_SPANS) TRY(close_block(table, text_hashes));
+        if (spans_.size() >= BLOCK_SPANS || columns_ >= BLOCK_COLUMNS) TRY(close_block(table, text_hashes));
     }
     return close_block(table, text_hashes);
 }
@@ -285,6 +299,8 @@ Status TraceFileWriter::close_block(const SpanTable& table, std::span<const uint
     pieces_.clear();
     spans_.clear();
     text_bytes_ = 0;
+    shapes_.clear();
+    columns_ = 0;
     return {};
 }
 
@@ -301,10 +317,12 @@ Status TraceFileWriter::end_tenant() {
     }
     std::sort(index_.begin(), index_.end());
     std::string index;
+    index.reserve(index_.size() * sizeof index_[0]);
     for (const auto& [hash, block] : index_)
         put_le(index, hash);
     for (const auto& [hash, block] : index_)
         put_le(index, block);
+    index_ = decltype(index_)();
     std::string joined;
     for (const JoinedTrace& trace : joined_) {
         joined.append(reinterpret_cast<const char*>(trace.id.data()), trace.id.size());

@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -92,6 +93,8 @@ class TraceFileWriter {
     /// span takes 2 % less, and a trace that is read by its id twice as long.
     static constexpr uint32_t BLOCK_SPANS = 8'192;
     static constexpr uint64_t BLOCK_TEXT_BYTES = 16ULL << 20;
+    /// Likewise with so many distinct attribute keys, which take about 500 bytes each when the block is read.
+    static constexpr size_t BLOCK_COLUMNS = 16'384;
     /// Longer traces are cut.
     static constexpr uint32_t PIECE_SPANS_MAX = 65'536;
 
@@ -111,6 +114,7 @@ class TraceFileWriter {
 
   private:
     [[nodiscard]] Status close_block(const SpanTable& table, std::span<const uint64_t> text_hashes);
+    void count_columns(const SpanTable& table, const SpanTable::Span& span);
     [[nodiscard]] uint64_t large_text_bytes(const SpanTable& table, const SpanTable::Span& span);
 
     kv::Builder builder_;
@@ -125,7 +129,9 @@ class TraceFileWriter {
     // of the block that is being filled
     std::vector<SpanBlockWriter::Piece> pieces_;
     std::vector<uint32_t> spans_;
-    uint64_t text_bytes_ = 0;  // of large texts
+    uint64_t text_bytes_ = 0;              // of large texts
+    std::unordered_set<uint32_t> shapes_;  // these two: only if the table has more than BLOCK_COLUMNS
+    size_t columns_ = 0;                   // an upper bound
     SpanOrder order_;
     SpanBlockWriter::Output block_;
 };

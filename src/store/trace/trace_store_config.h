@@ -39,6 +39,8 @@ struct TraceStoreConfig {
     /// The same early, when they hold more spans together.
     uint64_t fold_spans_max = 16'000'000;
     std::shared_ptr<const LiveRetention> live_retention = {};  // overrides `retention_ms`; may be null
+    /// Of the process. A compaction holds the index of a whole part, so this limits the size of parts.
+    uint64_t memory_bytes = UINT64_MAX;
 };
 
 }  // namespace belfry::store

@@ -1,6 +1,7 @@
 #include "store/trace/trace_store.h"
 
 #include "store/shelf/manifest.h"
+#include "store/trace/trace_file.h"
 #include "support/shop_spans.h"
 #include "support/temp_dir.h"
 #include "support/trace_store_model.h"
@@ -166,6 +167,25 @@ TEST_CASE("durations are compared to the nanosecond, and are 0 for a span that e
         CHECK(scan(model::SpanOperator::less, 0).empty());
         REQUIRE(store->seal().ok());
     }
+}
+
+TEST_CASE("distinct attribute keys close a block early, which bounds the memory for reading it") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    const auto store = open_store(dir, clock);
+    constexpr uint32_t KEYS = 1'000;
+    for (uint8_t trace = 1; trace <= 20; ++trace) {
+        OwnedSpans spans = plain_spans(1, {trace}, NOW_NS + trace);
+        spans.batch.spans[0].attributes = {0, KEYS};
+        for (uint32_t k = 0; k < KEYS; ++k)
+            spans.batch.attributes.push_back({.key = spans.keep(fmt::format("{} {}", trace, k))});
+        REQUIRE(store->apply("default", spans.batch, trace).ok());
+    }
+    REQUIRE(store->seal().ok());
+    const auto file = store::TraceFile::open(dir.path(), store->stored_files().files.at(0).name).value();
+    REQUIRE(file->tenants().at(0).blocks.size() == 2);
+    CHECK(file->head(0, 0)->counts.columns == 17 * KEYS);
+    CHECK(file->head(0, 1)->counts.columns == 3 * KEYS);
 }
 
 TEST_CASE("spans of more keys than a block has streams for are stored and found by each") {
