@@ -398,7 +398,8 @@ std::vector<DestinationStatus> Forwarder::status() const {
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
                        d->given_up(), d->sender.rejection_status(), d->has_recent_loss(), d->config.bucket.has_value(),
-                       d->progress_ms(), d->config.protocol == Protocol::remote_write});
+                       d->progress_ms(), d->config.protocol == Protocol::remote_write, std::nullopt,
+                       d->sender.rejection()});
     return out;
 }
 

@@ -36,6 +36,10 @@ struct DestinationStatus {
         int64_t age_ms = 0;  // of the oldest
     };
     std::optional<Backlog> backlog = {};  // of an uplink, which sends out of order, so its consumer lag says little
+    std::string rejection = {};           // see `Sender::rejection`
+
+    /// Why data waits; empty if it does not. Rejected data does not wait.
+    [[nodiscard]] std::string delivery_error() const { return trouble == rejection ? "" : trouble; }
 };
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue

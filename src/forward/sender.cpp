@@ -21,6 +21,7 @@ namespace {
 
 constexpr size_t SECRET_BYTES_MAX = 64 << 10;
 constexpr size_t BODY_SHOWN_BYTES = 200;
+constexpr size_t REJECTION_SHOWN_BYTES = 900;  // all of Belfry's JSON response, so that it can be parsed
 constexpr uint64_t ANSWER_BYTES_MAX = 1 << 20;
 constexpr uint64_t REMOTE_WRITE_ANSWER_BYTES_MAX = 16 << 20;  // Prometheus lists every rejected sample with its labels
 constexpr int64_t CONNECT_MS = 10'000;
@@ -51,6 +52,14 @@ Verdict judge_for(const DestinationConfig& config, const PostAnswer& answer) {
     // JSON lines go to arbitrary endpoints, which may confirm them with a web page
     if (config.protocol == Protocol::span_lines && is_success) return Verdict::taken;
     return judge(answer.status, answer.body);
+}
+
+/// Belfry's 400 begins with "5 of 286 samples rejected, the rest were stored". Any other rejects all `items`.
+uint64_t rejected_count(std::string_view body, uint64_t items) {
+    const size_t end = body.find(" rejected, the rest were stored");
+    if (end == std::string_view::npos) return items;
+    const std::string_view counts = body.substr(0, body.rfind(" of ", end));
+    return std::min(parse_uint(counts.substr(counts.find_last_not_of("0123456789") + 1)).value_or(items), items);
 }
 
 Result<std::string> secret_of(const Secret& secret) {
@@ -136,6 +145,11 @@ std::string Sender::trouble() const {
     return trouble_;
 }
 
+std::string Sender::rejection() const {
+    const std::lock_guard lock(mutex_);
+    return rejection_;
+}
+
 int Sender::rejection_status() const {
     const std::lock_guard lock(mutex_);
     return status_ >= 300 && status_ < 500 && status_ != 408 && status_ != 429 ? status_ : 0;
@@ -200,7 +214,12 @@ Verdict Sender::account(const Result<PostAnswer>& answer, size_t bytes, uint64_t
     const std::string said = answer.ok()
                                  ? fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES))
                                  : answer.error().message;
-    if (verdict == Verdict::dropped) (void)drop("refused", items, answer->status, said);
+    if (verdict == Verdict::dropped) {
+        const uint64_t rejected = rejected_count(answer->body, items);
+        counters_of(config_.protocol).sent.at({config_.name}).add(items - rejected);
+        (void)drop("refused", rejected, answer->status,
+                   fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, REJECTION_SHOWN_BYTES)));
+    }
     if (verdict != Verdict::again) return verdict;
     requests_retried.at({config_.name}).add();
     const std::string before = trouble();
@@ -230,6 +249,8 @@ Sender::Outcome Sender::drop(const char* reason, uint64_t items, int status, con
         log_warn("forward", "destination rejected a request; not retrying",
                  {{"destination", config_.name}, {counters.items, items}, {"answer", response}, {"more", more}});
     set_trouble(fmt::format("rejects {}: {}", counters.items, response), status);
+    const std::lock_guard lock(mutex_);
+    rejection_ = trouble_;
     return Outcome::dropped;
 }
 

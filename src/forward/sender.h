@@ -70,6 +70,8 @@ class Sender {
     [[nodiscard]] bool stopped() const;
     /// Why the last attempt failed; "" when it did not. Any thread.
     [[nodiscard]] std::string trouble() const;
+    /// The last `trouble` that was discarded data. It outlasts later successes. Any thread.
+    [[nodiscard]] std::string rejection() const;
     /// The last response's status if it will not change without an operator, such as 400 or 401; otherwise 0. Any thread.
     [[nodiscard]] int rejection_status() const;
     /// Waits, at most until `stop`.
@@ -118,6 +120,7 @@ class Sender {
     std::condition_variable changed_;
     bool stopped_ = false;
     std::string trouble_;
+    std::string rejection_;
     int status_ = 0;  // of the response that `trouble_` describes
 };
 

@@ -46,14 +46,19 @@ struct EdgeSite {
         const auto store = [this](bool is_lines) {
             return [this, is_lines](const http::Request& request) {
                 const std::string message = codec::decompress(codec::Coding::snappy, request.body).value();
+                line_requests += is_lines;
                 for (const std::string_view series : nested(message, 1))
                     for (const std::string_view item : nested(series, 2)) {
+                        const int64_t time_ms =
+                            is_lines ? integer_field(nested(item, 1).at(0), 1) * 1'000 : integer_field(item, 2);
+                        if (postpones_future && time_ms > true_clock.now_ms() + 600'000)
+                            return http::error_response(
+                                503, "unavailable",
+                                fmt::format("({}.future_max): retry later", is_lines ? "logs" : "metric"));
                         if (is_lines)
-                            lines.emplace(nested(item, 2).at(0), integer_field(nested(item, 1).at(0), 1));
-                        else if (postpones_future && integer_field(item, 2) > true_clock.now_ms() + 600'000)
-                            return http::error_response(503, "unavailable", "(metric.future_max): retry later");
+                            lines.emplace(nested(item, 2).at(0), time_ms / 1'000);
                         else
-                            samples.emplace(nested(series, 1).at(0), integer_field(item, 2));
+                            samples.emplace(nested(series, 1).at(0), time_ms);
                     }
                 return http::empty_response();
             };
@@ -78,11 +83,15 @@ struct EdgeSite {
             if (to.protocol == Protocol::loki) return std::make_unique<LineRequestBuilder>(to);
             return std::make_unique<WriteRequestBuilder>(to, model::Labels(), names, 0);
         };
+        std::vector<DestinationConfig> used = {all[0], all[2]};
+        if (tenant != "default")
+            std::ranges::copy_if(all, std::back_inserter(used),
+                                 [](const auto& to) { return to.other_tenants && to.protocol == Protocol::loki; });
         uplink = Uplink::open({*spool,
                                clock,
-                               {all[0], all[2]},
+                               used,
                                make_builder,
-                               {},
+                               {{all[2].name, first_lines}},
                                std::bind_front(&EdgeSite::exchange, this),
                                [this] { return true_clock.now_ms(); }})
                      .value();
@@ -103,7 +112,11 @@ struct EdgeSite {
     Result<http::FetchResponse> exchange(const http::FetchRequest& request) {
         if (!is_online) return make_error(Code::unavailable, "no route");
         sent_bytes += request.body.size();
-        pass(600 + static_cast<int64_t>(request.body.size()) / 4);
+        pass(std::min(600 + static_cast<int64_t>(request.body.size()) / 4, body_total_ms));
+        if (static_cast<int64_t>(request.body.size()) / 4 > body_total_ms) return http::FetchResponse{408, {}, ""};
+        if (has_captive_portal) return http::FetchResponse{302, {}, "<html>Log in</html>"};
+        if (std::ranges::count(request.headers, "X-Scope-OrgID", &std::pair<std::string, std::string>::first) > 0)
+            return http::FetchResponse{403, {}, ""};
         if (request.body.size() > proxy_bytes_max) return http::FetchResponse{413, {}, ""};
         const http::Response response = server->receive({.body = std::string(request.body)});
         if (loses_one_in != 0 && random() % loses_one_in == 0) return make_error(Code::timeout, "lost response");
@@ -121,7 +134,7 @@ struct EdgeSite {
     }
 
     /// Returns the last line.
-    std::string write(uint32_t line_count, uint32_t series_count = 1) {
+    std::string write(uint32_t line_count, uint32_t series_count = 1, int phrases_per_line = 1) {
         model::MetricBatch batch;
         batch.times_ms = {clock.now_ms()};
         for (uint32_t id = 0; id < series_count; ++id) {
@@ -135,12 +148,14 @@ struct EdgeSite {
         written_samples += series_count;
         if (line_count == 0) return "";
         model::LogLines logs;
-        logs.tenant = "default";
+        logs.tenant = tenant;
         logs.streams.push_back(
             {logs.texts.emplace_back(model::Labels::from({{"app", "pump"}}).bytes()), 0, line_count});
         for (uint32_t i = 0; i < line_count; ++i) {
-            logs.lines.push_back(
-                {clock.now_ns(), logs.texts.emplace_back(fmt::format("{} {} {}", random(), random(), random()))});
+            std::string& text = logs.texts.emplace_back();
+            for (int k = 0; k < phrases_per_line; ++k)
+                text += fmt::format("{} {} {}", random(), random(), random());
+            logs.lines.push_back({clock.now_ns(), text});
             written_lines.emplace(logs.texts.back(), true_clock.now_ms() / 1'000);
         }
         REQUIRE(wal->append(queue::Topic::logs, codec::encode_log_lines(logs))->wait().ok());
@@ -161,6 +176,11 @@ struct EdgeSite {
     ManualClock clock{SITE_START_MS};
     ManualClock true_clock{SITE_START_MS};
     SeriesNames names;
+    std::string tenant = "default";  // of the lines; the server forbids any other
+    UnsentRange first_lines;         // as an earlier release left them
+    int64_t body_total_ms = 300'000;
+    size_t line_requests = 0;
+    bool has_captive_portal = false;
     bool postpones_future = false;
     bool is_online = false;
     uint64_t loses_one_in = 0;
@@ -327,19 +347,65 @@ TEST_CASE("uplink: sample columns keep every bit, and reject truncation and exce
     CHECK(from_columns(to_columns(request), 1 << 20).value() == request);
 }
 
-TEST_CASE("samples that the server postpones do not block those from after the clock's correction") {
+TEST_CASE("uplink: data that the server postpones does not block that from after the clock's correction") {
     EdgeSite site(1, 2 * SITE_HOUR_MS);
     site.postpones_future = site.is_online = true;
     for (int round = 0; round < 50; ++round) {
-        site.write(0);
+        site.write(1);
         site.run_for(60'000);
     }
     CHECK(site.samples.empty());
     site.clock.jump_ms(-2 * SITE_HOUR_MS);
-    site.write(0);
+    site.write(1);
     site.run_for(60'000);
     CHECK(site.samples.size() == 1);
+    CHECK(site.lines.size() == 1);
     site.postpones_future = false;
     site.run_for(120'000);
+    CHECK(site.samples.size() == 51);
+    CHECK(site.lines.size() == 51);
+}
+
+TEST_CASE("uplink: a captive portal does not confirm the clock") {
+    EdgeSite site(1, -72 * SITE_HOUR_MS);
+    site.has_captive_portal = site.is_online = true;
+    site.write(0);
+    site.run_for(20'000);
+    site.clock.jump_ms(72 * SITE_HOUR_MS);
+    site.has_captive_portal = false;
+    site.run_for(60'000);
     site.check_delivered();
+    CHECK(site.samples.begin()->second == SITE_START_MS);
+}
+
+TEST_CASE("uplink: a batch that an earlier release has begun keeps its requests, unless they cannot arrive") {
+    for (const bool can_arrive : {true, false}) {
+        EdgeSite site(1);
+        site.write(6'000, 1, 8);
+        site.first_lines = {.batch_end = site.spool->end_offset(queue::Topic::logs), .in_doubt = true};
+        site.cut_power();
+        site.is_online = true;
+        if (!can_arrive) site.body_total_ms = 61'000;
+        site.run_for(SITE_HOUR_MS);
+        site.check_delivered();
+        CHECK((site.line_requests == 3) == can_arrive);
+    }
+}
+
+TEST_CASE("uplink: a forbidden tenant's data waits for a day, and then releases the spool") {
+    EdgeSite site(1);
+    site.tenant = "other";
+    site.cut_power();
+    site.is_online = true;
+    site.write(3);
+    site.run_for(300'000);
+    CHECK(site.uplink->status().back().backlog->records > 0);
+    CHECK(site.uplink->status().back().delivery_error().starts_with("HTTP 403"));
+    site.pass(24 * SITE_HOUR_MS);
+    site.run_for(120'000);
+    const DestinationStatus status = site.uplink->status().back();
+    CHECK(status.backlog->records == 0);
+    CHECK(status.has_recent_loss);
+    CHECK(status.rejection.ends_with("admin key"));
+    CHECK(status.delivery_error().empty());
 }

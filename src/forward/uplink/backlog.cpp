@@ -47,8 +47,8 @@ Backlog::Range* Backlog::in_doubt() {
 void Backlog::defer_below(uint64_t offset) {
     offset = std::max(offset, current().unsent.batch_end);
     if (offset <= current().unsent.from || ranges_.size() >= RANGES_MAX) return;
-    // Samples may be sent twice, so adjacent ranges of them can be joined.
-    if (protocol_ == Protocol::remote_write && ranges_.size() > 1 &&
+    // Joining two ranges forgets the progress in the second. Only samples may be sent twice.
+    if ((protocol_ == Protocol::remote_write || current().unsent.is_untouched()) && ranges_.size() > 1 &&
         std::next(ranges_.rbegin())->unsent.to == current().unsent.from)
         ranges_.pop_back();
     current().unsent.to = offset;

@@ -20,6 +20,8 @@ struct UnsentRange {
     uint64_t message = 0;    // the batch's next message
     uint64_t piece = 1;      // its next piece: 1 is the whole message, and the halves of n are 2n and 2n + 1
     bool in_doubt = false;   // the server may have stored that piece
+
+    [[nodiscard]] bool is_untouched() const { return !in_doubt && message == 0 && piece == 1; }
 };
 
 using TopicOffsets = std::array<uint64_t, 3>;  // of metrics, spans and logs

@@ -127,9 +127,10 @@ bool ClockSteps::observe() {
 
 void ClockSteps::compare(std::optional<int64_t> server_ms) {
     const int64_t now_ms = clock_.now_ms();
-    if (server_ms ? *server_ms <= now_ms + STEP_MS_MIN : now_ms >= YEAR_2001_MS)
+    const bool is_known = server_ms >= YEAR_2001_MS;
+    if (is_known && *server_ms <= now_ms + STEP_MS_MIN)
         is_confirmed_ = true;
-    else if (!hold_until_ms_)
+    else if ((is_known || now_ms < YEAR_2001_MS) && !hold_until_ms_)
         hold_until_ms_ = clock_.monotonic_ms() + HOLD_MS;
 }
 

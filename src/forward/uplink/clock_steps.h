@@ -23,8 +23,10 @@ class ClockSteps {
 
     /// Looks for a step. True if the corrections have changed and must be saved.
     [[nodiscard]] bool observe();
-    /// After each handshake. An older server does not tell its time.
+    /// After each handshake. Only a current server tells its time; an older one or a captive portal does not.
     void compare(std::optional<int64_t> server_ms);
+    /// The server has accepted data, which confirms a clock that no handshake has put in doubt.
+    void note_delivery() { is_confirmed_ = is_confirmed_ || !hold_until_ms_; }
     /// Records from this offset on wait for the clock to be set; otherwise OPEN_END.
     [[nodiscard]] uint64_t held_from(queue::Topic topic) const;
     /// The record itself if it needs no correction; otherwise one whose `decoded` is corrected.

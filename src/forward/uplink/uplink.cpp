@@ -16,6 +16,7 @@ constexpr int64_t NEVER_MS = INT64_MAX;
 constexpr int64_t UPLINK_IDLE_MS = 5'000;  // also how soon an idle agent notices a clock step
 constexpr int64_t UPLINK_BACKOFF_MS_MIN = 250;
 constexpr int64_t FORBIDDEN_TENANT_BACKOFF_MS = 60'000;
+constexpr int64_t FORBIDDEN_TENANT_KEPT_MS = 86'400'000;
 constexpr int64_t LOSS_SHOWN_MS = 3'600'000;
 // Between two checkpoints at most. They release the spool, and limit the samples that a crash sends again.
 constexpr int64_t CHECKPOINT_MS = 300'000;
@@ -59,7 +60,8 @@ struct Uplink::Stream {
                   parts.spool,
                   steps,
                   saved.streams.contains(to.name) ? saved.streams.at(to.name)
-                                                  : std::vector{first_range(parts, to.name, topic)}) {}
+                                                  : std::vector{first_range(parts, to.name, topic)}),
+          inherited_end(first_range(parts, to.name, topic).batch_end) {}
 
     const DestinationConfig& config;
     const std::string reader;
@@ -67,6 +69,8 @@ struct Uplink::Stream {
     const std::unique_ptr<Outgoing> builder;
     const queue::Topic topic;
     Backlog backlog;
+    // An earlier release may have delivered any message of the batch that ends here. The server recognizes only whole ones.
+    uint64_t inherited_end;
     int64_t batch_due_ms = NEVER_MS;
     int64_t retry_ms = INT64_MIN;
     int64_t backoff_ms = 0;
@@ -216,19 +220,27 @@ Status Uplink::connect(const Stream& stream) {
 void Uplink::send(Stream& stream, Backlog::Range& wanted) {
     Backlog::Range* const in_doubt = stream.backlog.in_doubt();
     const int64_t began_ms = parts_.clock.monotonic_ms();
-    if (const Status sent = send_piece(stream, in_doubt != nullptr ? *in_doubt : wanted); !sent.ok()) {
+    const Status sent = send_piece(stream, in_doubt != nullptr ? *in_doubt : wanted);
+    const int64_t took_ms = parts_.clock.monotonic_ms() - began_ms;
+    const bool is_too_slow = took_ms > 2 * stream.config.timeout_ms;
+    if (!sent.ok()) {
         if (!canceled_.wait(0)) (void)stream.sender.account(sent.error(), 0, 0);
         // A single item that is too large for the link must leave time for the other streams.
-        const int64_t took_ms = parts_.clock.monotonic_ms() - began_ms;
-        back_off(stream, took_ms > 2 * stream.config.timeout_ms ? took_ms : 0);
+        back_off(stream, is_too_slow ? took_ms : 0);
+    }
+    // The earlier release would have timed out on this message, so it can be split after all.
+    if (Backlog::Range* const failed = stream.backlog.in_doubt();
+        is_too_slow && failed != nullptr && failed->unsent.from < stream.inherited_end) {
+        stream.inherited_end = 0;
+        failed->unsent.in_doubt = false;
     }
     stream.backlog.prune();
 }
 
 Result<Link::Request> Uplink::fit_to_link(Stream& stream, Backlog::Range& range) {
     const auto shrinks = [&] {
-        return !range.unsent.in_doubt && range.pieces.front().estimated_bytes > link_.request_bytes() &&
-               stream.backlog.split(range);
+        return !range.unsent.in_doubt && range.unsent.from >= stream.inherited_end &&
+               range.pieces.front().estimated_bytes > link_.request_bytes() && stream.backlog.split(range);
     };
     while (true) {
         if (shrinks()) continue;
@@ -244,8 +256,7 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     if (range.pieces.empty()) return {};
     TRY(connect(stream));
     const UnsentRange unsent = range.unsent;
-    const bool is_untouched = !unsent.in_doubt && unsent.message == 0 && unsent.piece == 1;
-    if (is_untouched && unsent.batch_end > steps_->held_from(stream.topic))
+    if (unsent.is_untouched() && unsent.batch_end > steps_->held_from(stream.topic))
         range = {{.from = unsent.from, .to = unsent.to}};
     if (range.pieces.empty()) return {};  // the handshake has shown that the clock is wrong, or has just been set
     Link::Request request = TRY(fit_to_link(stream, range));
@@ -258,16 +269,25 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     }
     const uint64_t items = range.pieces.front().content.items;
     const Verdict verdict = stream.sender.account(answer, request.body.size(), items);
+    const bool is_forbidden = answer.status == 403 && stream.config.other_tenants;
+    if (is_forbidden && is_abandoned(stream, range)) {
+        (void)stream.sender.drop("refused", items, answer.status, "HTTP 403; other tenants require an admin key");
+        stream.loss_shown_until_ms = parts_.clock.monotonic_ms() + LOSS_SHOWN_MS;
+        stream.backlog.pop(range);
+        return {};
+    }
     if (verdict == Verdict::again) {
-        // A server that doubts its own clock postpones samples from its future. They must not block those that follow.
-        if (answer.body.find("metric.future_max") != std::string::npos && &range == &stream.backlog.current())
-            stream.backlog.defer_below(parts_.spool.end_offset(stream.topic));
-        const bool is_forbidden = answer.status == 403 && stream.config.other_tenants;
+        // A server that doubts its own clock postpones data from its future. That must not block what follows.
+        if (answer.body.find(".future_max): retry later") != std::string::npos) {
+            range.unsent.in_doubt = false;
+            if (&range == &stream.backlog.current()) stream.backlog.defer_below(parts_.spool.end_offset(stream.topic));
+        }
         back_off(stream, retry_after_ms(answer.retry_after, parts_.clock.now_ms())
                              .value_or(is_forbidden ? FORBIDDEN_TENANT_BACKOFF_MS : 0));
         return {};
     }
     stream.backoff_ms = 0;
+    if (verdict == Verdict::taken) steps_->note_delivery();
     if (range.unsent.in_doubt && request.body.size() < TRICKLE_BYTES) {
         const int64_t now_ms = parts_.clock.monotonic_ms();
         stream.trickle_due_ms =
@@ -281,6 +301,15 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     if (verdict != Verdict::taken) stream.loss_shown_until_ms = parts_.clock.monotonic_ms() + LOSS_SHOWN_MS;
     stream.backlog.pop(range);
     return {};
+}
+
+/// Data that the key may not write holds every later segment of the spool, and would eventually fill the disk.
+bool Uplink::is_abandoned(const Stream& stream, const Backlog::Range& range) const {
+    // A single 403, or one that the default tenant gets too, may come from a proxy or a downgraded server.
+    if (stream.backoff_ms == 0 || streams_.front()->backoff_ms != 0) return false;
+    const auto newest = parts_.spool.read(stream.topic, range.unsent.batch_end - 1, 1);
+    return newest.ok() && !newest->empty() &&
+           newest->front()->time_ms < parts_.clock.settled_ms() - FORBIDDEN_TENANT_KEPT_MS;
 }
 
 void Uplink::back_off(Stream& stream, int64_t at_least_ms) const {
@@ -351,7 +380,8 @@ std::vector<DestinationStatus> Uplink::status() const {
                        .rejection_status = stream->sender.rejection_status(),
                        .has_recent_loss = parts_.clock.monotonic_ms() < stream->loss_shown_until_ms,
                        .is_remote_write = stream->config.protocol == Protocol::remote_write,
-                       .backlog = {{stream->waiting_records, now_ms - std::min(now_ms, stream->oldest_ms.load())}}});
+                       .backlog = {{stream->waiting_records, now_ms - std::min(now_ms, stream->oldest_ms.load())}},
+                       .rejection = stream->sender.rejection()});
     return out;
 }
 

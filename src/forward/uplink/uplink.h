@@ -58,6 +58,7 @@ class Uplink {
     void send(Stream& stream, Backlog::Range& wanted);
     [[nodiscard]] Status send_piece(Stream& stream, Backlog::Range& range);
     [[nodiscard]] Result<Link::Request> fit_to_link(Stream& stream, Backlog::Range& range);
+    [[nodiscard]] bool is_abandoned(const Stream& stream, const Backlog::Range& range) const;
     void back_off(Stream& stream, int64_t at_least_ms) const;
     void publish(Stream& stream);
     void save_checkpoint();
