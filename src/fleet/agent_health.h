@@ -20,7 +20,7 @@ struct AgentIssue {
 /// Turns an agent's lifetime count of rejected items into that of the current episode. One thread.
 class RejectionTracker {
   public:
-    /// Sets the heartbeat's rejection fields. Its `problem` supplies the reason.
+    /// Sets the heartbeat's rejection fields. On entry, `rejection` quotes the server's last one.
     void report(uint64_t rejected_total, int64_t monotonic_ms, Heartbeat& heartbeat);
 
     static constexpr int64_t QUIET_MS = 300'000;  // without a rejection; ends an episode

@@ -82,6 +82,7 @@ std::string Heartbeat::to_json() const {
     json.field("started_ms", started_ms).field("backlog_records", backlog_records);
     json.field("backlog_age_ms", backlog_age_ms).field("problem", problem);
     if (sent_ms) json.field("sent_ms", *sent_ms);
+    if (!finding.empty()) json.field("finding", finding);
     if (rejected_items > 0) json.field("rejected_items", rejected_items).field("rejection", rejection);
     write_probes(json.key("probes"), probes);
     write_checks(json.key("checks"), checks);
@@ -99,6 +100,7 @@ Result<Heartbeat> Heartbeat::parse(std::string_view body) {
     out.backlog_age_ms = reported_number(*json, "backlog_age_ms");
     out.problem = shortened(json->string_or("problem", ""), MESSAGE_BYTES_MAX);
     if (json->get("sent_ms").as_int()) out.sent_ms = reported_number(*json, "sent_ms");
+    out.finding = shortened(json->string_or("finding", ""), MESSAGE_BYTES_MAX);
     out.rejected_items = static_cast<uint64_t>(reported_number(*json, "rejected_items"));
     if (out.rejected_items > 0) out.rejection = shortened(json->string_or("rejection", ""), REJECTION_BYTES_MAX);
     const JsonView probe_list = json->get("probes");

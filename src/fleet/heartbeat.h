@@ -58,6 +58,7 @@ struct Heartbeat {
     std::optional<int64_t> sent_ms = {};  // by the agent's clock; older agents omit it
     uint64_t rejected_items = 0;          // see `RejectionTracker`
     std::string rejection = {};           // the reason, if known
+    std::string finding = {};             // of its own health checks, such as rejecting its clients' data
 
     [[nodiscard]] std::string to_json() const;
     [[nodiscard]] static Result<Heartbeat> parse(std::string_view body);

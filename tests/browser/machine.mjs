@@ -71,6 +71,9 @@ async function hostAndAgent({ browser }) {
       /Degraded.*Clock skew.*behind.*Rejected data.*too old/s.test(await text(p, '.page')),
     );
     await picture(p, 'agent-issues');
+    await p.goto(`${server.base}/hosts/nas`);
+    await p.getByRole('link', { name: /^Its agent is degraded: its clock is/ }).waitFor();
+    await picture(p, 'host-agent-issue');
     await w.done();
   } finally {
     await server.stop();

@@ -118,6 +118,26 @@ def test_an_agent_reports_log_streams_beyond_its_memory_budget():
         until("it is reported", lambda: "stored as fields" in json.dumps(call(agent, "GET", "/api/v1/belfry/status")))
 
 
+def test_the_registry_shows_what_an_agent_and_its_server_reject():
+    with Server("--retention", "2d") as server, Agent(server.port, env=QUIET) as agent:
+
+        def send(*days_ago):
+            lines = [f'level{{age="{days}"}} 1 {int(time.time() - days * DAY_S) * 1000}' for days in days_ago]
+            agent.request("POST", "/api/v1/import/prometheus", "\n".join(lines))
+
+        def issues():
+            agents = call(server, "GET", "/api/v1/belfry/agents")["agents"]
+            return {issue["kind"]: issue["message"] for one in agents for issue in one.get("issues", [])}
+
+        send(0, 1, 5)
+        until("the server's rejection", lambda: "rejected_data" in issues(), 60)
+        found = issues()
+        check("delivery" not in found and found["rejected_data"].startswith("1 of its"), found)
+        check("first error" not in found["rejected_data"] and "retention" in found["rejected_data"], found)
+        send(200)
+        until("the agent's rejection", lambda: "is being rejected" in issues().get("status", ""), 60)
+
+
 def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sides():
     with wall_clock(-7 * DAY_S) as (env, step), Server(env=env) as server, link_to(server, "lossy") as link:
         with Agent(link.server_port, env=env) as agent:

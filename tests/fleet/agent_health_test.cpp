@@ -55,7 +55,7 @@ TEST_CASE("an agent reports rejected data until five minutes after the last reje
     const auto problem_after = [&](int64_t ms, uint64_t total, const std::string& error) {
         f.clock.advance_ms(ms);
         fleet::Heartbeat heartbeat = FleetFixture::heartbeat_of("edge");
-        heartbeat.problem = error;
+        heartbeat.rejection = error;
         tracker.report(total, f.clock.monotonic_ms(), heartbeat);
         f.beat(heartbeat);
         return first_problem(f);
@@ -64,7 +64,7 @@ TEST_CASE("an agent reports rejected data until five minutes after the last reje
     CHECK(problem_after(1, 7, R"(HTTP 400 {"status":"error","error":"too old"})") ==
           "7 of its samples, log lines or spans were rejected: too old");
     CHECK(problem_after(299'999, 7, "").ends_with("too old"));
-    CHECK(problem_after(1, 7, "").empty());
+    CHECK(problem_after(1, 7, "HTTP 400").empty());
     CHECK(problem_after(1, 9, "").starts_with("2 of its"));
 }
 

@@ -235,7 +235,8 @@ constexpr ReadyMade TABLE[] = {
                 "{{ .Labels.reason }}{{ end }}",
      .what_to_do =
          "This data is lost. The Status page shows examples. Fix the sender, or raise the limit that it exceeds.",
-     .covered_by = "agent_clock agent_duplicate_name agent_no_data belfry_data_loss *belfry_refused *belfry_clock",
+     .covered_by = "agent_clock agent_duplicate_name agent_no_data belfry_data_loss *belfry_refused *belfry_clock "
+                   "*belfry_cardinality",
      .page = "/agents"},
     {.key = "agent_blocked",
      .watches = Watches::agents,

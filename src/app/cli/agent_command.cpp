@@ -99,7 +99,8 @@ Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& l
         const auto* uplink = dynamic_cast<const MemoryUplink*>(&sender);
         if (uplink == nullptr) return;
         const forward::DestinationStatus status = uplink->status();
-        out.problem = status.trouble;
+        out.problem = status.delivery_error();
+        out.rejection = status.rejection;
         if (status.backlog) out.backlog_age_ms = status.backlog->age_ms;
     };
     return ManagedAgent::start(

@@ -29,11 +29,27 @@ void AgentComponent::start() {
     agent_ = *std::move(started);
 }
 
+void AgentComponent::set_findings(const std::vector<api::ProblemFacts>& findings) {
+    using enum model::HealthCheck;
+    // Heartbeats have their own fields for what concerns delivery.
+    const auto found = std::ranges::find_if(findings, [](const api::ProblemFacts& one) {
+        return (one.is_error || one.alerts) && one.check != forwarding && one.check != lag && one.check != data_loss &&
+               (one.tenant.empty() || one.tenant == model::DEFAULT_TENANT);
+    });
+    const std::lock_guard lock(finding_mutex_);
+    finding_ = found == findings.end() ? "" : found->sentence;
+}
+
 void AgentComponent::describe(fleet::Heartbeat& out) const {
+    {
+        const std::lock_guard lock(finding_mutex_);
+        out.finding = finding_;
+    }
     out.probes = uses_.capture.probes();
     const std::vector<queue::ConsumerStatus> consumers = uses_.wal.snapshot().consumers;
     for (const forward::DestinationStatus& destination : uses_.forwarding.destinations()) {
-        if (out.problem.empty()) out.problem = destination.trouble;
+        if (out.problem.empty()) out.problem = destination.delivery_error();
+        if (out.rejection.empty() && destination.has_recent_loss) out.rejection = destination.rejection;
         if (destination.backlog) {
             out.backlog_records += destination.backlog->records;
             out.backlog_age_ms = std::max(out.backlog_age_ms, destination.backlog->age_ms);

@@ -29,6 +29,8 @@ class AgentComponent final : public Component {
     void start() override;
     void add_status(api::StatusFacts& out) const override;
     void stop() override { agent_.reset(); }
+    /// For the following heartbeats. Any thread.
+    void set_findings(const std::vector<api::ProblemFacts>& findings);
 
   private:
     void describe(fleet::Heartbeat& out) const;
@@ -40,8 +42,10 @@ class AgentComponent final : public Component {
         CaptureComponent& capture;
         pixie::PxlParts pxl;
     } uses_;
-    mutable std::mutex mutex_;  // guards agent_ while the component is in use
-    std::unique_ptr<ManagedAgent> agent_;
+    mutable std::mutex mutex_;          // guards agent_ while the component is in use
+    mutable std::mutex finding_mutex_;  // guards finding_
+    std::string finding_;
+    std::unique_ptr<ManagedAgent> agent_;  // last, because its thread reads the other members
 };
 
 }  // namespace belfry::app

@@ -28,19 +28,23 @@ namespace {
 /// Runs the health checks. The server raises their alarms from the forwarded metric.
 class AgentHealthComponent final : public Component {
   public:
-    AgentHealthComponent(Shared& shared, const ComponentList& all)
+    AgentHealthComponent(Shared& shared, const ComponentList& all, AgentComponent& agent)
         : status_(shared, all),
+          agent_(agent),
           host_(shared.config.host.instance.empty() ? shared.server.node : shared.config.host.instance) {}
 
     void every_second() override {
         constexpr int64_t CHECK_EVERY_S = 5;
         if (seconds_++ % CHECK_EVERY_S != 0) return;
         const api::StatusFacts facts = status_.facts();
-        gauges_.update(host_, facts, api::health_findings(facts));
+        const std::vector<api::ProblemFacts> findings = api::health_findings(facts);
+        gauges_.update(host_, facts, findings);
+        agent_.set_findings(findings);
     }
 
   private:
     const AppStatus status_;
+    AgentComponent& agent_;  // outlives this
     const std::string host_;
     HealthGauges gauges_;
     int64_t seconds_ = 0;
@@ -121,11 +125,12 @@ Result<FrontDoorComponent*> open_agent(ComponentList& all,
     auto& front_door = *TRY(all.open<FrontDoorComponent>(shared, router, catalog, identity));
     TRY(all.open<SocketReceiverComponent>(shared, metrics, traces));
     TRY(all.open<LogPortComponent>(shared, logs));
-    TRY(all.open<AgentComponent>(shared, wal, forwarding, capture, fragment_parts(shared, catalog, capture)));
+    auto& agent =
+        *TRY(all.open<AgentComponent>(shared, wal, forwarding, capture, fragment_parts(shared, catalog, capture)));
 
     TRY(all.open<ConfigurationComponent>(shared));
     TRY(all.open<DiagnosticsComponent>(shared));
-    TRY(all.open<AgentHealthComponent>(shared, all));
+    TRY(all.open<AgentHealthComponent>(shared, all, agent));
     TRY(all.open<OwnPagesComponent>(shared, all, OwnPagesComponent::Uses{catalog, identity, collectors}));
     return &front_door;
 }

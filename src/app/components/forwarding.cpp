@@ -134,7 +134,7 @@ void ForwardComponent::add_status(api::StatusFacts& out) const {
         for (api::ConsumerFacts& consumer : out.consumers) {
             if (consumer.id != d.consumer) continue;
             consumer.error = text;
-            if (d.backlog) show_backlog(*d.backlog, !d.trouble.empty(), consumer, out);
+            if (d.backlog) show_backlog(*d.backlog, !d.delivery_error().empty(), consumer, out);
             if (auto problem = problem_of(d, consumer.title)) out.problems.push_back(*std::move(problem));
             if (out.disk.guard == api::DiskGuard::full && consumer.position < consumer.end && !d.trouble.empty())
                 out.problems.push_back(

@@ -140,8 +140,10 @@ void HealthComponent::read_other_hosts() {
         other_hosts_.push_back(
             {.labels = {{"check", std::string(spec->id)}, {"host", host}},
              .value = series.samples.values.back(),
-             .annotations = {{"summary", fmt::format("Belfry on {} {}. Run `belfry status` there for the cause.", host,
-                                                     spec->failure)}}});
+             .annotations = {
+                 {"summary",
+                  fmt::format("Belfry on {} {}. Run `belfry status` there for the cause; for an agent, see Agents.",
+                              host, spec->failure)}}});
         other_notices_.push_back({.sentence = other_hosts_.back().annotations.front().second,
                                   .check = spec->check,
                                   .tenant = std::string(model::DEFAULT_TENANT)});

@@ -26,7 +26,7 @@ export type Agent = {
   rejected_items?: number;
   /** Why its data is missing or wrong. `state` covers only its heartbeats. A leader of an older release omits it. */
   issues?: {
-    kind: "duplicate_name" | "clock_skew" | "delivery" | "rejected_data";
+    kind: "duplicate_name" | "clock_skew" | "delivery" | "status" | "rejected_data";
     message: string;
   }[];
   /** The message of the first issue. */

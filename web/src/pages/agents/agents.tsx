@@ -38,6 +38,7 @@ const ISSUES = {
   duplicate_name: 'Duplicate name',
   clock_skew: 'Clock skew',
   delivery: 'Error',
+  status: 'Health check',
   rejected_data: 'Rejected data',
 };
 const FILTERS = [

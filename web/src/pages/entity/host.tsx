@@ -1,9 +1,11 @@
 // One host: its status, its metrics on one time axis, and its processes.
+import { getAgents } from '../../api/agents.ts';
 import { listHosts } from '../../api/hosts.ts';
 import { query, queryRange } from '../../api/prom.ts';
 import { Mini } from '../../draw/mini.tsx';
 import { ofHost } from '../../lib/hosts.ts';
 import { HOST_CHARTS, SHAPE } from '../../lib/host_shape.ts';
+import { inert } from '../../lib/logs/line.ts';
 import { quote } from '../../lib/parse/promql.ts';
 import { parseValue, toGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
@@ -22,6 +24,7 @@ import type { TabProps } from './tab.ts';
 
 const STEP_MS = 10_000,
   DUE_MS = 10_000,
+  AGENTS_DUE_MS = 30_000,
   AT_ONCE = 4,
   WIDTH_PX = 260,
   PROCESSES = 15,
@@ -41,10 +44,23 @@ export function HostStatus(p: TabProps) {
           h.lastMs > 0 &&
           `last sample ${ago(h.lastMs, serverNow())} (${fullTime(h.lastMs)})`}
       </span>
+      <AgentProblem name={p.entity.name} />
       <span class="grow" />
       <Facts m={m} aliases={p.entity.aliases} />
     </>
   );
+}
+
+/** Why the host's data may be missing or wrong. */
+function AgentProblem({ name }: { name: string }) {
+  const agent = usePoll(getAgents, AGENTS_DUE_MS, false, []).value.data?.agents.find(
+    (a) => a.name === name && a.state === 'healthy' && a.problem,
+  );
+  return agent ? (
+    <a class="sub c-warn break" href={href('/agents', { sel: agent.id })}>
+      Its agent is degraded: {inert(agent.problem)}
+    </a>
+  ) : null;
 }
 
 /** Cores, memory, kernel, uptime: what does not change. */
