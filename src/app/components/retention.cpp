@@ -75,7 +75,8 @@ void RetentionComponent::every_second() {
 
 bool RetentionComponent::is_period_locked() const {
     const auto row = std::ranges::find(shared_.server.config, "server.retention", &api::ConfigRow::key);
-    return row != shared_.server.config.end() ||
+    // Until all nodes have a new value, the cluster resets it. A reset to the default must not replace the saved one.
+    return (row != shared_.server.config.end() && row->source != "cluster") ||
            shared_.config.server.retention_ms != config::ServerConfig().retention_ms;
 }
 
