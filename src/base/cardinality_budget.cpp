@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 namespace belfry {
@@ -9,6 +10,7 @@ namespace belfry {
 bool CardinalityAccount::admit(const Request& request) {
     constexpr uint64_t GUARANTEED_DIVISOR = 16;
     constexpr uint64_t MONITORING_DIVISOR = 8;
+    constexpr uint64_t MONITORING_BYTES_MIN = 8 << 20;  // some 30 hosts
     // An owner stops at this multiple of what is left, which is 80% of an otherwise empty budget.
     constexpr uint64_t OWNER_FACTOR = 4;
     if (!budget_ || !is_enforced_) return true;
@@ -17,13 +19,18 @@ bool CardinalityAccount::admit(const Request& request) {
     if (bytes_ + request.bytes <= bytes_max / GUARANTEED_DIVISOR) return true;
     if (used + request.owner_bytes / OWNER_FACTOR <= bytes_max) return true;
     // Regardless of the total, which exceeds the budget after a restart with less memory.
-    if (request.is_monitoring && request.owner_bytes <= bytes_max / MONITORING_DIVISOR) return true;
+    if (request.is_monitoring && request.owner_bytes <= bytes_max / MONITORING_DIVISOR &&
+        exempt_bytes_ + request.bytes <= std::max(bytes_max / MONITORING_DIVISOR, MONITORING_BYTES_MIN)) {
+        exempt_bytes_ += request.bytes;
+        return true;
+    }
     rejected_ms_ = request.now_ms;
     return false;
 }
 
 void CardinalityAccount::set(uint64_t bytes) {
     if (budget_) budget_->used_bytes_.fetch_add(bytes - bytes_, std::memory_order_relaxed);  // wraps if it shrinks
+    if (bytes < bytes_) exempt_bytes_ -= std::min(exempt_bytes_, bytes_ - bytes);
     bytes_ = bytes;
 }
 

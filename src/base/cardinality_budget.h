@@ -57,6 +57,7 @@ class CardinalityAccount {
     const std::shared_ptr<CardinalityBudget> budget_;
     const bool is_enforced_;
     uint64_t bytes_ = 0;
+    uint64_t exempt_bytes_ = 0;  // admitted beyond the budget for monitoring
     int64_t rejected_ms_ = INT64_MIN / 2;
 };
 

@@ -1,5 +1,6 @@
 #include "base/cardinality_budget.h"
 #include "base/memory_ceiling.h"
+#include "base/request_memory.h"
 
 #include <doctest/doctest.h>
 
@@ -16,6 +17,23 @@ TEST_CASE("one owner leaves a fifth of the cardinality budget to the others") {
     CHECK_FALSE(series.admit({.bytes = 321}));
     CHECK(series.has_rejected_recently(60'000));
     CHECK_FALSE(series.has_rejected_recently(3'600'000));
+}
+
+TEST_CASE("monitoring exceeds a full cardinality budget by at most an eighth") {
+    constexpr uint64_t MIB = 1 << 20;
+    CardinalityAccount series(std::make_shared<CardinalityBudget>(80 * MIB));
+    series.set(80 * MIB);
+    while (series.bytes() < 200 * MIB && series.admit({.bytes = MIB, .is_monitoring = true}))
+        series.set(series.bytes() + MIB);
+    CHECK(series.bytes() == 90 * MIB);
+    series.set(89 * MIB);
+    CHECK(series.admit({.bytes = MIB, .is_monitoring = true}));
+}
+
+TEST_CASE("small requests do not keep an oversized one waiting") {
+    RequestMemory memory(1 << 20);
+    const RequestMemory::Hold small(memory, RequestMemory::SMALL_BYTES);
+    CHECK_NOTHROW(RequestMemory::Hold(memory, 8 << 20));  // would block forever
 }
 
 TEST_CASE("a full cardinality budget admits monitoring and a minimum of each dimension") {

@@ -113,6 +113,19 @@ def test_nodes_with_different_budgets_store_the_same_series_and_share_the_retent
             wait("the retention", lambda: node.api("status/runtimeinfo")["storageRetention"] == "1y")
 
 
+def test_a_retention_that_is_being_rolled_out_keeps_the_saved_one():
+    def has(node, retention):
+        return f'"storageRetention":"{retention}"'.encode() in node.request("GET", "/api/v1/status/runtimeinfo")[1]
+
+    with Cluster(3) as cluster:
+        wait("the change", lambda: call(cluster.leader(), "PUT", "storage", {"retention": "1y"})[0] == 200)
+        for node, expected in zip(cluster.nodes, ("1y", "1y", "2y")):
+            node.stop()
+            node.flags += ["--retention", "2y"]
+            node.start(wait_s=60)
+            wait("the retention", lambda: has(node, expected), 60)
+
+
 def test_the_cardinality_budget_rejects_only_the_offender():
     with Server("--set", "server.cardinality_bytes_max=4MiB") as server:
 
@@ -136,6 +149,14 @@ def test_the_cardinality_budget_rejects_only_the_offender():
         check('metric "orders" has' in status_for("shop"), "the tenant learns the cause")
         operators = status_for("default")
         check("tenant shop uses the most" in operators and "orders" not in operators + status_for("lab"), operators)
+
+
+def test_a_full_cardinality_budget_admits_the_host_metrics_of_new_agents():
+    with Server("--set", "server.cardinality_bytes_max=1MiB") as server:
+        send = lambda lines: server.request("POST", "/api/v1/import/prometheus", "\n".join(lines))[0]
+        check(send(f"order_{i} 1" for i in range(5000)) == 400, "the budget is full")
+        check(send(['node_md_disks{job="shop",instance="nas"} 1']) == 400, "another job")
+        check(send(['node_md_disks{job="host",instance="nas"} 1']) == 204, "an agent's host metric")
 
 
 def test_a_configured_retention_wins_even_at_its_default_value():

@@ -34,7 +34,7 @@ uint64_t StreamLimit::apply(model::LogLines& lines, int64_t now_ns, int64_t rete
         constexpr int64_t FILES_MAX = 128;  // with a longer retention, days share a file
         retained_files_ = static_cast<uint64_t>(std::min(retention_ms / 86'400'000, FILES_MAX));
         if (std::exchange(day_, now_ns / DAY_NS) != now_ns / DAY_NS) {
-            streams_.clear();
+            previous_ = std::exchange(streams_, {});
             tenants_.clear();
             total_ = {};
             services_.clear();
@@ -82,7 +82,7 @@ std::optional<CardinalityOffender> StreamLimit::offender(int64_t now_ms) const {
                                             : fmt::format("service {} has {} streams today", name, usage.streams)};
 }
 
-bool StreamLimit::charge(std::string_view tenant, std::string_view labels, Kind kind, int64_t now_ms) {
+bool StreamLimit::charge(std::string_view tenant, std::string_view labels, bool may_reject, int64_t now_ms) {
     // A compaction or a query holds the labels of a day's streams several times.
     constexpr uint64_t STREAM_BYTES = 512;
     constexpr uint64_t LABEL_COPIES = 4;
@@ -94,8 +94,7 @@ bool StreamLimit::charge(std::string_view tenant, std::string_view labels, Kind 
     const auto known = services_.find(key);
     // A rejected stream loses no line, so streams as a whole also leave room for series.
     const uint64_t owner_bytes = account_.bytes() + (known == services_.end() ? 0 : known->second.bytes);
-    if (kind == as_sent && !account_.admit({.bytes = bytes, .owner_bytes = owner_bytes, .now_ms = now_ms}))
-        return false;
+    if (may_reject && !account_.admit({.bytes = bytes, .owner_bytes = owner_bytes, .now_ms = now_ms})) return false;
     Usage& usage = services_[std::move(key)];
     ++usage.streams;
     usage.bytes += bytes;
@@ -112,7 +111,7 @@ bool StreamLimit::takes(std::string_view tenant, std::string_view labels, Kind k
     const bool is_new = own == tenants_.end();
     const uint64_t share = limit / (tenants_.size() + (is_new ? 1 : 0));
     if (total_[kind] >= limit && (is_new ? 0 : own->second[kind]) >= share) return false;
-    if (!charge(tenant, labels, kind, now_ms)) return false;
+    if (!charge(tenant, labels, kind == as_sent && !previous_.contains(hash), now_ms)) return false;
     if (is_new) own = tenants_.emplace(tenant, Counts{}).first;
     ++own->second[kind];
     ++total_[kind];

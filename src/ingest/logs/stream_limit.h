@@ -36,13 +36,14 @@ class StreamLimit {
     using Counts = std::array<uint64_t, KINDS>;
     [[nodiscard]] bool takes(std::string_view tenant, std::string_view labels, Kind kind, int64_t now_ms);
     /// Under the lock. False if the budget rejects the stream.
-    [[nodiscard]] bool charge(std::string_view tenant, std::string_view labels, Kind kind, int64_t now_ms);
+    [[nodiscard]] bool charge(std::string_view tenant, std::string_view labels, bool may_reject, int64_t now_ms);
 
     const uint64_t streams_max_;
     mutable std::mutex mutex_;  // guards what follows
     int64_t day_ = 0;
-    uint64_t retained_files_ = 0;           // per stream, over the retention period
-    std::unordered_set<uint64_t> streams_;  // hashes
+    uint64_t retained_files_ = 0;            // per stream, over the retention period
+    std::unordered_set<uint64_t> streams_;   // hashes
+    std::unordered_set<uint64_t> previous_;  // those of the previous day, which the budget still admits
     Counts total_{};
     std::map<std::string, Counts, std::less<>> tenants_;
     struct Usage {

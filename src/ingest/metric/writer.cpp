@@ -39,6 +39,12 @@ queue::Admission admission_of(std::string_view receiver) {
     return std::ranges::count(COLLECTORS, receiver) > 0 ? queue::Admission::monitoring : queue::Admission::normal;
 }
 
+/// The host and self metrics of agents, which arrive like any other remote write.
+bool is_of_agent(model::LabelsView labels) {
+    const std::string_view job = labels.get("job");
+    return job == "host" || job == "belfry";
+}
+
 /// No client waits for what Belfry collects or derives itself.
 queue::Durability durability_of(std::string_view receiver) {
     constexpr std::string_view LAZY[] = {SELF_RECEIVER, "host", "fleet", "scrape", "logs", "events"};
@@ -401,7 +407,7 @@ void add_rows(Tables& t,
             const CardinalityAccount::Request cost{
                 .bytes = t.series_cost_bytes(labels),
                 .owner_bytes = known == NONE ? 0 : owner_bytes(t.metrics[known].bytes, labels),
-                .is_monitoring = admission_of(receiver) == queue::Admission::monitoring,
+                .is_monitoring = admission_of(receiver) == queue::Admission::monitoring || is_of_agent(labels),
                 .now_ms = now_ms};
             std::optional<OverLimit> over;
             if (receiver != SELF_RECEIVER) {  // self metrics report the rejections, so no limit applies to them

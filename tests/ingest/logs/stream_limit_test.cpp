@@ -74,3 +74,16 @@ TEST_CASE("a tenant that reaches the stream limit leaves the others their share"
     other->tenant = "other";
     CHECK(limit.apply(*other, NOW_NS) == 2);
 }
+
+TEST_CASE("streams keep their labels after midnight, although series have taken the budget") {
+    const auto budget = std::make_shared<CardinalityBudget>(100'000);
+    ingest::StreamLimit limit(1'000, budget);
+    std::vector<std::string> pods;
+    for (int i = 0; i < 50; ++i)
+        pods.push_back(std::to_string(i));
+    CHECK(limit.apply(*lines_of(pods, "web"), NOW_NS) == 0);
+    CardinalityAccount series(budget);
+    series.set(budget->bytes_max());
+    CHECK(limit.apply(*lines_of(pods, "web"), NOW_NS + DAY_NS) == 0);
+    CHECK(limit.apply(*lines_of({"new"}, "web"), NOW_NS + DAY_NS) == 2);
+}
