@@ -6,7 +6,9 @@ namespace belfry::datapath {
 namespace {
 
 constexpr uint64_t WAL_SHARE_DIVISOR = 4;
-constexpr int64_t BUDGET_FLUSH_INTERVAL_MS = 30'000;
+// The interval doubles while flushes do not help, as when a forwarding backlog holds the WAL.
+constexpr int64_t BUDGET_FLUSH_MS_MIN = 30'000;
+constexpr int64_t BUDGET_FLUSH_MS_MAX = 600'000;
 
 /// The store with the newest file of a plan evicts last. Otherwise, it could end the excess while older files remain.
 bool waits_for_others(size_t index,
@@ -43,8 +45,10 @@ void DiskBudget::enforce(StoreComponent& store) {
     const auto plan = store::plan_eviction(stores, bytes_for_stores(budget_bytes));
     Status done = waits_for_others(index, stores, plan) ? Status() : store.base_store().evict_parts(plan[index]);
     const bool is_wal_too_large = path_.wal().log_use().used_bytes > budget_bytes / WAL_SHARE_DIVISOR;
+    if (!is_wal_too_large) flush_interval_ms_ = 0;
     if (done.ok() && is_wal_too_large && clock_.monotonic_ms() >= next_flush_ms_) {
-        next_flush_ms_ = clock_.monotonic_ms() + BUDGET_FLUSH_INTERVAL_MS;
+        flush_interval_ms_ = std::clamp(2 * flush_interval_ms_, BUDGET_FLUSH_MS_MIN, BUDGET_FLUSH_MS_MAX);
+        next_flush_ms_ = clock_.monotonic_ms() + flush_interval_ms_;
         done = store.flush();
     }
     if (!done.ok()) log_warn("app", "cannot enforce the disk budget; will retry", {{"error", done.error().message}});

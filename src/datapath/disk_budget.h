@@ -22,6 +22,7 @@ class DiskBudget {
     DataPath& path_;
     Clock& clock_;
     int64_t next_flush_ms_ = 0;
+    int64_t flush_interval_ms_ = 0;
 };
 
 }  // namespace belfry::datapath
