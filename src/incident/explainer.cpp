@@ -12,7 +12,9 @@ constexpr std::pair<std::string_view, std::string_view> RESOURCE_BY_WORD[] = {
     {"cpu", "cpu"},    {"memory", "memory"},   {"swap", "memory"},      {"disk", "disk"},
     {"inode", "disk"}, {"filesystem", "disk"}, {"file system", "disk"}, {"network", "network"}};
 /// No collector examines what causes these.
-constexpr std::string_view UNEXPLAINED_WORDS[] = {"certificate", "clock", "secrets"};
+constexpr std::string_view UNEXPLAINED_WORDS[] = {"certificate",  "clock",       "secrets",    "raid ",
+                                                  "zfs ",         "btrfs ",      "battery",    "collector is failing",
+                                                  "share a name", "is rejected", "are refused"};
 
 bool name_contains(const Firing& firing, std::string_view word) {
     return lower(firing.name).find(word) != std::string::npos;
@@ -23,6 +25,10 @@ std::string_view alarmed_resource(const Firing& firing) {
     for (const auto& [word, resource] : RESOURCE_BY_WORD)
         if (name_contains(firing, word)) return resource;
     return {};
+}
+
+bool is_host_outage(const insight::Finding& finding) {
+    return finding.kind == insight::FindingKind::down && finding.entity.type == model::EntityType::host;
 }
 
 /// The first word that is an absolute path.
@@ -36,14 +42,22 @@ std::string_view mount_point_in(std::string_view sentence) {
 }  // namespace
 
 insight::Report Explainer::report(const Firing& firing) {
+    constexpr int64_t ONSET_ERROR_MS = 60'000;
+    constexpr std::string_view BEFORE_OUTAGE = "before an outage";
     const std::string_view resource = alarmed_resource(firing);
-    const auto [selection, is_new] = selections_.try_emplace(resource, findings_);
+    const bool precedes_outage = std::ranges::any_of(findings_.all, [&](const insight::Finding& finding) {
+        return is_host_outage(finding) && finding.entity == firing.subject() &&
+               finding.onset_ms > firing.onset_ms + ONSET_ERROR_MS;
+    });
+    const std::string_view key = resource.empty() && precedes_outage ? BEFORE_OUTAGE : resource;
+    const auto [selection, is_new] = selections_.try_emplace(key, findings_);
+    if (is_new && key == BEFORE_OUTAGE) std::erase_if(selection->second.all, is_host_outage);
     if (is_new && !resource.empty())
         std::erase_if(selection->second.all, [resource](const insight::Finding& finding) {
             return finding.kind != insight::FindingKind::change && finding.resource != resource &&
                    !(resource == "disk" && finding.resource == "io");
         });
-    const insight::Ranking& ranking = rankings_.try_emplace(resource, selection->second).first->second;
+    const insight::Ranking& ranking = rankings_.try_emplace(key, selection->second).first->second;
     return ranking.report(firing.subject(), firing.about.environment);
 }
 

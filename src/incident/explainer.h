@@ -16,12 +16,13 @@ class Explainer {
     explicit Explainer(const insight::Findings& findings) : findings_(findings) {}
 
     /// An alarm about a resource of a host, pod or container is explained only by that resource and by changes: a full disk
-    /// does not cause low memory. It depends on the alarm's name, subject and environment.
+    /// does not cause low memory. A host's outage does not explain its earlier alarms. The report depends on the alarm's name,
+    /// subject, environment and onset.
     [[nodiscard]] insight::Report report(const Firing& firing);
 
   private:
     const insight::Findings& findings_;
-    // By resource.
+    // By resource, or for alarms that precede an outage.
     std::map<std::string_view, insight::Findings> selections_;
     std::map<std::string_view, insight::Ranking> rankings_;
 };

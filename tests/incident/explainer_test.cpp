@@ -21,6 +21,18 @@ TEST_CASE("a full disk does not explain a host's other resources or file systems
     CHECK_FALSE(explains("Disk nearly full", "/mnt on web-1 has 0% free space"));
     CHECK_FALSE(explains("Memory low", ""));
     CHECK_FALSE(explains("Clock is off", ""));
+    CHECK_FALSE(explains("RAID array is degraded", ""));
+}
+
+TEST_CASE("a host's outage does not explain an alarm that began earlier") {
+    const model::EntityRef host{.type = model::EntityType::host, .name = "nas"};
+    const insight::Findings findings{
+        .all = {{.kind = insight::FindingKind::down, .entity = host, .strength = 1, .onset_ms = 500'000}}};
+    Explainer explainer(findings);
+    for (const int64_t onset_ms : {200'000, 560'000}) {
+        const Firing firing{.name = "systemd unit has failed", .about = {.entities = {host}}, .onset_ms = onset_ms};
+        CHECK(claimed_cause(firing, explainer.report(firing)).has_value() == (onset_ms > 500'000));
+    }
 }
 
 }  // namespace belfry::incident
