@@ -46,6 +46,39 @@ def test_arrays_lose_disks_and_a_host_overheats_on_battery(site):
 
 
 @drill(step_s=4)
+def test_a_single_board_computer_overheats_and_wears_out(site):
+    changes = {
+        "sys/class/thermal/thermal_zone0/type": ("cpu-thermal", "cpu-thermal"),
+        "sys/class/thermal/thermal_zone0/temp": (60000, 86000),
+        "sys/block/mmcblk0/device/life_time": ("0x01 0x02", "0x01 0x0a"),
+        "sys/block/mmcblk1/device/pre_eol_info": ("0x01", "0x03"),
+        "sys/fs/btrfs/f00d/devinfo/1/error_stats": ("corruption_errs 2", "corruption_errs 9"),
+    }
+    healthy, broken = ({path: values[i] for path, values in changes.items()} for i in (0, 1))
+    write_tree(site.directory, {"textfile/backup.prom": "backup_age_seconds 1\n"})
+    site.install(f"host.textfile_directories={site.directory}/textfile", agent=False, warm_up_s=0)
+    root = site.server.machine.root
+    write_tree(root, healthy)
+    engine = Engine(root + "/run/podman/podman.sock", now=site.clock.now)
+    broker = engine.run("broker")
+    site.stay_silent(160)
+    write_tree(root, broken)
+    write_tree(site.directory, {"textfile/backup.prom": "backup_age_seconds one\n"})
+    engine.exit(broker, 137, oom=True)
+    site.expect(
+        {
+            "Host is overheating": "monitor-1 is at 86 °C.* cpu-thermal",
+            "Flash storage is wearing out": "mmcblk0 .* 90%",
+            "Disk is failing": "mmcblk1 on monitor-1",
+            "Btrfs device is failing": "device 1 on monitor-1",
+            "Host collector is failing": "textfile collector on monitor-1 .*backup.prom",
+            "Container has crashed": "broker on monitor-1 has crashed",
+        },
+        within_s=540,
+    )
+
+
+@drill(step_s=4)
 def test_disks_fail_and_wear_out(site):
     smartctl = Smartctl(site.directory)
     replace_all = lambda: [smartctl.disk(name) for name in ("sda", "sdb", "sdc", "nvme0")]
@@ -100,6 +133,9 @@ def test_containers_crash_and_others_are_stopped_on_purpose(site):
     engine.exit(engine.run("typo"), 127)
     site.stay_silent(100)
     engine.exit(old, 137)
+    wrapper = engine.run("wrapper")  # exits with 1 on SIGTERM
+    wrapper["HostConfig"]["RestartPolicy"] = {"Name": "unless-stopped"}
+    engine.exit(wrapper, 1)
     site.stay_silent(240)
     engine.exit(db, 137, oom=True)
     cache["State"]["Health"] = {"Status": "unhealthy"}

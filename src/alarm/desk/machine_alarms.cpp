@@ -58,8 +58,8 @@ constexpr ReadyMade MACHINE_ALARMS[] = {
      .what_to_do = "`zpool status {{ $labels.zpool }}` names the device. Reconnect it, or use `zpool replace`."},
     {.key = "btrfs_device",
      .name = "Btrfs device is failing",
-     .expression =
-         "sum by (instance, device) (increase(node_btrfs_device_errors_total[1h]) or belfry_btrfs_device_missing) > 0",
+     .expression = "sum by (instance, uuid, device) "
+                   "(increase(node_btrfs_device_errors_total[1h]) or belfry_btrfs_device_missing) > 0",
      .severity = Severity::high,
      .summary = "Btrfs device {{ $labels.device }} on {{ $labels.instance }} is missing or has new errors",
      .what_to_do =

@@ -18,6 +18,9 @@ bool has_failed(const Container& container, const JsonView& json) {
     const bool is_killed_by_oom = container.is_oom_killed && container.exit_code == 137;
     if (!is_killed_by_oom && std::ranges::count(STOP_EXIT_CODES, container.exit_code) > 0) return false;
     const std::string policy = json.get("HostConfig").get("RestartPolicy").string_or("Name", "");
+    // The engine restarts such a container after a crash, so it was stopped on purpose or could not be started.
+    if (policy == "always" || policy == "unless-stopped")
+        return is_killed_by_oom || !json.get("State").string_or("Error", "").empty();
     if (!policy.empty() && policy != "no") return true;
     const JsonView config = json.get("Config");
     // Swarm replaces a failed task and keeps its container as history.

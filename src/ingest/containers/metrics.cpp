@@ -26,7 +26,8 @@ struct ContainerUsage {
 };
 
 void add_usage(const ContainerUsage& usage, const LabelList& labels, Readings& out) {
-    out.add("container_cpu_usage_seconds_total", "CPU time used.", usage.cpu_seconds, labels);
+    out.add("container_cpu_usage_seconds_total", "CPU time used.", usage.cpu_seconds,
+            with_label(labels, "cpu", "total"));
     if (usage.periods > 0) {
         out.add("container_cpu_cfs_periods_total", "Periods of the CPU quota.", usage.periods, labels);
         out.add("container_cpu_cfs_throttled_periods_total", "Periods with throttling.", usage.throttled_periods,

@@ -18,7 +18,8 @@ struct MdArray {
     double required = 0;
     std::optional<double> blocks;
     std::optional<double> synced;
-    bool is_container = false;  // holds only the metadata of firmware RAID, and is always inactive
+    std::optional<double> progress;  // `synced` counts the blocks of one member, unlike `blocks`
+    bool is_container = false;       // holds only the metadata of firmware RAID, and is always inactive
 };
 
 /// `md0 : active raid1 sdb1[1](F) sda1[0]`
@@ -52,6 +53,7 @@ void parse_md_details(const std::vector<std::string_view>& words, MdArray& array
         const std::optional<double> second = parse_double(pair[1]);
         if (!first || !second) continue;
         if (word.starts_with('(')) array.synced = first;
+        if (word.starts_with('(') && *second > 0) array.progress = *first / *second;
         if (word.starts_with('[')) std::tie(array.required, array.active) = std::pair(*first, *second);
     }
 }
@@ -68,6 +70,7 @@ void add_md_array(const MdArray& array, Readings& out) {
     out.add("node_md_disks_required", "Disks in the complete array.", array.required, device);
     out.add("node_md_blocks", "Size of the array in KiB.", array.blocks, device);
     out.add("node_md_blocks_synced", "Synchronized blocks.", array.synced, device);
+    out.add("belfry_md_sync_ratio", "Progress of the running rebuild, resync or check.", array.progress, device);
     for (const std::string_view member : array.failed)
         out.add("belfry_md_failed_member", "A failed member disk; always 1.", 1, with_label(device, "member", member));
 }

@@ -34,6 +34,7 @@ TEST_CASE("mdstat has rebuilding, striped, delayed, inactive and container array
     CHECK(value_of(out, R"(node_md_disks{device="md0",state="active"})") == 2);
     CHECK(value_of(out, R"(node_md_disks_required{device="md0"})") == 3);
     CHECK(value_of(out, R"(node_md_blocks_synced{device="md0"})") == 85);
+    CHECK(value_of(out, R"(belfry_md_sync_ratio{device="md0"})") == 0.085);
     CHECK(value_of(out, R"(belfry_md_failed_member{device="md0",member="sdb1"})") == 1);
     CHECK(value_of(out, R"(node_md_disks_required{device="md1"})") == 2);
     CHECK(value_of(out, R"(node_md_state{device="md2",state="resync"})") == 1);

@@ -58,7 +58,6 @@ function arrays(select: Select): Part[] {
       of = (metric: string) => select(metric, { device }),
       required = sum(of('node_md_disks_required')),
       state = of('node_md_state').find((s) => s.value)?.labels['state'] ?? '',
-      synced = sum(of('node_md_blocks_synced')) / sum(of('node_md_blocks')),
       failed = sum(select('node_md_disks', { device, state: 'failed' }));
     return part(
       r,
@@ -67,7 +66,7 @@ function arrays(select: Select): Part[] {
         ? ['alarm', 'degraded']
         : [state === 'inactive' ? 'alarm' : failed ? 'pending' : 'ok', state],
       `${r.value} of ${plural(required, 'disk')}`,
-      synced < 1 && `${state} ${fmt(synced, 'ratio')}`,
+      ...of('belfry_md_sync_ratio').map((s) => `${state} ${fmt(s.value, 'ratio')}`),
       ...of('belfry_md_failed_member').map((m) => `${m.labels['member']} failed`),
     );
   });
