@@ -236,6 +236,19 @@ TEST_CASE("a refresh evaluates only new and changed steps, and only for its own 
     CHECK(evaluated_steps() == 2);
 }
 
+TEST_CASE("panning a chart does not fail under a sample limit that the chart meets") {
+    History h(1);
+    h.advance(DAY, MINUTE);
+    const auto chart = [&](int64_t ago_ms) {
+        const int64_t end_ms = h.now_ms - ago_ms;
+        return h.run("increase(x_total[12h])", {end_ms - HOUR, end_ms, 10 * MINUTE}, History::Mode::cache).ok();
+    };
+    for (h.limits.samples_max = 100; !chart(0); h.limits.samples_max += h.limits.samples_max / 10)
+        REQUIRE(h.limits.samples_max < 1'000'000);
+    h.limits.samples_max += h.limits.samples_max / 4;
+    CHECK(chart(10 * MINUTE));
+}
+
 TEST_CASE("the result cache stays within its size, and gives its memory to running queries") {
     History h(1);
     h.advance(DAY, MINUTE);

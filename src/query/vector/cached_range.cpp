@@ -157,7 +157,9 @@ Result<std::optional<RangeResult>> refresh(Context& context,
 
 Result<RangeResult> evaluate_cached(Context& context, const CacheableQuery& query) {
     ResultCache* const cache = context.result_cache();
-    if (cache == nullptr || query.grid.count == 1) return query.evaluate(query.grid);
+    // A refresh can read a long window twice, so it could exceed a sample limit that the whole query meets.
+    if (cache == nullptr || query.grid.count == 1 || context.limits().samples_max != 0)
+        return query.evaluate(query.grid);
     std::string key =
         fmt::format("{} {} {} {}", context.tenant().size(), context.tenant(), query.grid.step_ms, query.key);
     const std::shared_ptr<const CachedRange> cached = cache->find(key);
