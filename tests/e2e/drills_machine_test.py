@@ -1,5 +1,6 @@
 """Drills: hardware, systemd units and containers break, and an agent's data does not arrive as it should."""
 from drill_rig import drill
+from harness import check
 from machine_mocks import Engine, Smartctl, Systemd, mdstat, write_tree
 
 
@@ -147,6 +148,9 @@ def test_containers_crash_and_others_are_stopped_on_purpose(site):
             "Container is unhealthy": "cache on web-1",
         }
     )
+    alarms = site.call("GET", "alarms?state=ALARM")["alarms"]
+    subjects = {(one["entity"]["type"], one["entity"]["name"]) for one in alarms}
+    check(subjects == {("container", name) for name in ("db", "api", "cache")}, subjects)
     for name in "db", "api", "cache":
         engine.run(name)
     site.expect_resolved(*fired, within_s=780)

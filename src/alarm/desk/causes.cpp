@@ -32,7 +32,8 @@ constexpr int64_t ALERT_VERDICT_MS = 150'000;  // by then, a built-in alarm with
 constexpr int64_t EVIDENCE_MS = 1'000;
 constexpr std::string_view HOST_LABELS[] = {"host", "instance", "agent", "target_host", "url"};
 // Two alarms concern different things if they have different values of one of these.
-constexpr std::string_view IDENTITY_LABELS[] = {"mountpoint", "consumergroup", "topic", "monitor", "device", "name"};
+constexpr std::string_view IDENTITY_LABELS[] = {"mountpoint", "consumergroup", "topic",    "monitor",
+                                                "device",     "name",          "container"};
 
 std::string host_in(const std::function<std::string_view(std::string_view)>& label,
                     const model::Dimensions& annotations) {

@@ -10,9 +10,12 @@
     "Disk {{ $labels.device }}" FOR_EACH_SERIES( \
         "smartctl_device", "device",             \
         " ({{ .Labels.model_name }}, serial {{ .Labels.serial_number }})") " on {{ $labels.instance }}"
-#define CONTAINER_EXIT                                    \
-    FOR_EACH_SERIES("belfry_container_exit_code", "name", \
-                    ": exit code {{ .Value }}{{ with .Labels.reason }}, {{ . }}{{ end }}")
+// The label `container` makes the container the alarm's entity. cAdvisor's series have only `name`.
+#define PER_CONTAINER(series) \
+    "(instance, container) (label_replace(" series ", \"container\", \"$1\", \"name\", \"(.+)\"))"
+#define CONTAINER_EXIT                                                                                                \
+    "{{ range printf `belfry_container_exit_code{instance=%q,name=%q}` $labels.instance $labels.container | query }}" \
+    ": exit code {{ .Value }}{{ with .Labels.reason }}, {{ . }}{{ end }}{{ end }}"
 
 // Unconnected sensors report nonsense, and some CPUs run at 95 °C by design, so a sensor needs a plausible limit of its own.
 // Single-board computers throttle at 85 °C, far below theirs.
@@ -145,30 +148,31 @@ constexpr ReadyMade MACHINE_ALARMS[] = {
      .what_to_do = "`journalctl -eu {{ $labels.name }}` shows why it exits."},
     {.key = "container_failed",
      .name = "Container has crashed",
-     .expression = "max by (instance, name) (belfry_container_state{state=\"failed\"}) > 0",
+     .expression = "max by " PER_CONTAINER("belfry_container_state{state=\"failed\"}") " > 0",
      .severity = Severity::high,
      .for_ms = 60'000,
-     .summary = "Container {{ $labels.name }} on {{ $labels.instance }} has crashed" CONTAINER_EXIT,
+     .summary = "Container {{ $labels.container }} on {{ $labels.instance }} has crashed" CONTAINER_EXIT,
      .what_to_do = "Check its last log lines, and its memory limit if it ran out of memory. Then start or remove it.",
      .covered_by = "container_restarting"},
     {.key = "container_restarting",
      .name = "Container keeps restarting",
-     .expression = "sum by (instance, name) (increase(belfry_container_restarts_total[10m])) >= 3",
+     .expression = "sum by " PER_CONTAINER("increase(belfry_container_restarts_total[10m])") " >= 3",
      .severity = Severity::high,
      .for_ms = 120'000,
-     .summary = "Container {{ $labels.name }} on {{ $labels.instance }} has restarted {{ printf `%.0f` $value }} times "
-                "in 10 minutes" CONTAINER_EXIT,
+     .summary =
+         "Container {{ $labels.container }} on {{ $labels.instance }} has restarted {{ printf `%.0f` $value }} times "
+         "in 10 minutes" CONTAINER_EXIT,
      .what_to_do = "Its last log lines show why it exits. If a new image caused this, roll it back.",
      .covered_by = "container_failed"},
     {.key = "container_unhealthy",
      .name = "Container is unhealthy",
      .expression =
-         "min by (instance, name) (container_health_state and on (instance, name) belfry_container_state) == 0",
+         "min by " PER_CONTAINER("container_health_state and on (instance, name) belfry_container_state") " == 0",
      .severity = Severity::high,
      .for_ms = 120'000,
-     .summary = "Container {{ $labels.name }} on {{ $labels.instance }} is failing its health check",
+     .summary = "Container {{ $labels.container }} on {{ $labels.instance }} is failing its health check",
      .what_to_do =
-         "`docker inspect {{ $labels.name }}` or `podman inspect` shows the check's output under State.Health.",
+         "`docker inspect {{ $labels.container }}` or `podman inspect` shows the check's output under State.Health.",
      .covered_by = "container_restarting"},
     {.key = "host_collector",
      .name = "Host collector is failing",
