@@ -134,6 +134,8 @@ def test_the_registry_shows_what_an_agent_and_its_server_reject():
         found = issues()
         check("delivery" not in found and found["rejected_data"].startswith("1 of its"), found)
         check("first error" not in found["rejected_data"] and "retention" in found["rejected_data"], found)
+        levels = agent.request("GET", "/metrics")[1].decode().splitlines()
+        check(not [one for one in levels if 'check="data_loss"' in one and not one.endswith(" 0")], "no data loss")
         send(200)
         until("the agent's rejection", lambda: "is being rejected" in issues().get("status", ""), 60)
 

@@ -30,11 +30,10 @@ void AgentComponent::start() {
 }
 
 void AgentComponent::set_findings(const std::vector<api::ProblemFacts>& findings) {
-    using enum model::HealthCheck;
     // Heartbeats have their own fields for what concerns delivery.
     const auto found = std::ranges::find_if(findings, [](const api::ProblemFacts& one) {
-        return (one.is_error || one.alerts) && one.check != forwarding && one.check != lag && one.check != data_loss &&
-               (one.tenant.empty() || one.tenant == model::DEFAULT_TENANT);
+        return (one.is_error || one.alerts) && one.check != model::HealthCheck::forwarding &&
+               !one.subject.starts_with("forward") && (one.tenant.empty() || one.tenant == model::DEFAULT_TENANT);
     });
     const std::lock_guard lock(finding_mutex_);
     finding_ = found == findings.end() ? "" : found->sentence;
