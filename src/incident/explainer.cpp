@@ -42,7 +42,6 @@ std::string_view mount_point_in(std::string_view sentence) {
 }  // namespace
 
 insight::Report Explainer::report(const Firing& firing) {
-    constexpr int64_t ONSET_ERROR_MS = 60'000;
     constexpr std::string_view BEFORE_OUTAGE = "before an outage";
     const std::string_view resource = alarmed_resource(firing);
     const bool precedes_outage = std::ranges::any_of(findings_.all, [&](const insight::Finding& finding) {

@@ -14,6 +14,9 @@
 
 namespace belfry::incident {
 
+/// Onsets that are this close cannot be ordered.
+inline constexpr int64_t ONSET_ERROR_MS = 60'000;
+
 /// One analysis of an alarm. Its report is in the archive, where alarms share it.
 struct Analysis {
     int64_t at_ms = 0;

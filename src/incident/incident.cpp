@@ -50,9 +50,14 @@ std::vector<model::EntityRef> Incident::entities() const {
 }
 
 const Firing& Incident::best_analyzed() const {
-    return **std::ranges::max_element(firings_, {}, [](const FiringPtr& firing) {
-        return std::pair(firing->cause() != nullptr ? firing->cause()->confidence : 0,
-                         firing->analyses.empty() ? 0 : firing->analyses.back().at_ms);
+    return **std::ranges::max_element(firings_, {}, [this](const FiringPtr& firing) {
+        // A host's later trouble, such as an outage, does not explain the alarm that began its incident.
+        const Firing& first = *firings_.front();
+        const bool is_later = firing->is_own_cause() && firing->subject() == first.subject() &&
+                              firing->cause()->entity.type == model::EntityType::host &&
+                              firing->onset_ms > first.onset_ms + ONSET_ERROR_MS;
+        return std::tuple(!is_later, firing->cause() != nullptr ? firing->cause()->confidence : 0,
+                          firing->analyses.empty() ? 0 : firing->analyses.back().at_ms);
     });
 }
 

@@ -1,5 +1,7 @@
 #include "incident/explainer.h"
 
+#include "incident/incident.h"
+
 #include <doctest/doctest.h>
 
 namespace belfry::incident {
@@ -32,6 +34,19 @@ TEST_CASE("a host's outage does not explain an alarm that began earlier") {
     for (const int64_t onset_ms : {200'000, 560'000}) {
         const Firing firing{.name = "systemd unit has failed", .about = {.entities = {host}}, .onset_ms = onset_ms};
         CHECK(claimed_cause(firing, explainer.report(firing)).has_value() == (onset_ms > 500'000));
+    }
+}
+
+TEST_CASE("a host's outage is not the cause of an incident that began earlier") {
+    const model::EntityRef host{.type = model::EntityType::host, .name = "nas"};
+    const auto raid = std::make_shared<const Firing>(Firing{.about = {.entities = {host}}, .analyses = {{}}});
+    for (const int64_t onset_ms : {10'000, 120'000}) {
+        const auto down = std::make_shared<const Firing>(
+            Firing{.about = {.entities = {host}},
+                   .onset_ms = onset_ms,
+                   .fired_ms = onset_ms,
+                   .analyses = {{.cause = insight::Cause{.entity = host, .confidence = 1}}}});
+        CHECK((Incident({raid, down}).cause() != nullptr) == (onset_ms < ONSET_ERROR_MS));
     }
 }
 
