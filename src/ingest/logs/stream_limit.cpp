@@ -94,7 +94,12 @@ bool StreamLimit::charge(std::string_view tenant, std::string_view labels, bool 
     const auto known = services_.find(key);
     // A rejected stream loses no line, so streams as a whole also leave room for series.
     const uint64_t owner_bytes = account_.bytes() + (known == services_.end() ? 0 : known->second.bytes);
-    if (may_reject && !account_.admit({.bytes = bytes, .owner_bytes = owner_bytes, .now_ms = now_ms})) return false;
+    // Selectors miss the lines of a rejected stream, so a small service is admitted like the series that alarms depend on.
+    constexpr uint64_t SMALL_SERVICE_STREAMS = 8;
+    const bool is_small = known == services_.end() || known->second.streams < SMALL_SERVICE_STREAMS;
+    if (may_reject && !account_.admit({.bytes = bytes, .owner_bytes = owner_bytes, .now_ms = now_ms}) &&
+        !(is_small && account_.admit({.bytes = bytes, .is_monitoring = true, .now_ms = now_ms})))
+        return false;
     Usage& usage = services_[std::move(key)];
     ++usage.streams;
     usage.bytes += bytes;

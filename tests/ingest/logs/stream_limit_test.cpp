@@ -86,4 +86,5 @@ TEST_CASE("streams keep their labels after midnight, although series have taken 
     series.set(budget->bytes_max());
     CHECK(limit.apply(*lines_of(pods, "web"), NOW_NS + DAY_NS) == 0);
     CHECK(limit.apply(*lines_of({"new"}, "web"), NOW_NS + DAY_NS) == 2);
+    CHECK(limit.apply(*lines_of({"new"}, "small service"), NOW_NS + DAY_NS) == 0);
 }
