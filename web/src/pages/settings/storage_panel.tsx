@@ -9,7 +9,6 @@ import { Ask, Fld } from '../../parts/ask.tsx';
 import { Fault } from '../../parts/empty.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { usePoll } from '../../state/live.ts';
-import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
 import { ListPanel } from './list_panel.tsx';
 import { Row } from './row.tsx';
@@ -93,10 +92,7 @@ function Consequences({ preview }: { preview: StorageReport }) {
       (sum, store) => sum + store.bytes - store.excess_bytes,
       preview.wal_bytes,
     ),
-    mayDeleteMore = preview.retention_bytes > 0 && keptBytes > preview.retention_bytes,
-    hasExpired = preview.stores.some(
-      (store) => (store.oldest_ms ?? Infinity) < serverNow() - preview.retention_ms,
-    );
+    mayDeleteMore = preview.retention_bytes > 0 && keptBytes > preview.retention_bytes;
   return (
     <>
       <p>
@@ -117,17 +113,6 @@ function Consequences({ preview }: { preview: StorageReport }) {
             Recent data exceeds the budget too, so up to {size(keptBytes - preview.retention_bytes)}{' '}
             will be deleted after the next compaction.
           </b>
-        </p>
-      )}
-      {deleted.length === 0 && !mayDeleteMore && (
-        <p>
-          {hasExpired ? (
-            <b>
-              Some stored data is older than that, and will be deleted after the next compaction.
-            </b>
-          ) : (
-            'No data files are deleted now.'
-          )}
         </p>
       )}
       {preview.retention_bytes > 0 && preview.limited_by === 'disk' && (
