@@ -11,11 +11,13 @@ Result<Overrides> agent_defaults(const Loaded& loaded) {
     const auto is_chosen = [&](std::string_view name) { return std::ranges::count(config.agent.ports, name) > 0; };
     Overrides out;
     if (!config.forward.only && is_chosen("all")) return out;
+    // A full backlog loses a whole segment at a time.
+    const uint64_t segment_mib = std::clamp<uint64_t>(config.forward.keep_bytes >> 23, 1, 16);
     if (config.forward.only)
         out = {{"self.interval", "30s"},
                {"self.all_metrics", "false"},
                {"queue.ring_bytes", "2MiB"},
-               {"journal.segment_bytes", "16MiB"}};
+               {"journal.segment_bytes", fmt::format("{}MiB", segment_mib)}};
     out.emplace_back("kafka.listen", "");
     std::string aliases;
     for (const model::AgentPort& port : model::AGENT_PORTS) {

@@ -140,6 +140,20 @@ def test_the_registry_shows_what_an_agent_and_its_server_reject():
         until("the agent's rejection", lambda: "is being rejected" in issues().get("status", ""), 60)
 
 
+def test_an_overflow_keeps_the_newest_lines_and_is_reported_after_a_restart():
+    with Server(env=QUIET) as server, link_to(server, "down") as link:
+        with Agent(link.server_port, "--set", "forward.keep_bytes=4MiB", env=QUIET) as agent:
+            for _ in range(60):
+                push_lines(agent, [(time.time_ns() + i, os.urandom(1000).hex()) for i in range(100)])
+            until("the overflow", lambda: any("records were dropped" in line for line in agent.output), 60)
+            agent.stop()
+            agent.start()
+            link.state = "up"
+            until("most of what fits", lambda: count_lines(server) >= 1500, 60)
+            agents = lambda: json.dumps(call(server, "GET", "/api/v1/belfry/agents"))
+            until("the report", lambda: "the backlog exceeded forward.keep_bytes" in agents(), 60)
+
+
 def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sides():
     with wall_clock(-7 * DAY_S) as (env, step), Server(env=env) as server, link_to(server, "lossy") as link:
         with Agent(link.server_port, env=env) as agent:

@@ -284,6 +284,30 @@ TEST_CASE("uplink: a full spool drops its oldest records and reports them") {
     CHECK(site.lines.size() == 100 * (100 - status.records_given_up));
 }
 
+TEST_CASE("uplink: an overflow is reported when the link returns, even after restarts and hours") {
+    EdgeSite site(1);
+    site.spool_bytes = 200 << 10;
+    site.cut_power();
+    for (int i = 0; i < 100; ++i) {
+        site.write(100);
+        site.run_for(1'000);
+        site.wal->housekeep_now();
+    }
+    site.run_for(600'000);
+    const uint64_t lost = site.uplink->status().back().records_given_up;
+    REQUIRE(lost > 0);
+    site.cut_power();
+    site.pass(5 * SITE_HOUR_MS);
+    site.run_for(1'000);
+    site.is_online = true;
+    site.run_for(600'000);
+    CHECK(site.uplink->status().back().has_recent_loss);
+    CHECK(site.uplink->status().back().records_given_up >= lost);
+    site.run_for(SITE_HOUR_MS);
+    site.cut_power();
+    CHECK_FALSE(site.uplink->status().back().has_recent_loss);
+}
+
 TEST_CASE("uplink: data from before the clock was set arrives at its true time") {
     for (const int64_t error_ms : {60'000 - SITE_START_MS, -72 * SITE_HOUR_MS}) {
         EdgeSite site(1, error_ms);

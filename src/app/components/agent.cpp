@@ -33,7 +33,7 @@ void AgentComponent::set_findings(const std::vector<api::ProblemFacts>& findings
     // Heartbeats have their own fields for what concerns delivery.
     const auto found = std::ranges::find_if(findings, [](const api::ProblemFacts& one) {
         return (one.is_error || one.alerts) && one.check != model::HealthCheck::forwarding &&
-               !one.subject.starts_with("forward") && (one.tenant.empty() || one.tenant == model::DEFAULT_TENANT);
+               one.check != model::HealthCheck::lag && (one.tenant.empty() || one.tenant == model::DEFAULT_TENANT);
     });
     const std::lock_guard lock(finding_mutex_);
     finding_ = found == findings.end() ? "" : found->sentence;

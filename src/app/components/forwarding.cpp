@@ -24,14 +24,16 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
     if (!d.has_recent_loss) return std::nullopt;
     // An agent's server reports what it rejects, with the reason. Only an overflowing backlog is the agent's own loss.
     const bool is_rejection = d.backlog && d.records_given_up == 0;
-    const model::HealthCheck check = is_rejection ? model::HealthCheck::ingestion : model::HealthCheck::data_loss;
+    const model::HealthCheck check = is_rejection ? model::HealthCheck::forwarding : model::HealthCheck::data_loss;
     if (is_discarding)
         return {{true,
                  fmt::format("Forwarded data is being discarded: the destination of \"{}\" responds with HTTP {}.",
                              title, d.rejection_status),
                  check, d.consumer}};
     return {{.is_error = d.records_given_up > 0 && !d.trouble.empty(),
-             .sentence = fmt::format("Some data of \"{}\" was discarded in the last hour; see the server log.", title),
+             .sentence = fmt::format("Some data of \"{}\" was discarded in the last hour{}.", title,
+                                     d.backlog && !is_rejection ? ", because the backlog exceeded forward.keep_bytes"
+                                                                : "; see the server log"),
              .check = check,
              .subject = d.consumer,
              .alerts = !is_rejection}};

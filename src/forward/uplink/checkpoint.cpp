@@ -30,6 +30,10 @@ std::string Checkpoint::encode() const {
     put(corrections.size());
     for (const ClockCorrection& correction : corrections)
         visit_correction(correction, put);
+    for (const auto& [name, records] : unreported_losses) {
+        put_sized(out, name);
+        put(records);
+    }
     return out;
 }
 
@@ -56,6 +60,11 @@ Result<Checkpoint> Checkpoint::decode(std::string_view bytes) {
     }
     for (uint64_t left = next(); ok && left > 0; --left)
         visit_correction(out.corrections.emplace_back(), get);
+    while (ok && !in.done()) {
+        std::string_view name;
+        ok = in.sized(&name);
+        out.unreported_losses[std::string(name)] = next();
+    }
     if (!ok) return make_error(Code::corrupt, "the agent's checkpoint is malformed");
     return out;
 }

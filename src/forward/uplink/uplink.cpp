@@ -63,6 +63,12 @@ struct Uplink::Stream {
                                                   : std::vector{first_range(parts, to.name, topic)}),
           inherited_end(first_range(parts, to.name, topic).batch_end) {}
 
+    /// Any thread. An error ends with the last waiting record, even if that was dropped instead of delivered.
+    [[nodiscard]] std::string trouble() const {
+        std::string out = sender.trouble();
+        return waiting_records > 0 || out == sender.rejection() ? out : "";
+    }
+
     const DestinationConfig& config;
     const std::string reader;
     Sender sender;  // for its headers, counters and last error
@@ -110,7 +116,12 @@ Result<std::unique_ptr<Uplink>> Uplink::open(Parts parts) {
     out->id_ = saved.id;
     const ClockSteps& steps = out->steps_.emplace(with.clock, with.uptime_ms, with.spool, saved.corrections);
     for (const DestinationConfig& config : with.destinations) {
-        const Stream& stream = *out->streams_.emplace_back(std::make_unique<Stream>(with, config, steps, saved));
+        Stream& stream = *out->streams_.emplace_back(std::make_unique<Stream>(with, config, steps, saved));
+        if (const auto lost = saved.unreported_losses.find(config.name); lost != saved.unreported_losses.end()) {
+            out->unreported_losses_.insert(*lost);
+            stream.lost_records = lost->second;
+            stream.loss_shown_until_ms = with.clock.monotonic_ms() + LOSS_SHOWN_MS;
+        }
         TRY(with.spool.add_reader(stream.reader, stream.topic, stream.backlog.first_offset()));
     }
     out->observe_clock();
@@ -287,7 +298,10 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
         return {};
     }
     stream.backoff_ms = 0;
-    if (verdict == Verdict::taken) steps_->note_delivery();
+    if (verdict == Verdict::taken) {
+        steps_->note_delivery();
+        unreported_losses_.clear();
+    }
     if (range.unsent.in_doubt && request.body.size() < TRICKLE_BYTES) {
         const int64_t now_ms = parts_.clock.monotonic_ms();
         stream.trickle_due_ms =
@@ -329,12 +343,14 @@ void Uplink::publish(Stream& stream) {
     });
     if (const uint64_t lost = stream.backlog.take_lost_records(); lost > 0) {
         stream.lost_records += lost;
+        unreported_losses_[config.name] += lost;
         records_given_up.at({config.name}).add(lost);
         note_loss();
         if (uint64_t more = 0; overflow_log.allow(&more))
             log_error("forward", "records were dropped before they could be forwarded",
                       {{"destination", config.name}, {"records", lost}, {"more", more}});
     }
+    if (unreported_losses_.contains(config.name)) note_loss();  // its hour begins when the server can be told
     unsaved_bytes_ += stream.backlog.take_read_bytes();
     const uint64_t first = stream.backlog.first_offset();
     parts_.spool.advance(stream.reader, first);
@@ -351,7 +367,7 @@ void Uplink::publish(Stream& stream) {
 void Uplink::save_checkpoint() {
     checkpoint_ms_ = parts_.clock.monotonic_ms();
     unsaved_bytes_ = 0;
-    Checkpoint state{.id = id_, .streams = {}, .corrections = steps_->save()};
+    Checkpoint state{.id = id_, .streams = {}, .corrections = steps_->save(), .unreported_losses = unreported_losses_};
     for (const auto& stream : streams_) {
         state.streams[stream->config.name] = stream->backlog.save();
         parts_.spool.advance(stream->reader, stream->backlog.first_offset());
@@ -375,7 +391,7 @@ std::vector<DestinationStatus> Uplink::status() const {
                        .url = stream->config.url,
                        .trouble = stream->waits_for_clock
                                       ? "this host's clock is far behind; data is buffered until NTP sets it"
-                                      : stream->sender.trouble(),
+                                      : stream->trouble(),
                        .records_given_up = stream->lost_records,
                        .rejection_status = stream->sender.rejection_status(),
                        .has_recent_loss = parts_.clock.monotonic_ms() < stream->loss_shown_until_ms,

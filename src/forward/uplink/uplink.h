@@ -74,6 +74,7 @@ class Uplink {
     std::string checkpoint_;
     int64_t checkpoint_ms_ = 0;  // monotonic
     uint64_t unsaved_bytes_ = 0;
+    std::map<std::string, uint64_t> unreported_losses_;  // see `Checkpoint`
     std::atomic<bool> draining_ = false;
     std::future<void> thread_;
 };
