@@ -44,7 +44,9 @@ def test_series_exceed_the_memory_budget(site):
     explode_cardinality(site)
     offender = r"metric \W+requests\W+ has \d+ series, and label \W+id"
     fired = site.expect({"Belfry: cardinality exceeds its memory budget": offender}, within_s=360)
-    del site.routines["sender"]
+    site.routines["clock"] = lambda: site.call("POST", "/api/v1/import/prometheus", "up 1 1000000000000", may_fail=True)
+    fired = [*fired, *site.expect({"Belfry: samples are refused": "too old"}, within_s=360)]
+    del site.routines["sender"], site.routines["clock"]
     site.expect_resolved(*fired, within_s=840)
 
 

@@ -193,6 +193,8 @@ class Causes::Index {
         // A host's full disk explains a fault of Belfry only if Belfry has run short of space too.
         if (key == "host_disk_space" && effect.labels.get("mountpoint").empty() && !has_alarm("belfry_disk", host))
             return false;
+        // A full budget explains only the rejection of series.
+        if (key == "belfry_cardinality" && effect.labels.get("subject") != "series_limit") return false;
         // What still worked when its host was declared down has failed for another reason.
         const int64_t window_ms = key == HOST_DOWN ? 0 : COINCIDENCE_MS;
         const auto any_explains = [&](auto range) {

@@ -209,7 +209,7 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .severity = model::Severity::medium,
      .for_ms = 180'000,
      .covered_by =
-         "belfry_disk host_disk_space belfry_storage belfry_stopped belfry_clock *belfry_cardinality *shard_failing",
+         "belfry_disk host_disk_space belfry_storage belfry_stopped belfry_clock belfry_cardinality *shard_failing",
      .failure = "is rejecting data",
      .what_to_do = "The Rejected panel of the Status page shows the error returned to the client."},
     {.check = model::HealthCheck::cardinality,
