@@ -10,9 +10,6 @@
     "Disk {{ $labels.device }}" FOR_EACH_SERIES( \
         "smartctl_device", "device",             \
         " ({{ .Labels.model_name }}, serial {{ .Labels.serial_number }})") " on {{ $labels.instance }}"
-// The label `container` makes the container the alarm's entity. cAdvisor's series have only `name`.
-#define PER_CONTAINER(series) \
-    "(instance, container) (label_replace(" series ", \"container\", \"$1\", \"name\", \"(.+)\"))"
 #define CONTAINER_EXIT                                                                                                \
     "{{ range printf `belfry_container_exit_code{instance=%q,name=%q}` $labels.instance $labels.container | query }}" \
     ": exit code {{ .Value }}{{ with .Labels.reason }}, {{ . }}{{ end }}{{ end }}"
@@ -148,7 +145,7 @@ constexpr ReadyMade MACHINE_ALARMS[] = {
      .what_to_do = "`journalctl -eu {{ $labels.name }}` shows why it exits."},
     {.key = "container_failed",
      .name = "Container has crashed",
-     .expression = "max by " PER_CONTAINER("belfry_container_state{state=\"failed\"}") " > 0",
+     .expression = "max by (instance, container) (belfry_container_state{state=\"failed\"}) > 0",
      .severity = Severity::high,
      .for_ms = 60'000,
      .summary = "Container {{ $labels.container }} on {{ $labels.instance }} has crashed" CONTAINER_EXIT,
@@ -156,7 +153,7 @@ constexpr ReadyMade MACHINE_ALARMS[] = {
      .covered_by = "container_restarting"},
     {.key = "container_restarting",
      .name = "Container keeps restarting",
-     .expression = "sum by " PER_CONTAINER("increase(belfry_container_restarts_total[10m])") " >= 3",
+     .expression = "sum by (instance, container) (increase(belfry_container_restarts_total[10m])) >= 3",
      .severity = Severity::high,
      .for_ms = 120'000,
      .summary =
@@ -167,7 +164,7 @@ constexpr ReadyMade MACHINE_ALARMS[] = {
     {.key = "container_unhealthy",
      .name = "Container is unhealthy",
      .expression =
-         "min by " PER_CONTAINER("container_health_state and on (instance, name) belfry_container_state") " == 0",
+         "min by (instance, container) (container_health_state and on (instance, name) belfry_container_state) == 0",
      .severity = Severity::high,
      .for_ms = 120'000,
      .summary = "Container {{ $labels.container }} on {{ $labels.instance }} is failing its health check",

@@ -92,10 +92,12 @@ std::optional<ContainerUsage> read_cgroup(const std::string& root, const Contain
 
 void add_state(const Container& container, const LabelList& labels, int64_t now_ms, Readings& out) {
     const auto seconds = [](int64_t ms) { return std::floor(static_cast<double>(ms) / 1000); };
+    // This label attaches alarms to the container. Usage series lack it, as cAdvisor's do outside Kubernetes.
+    const LabelList alarmed = with_label(labels, "container", container.name);
     out.add("belfry_container_state", "The current state of a container; always 1.", 1,
-            with_label(labels, "state", container.state));
+            with_label(alarmed, "state", container.state));
     out.add("belfry_container_restarts_total", "Restarts by the restart policy.",
-            static_cast<double>(container.restarts), labels);
+            static_cast<double>(container.restarts), alarmed);
     if (!container.is_running()) {
         out.add("belfry_container_exit_code", "Exit code of a stopped container.",
                 static_cast<double>(container.exit_code),
@@ -109,7 +111,7 @@ void add_state(const Container& container, const LabelList& labels, int64_t now_
             static_cast<double>(container.memory_limit_bytes), labels);
     // Docker marks a paused container as unhealthy.
     if (container.state == "running" && (container.health == "healthy" || container.health == "unhealthy"))
-        out.add("container_health_state", "1 when the health check passes.", container.health == "healthy", labels);
+        out.add("container_health_state", "1 when the health check passes.", container.health == "healthy", alarmed);
 }
 
 }  // namespace
