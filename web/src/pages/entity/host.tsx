@@ -57,7 +57,7 @@ function AgentProblem({ name }: { name: string }) {
     (a) => a.name === name && a.state === 'healthy' && a.problem,
   );
   return agent ? (
-    <a class="sub c-warn break" href={href('/agents', { sel: agent.id })}>
+    <a class="small c-warn break" href={href('/agents', { sel: agent.id })}>
       Its agent is degraded: {inert(agent.problem)}
     </a>
   ) : null;
