@@ -120,6 +120,7 @@ $(OLD_TREE)/build/dev/belfry: | dev-deps $(BUILT_LIBRARIES) web/node_modules/.pa
 	  "or set BELFRY_OLD to a binary of that release." >&2; exit 1; }
 	@rm -rf $(OLD_TREE) && mkdir -p $(OLD_TREE)/build
 	@git archive $(OLD_RELEASE) src main.cpp web config tests/support | tar x -C $(OLD_TREE)
+	@sed -i '1a #include "api/pixie/stats.h"' $(OLD_TREE)/src/api/pixie/script_run.cpp # it relied on its unity unit
 	@cp -a --parents Makefile config/build config/package build/*.stamp $(TP) web/node_modules $(OLD_TREE)
 	@touch $(OLD_TREE)/web/node_modules/.package-lock.json
 	@MAKEFLAGS= WERROR= make --no-print-directory -C $(OLD_TREE) dev
