@@ -379,6 +379,8 @@ TEST_CASE("uplink: data that the server postpones does not block that from after
         site.run_for(60'000);
     }
     CHECK(site.samples.empty());
+    for (auto& [text, second] : site.written_lines)
+        second += 2 * SITE_HOUR_MS / 1'000;  // a backward step corrects no timestamps
     site.clock.jump_ms(-2 * SITE_HOUR_MS);
     site.write(1);
     site.run_for(60'000);
@@ -386,8 +388,7 @@ TEST_CASE("uplink: data that the server postpones does not block that from after
     CHECK(site.lines.size() == 1);
     site.postpones_future = false;
     site.run_for(120'000);
-    CHECK(site.samples.size() == 51);
-    CHECK(site.lines.size() == 51);
+    site.check_delivered();
 }
 
 TEST_CASE("uplink: a captive portal does not confirm the clock") {
