@@ -1,4 +1,5 @@
 // A host's hardware, systemd units and containers as table rows, from one instant query. Pure.
+import { hostOf } from './hosts.ts';
 import { fmt, plural, type Unit } from './units.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -16,20 +17,34 @@ export interface Part {
   labels: Labels;
 }
 
+const CONTAINER_METRICS = [
+  'belfry_container_.+',
+  'container_(health_state|memory_working_set_bytes|spec_memory_limit_bytes)',
+];
 const METRICS = [
   'node_(md|thermal_zone|power_supply|hwmon_temp)_.+',
   'node_hwmon_(fan_rpm|chip_names|sensor_label)',
   'node_(zfs_zpool_state|btrfs_device_errors_total|systemd_service_restart_total)',
   'smartctl_device(_smart_status|_temperature|_percentage_used|_media_errors|_attribute)?',
-  'belfry_(md|btrfs|emmc|thermal_zone|systemd|container|host)_.+',
-  'container_(health_state|memory_working_set_bytes|spec_memory_limit_bytes)',
+  'belfry_(md|btrfs|emmc|thermal_zone|systemd|host)_.+',
+  ...CONTAINER_METRICS,
 ];
+
+const containerCpu = (matchers: string): string =>
+  `label_replace(sum by (instance, name) (rate(container_cpu_usage_seconds_total{${matchers}}[5m])), "__name__", "cpu", "", "")`;
 
 /** They are separate because `or` would merge series that differ only in their name. */
 export const machineQueries = (host: string): string[] => [
   `{__name__=~"${METRICS.join('|')}",${host}}`,
   `node_systemd_unit_state{${host}} > 0`,
-  `label_replace(sum by (name) (rate(container_cpu_usage_seconds_total{${host}}[5m])), "__name__", "cpu", "", "")`,
+  containerCpu(host),
+];
+
+const OUTSIDE_KUBERNETES = 'name!="",pod=""';
+/** For the containers of all hosts. */
+export const CONTAINER_QUERIES: readonly string[] = [
+  `{__name__=~"${CONTAINER_METRICS.join('|')}",${OUTSIDE_KUBERNETES}}`,
+  containerCpu(OUTSIDE_KUBERNETES),
 ];
 
 /** The readings of a metric, optionally those that have these labels. */
@@ -239,24 +254,28 @@ const collectorErrors = (select: Select): Part[] => [
 ];
 
 const URGENCY: readonly Health[] = ['alarm', 'pending', 'ok', 'undet'];
+const byUrgency = (a: Part, b: Part): number =>
+  URGENCY.indexOf(a.health) - URGENCY.indexOf(b.health);
+const byName = (a: Part, b: Part): number => a.name.localeCompare(b.name, 'en', { numeric: true });
+
+function byLabel(readings: readonly Reading[], label: string): Map<string, Reading[]> {
+  const groups = new Map<string, Reading[]>();
+  for (const r of readings) {
+    const value = r.labels[label] ?? '';
+    if (!groups.get(value)?.push(r)) groups.set(value, [r]);
+  }
+  return groups;
+}
 
 /** Each list starts with what needs attention. */
 export function machineParts(readings: readonly Reading[]) {
-  const byMetric = new Map<string | undefined, Reading[]>();
-  for (const r of readings) {
-    const name = r.labels['__name__'];
-    if (!byMetric.get(name)?.push(r)) byMetric.set(name, [r]);
-  }
+  const byMetric = byLabel(readings, '__name__');
   const select: Select = (metric, like = {}) => {
     const wanted = Object.entries(like);
     return (byMetric.get(metric) ?? []).filter((r) => wanted.every(([k, v]) => r.labels[k] === v));
   };
   const list = (...kinds: ((select: Select) => Part[])[]): Part[] =>
-    kinds
-      .flatMap((kind) =>
-        kind(select).sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
-      )
-      .sort((a, b) => URGENCY.indexOf(a.health) - URGENCY.indexOf(b.health));
+    kinds.flatMap((kind) => kind(select).sort(byName)).sort(byUrgency);
   return {
     errors: list(collectorErrors),
     hardware: list(arrays, disks, batteries, sensors),
@@ -264,3 +283,15 @@ export function machineParts(readings: readonly Reading[]) {
     units: list(units),
   };
 }
+
+/** Its namespace is its host, as in the entity index. */
+export type Container = Part & { namespace: string };
+
+/** The containers of all hosts, starting with those that need attention. */
+export const allContainers = (readings: readonly Reading[]): Container[] =>
+  [...byLabel(readings, 'instance')]
+    .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
+    .flatMap(([instance, own]) =>
+      machineParts(own).containers.map((c) => ({ ...c, namespace: hostOf(instance) })),
+    )
+    .sort(byUrgency);

@@ -115,7 +115,7 @@ export const ObjectPanel = <T extends Status>({
   </section>
 );
 
-const nameColumn = (type: EntityType): Column<{ name: string; namespace?: string }> => ({
+export const nameColumn = (type: EntityType): Column<{ name: string; namespace?: string }> => ({
   title: 'Name',
   cell: ({ name, namespace }) => (
     <a class="name" href={entityHref({ type, name, namespace })} aria-label={name}>

@@ -1,7 +1,7 @@
 // Kubernetes object state at the end of the time range, and the list filters in the URL.
 import { query } from '../api/prom.ts';
 import { promqlIn } from '../lib/environment.ts';
-import { readCluster, type Listed, type Sample } from '../lib/kubernetes/cluster.ts';
+import { readCluster, type Sample } from '../lib/kubernetes/cluster.ts';
 import { stateQuery, type Scope } from '../lib/kubernetes/query.ts';
 import type { Cluster } from '../lib/kubernetes/types.ts';
 import { quote } from '../lib/parse/promql.ts';
@@ -51,10 +51,11 @@ export function useCluster(scope: Scope | null): Loaded<Cluster & { gone?: boole
   ).value;
 }
 
+type Searchable = Record<'name' | 'health' | 'status', string> &
+  Partial<Record<'namespace' | 'reason' | 'kind' | 'node', string>>;
+
 /** Applies the namespace, the health filter and the search words. */
-export function matching<T extends Listed & { kind?: string; node?: string }>(
-  objects: readonly T[],
-): T[] {
+export function matching<T extends Searchable>(objects: readonly T[]): T[] {
   const namespace = param('ns'),
     unhealthy = param('show') === 'unhealthy',
     words = param('q').toLowerCase().split(/\s+/);

@@ -1,6 +1,5 @@
 // The list of dependencies, containers, pods or workloads.
 import type { EntityList, EntityType } from '../../api/entities.ts';
-import type { Listed } from '../../lib/kubernetes/cluster.ts';
 import { clock } from '../../lib/timespec.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Empty, Panel } from '../../parts/empty.tsx';
@@ -9,15 +8,18 @@ import {
   ClusterFilters,
   ClusterWarnings,
   ObjectPanel,
+  ObjectTable,
   podColumns,
   WORKLOAD_COLUMNS,
 } from '../../parts/kubernetes_tables.tsx';
 import { ListSearch } from '../../parts/list_search.tsx';
+import { Glyph } from '../../parts/state.tsx';
 import { useEntities } from '../../state/entities.ts';
 import { entityTypeInUrl } from '../../state/entity_links.ts';
 import { matching, useCluster } from '../../state/kubernetes.ts';
-import { serverNow } from '../../state/time.ts';
+import { range, serverNow } from '../../state/time.ts';
 import { href, page, param } from '../../state/url.ts';
+import { CONTAINER_COLUMNS, useContainers } from './containers.tsx';
 
 const SOURCES: Partial<Record<EntityType, string>> = {
   dependency:
@@ -35,7 +37,10 @@ export default function EntitiesPage() {
     l = useEntities(type, param('q')),
     state = useCluster(type === 'pod' || type === 'workload' ? {} : null),
     objects = (type === 'pod' ? state.data?.pods : state.data?.workloads) ?? [],
-    cluster = objects.length ? state.data : null;
+    cluster = objects.length ? state.data : null,
+    engines = useContainers(type === 'container'),
+    containers = engines.data ?? [],
+    isStatePending = [state, engines].some((x) => x.loading && !x.data && !x.error);
   return (
     <div class="page kube-list">
       <div class="head">
@@ -43,13 +48,20 @@ export default function EntitiesPage() {
         <span class="sub" role="status">
           {cluster
             ? `state at ${clock(cluster.atMs, serverNow(), true)}`
-            : l.data && plural(l.data.total, type, title.toLowerCase())}
+            : containers.length
+              ? `state at ${clock(Math.min(range.value.toMs, serverNow()), serverNow(), true)}`
+              : l.data && plural(l.data.total, type, title.toLowerCase())}
         </span>
         <span class="grow" />
         {cluster && <ClusterFilters cluster={cluster} />}
         <ListSearch label={`Find a ${type}`} />
       </div>
       <ClusterWarnings cluster={state.data} error={state.error} />
+      {engines.error && (
+        <p class="stale-note" role="status">
+          <Glyph s="undet" /> Could not load the container state: {engines.error}
+        </p>
+      )}
       {cluster ? (
         <>
           {type === 'pod' ? (
@@ -69,10 +81,21 @@ export default function EntitiesPage() {
           )}
           {l.data && !param('show') && <WithoutState list={l.data} objects={objects} />}
         </>
+      ) : containers.length ? (
+        <>
+          <section class="panel oh" aria-label={title}>
+            <ObjectTable
+              rows={matching(containers)}
+              columns={CONTAINER_COLUMNS}
+              first={STATE_ROWS}
+            />
+          </section>
+          {l.data && <WithoutState list={l.data} objects={containers} />}
+        </>
       ) : (
         <section class="panel oh" aria-label={title}>
           <Panel
-            l={state.loading && !state.data && !state.error ? { ...state, data: null } : l}
+            l={isStatePending ? { ...l, loading: true, data: null } : l}
             what={`the ${title.toLowerCase()}`}
             rows={6}
           >
@@ -100,7 +123,13 @@ const LimitNote = ({ list: { entities, total } }: { list: EntityList }) =>
     </p>
   ) : null;
 
-function WithoutState({ list, objects }: { list: EntityList; objects: readonly Listed[] }) {
+function WithoutState({
+  list,
+  objects,
+}: {
+  list: EntityList;
+  objects: readonly { name: string; namespace?: string }[];
+}) {
   const current = new Set(objects.map((o) => `${o.namespace}/${o.name}`)),
     others = list.entities.filter(
       (e) =>

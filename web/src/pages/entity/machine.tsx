@@ -1,10 +1,9 @@
 // A host's hardware, containers and systemd units at the end of the time range. What it lacks is omitted.
-import { query } from '../../api/prom.ts';
+import { getReadings } from '../../api/machine.ts';
 import { ofHost } from '../../lib/hosts.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { machineParts, machineQueries, type Part } from '../../lib/machine.ts';
 import { quote } from '../../lib/parse/promql.ts';
-import { parseValue } from '../../lib/series.ts';
 import { Panel } from '../../parts/empty.tsx';
 import { ObjectTable, StatusText } from '../../parts/kubernetes_tables.tsx';
 import { Mid } from '../../parts/mid.tsx';
@@ -15,7 +14,6 @@ import { href } from '../../state/url.ts';
 import type { TabProps } from './tab.ts';
 
 const ROWS = 8;
-type Sample = { metric: Record<string, string>; value: [number, string] };
 
 function seriesHref({ labels: { __name__: metric, ...labels } }: Part): string {
   const matchers = Object.entries(labels).map(([name, value]) => `${name}=${quote(value)}`);
@@ -64,16 +62,8 @@ export function Machine({ entity }: TabProps) {
   const host = ofHost(entity),
     { toMs } = range.value;
   const l = useAsk(
-    async (s) => {
-      const answers = await Promise.all(
-        machineQueries(host).map((q) => query(q, Math.min(toMs, serverNow()), s)),
-      );
-      return machineParts(
-        answers
-          .flatMap((a) => a.data.result as Sample[])
-          .map((r) => ({ labels: r.metric, value: parseValue(r.value[1]) })),
-      );
-    },
+    async (s) =>
+      machineParts(await getReadings(machineQueries(host), Math.min(toMs, serverNow()), s)),
     [host, toMs],
     host,
   ).value;
