@@ -14,6 +14,12 @@ export const hostOf = (instance: string): string =>
 export const hostOfLabels = (labels: Labels): string =>
   entityField('host', labels) || hostOf(label(labels, 'instance'));
 
+const UNIT_NAME = /\.(service|socket|timer|mount|automount|swap|path|target|device|scope|slice)$/;
+
+/** The systemd unit that labels name, or ''. Containers and processes also have a `name`, but no unit type. */
+export const unitOfLabels = (labels: Labels): string =>
+  UNIT_NAME.test(label(labels, 'name')) ? label(labels, 'name') : '';
+
 /** The matchers for the host metrics of a host entity. The server lists that selector first. */
 export const ofHost = (host: { selectors: { metrics: readonly string[] } }): string =>
   host.selectors.metrics[0]!.slice(1, -1);

@@ -3,6 +3,7 @@ import type { Alarm, AlarmDetail, HistoryEntry } from '../../api/alarms.ts';
 import { getAlarmInsights } from '../../api/insights.ts';
 import { causeText } from '../../lib/alarm_words.ts';
 import { displayName } from '../../lib/entity.ts';
+import { unitOfLabels } from '../../lib/hosts.ts';
 import { clock } from '../../lib/timespec.ts';
 import { AlarmCauses, ANALYSIS_REFRESH_MS } from '../../parts/alarm_causes.tsx';
 import { keep } from '../../parts/alarms_head.tsx';
@@ -39,6 +40,7 @@ export function Lead({
 }) {
   const a = d.alarm,
     e = a.entity,
+    unit = e?.type === 'host' ? unitOfLabels(a.labels) : '',
     firedMs = Number(param('fired')) || lastFiredMs,
     isEarlier = lastFiredMs !== null && firedMs !== lastFiredMs,
     summary = history.find((entry) => entry.at_ms === firedMs && entry.summary)?.summary,
@@ -86,9 +88,9 @@ export function Lead({
               (e.type === 'service' || tab === 'logs') && (
                 <a
                   key={tab}
-                  aria-label={`${word} for ${e.name}`}
+                  aria-label={`${word} for ${unit || e.name}`}
                   class="ctl sm"
-                  href={entityHref(e, { tab, t })}
+                  href={entityHref(e, { tab, t, unit })}
                 >
                   {word}
                 </a>

@@ -28,10 +28,12 @@ export const LatestLogs = (p: TabProps) => <Lines query={logQuery(p)} limit={OVE
 export function LogsTab(p: TabProps) {
   const errors = param('show') === 'errors',
     text = param('w'),
+    unit = param('unit'),
     all = logQuery(p),
     query =
       all &&
       all +
+        (unit && ` | unit=${quote(unit)}`) +
         (text && ` |~ ${quote('(?i)' + escapeRegex(text))}`) +
         (errors ? ' | detected_level=~"error|fatal"' : ''),
     r = range.value,
@@ -55,6 +57,16 @@ export function LogsTab(p: TabProps) {
           ]}
           onPick={(show) => setParams({ show })}
         />
+        {unit && (
+          <button
+            type="button"
+            class="chip on"
+            title="Show the logs of all units"
+            onClick={() => setParams({ unit: undefined })}
+          >
+            <span class="cut">unit={unit}</span> <Ico n="x" s />
+          </button>
+        )}
         <label class="field dash-q">
           <Ico n="search" s />
           <input
