@@ -75,6 +75,7 @@ class Front {
     struct BodyLimits {
         uint64_t bytes_max = 0;
         bool in_parts = false;  // any length: handed to the workers in parts of UPLOAD_PART_BYTES
+        bool has_total_timeout = true;
     };
     static constexpr size_t UPLOAD_PART_BYTES = 4UL << 20;
     std::function<BodyLimits(const RequestHead&, const Entrance&)> limits_of_route;  // null: the same for all

@@ -468,8 +468,8 @@ void Http1Connection::on_deadline() {
         case State::body: {
             const int64_t spent_ms = connection_.loop().now_ms() - body_began_ms_;
             if (body_paused_) return time_out("body_memory", true);
-            if (window_bytes_ < HttpConfig::BODY_WINDOW_BYTES || spent_ms >= front_.config.body_total_ms)
-                return time_out("body", true);
+            const bool is_late = limits_.has_total_timeout && spent_ms >= front_.config.body_total_ms;
+            if (is_late || window_bytes_ < HttpConfig::BODY_WINDOW_BYTES) return time_out("body", true);
             window_bytes_ = 0;
             return connection_.set_deadline_ms(front_.config.body_timeout_ms);
         }

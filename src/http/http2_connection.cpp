@@ -406,7 +406,7 @@ void Http2Connection::on_deadline() {
 void Http2Connection::check_stream(int32_t stream, Exchange& exchange, int64_t now) {
     const HttpConfig& c = front_.config;
     if (exchange.state == Exchange::State::body && !paused_) {
-        const bool late = now - exchange.began_ms >= c.body_total_ms;
+        const bool late = exchange.limits.has_total_timeout && now - exchange.began_ms >= c.body_total_ms;
         if (!late && now - exchange.window_ms < c.body_timeout_ms) return;
         if (late || exchange.window_bytes < HttpConfig::BODY_WINDOW_BYTES) {
             timeouts_total.at({"body"}).add();

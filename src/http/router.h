@@ -40,6 +40,8 @@ struct RouteOptions {
     bool long_body = false;
     /// A body as it is sent may be this long, even if http.body_bytes_max is less.
     uint64_t body_bytes_max = 0;
+    /// An upload may exceed http.body_total while it makes progress, because its sender cannot split it.
+    bool allows_slow_upload = false;
     /// A cheap `read` route that does not wait for a query slot, so that an overloaded server can still be monitored.
     bool skips_query_queue = false;
     Placement placement = Placement::automatic;

@@ -72,7 +72,7 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
         const Route* route = router.find(head.method, entrance.path_prefix, head.path).route;
         if (route == nullptr) return Front::BodyLimits{config.body_bytes_max};
         return Front::BodyLimits{std::max(config.body_bytes_max, route->options.body_bytes_max),
-                                 route->options.long_body};
+                                 route->options.long_body, !route->options.allows_slow_upload};
     };
     out->loop_->run([&] { out->deferred_ = std::make_unique<DeferredJobs>(*out->loop_, *out->front_); });
     out->front_->tls = parts.tls;

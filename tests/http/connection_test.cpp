@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include <future>
+#include <thread>
 
 #include <unistd.h>
 
@@ -152,6 +153,34 @@ TEST_CASE("a request that comes too slowly is cut off, and an idle connection la
     RawClient idle = f.client();
     CHECK(idle.ask(GET_HELLO).status == 200);
     CHECK(idle.closed_by_peer());
+}
+
+TEST_CASE("only a route for slow uploads accepts a progressing body beyond the total timeout") {
+    HttpFixture f;
+    f.config.body_timeout_ms = 400;
+    f.config.body_total_ms = 1;
+    const auto accept = [](const Request&) { return empty_response(); };
+    f.router.add("POST", "/slow", Access::ingest, accept, {.raw_body = true, .allows_slow_upload = true});
+    f.router.add("POST", "/other", Access::ingest, accept, {.raw_body = true});
+    f.start();
+    constexpr size_t PIECES = 50;
+    const std::string piece(HttpConfig::BODY_WINDOW_BYTES, 'x');
+    const auto begin = [&](std::string_view path) {
+        RawClient client = f.client();
+        client.send(fmt::format("POST {} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{}", path,
+                                (PIECES + 2) * piece.size(), piece));
+        return client;
+    };
+    RawClient other = begin("/other");
+    CHECK(other.receive().status == 408);
+    RawClient stalled = begin("/slow");
+    RawClient slow = begin("/slow");
+    for (size_t i = 0; i <= PIECES; ++i) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        slow.send(piece);
+    }
+    CHECK(slow.receive().status == 204);
+    CHECK(stalled.receive().status == 408);
 }
 
 TEST_CASE("slow and half-open connections keep no worker and no client waiting") {

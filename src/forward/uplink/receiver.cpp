@@ -122,7 +122,7 @@ void add_uplink_route(http::Router& router, UplinkReceiver::Parts parts, uint64_
                                  std::string(UPLINK_PATH),
                                  http::Access::ingest,
                                  receive,
-                                 {.raw_body = true, .body_bytes_max = body_bytes_max}}});
+                                 {.raw_body = true, .body_bytes_max = body_bytes_max, .allows_slow_upload = true}}});
 }
 
 }  // namespace belfry::forward
