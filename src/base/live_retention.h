@@ -8,8 +8,9 @@ namespace belfry {
 
 /// The retention in effect, which an administrator can change while the server runs. Any thread.
 struct LiveRetention {
-    std::atomic<int64_t> keep_ms{0};     // 0: as configured
-    std::atomic<uint64_t> bytes_max{0};  // the disk budget of all stores; 0: none
+    std::atomic<int64_t> keep_ms{0};          // 0: as configured
+    std::atomic<uint64_t> bytes_max{0};       // the disk budget of all stores; 0: none
+    std::atomic<uint64_t> captured_bytes{0};  // the files of captured tables, which count toward the budget
     /// The saved retention has not been read yet. It may be longer than the configured one, so nothing may expire.
     std::atomic<bool> is_pending{false};
 };

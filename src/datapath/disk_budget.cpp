@@ -33,8 +33,14 @@ std::vector<store::StoreFiles> DiskBudget::files() const {
     return out;
 }
 
+uint64_t DiskBudget::captured_bytes() const {
+    return live_ ? live_->captured_bytes.load() : 0;
+}
+
 uint64_t DiskBudget::bytes_for_stores(uint64_t budget_bytes) const {
-    return budget_bytes - std::min(path_.wal().log_use().used_bytes, budget_bytes / WAL_SHARE_DIVISOR);
+    const uint64_t share_bytes = budget_bytes / WAL_SHARE_DIVISOR;
+    return budget_bytes - std::min(path_.wal().log_use().used_bytes, share_bytes) -
+           std::min(captured_bytes(), share_bytes);
 }
 
 void DiskBudget::enforce(StoreComponent& store) {

@@ -98,7 +98,8 @@ void CaptureComponent::restore() {
         store::TablePersistenceOptions{
             .directory = shared_.data.captured_tables(),
             .find_process = [&processes](const table::Uint128& upid) { return processes.find(upid); },
-            .restore_process = [&processes](const store::PersistedProcess& stored) { processes.restore(stored); }});
+            .restore_process = [&processes](const store::PersistedProcess& stored) { processes.restore(stored); },
+            .live_retention = shared_.config.server.live_retention});
     persistence_->load(shared_.clock.now_ns());
 }
 

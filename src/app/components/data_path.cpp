@@ -68,7 +68,8 @@ Status DataPathComponent::listen() {
     const int64_t scrub_poll_ms = datapath::ScrubSchedule::poll_ms(shared_.config.server.scrub_interval_ms);
     for (datapath::StoreComponent* store : path_->stores()) {
         threads_.emplace_back(std::string(store->entry().name), MAINTAIN_MS,
-                              [store, budget = datapath::DiskBudget(*path_, shared_.clock)]() mutable {
+                              [store, budget = datapath::DiskBudget(*path_, shared_.clock,
+                                                                    shared_.config.server.live_retention)]() mutable {
                                   store->maintain();
                                   budget.enforce(*store);
                               });

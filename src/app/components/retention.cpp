@@ -122,7 +122,7 @@ void RetentionComponent::apply() {
 void RetentionComponent::add_status(api::StatusFacts& out) const {
     const uint64_t bytes_max = current().bytes_max;
     if (bytes_max == 0) return;
-    uint64_t used = path_.wal().log_use().used_bytes;
+    uint64_t used = path_.wal().log_use().used_bytes + budget_.captured_bytes();
     for (const store::StoreFiles& one : budget_.files())
         used += bytes_of_files(one.files);
     out.limits.push_back(
@@ -206,6 +206,7 @@ Result<http::Response> RetentionComponent::report(Limits limits) const {
     const uint64_t disk_bytes = stored_bytes + disk.free_bytes - std::min(disk.free_bytes, reserve_bytes);
     const uint64_t capacity_bytes = std::min(budget_bytes, disk_bytes);
     json.end_array().field("wal_bytes", path_.wal().log_use().used_bytes).field("capacity_bytes", capacity_bytes);
+    json.field("captured_bytes", budget_.captured_bytes());
     json.field("limited_by", budget_bytes <= disk_bytes ? "budget" : "disk");
     if (bytes_per_day > 0) json.field("days_that_fit", static_cast<double>(capacity_bytes) / bytes_per_day);
     return http::json_response(json.end_object().take());

@@ -17,7 +17,10 @@ void share_live_retention(config::Config& config);
 class RetentionComponent final : public Component {
   public:
     RetentionComponent(Shared& shared, datapath::DataPath& path, CatalogComponent& catalog)
-        : shared_(shared), path_(path), catalog_(catalog), budget_(path, shared.clock) {}
+        : shared_(shared),
+          path_(path),
+          catalog_(catalog),
+          budget_(path, shared.clock, shared.config.server.live_retention) {}
 
     /// Call before the stores open. Nothing expires until this component has read the catalog.
     static void suspend_expiry(const Shared& shared);

@@ -17,6 +17,7 @@ namespace {
 // Files are deleted whole, so each holds a small part of the budget and of the retention period.
 constexpr uint64_t TABLE_FILES_PER_BUDGET = 32;
 constexpr int64_t TABLE_FILES_PER_RETENTION = 24;
+constexpr uint64_t DISK_BUDGET_DIVISOR = 4;
 // A smaller file is rewritten with the next batches. Otherwise a slow table would add a file of mostly overhead every minute.
 constexpr uint64_t APPENDABLE_FILE_BYTES_MAX = 256ULL << 10;
 
@@ -149,7 +150,8 @@ Status TablePersistence::flush_table(table::TableId id, int64_t now_ns) {
 
     const TableStoreOptions& limits = tables_.options();
     for (std::span rest(batches); !rest.empty(); appending = false) {
-        const size_t count = batches_per_file(rest, limits.bytes_max / TABLE_FILES_PER_BUDGET);
+        const size_t count =
+            batches_per_file(rest, std::min(limits.bytes_max, disk_budget_share()) / TABLE_FILES_PER_BUDGET);
         StoredFile file =
             appending
                 ? stored.files.back()
@@ -209,14 +211,22 @@ void TablePersistence::delete_obsolete(int64_t now_ns) {
     enforce_budget();
 }
 
+uint64_t TablePersistence::disk_budget_share() const {
+    const uint64_t budget_bytes = options_.live_retention ? options_.live_retention->bytes_max.load() : 0;
+    return budget_bytes > 0 ? budget_bytes / DISK_BUDGET_DIVISOR : UINT64_MAX;
+}
+
 void TablePersistence::enforce_budget() {
+    const uint64_t bytes_max =
+        std::min(std::max(tables_.options().bytes_max, options_.budget_bytes_min), disk_budget_share());
     const auto smaller = [](const auto& a, const auto& b) { return a.second.bytes() < b.second.bytes(); };
-    while (disk_bytes() > std::max(tables_.options().bytes_max, options_.budget_bytes_min)) {
+    while (disk_bytes() > bytes_max) {
         std::deque<StoredFile>& largest = std::max_element(stored_.begin(), stored_.end(), smaller)->second.files;
         delete_file(largest.front().name);
         largest.pop_front();
     }
     table_stats::disk_bytes.set(static_cast<double>(disk_bytes()));
+    if (options_.live_retention) options_.live_retention->captured_bytes = disk_bytes();
 }
 
 void TablePersistence::delete_file(const std::string& name) {

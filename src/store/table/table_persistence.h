@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/file.h"
+#include "base/live_retention.h"
 #include "base/result.h"
 #include "store/table/table_file.h"
 #include "store/table/table_store.h"
@@ -23,6 +24,8 @@ struct TablePersistenceOptions {
     std::function<void(const PersistedProcess&)> restore_process;
     /// Replaces a smaller budget of the store, which the fixed overhead of the files would fill.
     uint64_t budget_bytes_min = 8ULL << 20;
+    /// May be null. The files take at most a quarter of its disk budget.
+    std::shared_ptr<LiveRetention> live_retention = nullptr;
 };
 
 /// Mirrors the sealed batches of a table store on disk, within the store's byte budget and retention period. Queries never read
@@ -68,6 +71,7 @@ class TablePersistence {
     [[nodiscard]] Status write(table::TableId id, std::span<const NumberedBatch> batches, StoredFile& file);
     void delete_obsolete(int64_t now_ns);
     void enforce_budget();
+    [[nodiscard]] uint64_t disk_budget_share() const;
     void delete_file(const std::string& name);
     [[nodiscard]] int64_t expired_before_ns(int64_t now_ns) const;
     [[nodiscard]] std::string path_of(const std::string& name) const { return options_.directory + "/" + name; }

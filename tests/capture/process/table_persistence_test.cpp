@@ -34,6 +34,7 @@ struct PersistentRun {
 
     store::TablePersistenceOptions options(std::optional<uint64_t> budget_bytes_min) {
         store::TablePersistenceOptions out = registry.persistence_options(host.path("data/capture"));
+        out.live_retention = live;
         out.budget_bytes_min = budget_bytes_min.value_or(out.budget_bytes_min);
         return out;
     }
@@ -60,6 +61,7 @@ struct PersistentRun {
     [[nodiscard]] uint64_t rows(TableId id = TableId::proc_exit_events) const { return tables.statistics(id).rows; }
 
     tests::ProcTree& host;
+    std::shared_ptr<LiveRetention> live = std::make_shared<LiveRetention>();
     store::TableStore tables;
     ProcessRegistry registry;
     store::TablePersistence persistence;
@@ -164,6 +166,29 @@ TEST_CASE("files of captured rows stay within the byte budget, also after it is 
     CHECK(smaller.persistence.disk_bytes() <= BYTES_MAX / 2);
     CHECK(smaller.rows() == 1);
     CHECK(smaller.tables.scan(TableId::stack_traces, {.from_ns = host.clock.now_ns()}).next().value().has_value());
+}
+
+TEST_CASE("files of captured rows count toward the disk budget, and lose their oldest rows beyond a quarter") {
+    tests::ProcTree host;
+    std::mt19937_64 random(1);
+    PersistentRun run(host);
+    run.live->bytes_max = 4'000'000;
+    const int64_t first_ns = host.clock.now_ns();
+    for (int row = 0; row < 40; ++row) {
+        host.clock.advance_ms(1);
+        run.add_large_row(random);
+        run.tables.seal_all();
+    }
+    REQUIRE(run.flush().ok());
+    CHECK(run.live->captured_bytes > 300'000);
+
+    run.live->bytes_max = 1'200'000;
+    REQUIRE(run.flush().ok());
+    CHECK(run.live->captured_bytes == run.persistence.disk_bytes());
+    CHECK(run.live->captured_bytes <= 300'000);
+    const PersistentRun next(host);
+    CHECK(next.tables.statistics(TableId::stack_traces).oldest_ns > first_ns + 1'000'000);
+    CHECK(next.tables.scan(TableId::stack_traces, {.from_ns = host.clock.now_ns()}).next().value().has_value());
 }
 
 TEST_CASE("full tables with a small budget keep their rows on a restart") {

@@ -2393,6 +2393,8 @@ export type StorageReport = {
   needs_confirmation: boolean;
   stores: StoreUsage[];
   wal_bytes: number;
+  /** The files of captured tables, with capture.persist. */
+  captured_bytes: number;
   /** The size that the stores can grow to. */
   capacity_bytes: number;
   limited_by: "budget" | "disk";

@@ -90,7 +90,7 @@ function Consequences({ preview }: { preview: StorageReport }) {
     .map((store) => `${size(store.excess_bytes)} of ${TITLES[store.id].toLowerCase()}`);
   const keptBytes = preview.stores.reduce(
       (sum, store) => sum + store.bytes - store.excess_bytes,
-      preview.wal_bytes,
+      preview.wal_bytes + preview.captured_bytes,
     ),
     mayDeleteMore = preview.retention_bytes > 0 && keptBytes > preview.retention_bytes;
   return (
@@ -202,7 +202,12 @@ export function StoragePanel() {
       {!report.sharded && (
         <ListPanel
           title="Disk usage"
-          sub={`plus ${size(report.wal_bytes)} in the write-ahead log`}
+          sub={
+            `plus ${size(report.wal_bytes)} in the write-ahead log` +
+            (report.captured_bytes > 0
+              ? ` and ${size(report.captured_bytes)} of captured tables`
+              : '')
+          }
           loaded={loaded}
           reload={reload}
           columns={['Data', 'Size', 'Growth per day', 'Oldest']}
