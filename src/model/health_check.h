@@ -29,6 +29,7 @@ enum class HealthCheck : uint8_t {
     ingestion,
     cardinality,
     crash,
+    backlog,
 };
 
 }  // namespace belfry::model

@@ -152,6 +152,9 @@ def test_an_overflow_keeps_the_newest_lines_and_is_reported_after_a_restart():
             until("most of what fits", lambda: count_lines(server) >= 1500, 60)
             agents = lambda: json.dumps(call(server, "GET", "/api/v1/belfry/agents"))
             until("the report", lambda: "the backlog exceeded forward.keep_bytes" in agents(), 60)
+            levels = agent.request("GET", "/metrics")[1].decode().splitlines()
+            failed = [one for one in levels if one.startswith("belfry_health_level") and int(one.split()[-1]) >= 2]
+            check(any('"backlog"' in one for one in failed) and not any("data_loss" in one for one in failed), failed)
 
 
 def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sides():

@@ -42,7 +42,7 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .alarm_name = "Belfry: data is lost or corrupt",
      .severity = model::Severity::critical,
      .failure = "has lost data or found a corrupt file",
-     .what_to_do = "If forwarded data was rejected or exceeded forward.keep_bytes, the log has the details. "
+     .what_to_do = "If forwarded data was discarded, the log has the details. "
                    "Otherwise check the disk with `dmesg`, run "
                    "`belfry verify`, and restore a backup if you need the data."},
     {.check = model::HealthCheck::storage,
@@ -231,6 +231,15 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .failure = "has restarted after a crash",
      .what_to_do = "Run `belfry support-bundle` on that host and attach the archive to a bug report. This resolves "
                    "after 30 minutes without a restart."},
+    {.check = model::HealthCheck::backlog,
+     .id = "backlog",
+     .title = "Agent backlog",
+     .alarm_key = "belfry_backlog",
+     .alarm_name = "Belfry: an agent's backlog has overflowed",
+     .severity = model::Severity::critical,
+     .page = "/agents",
+     .failure = "has dropped its oldest unsent data, because the backlog exceeded forward.keep_bytes",
+     .what_to_do = "Raise forward.keep_bytes on the agent to cover longer outages. This resolves after an hour."},
 };
 
 }  // namespace

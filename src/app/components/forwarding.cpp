@@ -24,7 +24,9 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
     if (!d.has_recent_loss) return std::nullopt;
     // An agent's server reports what it rejects, with the reason. Only an overflowing backlog is the agent's own loss.
     const bool is_rejection = d.backlog && d.records_given_up == 0;
-    const model::HealthCheck check = is_rejection ? model::HealthCheck::forwarding : model::HealthCheck::data_loss;
+    const model::HealthCheck check = !d.backlog     ? model::HealthCheck::data_loss
+                                     : is_rejection ? model::HealthCheck::forwarding
+                                                    : model::HealthCheck::backlog;
     if (is_discarding)
         return {{true,
                  fmt::format("Forwarded data is being discarded: the destination of \"{}\" responds with HTTP {}.",

@@ -69,6 +69,8 @@ struct Uplink::Stream {
         return waiting_records > 0 || out == sender.rejection() ? out : "";
     }
 
+    void note_loss(const Clock& clock) { loss_shown_until_ms = clock.monotonic_ms() + LOSS_SHOWN_MS; }
+
     const DestinationConfig& config;
     const std::string reader;
     Sender sender;  // for its headers, counters and last error
@@ -120,7 +122,7 @@ Result<std::unique_ptr<Uplink>> Uplink::open(Parts parts) {
         if (const auto lost = saved.unreported_losses.find(config.name); lost != saved.unreported_losses.end()) {
             out->unreported_losses_.insert(*lost);
             stream.lost_records = lost->second;
-            stream.loss_shown_until_ms = with.clock.monotonic_ms() + LOSS_SHOWN_MS;
+            stream.note_loss(with.clock);
         }
         TRY(with.spool.add_reader(stream.reader, stream.topic, stream.backlog.first_offset()));
     }
@@ -283,7 +285,7 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     const bool is_forbidden = answer.status == 403 && stream.config.other_tenants;
     if (is_forbidden && is_abandoned(stream, range)) {
         (void)stream.sender.drop("refused", items, answer.status, "HTTP 403; other tenants require an admin key");
-        stream.loss_shown_until_ms = parts_.clock.monotonic_ms() + LOSS_SHOWN_MS;
+        stream.note_loss(parts_.clock);
         stream.backlog.pop(range);
         return {};
     }
@@ -312,7 +314,7 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
         if (stream.backlog.split(range)) return {};
         (void)stream.sender.drop("too_large", items, answer.status, "HTTP 413");
     }
-    if (verdict != Verdict::taken) stream.loss_shown_until_ms = parts_.clock.monotonic_ms() + LOSS_SHOWN_MS;
+    if (verdict != Verdict::taken) stream.note_loss(parts_.clock);
     stream.backlog.pop(range);
     return {};
 }
@@ -336,21 +338,21 @@ void Uplink::back_off(Stream& stream, int64_t at_least_ms) const {
 
 void Uplink::publish(Stream& stream) {
     const DestinationConfig& config = stream.config;
-    const auto note_loss = [&] { stream.loss_shown_until_ms = parts_.clock.monotonic_ms() + LOSS_SHOWN_MS; };
     stream.builder->take_left_out([&](const char* reason, uint64_t items) {
         counters_of(config.protocol).dropped.at({config.name, reason}).add(items);
-        note_loss();
+        stream.note_loss(parts_.clock);
     });
     if (const uint64_t lost = stream.backlog.take_lost_records(); lost > 0) {
         stream.lost_records += lost;
         unreported_losses_[config.name] += lost;
         records_given_up.at({config.name}).add(lost);
-        note_loss();
+        stream.note_loss(parts_.clock);
         if (uint64_t more = 0; overflow_log.allow(&more))
             log_error("forward", "records were dropped before they could be forwarded",
                       {{"destination", config.name}, {"records", lost}, {"more", more}});
     }
-    if (unreported_losses_.contains(config.name)) note_loss();  // its hour begins when the server can be told
+    if (unreported_losses_.contains(config.name))
+        stream.note_loss(parts_.clock);  // its hour begins when the server can be told
     unsaved_bytes_ += stream.backlog.take_read_bytes();
     const uint64_t first = stream.backlog.first_offset();
     parts_.spool.advance(stream.reader, first);

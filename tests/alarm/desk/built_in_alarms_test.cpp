@@ -34,7 +34,7 @@ std::string table_row(const ReadyMade& entry, std::string_view condition) {
 }  // namespace
 
 TEST_CASE("every health check has its row") {
-    REQUIRE(health_checks().size() == static_cast<size_t>(model::HealthCheck::crash) + 1);
+    REQUIRE(health_checks().size() == static_cast<size_t>(model::HealthCheck::backlog) + 1);
     for (const HealthCheckSpec& spec : health_checks())
         CHECK(&spec_of(spec.check) == &spec);
 }
