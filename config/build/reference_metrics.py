@@ -28,7 +28,7 @@ DECLARATION = re.compile(
 STORED_NAME = re.compile(
     r'(?:(?<!\)\.)\bset\([^";]*"(?=belfry_)|= "(?=belfry_(?:anomaly|forecast|health|monitor)_))(\w+)"'
 )
-AGENT = "agent agent_id site"
+AGENT = "agent agent_id host site"
 STORED = {
     "belfry_agent_backlog_records": (AGENT, "Forwarding backlog: WAL records with `--listen`, otherwise samples."),
     "belfry_agent_blocked_seconds": (AGENT, "Age of the backlog while the agent reports an error."),

@@ -270,7 +270,8 @@ void Registry::add_gauges(Gauges& out) const {
     for (const AgentView& view : list(std::nullopt)) {
         if (view.state == AgentState::unknown) continue;
         const AgentFacts& facts = view.agent.facts;
-        const std::vector<model::Label> labels = {{"agent", facts.name}, {"agent_id", facts.id}, {"site", facts.site}};
+        const std::vector<model::Label> labels = {
+            {"agent", facts.name}, {"agent_id", facts.id}, {"host", facts.name}, {"site", facts.site}};
         out.set(view.agent.tenant, "belfry_agent_up", labels, view.state == AgentState::healthy ? 1 : 0);
         if (view.state == AgentState::silent && is_invalid_key(view.agent.last_credential, parts_))
             out.set(view.agent.tenant, "belfry_agent_key_invalid", labels, 1);
