@@ -1,9 +1,9 @@
 #include "app/memory.h"
 
 #include "app/process_stats.h"
+#include "base/control_group.h"
 #include "base/file.h"
 #include "base/memory_ceiling.h"
-#include "base/number.h"
 #include "http/server.h"
 #include "query/result_cache.h"
 
@@ -18,55 +18,6 @@ namespace belfry::app {
 namespace {
 
 constexpr uint64_t NO_LIMIT = UINT64_MAX;
-
-// Files of the kernel have no size to ask for.
-std::string read_kernel_file(const std::string& path) {
-    std::string out;
-    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return out;
-    char part[4096];
-    for (ssize_t n = ::read(fd, part, sizeof part); n > 0; n = ::read(fd, part, sizeof part))
-        out.append(part, static_cast<size_t>(n));
-    ::close(fd);
-    return out;
-}
-
-template <typename Visit>
-void for_each_line(std::string_view text, const Visit& visit) {
-    while (!text.empty()) {
-        const size_t end = std::min(text.find('\n'), text.size());
-        visit(text.substr(0, end));
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
-}
-
-uint64_t machine_bytes(const std::string& root) {
-    uint64_t out = NO_LIMIT;
-    for_each_line(read_kernel_file(root + "/proc/meminfo"), [&](std::string_view line) {
-        constexpr std::string_view NAME = "MemTotal:";
-        if (!line.starts_with(NAME) || !line.ends_with(" kB")) return;
-        line = line.substr(NAME.size(), line.size() - NAME.size() - 3);
-        line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
-        if (const auto kib = parse_uint(line)) out = *kib << 10;
-    });
-    return out;
-}
-
-// The least of a group's own limit and of those above it. Inside a container the path may be that of the host, of which
-// only the last part, the mount itself, is seen.
-uint64_t group_bytes(const std::string& mount, std::string path, const std::string& file) {
-    uint64_t out = NO_LIMIT;
-    for (;;) {
-        while (path.ends_with('/'))
-            path.pop_back();
-        std::string text = read_kernel_file(mount + path + "/" + file);
-        while (text.ends_with('\n'))
-            text.pop_back();
-        if (const auto bytes = parse_uint(text)) out = std::min(out, *bytes);  // "max" is none
-        if (path.empty()) return out;
-        path.erase(path.rfind('/'));
-    }
-}
 
 std::shared_ptr<query::MemoryPool> make_query_pool(uint64_t bytes) {
     const auto trim = [mutex = std::make_shared<std::mutex>(), freed = std::make_shared<FreedMemory>(bytes / 4)] {
@@ -96,18 +47,7 @@ void add_cardinality_budget(config::Loaded& loaded, uint64_t memory_bytes) {
 }  // namespace
 
 uint64_t memory_limit_bytes(const std::string& root) {
-    uint64_t out = machine_bytes(root);
-    for_each_line(read_kernel_file(root + "/proc/self/cgroup"), [&](std::string_view line) {
-        const size_t first = line.find(':');
-        const size_t second = line.find(':', first + 1);
-        if (second == std::string_view::npos) return;
-        const std::string_view controllers = line.substr(first + 1, second - first - 1);
-        const std::string path(line.substr(second + 1));
-        if (controllers.empty())
-            out = std::min(out, group_bytes(root + "/sys/fs/cgroup", path, "memory.max"));
-        else if (controllers == "memory")
-            out = std::min(out, group_bytes(root + "/sys/fs/cgroup/memory", path, "memory.limit_in_bytes"));
-    });
+    uint64_t out = control_group_memory_bytes(root);
     rlimit limit{};
     if (root.empty() && ::getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
         out = std::min<uint64_t>(out, limit.rlim_cur);

@@ -1,5 +1,6 @@
 #include "query/store_reads.h"
 
+#include "base/control_group.h"
 #include "query/workers.h"
 #include "store/shelf/manifest.h"
 
@@ -12,17 +13,12 @@ std::string describe(const store::Damage& damage) {
     return fmt::format("data in this time range was lost to corruption of {}", damage.file);
 }
 
-size_t core_count() {
-    static const size_t CORES = std::max(1U, std::thread::hardware_concurrency());
-    return CORES;
-}
-
 // All stores of the process share these threads, as they share the cores. They start with the first parallel scan.
 void run_scan_parts(const Budget& budget, size_t parts, const std::function<void(size_t)>& part) {
     constexpr int NICENESS = 5;              // a quarter of a contended core, so that a busy host can still be searched
     constexpr int64_t INTERACTIVE_MS = 250;  // until then, the query's own thread works too, at normal priority
     constexpr int64_t STARVATION_MS = 500;
-    static Workers workers(core_count(), NICENESS);
+    static Workers workers(usable_cores(), NICENESS);
     workers.delegate(parts, part, budget.elapsed_ms() < INTERACTIVE_MS ? 0 : STARVATION_MS);
 }
 
@@ -36,7 +32,7 @@ store::ReadContext read_context(Context& context) {
     // Alarms must not queue behind searches. Aggregations of shards already run side by side, and block while they wait for memory.
     if (!context.limits().is_background && !context.limits().admit_memory) {
         out.run_parts = std::bind_front(run_scan_parts, std::cref(context));
-        out.threads = core_count();
+        out.threads = usable_cores();
     }
     if (!context.warnings()) return out;
     out.on_damage = [warnings = context.warnings()](const store::Damage& damage) -> Status {

@@ -1,4 +1,5 @@
 #include "app/memory.h"
+#include "base/control_group.h"
 
 #include "app/process_stats.h"
 #include "query/store_reads.h"
@@ -44,6 +45,22 @@ TEST_CASE("memory is what the machine has, or what the control group of either v
         put(dir, "sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
         CHECK(app::memory_limit_bytes(dir.path()) == 4096 * MIB);
     }
+}
+
+TEST_CASE("a CPU quota of either control group version limits the cores") {
+    const tests::TempDir dir;
+    put(dir, "proc/self/cgroup", "0::/pods/belfry\n");
+    put(dir, "sys/fs/cgroup/pods/belfry/cpu.max", "max 100000\n");
+    CHECK(control_group_cores(dir.path()) == UINT64_MAX);
+    put(dir, "sys/fs/cgroup/pods/cpu.max", "250000 100000\n");
+    CHECK(control_group_cores(dir.path()) == 3);
+
+    put(dir, "proc/self/cgroup", "12:cpuset:/\n11:cpu,cpuacct:/docker/0123abc\n");
+    put(dir, "sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+    put(dir, "sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+    CHECK(control_group_cores(dir.path()) == UINT64_MAX);
+    put(dir, "sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
+    CHECK(control_group_cores(dir.path()) == 1);
 }
 
 TEST_CASE("the program runs on after it has given back its code") {

@@ -5,6 +5,7 @@
 #include "api/loki/loki_api.h"
 #include "app/component_list.h"
 #include "app/configuration/prometheus_file.h"
+#include "base/control_group.h"
 #include "base/number.h"
 #include "model/external_labels.h"
 #include "query/result_cache.h"
@@ -24,7 +25,7 @@ Result<promql::QueryResult> QueryComponent::run_own(const std::string& tenant, s
 
 Status QueryComponent::open() {
     const config::Config& config = shared_.config;
-    const unsigned cores = std::max(1U, std::thread::hardware_concurrency());
+    const unsigned cores = usable_cores();
     const auto settle = [this] { metrics_.settle(); };
     workers_ = std::make_unique<query::Workers>(cores - 1);
     stored_ = std::make_unique<query::MetricStoreSource>(metrics_.store());

@@ -1,3 +1,4 @@
+#include "base/control_group.h"
 #include "base/log.h"
 #include "base/time_units.h"
 #include "store/log/stats.h"
@@ -72,7 +73,7 @@ Status LogStoreImpl::read(std::string_view tenant,
     ReadContext context = observed(caller);
     if (scan.run_parts != nullptr) {
         context.run_parts = *scan.run_parts;
-        context.threads = std::max(1U, std::thread::hardware_concurrency());
+        context.threads = usable_cores();
     }
     TRY(context.report_losses(v->manifest, scan.from_ns / MS_NS, scan.to_ns / MS_NS));
     const int64_t now_ms = kept_now_ms();
