@@ -22,7 +22,7 @@ void blocks(std::string_view raw, bool by_id) {
         bytes += block->record(i).size();
         if (by_id) check(block->lower_bound(block->id_delta(i)) <= block->count());
     }
-    check(bytes <= raw.size() * block->count());
+    check(bytes <= (block->is_compressed() ? UINT16_MAX : raw.size()) * block->count());
 }
 
 void postings(std::string_view raw) {

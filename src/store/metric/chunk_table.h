@@ -36,6 +36,8 @@ struct ChunkTotals {
 class ChunkWriter {
   public:
     explicit ChunkWriter(kv::Builder& builder);
+    /// Only for parts. In a flushed file, the series of a metric are scattered over all blocks.
+    void enable_compression() { slab_.enable_compression(); }
     /// The samples of one series, ascending; cut into chunks at round times, so that series with the same times share columns.
     [[nodiscard]] Status add(uint32_t id, bool late, const model::SampleColumns& samples);
     /// The records of one series, ascending by end.

@@ -43,7 +43,9 @@ bool decode_exemplars(std::string_view record, model::TimeRange range, std::vect
 }
 
 ExemplarWriter::ExemplarWriter(kv::Builder& builder, size_t table)
-    : blocks_(builder, table, BlockWriter::Kind::by_id, PAGES, RECORDS_MAX) {}
+    : blocks_(builder, table, BlockWriter::Kind::by_id, PAGES, RECORDS_MAX) {
+    blocks_.enable_compression();
+}
 
 Status ExemplarWriter::add(uint32_t id, std::span<const model::Exemplar> exemplars) {
     record_.clear();

@@ -24,7 +24,8 @@ namespace belfry::store {
 //                                 nearly equal counts: piece p begins at sample n * p / pieces
 //                    kind 2: records of down-sampled windows, whose ends are the column (record_chunk.h)
 //   tcol   dense   column -> count | zigzag first | last - first | times (codec/time_column.h); equal columns are stored once
-//   ser    dense   local id -> u64 hash low | u64 hash high (of the canonical bytes) | schema | value number x names of schema
+//   ser    dense   local id -> schema << 1 | has hash, [u64 hash low | u64 hash high] (of the canonical bytes), value number x names of schema
+//                    Version 1: the hash, the schema and the value numbers.
 //   sym    dense   16 symbols a record: (shared with the one before, sized suffix) x 16
 //                    Symbols are numbered name by name, names ascending: first the name's own (empty) symbol, then its
 //                    values ascending. A value number counts from the name's symbol, so it is 1.. and mostly one byte.
@@ -37,7 +38,7 @@ namespace belfry::store {
 //                    count | count x (zigzag time delta | value (codec/plain_value.h) | sized labels); files from before it lack the table
 //   summ   by id   local id -> its summary (summary.h); the table and each summary are optional
 //   meta   key "meta" -> u32 crc32c | version | fields; see part_meta.cpp
-inline constexpr uint32_t FORMAT_VERSION = 1;
+inline constexpr uint32_t FORMAT_VERSION = 2;
 
 inline constexpr uint8_t CHUNK_FLOAT = 0;
 inline constexpr uint8_t CHUNK_SIDE = 1;

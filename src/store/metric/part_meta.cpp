@@ -11,7 +11,7 @@ namespace belfry::store {
 
 std::string PartMeta::encode() const {
     std::string out(4, '\0');
-    put_varint(out, FORMAT_VERSION);
+    put_varint(out, version);
     out.push_back(static_cast<char>(kind));
     put_varint(out, seq);
     put_zigzag(out, min_ms);
@@ -44,11 +44,12 @@ Result<PartMeta> PartMeta::decode(std::string_view bytes) {
     uint64_t version = 0;
     uint8_t kind = 0;
     if (!in.varint(&version)) return bad;
-    if (version != FORMAT_VERSION)
+    if (version < 1 || version > FORMAT_VERSION)
         return make_error(
             Code::invalid,
-            "format version is {}, but this version of Belfry reads {}: run the newer version that wrote it", version,
-            FORMAT_VERSION);
+            "format version is {}, but this version of Belfry reads up to {}: run the newer version that wrote it",
+            version, FORMAT_VERSION);
+    meta.version = static_cast<uint32_t>(version);
     if (!in.le(&kind) || kind > static_cast<uint8_t>(FileKind::records)) return bad;
     meta.kind = static_cast<FileKind>(kind);
     uint64_t count = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "store/metric/format.h"
 #include "store/shelf/manifest.h"
 
 #include <cstdint>
@@ -12,6 +13,7 @@ namespace belfry::store {
 
 /// Table meta of any file of the store; fields that a kind does not have are empty.
 struct PartMeta {
+    uint32_t version = FORMAT_VERSION;
     FileKind kind = FileKind::part;
     uint64_t seq = 0;
     int64_t min_ms = 0;

@@ -25,8 +25,9 @@ Result<std::shared_ptr<const MetricFile>> open_metric_file(const std::string& di
     const auto meta = TRY(out->file->get(META, "meta"));
     if (!meta) return make_error(Code::corrupt, "{} has no meta record", name);
     out->meta = TRY(PartMeta::decode(*meta).context("{}", name));
-    // every series takes more than a byte, so that a number read here can be trusted as a size
-    if (out->meta.series > out->file->file_bytes()) return make_error(Code::corrupt, "{} counts too many series", name);
+    // even compressed, every series takes more than a bit, so that a number read here can be trusted as a size
+    if (out->meta.series / 8 > out->file->file_bytes())
+        return make_error(Code::corrupt, "{} counts too many series", name);
     uint32_t symbols = 0;
     for (const auto& n : out->meta.names) {
         out->first_symbols.push_back(symbols);
@@ -127,18 +128,22 @@ Result<PartIndex::Parsed> PartIndex::parse(uint32_t id) {
     Parsed out;
     out.values = ByteReader(TRY(ser_.record(id)));
     uint64_t schema = 0;
-    if (!out.values.le(&out.hash.low) || !out.values.le(&out.hash.high) || !out.values.varint(&schema) ||
-        schema >= part_.meta.schemas.size()) {
+    const auto read_hash = [&] { return out.values.le(&out.hash.emplace().low) && out.values.le(&out.hash->high); };
+    const bool is_version_1 = part_.meta.version == 1;
+    const bool is_complete = is_version_1 ? read_hash() && out.values.varint(&schema)
+                                          : out.values.varint(&schema) && ((schema & 1) == 0 || read_hash());
+    if (!is_version_1) schema >>= 1;
+    if (!is_complete || schema >= part_.meta.schemas.size())
         return make_error(Code::corrupt, "{}: bad record of series {}", part_.name, id);
-    }
     out.schema = &part_.meta.schemas[schema];
     return out;
 }
 
 Result<Hash128> PartIndex::hash(uint32_t id) {
-    const std::string_view record = TRY(ser_.record(id));
-    if (record.size() < 16) return make_error(Code::corrupt, "{}: bad record of series {}", part_.name, id);
-    return Hash128{get_le<uint64_t>(record.data()), get_le<uint64_t>(record.data() + 8)};
+    if (const std::optional<Hash128> stored = TRY(parse(id)).hash) return *stored;
+    hashed_labels_.clear();
+    TRY(append_labels(id, true, hashed_labels_));
+    return model::LabelsView(hashed_labels_).hash();
 }
 
 Status PartIndex::append_labels(uint32_t id, bool with_tenant, std::string& out) {

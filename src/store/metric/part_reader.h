@@ -74,7 +74,7 @@ class PartIndex : public PostingSource {
 
   private:
     struct Parsed {
-        Hash128 hash;
+        std::optional<Hash128> hash;
         const std::vector<uint32_t>* schema = nullptr;
         ByteReader values{{}};
     };
@@ -96,6 +96,7 @@ class PartIndex : public PostingSource {
     mutable std::vector<std::unique_ptr<std::string_view[]>> symbols_;  // by record
     mutable std::vector<std::string_view> pieces_;
     mutable Ids ids_;
+    std::string hashed_labels_;
 };
 
 }  // namespace belfry::store

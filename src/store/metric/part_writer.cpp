@@ -8,6 +8,8 @@ namespace belfry::store {
 namespace {
 
 constexpr size_t INDEX_PAGES = 2;
+// The hash can be most of a sparse series' size, and computing it costs less than decoding this many samples.
+constexpr size_t HASHED_SAMPLES_MIN = 256;
 
 size_t shared_prefix(std::string_view a, std::string_view b) {
     size_t n = 0;
@@ -53,7 +55,9 @@ PartWriter::PartWriter(kv::Builder builder)
     : builder_(std::move(builder)),
       chunks_(std::make_unique<ChunkWriter>(builder_)),
       exemplars_(std::make_unique<ExemplarWriter>(builder_, PART_EXM)),
-      summaries_(builder_, SUMM, BlockWriter::Kind::by_id, 2, 256) {}
+      summaries_(builder_, SUMM, BlockWriter::Kind::by_id, 2, 256) {
+    chunks_->enable_compression();
+}
 
 Result<std::unique_ptr<PartWriter>> PartWriter::create(const std::string& path) {
     auto builder = TRY(kv::Builder::create(path, PART_TABLES));
@@ -68,13 +72,13 @@ Status PartWriter::add(model::LabelsView labels,
     TRY(chunks_->add(id, false, samples));
     TRY(add_summary(id, samples, totals().sample_bytes - bytes_before));
     if (!exemplars.empty()) TRY(exemplars_->add(id, exemplars));
-    add_series(labels);
+    add_series(labels, samples.size() >= HASHED_SAMPLES_MIN);
     return {};
 }
 
 Status PartWriter::add(model::LabelsView labels, std::span<const model::SampleRecord> records) {
     TRY(chunks_->add_records(narrow<uint32_t>(series_.size()), records));
-    add_series(labels);
+    add_series(labels, true);
     return {};
 }
 
@@ -88,8 +92,8 @@ Status PartWriter::add_summary(uint32_t id, const model::SampleColumns& samples,
     return summaries_.add(id, record + summary->bytes);
 }
 
-void PartWriter::add_series(model::LabelsView labels) {
-    Series series{labels.hash(), 0, values_.size()};
+void PartWriter::add_series(model::LabelsView labels, bool with_hash) {
+    Series series{with_hash ? std::optional(labels.hash()) : std::nullopt, 0, values_.size()};
     std::vector<uint32_t> schema;
     for (const model::Label& label : labels) {
         auto [name, is_new] = names_.try_emplace(std::string(label.name));
@@ -149,13 +153,16 @@ Status PartWriter::write_series(const PartMeta& meta) {
     std::vector<Ids> postings(symbols);
 
     BlockWriter ser(builder_, SER, BlockWriter::Kind::dense, INDEX_PAGES, 4096);
+    ser.enable_compression();
     std::string record;
     for (size_t id = 0; id < series_.size(); id++) {
         const Series& series = series_[id];
         record.clear();
-        put_le(record, series.hash.low);
-        put_le(record, series.hash.high);
-        put_varint(record, series.schema);
+        put_varint(record, uint64_t{series.schema} << 1 | (series.hash ? 1U : 0U));
+        if (series.hash) {
+            put_le(record, series.hash->low);
+            put_le(record, series.hash->high);
+        }
         size_t at = series.values_begin;
         for (const uint32_t name : *name_numbers[series.schema]) {
             const uint32_t value = value_rank_[name][values_[at++]];
@@ -169,6 +176,7 @@ Status PartWriter::write_series(const PartMeta& meta) {
     TRY(ser.finish());
 
     BlockWriter post(builder_, POST, BlockWriter::Kind::by_id, INDEX_PAGES, 4096);
+    post.enable_compression();
     for (uint32_t symbol = 0; symbol < symbols; symbol++) {
         std::span<const uint32_t> rest(postings[symbol]);
         while (!rest.empty()) {

@@ -7,6 +7,7 @@
 #include "store/metric/part_meta.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -36,12 +37,12 @@ class PartWriter {
         std::unordered_map<std::string, uint32_t> values;
     };
     struct Series {
-        Hash128 hash;
+        std::optional<Hash128> hash;
         uint32_t schema = 0;
         size_t values_begin = 0;  // in values_
     };
     [[nodiscard]] Status add_summary(uint32_t id, const model::SampleColumns& samples, uint64_t sample_bytes);
-    void add_series(model::LabelsView labels);
+    void add_series(model::LabelsView labels, bool with_hash);
     [[nodiscard]] Status write_symbols(PartMeta& meta);
     [[nodiscard]] Status write_series(const PartMeta& meta);
 

@@ -26,6 +26,7 @@ struct TextHash {
 
 Status write_series_table(kv::Builder& builder, const HeadIndex& index, std::span<const Slot> slots) {
     BlockWriter blocks(builder, HEAD, BlockWriter::Kind::dense, PAGES, 4096);
+    blocks.enable_compression();
     std::unordered_map<std::string, uint32_t, TextHash, std::equal_to<>> pairs;
     std::string body;
     std::string pair;
