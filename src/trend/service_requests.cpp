@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "model/service_metrics.h"
+#include "trend/late_spans.h"
 
 #include <algorithm>
 #include <string>
@@ -117,7 +118,9 @@ void ServiceRequests::add(std::string_view span_key, Counts& spans, uint32_t lat
     for (RowTable* table : {&minutes_, &quarters_}) {
         Row& service = table->at(service_key);
         service.changed_ms = time_ms;
-        Counts& window = table->counts_of(service, late_slot);
+        // Queries read whole windows, so their late requests share a slot, and one sample.
+        const auto window_slots = static_cast<uint32_t>(table->family().window_ms / LATE_SLOT_MS);
+        Counts& window = table->counts_of(service, late_slot - late_slot % window_slots);
         open_window(window, time_ms, table->family().window_ms);
         add_durations(window, added, adjustment.excluded, table->family().schema);
         window.sketch.cancel(window.adjustment.excluded);  // an open window has no sample yet

@@ -3,7 +3,7 @@ import json
 import time
 import urllib.parse
 
-from harness import Server, check
+from harness import Server, check, until
 from trends_test import ENV, span, wait_for
 
 DAY_S = 86400
@@ -33,6 +33,27 @@ def store(server, series, samples):
     body = "".join(f"{series} {value} {(now - ago) * 1000:.0f}\n" for ago, value in samples)
     status, response, _ = server.request("POST", "/api/v1/import/prometheus", body, server.admin())
     check(status < 300, response)
+
+
+def test_only_the_late_spans_of_an_earlier_release_are_read_from_span_metrics():
+    with Server(env=ENV) as s:
+        ended_ns = str(time.time_ns() - 3600 * 10**9)
+        late = {
+            "spanId": "1" * 16,
+            "name": "get",
+            "kind": 2,
+            "startTimeUnixNano": ended_ns,
+            "endTimeUnixNano": ended_ns,
+        }
+        for number, service in enumerate(("old", "new"), 1):
+            call(s, "POST", "/v1/traces", spans_of(service, [{**late, "traceId": str(number) * 32}]))
+        until("the late requests", lambda: s.query("sum(max_over_time(belfry_service_requests_total[2h])) == 2"), 30)
+        served = 'traces_spanmetrics_calls_total{span_kind="SPAN_KIND_SERVER",span_name="put",late="true",'
+        store(s, served + 'service="old"}', [(7202, 0), (7201, 5), (7200, 0)])
+        # Span metrics beyond the service metrics reveal which of them the list has read.
+        store(s, served + 'service="new"}', [(1802, 0), (1801, 5), (1800, 0)])
+        listed = call(s, "GET", f"services?start={time.time() - 10_000:.0f}&end={time.time():.0f}")["services"]
+        check({one["name"]: one["calls"] for one in listed} == {"old": 6, "new": 1}, listed)
 
 
 def test_services_and_their_dependencies_stay_apart_by_scope():

@@ -152,6 +152,23 @@ TEST_CASE("a correction of a written request is taken from the next one, so no c
     CHECK(rig.total({"duration_seconds"}) == 3);
 }
 
+TEST_CASE("the late requests of a rollup window are one sample within that window") {
+    constexpr int64_t QUARTER_MS = 900'000;
+    constexpr int64_t FROM_MS = (REQUESTS_START_MS / QUARTER_MS - 4) * QUARTER_MS;
+    RequestRig rig;
+    for (int64_t i = 0; i < 90; ++i)
+        rig.put(1'000, {.trace = static_cast<uint64_t>(i + 1), .start_ms = FROM_MS + i * 10'000});
+    rig.advance(10'000);
+    for (const auto& [metric, samples] : {std::pair("_1m_", 15), std::pair("_15m_", 1)}) {
+        const std::string_view name = metric;
+        CHECK(rig.total({metric}) == 90);
+        CHECK(std::ranges::count_if(rig.book.taken.rows, [&](const auto& row) {
+                  return row.series.find(name) != std::string::npos && row.time_ms > FROM_MS &&
+                         row.time_ms <= FROM_MS + QUARTER_MS;
+              }) == samples);
+    }
+}
+
 TEST_CASE("only a service without server spans is measured by its own work or its calls") {
     RequestRig rig;
     rig.put(1'000, {.service = "web"});

@@ -293,6 +293,22 @@ Result<std::set<std::string>> TrendReader::services_with_spans() const {
     return span_label_values("service", {}, range_.to_ms + 1);
 }
 
+/// This release's late spans can be dated before the upgrade too, but they have service metrics.
+Result<std::set<std::string>> TrendReader::services_with_older_late_spans(int64_t upgraded_ms) const {
+    constexpr int64_t REQUEST_MS_MAX = 300'000;  // a request ends after the calls that it makes
+    const model::Matchers late = {label_equals("late", "true")};
+    std::set<std::string> out = TRY(span_label_values("service", late, upgraded_ms));
+    if (out.empty()) return out;
+    int64_t to_ms = upgraded_ms;
+    TRY(evaluate(fmt::format(R"(min(ts_of_first_over_time({}{{outcome="error",late="true"}}[{}ms])))",
+                             model::SERVICE_REQUESTS_METRIC, range_.to_ms - range_.from_ms),
+                 [&](const model::Labels&, double seconds) {
+                     to_ms = std::min<int64_t>(to_ms, std::llround(seconds * 1e3) - REQUEST_MS_MAX);
+                 }));
+    if (to_ms <= range_.from_ms) return std::set<std::string>();
+    return span_label_values("service", late, to_ms);
+}
+
 Result<std::set<std::string>> TrendReader::services_before_upgrade() const {
     const int64_t length_ms = range_.to_ms - range_.from_ms;
     std::set<std::string> writers = TRY(span_label_values("capture_node", {}, range_.to_ms + 1));
@@ -312,8 +328,10 @@ Result<std::set<std::string>> TrendReader::services_before_upgrade() const {
     std::set<std::string> out;
     for (const std::string& writer : writers) {
         const int64_t to_ms = upgraded_ms.try_emplace(writer, range_.to_ms + 1).first->second;
-        out.merge(TRY(span_label_values("service", {label_equals("capture_node", writer)}, to_ms)));
+        out.merge(
+            TRY(span_label_values("service", {label_equals("capture_node", writer), label_equals("late", "")}, to_ms)));
     }
+    out.merge(TRY(services_with_older_late_spans(upgraded_ms.contains("") ? upgraded_ms.at("") : range_.from_ms)));
     if (!out.empty()) out.emplace();  // the services past the cardinality limit
     return out;
 }

@@ -76,6 +76,7 @@ class TrendReader {
     [[nodiscard]] Result<std::set<std::string>> span_label_values(std::string_view label,
                                                                   model::Matchers matchers,
                                                                   int64_t to_ms) const;
+    [[nodiscard]] Result<std::set<std::string>> services_with_older_late_spans(int64_t upgraded_ms) const;
     [[nodiscard]] Status add_histograms(const std::string& text,
                                         const std::vector<std::string_view>& by,
                                         Counts& out) const;

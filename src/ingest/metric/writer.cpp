@@ -72,6 +72,7 @@ class TimeColumn {
     explicit TimeColumn(std::vector<int64_t>& times) : times_(times) {}
     uint32_t place(int64_t time_ms) {
         if (!times_.empty() && times_[last_] == time_ms) return last_;
+        if (last_ + 1 < times_.size() && times_[last_ + 1] == time_ms) return ++last_;  // series share their times
         const size_t recent = times_.size() > SCANNED ? times_.size() - SCANNED : 0;
         for (size_t i = times_.size(); i > recent; --i)
             if (times_[i - 1] == time_ms) return last_ = static_cast<uint32_t>(i - 1);

@@ -87,8 +87,12 @@ void add_side(Side& into, Side from) {
     size_t missing = 0;  // these move to the front of `from`
     auto at = into.begin();
     for (const Cell& cell : from) {
-        if (at != into.end() && at->index < cell.index)
-            at = std::partition_point(at + 1, into.end(), [&](const Cell& own) { return own.index < cell.index; });
+        if (at != into.end() && at->index < cell.index) {
+            // Where the sum has no gaps, the difference of the indexes is the distance.
+            const auto bound = at + std::min<int64_t>(int64_t{cell.index} - at->index, into.end() - at);
+            const auto is_below = [&](const Cell& own) { return own.index < cell.index; };
+            at = is_below(*(bound - 1)) ? bound : std::partition_point(at + 1, bound, is_below);
+        }
         if (at != into.end() && at->index == cell.index)
             (at++)->count.add(cell.count);
         else
