@@ -31,7 +31,8 @@ Status ColumnCounter::add(const model::LogExtent& extent, const query::LogSource
         // up to the next time at which a window begins or ends, all lines are in the same windows
         const int64_t edge_ns = next_edge_ms(time_ms) * MS_NS;
         const auto end = static_cast<size_t>(
-            std::upper_bound(times.begin() + static_cast<std::ptrdiff_t>(begin), times.end(), edge_ns) - times.begin());
+            std::upper_bound(times.begin() + static_cast<std::ptrdiff_t>(begin + 1), times.end(), edge_ns) -
+            times.begin());
         TRY(are_alike ? counts_.add(stream_labels_, time_ms, end - begin, bytes_of(begin, end))
                       : add_rows(extent.stream, begin, end, time_ms));
         begin = end;
@@ -87,12 +88,10 @@ uint64_t ColumnCounter::bytes_of(size_t begin, size_t end) const {
 
 /// The first time from `time_ms` on that is the end of a window or the one before its beginning.
 int64_t ColumnCounter::next_edge_ms(int64_t time_ms) const {
-    const int64_t step_ms = windows_.grid.step_ms;
-    const auto next = [&](int64_t edge_ms) {  // of edges that are a step apart
-        const int64_t behind_ms = (time_ms - edge_ms) % step_ms;
-        return time_ms + (behind_ms == 0 ? 0 : behind_ms < 0 ? -behind_ms : step_ms - behind_ms);
-    };
-    return std::min(next(windows_.end_ms(0)), next(windows_.start_ms(0)));
+    if (time_ms > windows_.end_ms(windows_.grid.count - 1)) return INT64_MAX / MS_NS;
+    const query::Steps steps = query::steps_of(windows_, time_ms);
+    const int64_t end_ms = windows_.end_ms(steps.first);
+    return steps.end < windows_.grid.count ? std::min(end_ms, windows_.start_ms(steps.end)) : end_ms;
 }
 
 // What is known of the line itself comes first.
