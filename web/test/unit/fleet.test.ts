@@ -66,7 +66,7 @@ test('history joins equal buckets, marks partial outages and leaves gaps empty',
     [180, '0'],
   ];
   assert.deepEqual(
-    stretchesOf(points, 30_000, 10_000).map((s) => [
+    stretchesOf(points, 30_000, { fromMs: 10_000, toMs: 170_000 }).map((s) => [
       s.fromMs / 1000,
       s.toMs / 1000,
       s.state,
@@ -76,7 +76,7 @@ test('history joins equal buckets, marks partial outages and leaves gaps empty',
       [10, 60, 'ok', 'up'],
       [60, 90, 'alarm', '50.00\u2009% available'],
       [90, 120, 'alarm', 'down'],
-      [150, 180, 'alarm', 'down'],
+      [150, 170, 'alarm', 'down'],
     ],
   );
 });

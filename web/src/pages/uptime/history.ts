@@ -35,19 +35,20 @@ export const availabilityText = (ratio: number): string =>
 export function stretchesOf(
   points: readonly (readonly [number, string])[],
   stepMs: number,
-  fromMs: number,
+  { fromMs, toMs: untilMs }: { fromMs: number; toMs: number },
 ): Stretch[] {
   const out: Stretch[] = [];
   for (const [seconds, value] of points) {
     const ratio = Number(value),
-      toMs = Math.round(seconds * 1000),
+      endMs = Math.round(seconds * 1000),
+      toMs = Math.min(endMs, untilMs),
       why = ratio >= 1 ? 'up' : ratio > 0 ? `${availabilityText(ratio)} available` : 'down',
       last = out.at(-1);
     if (Number.isNaN(ratio) || toMs <= fromMs) continue;
-    if (last?.why === why && last.toMs >= toMs - stepMs) last.toMs = toMs;
+    if (last?.why === why && last.toMs >= endMs - stepMs) last.toMs = toMs;
     else
       out.push({
-        fromMs: Math.max(fromMs, toMs - stepMs),
+        fromMs: Math.max(fromMs, endMs - stepMs),
         toMs,
         state: ratio >= 1 ? 'ok' : 'alarm',
         why,

@@ -32,16 +32,13 @@ const RELOADS_PER_RANGE = 5760;
 async function loadHistory(r: Range, signal: AbortSignal): Promise<(name: string) => History> {
   const lengthMs = r.toMs - r.fromMs,
     stepMs = bucketMs(lengthMs),
-    startMs = r.toMs - (Math.ceil(lengthMs / stepMs) - 1) * stepMs,
+    aligned = (ms: number): number => Math.ceil(ms / stepMs) * stepMs,
     [buckets, totals] = await Promise.all([
-      queryRange(availabilityQuery(stepMs), startMs, r.toMs, stepMs, signal),
+      queryRange(availabilityQuery(stepMs), aligned(r.fromMs), aligned(r.toMs), stepMs, signal),
       query(availabilityQuery(lengthMs), r.toMs, signal),
     ]),
     stretches = new Map(
-      buckets.data.result.map((s) => [
-        s.metric['monitor'],
-        stretchesOf(s.values ?? [], stepMs, r.fromMs),
-      ]),
+      buckets.data.result.map((s) => [s.metric['monitor'], stretchesOf(s.values ?? [], stepMs, r)]),
     ),
     availability = new Map(
       (totals.data.result as (RangeResult & { value: [number, string] })[]).map((s) => [
