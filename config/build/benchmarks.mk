@@ -167,10 +167,11 @@ bench-fleet: release
 bench-shards: release
 	@BELFRY=build/release/belfry python3 -B tests/bench/shards.py
 
-## bench-month: queries over a month and a year of metrics beside VictoriaMetrics, 5 GiB of logs and a week of traces; needs Go
+## bench-month: queries over a month and a year of metrics beside VictoriaMetrics, 5 GiB of logs, a week of traces,
+##   the cost of span metrics, and every page at 30 and 90 days; needs Go
 .PHONY: bench-month
 build/bench/loadgen: tests/bench/peers/loadgen.cpp | build/deps.stamp
 	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -lsnappy -pthread -o $@
-bench-month: release build/bench/loadgen $(GO_PEERS)/victoria-metrics
-	@for signal in metrics logs traces; do BELFRY=build/release/belfry python3 -B tests/bench/month/$$signal.py || exit; done
+bench-month: release test-deps build/bench/loadgen $(GO_PEERS)/victoria-metrics
+	@for signal in metrics logs traces derived pages; do BELFRY=build/release/belfry python3 -B tests/bench/month/$$signal.py || exit; done
 	@python3 -B tests/bench/month/metrics.py --peer $(GO_PEERS)/victoria-metrics

@@ -60,10 +60,10 @@ def entries(make_line, start_ns, length_ns):
     return values
 
 
-def load(server, scale, end):
+def load(server, scale, end, days=DAYS):
     apps = (nginx, checkout, gateway, billing)
     count = max(1, int(scale * (5 << 30)) // (STREAM_BYTES * len(apps)))
-    length_ns = (DAYS * DAY - 1) * SECOND_NS // count
+    length_ns = (days * DAY - 1) * SECOND_NS // count
     lines = 0
     for i in range(count):
         start_ns = end * SECOND_NS - (count - i) * length_ns

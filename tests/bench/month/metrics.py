@@ -47,10 +47,10 @@ def settle(server):
 def load(server, workload, loadgen, end):
     hosts, days, interval_s, churns = workload
     for day in range(days):
-        options = {"port": server.port, "conns": 1, "hosts": hosts, "first-host": day * hosts * churns}
+        options = {"port": server.port, "conns": 1, "backlog": 1, "hosts": hosts, "first-host": day * hosts * churns}
         options |= {"step": interval_s, "scrapes": DAY // interval_s, "end": end - (days - 1 - day) * DAY}
         words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
-        subprocess.run([loadgen, *words], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([loadgen, *words], check=True, capture_output=True)
     path = "/internal/force_merge" if isinstance(server, Peer) else "/api/v1/admin/tsdb/compact"
     server.request("POST", path, connection=server.connection(600))
     settle(server)

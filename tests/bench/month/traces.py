@@ -35,12 +35,12 @@ def span_details(service):
     return field(5, f"op{operation}".encode()) + int_field(6, 2) + attributes(9, pairs) + status
 
 
-def load(server, scale, end):
+def load(server, scale, end, days=DAYS):
     details = [[span_details(service) for _ in range(4_000)] for service in SERVICES]
     resources = [field(1, attributes(1, {"service.name": s, "k8s.pod.name": s + "-0"})) for s in SERVICES]
     count = max(1, round(scale * 7_400_000 / TRACE_SPANS / REQUEST_TRACES))
-    start_ns = (end - DAYS * DAY) * SECOND_NS
-    gap_ns = (DAYS * DAY - 60) * SECOND_NS // (count * REQUEST_TRACES)
+    start_ns = (end - days * DAY) * SECOND_NS
+    gap_ns = (days * DAY - 60) * SECOND_NS // (count * REQUEST_TRACES)
     for _ in range(count):
         spans = [[] for _ in SERVICES]
         for _ in range(REQUEST_TRACES):
@@ -72,6 +72,11 @@ def requests(end, items):
 
         return "/tempo/api/metrics/query_range", {"q": query, "step": "1h", **week}, verify
 
+    for days in 1, 3, DAYS:
+        within = {"start": end - days * DAY, "end": end}
+        yield f"services, {days} d", 300, "/api/v1/belfry/services", within, lambda answer: len(
+            answer["services"]
+        ) == 20
     yield "rate by service", 300, *chart("{} | rate() by (resource.service.name)", items)
     yield "regular expression", 1000, *search('{span.url.path=~".*/refund/.*"}', 0)
     yield "regular expression without a literal", 1000, *search('{span.url.path=~".*[xy]{3}.*"}', 0)
