@@ -28,6 +28,14 @@ bool AddressRange::read(std::string_view text, Bytes& out) {
 }
 
 Result<AddressRange> AddressRange::make(const std::string& text) {
+    AddressRange out = TRY(parse(text));
+    if (text.find(':') != std::string::npos) return out;
+    for (size_t i = 12; i < out.first_.size() && out.first_[i] == out.last_[i]; ++i)
+        out.prefix_ += std::to_string(out.first_[i]) + (i + 1 < out.first_.size() ? "." : "");
+    return out;
+}
+
+Result<AddressRange> AddressRange::parse(const std::string& text) {
     const auto refuse = [&] { return make_error(Code::invalid, "ip: invalid pattern: {:?}", text); };
     AddressRange out;
     const size_t slash = text.find('/');
@@ -52,6 +60,7 @@ Result<AddressRange> AddressRange::make(const std::string& text) {
 }
 
 bool AddressRange::found_in(std::string_view text) const {
+    if (text.find(prefix_) == std::string_view::npos) return false;
     for (size_t at = 0; at < text.size();) {
         size_t end = at;
         while (end < text.size() && is_part(text[end]))

@@ -14,10 +14,14 @@ class AddressRange {
     [[nodiscard]] static Result<AddressRange> make(const std::string& text);
     /// Is any address in the text one of these?
     [[nodiscard]] bool found_in(std::string_view text) const;
+    /// What every text with one of these contains: the octets that an IPv4 range shares. May be empty.
+    [[nodiscard]] const std::string& prefix() const { return prefix_; }
 
   private:
     using Bytes = std::array<unsigned char, 16>;  // of IPv4 the last four, behind ::ffff:
     [[nodiscard]] static bool read(std::string_view text, Bytes& out);
+    [[nodiscard]] static Result<AddressRange> parse(const std::string& text);
+    std::string prefix_;
     Bytes first_{};
     Bytes last_{};
 };

@@ -2,6 +2,10 @@
 
 #include "base/utf8.h"
 
+#include <re2/filtered_re2.h>
+
+#include <algorithm>
+#include <numeric>
 #include <optional>
 
 namespace belfry::query {
@@ -144,6 +148,35 @@ class Reader {
 
 std::string text_in_all_matches(std::string_view regex) {
     return Reader(regex).find();
+}
+
+std::vector<std::string> required_alternatives(std::string_view regex) {
+    constexpr int ATOM_BYTES_MIN = 2;
+    constexpr size_t ATOMS_MAX = 256;  // the selection below is quadratic
+    re2::FilteredRE2 filter(ATOM_BYTES_MIN);
+    int id = 0;
+    if (filter.Add(std::string(regex), re2::RE2::Quiet, &id) != re2::RE2::NoError) return {};
+    std::vector<std::string> atoms;
+    filter.Compile(&atoms);
+    std::vector<int> optional;
+    const auto may_match = [&] {
+        std::vector<int> matching;
+        filter.AllPotentials(optional, &matching);
+        return !matching.empty();
+    };
+    if (atoms.size() > ATOMS_MAX || may_match()) return {};
+    // The shortest atoms are the least selective, so they are dropped first.
+    std::vector<int> order(atoms.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::ranges::stable_sort(order, {}, [&](int atom) { return atoms[static_cast<size_t>(atom)].size(); });
+    std::vector<std::string> required;
+    for (const int atom : order) {
+        optional.push_back(atom);
+        if (!may_match()) continue;
+        optional.pop_back();
+        required.push_back(atoms[static_cast<size_t>(atom)]);
+    }
+    return required;
 }
 
 }  // namespace belfry::query

@@ -1,5 +1,6 @@
 #include "query/logql/pipeline.h"
 
+#include "query/address_range.h"
 #include "query/logql/names.h"
 #include "query/logql/regex_text.h"
 #include "query/logql/steps.h"
@@ -94,23 +95,11 @@ class FieldStep final : public Step {
     const std::vector<query::LogScan::Field> fields_;
 };
 
-constexpr std::string_view ANY_CASE = "(?i)";
-
-/// The texts that `one|other` looks for, with or without `(?i)`; none when the expression is more than that.
-std::vector<std::string> plain_texts_of(std::string_view regex) {
-    std::vector<std::string> out(1);
-    for (size_t at = regex.starts_with(ANY_CASE) ? ANY_CASE.size() : 0; at < regex.size(); ++at) {
-        if (regex[at] == '|') {
-            out.emplace_back();
-            continue;
-        }
-        const bool is_escaped = regex[at] == '\\' && at + 1 < regex.size();
-        const char c = regex[is_escaped ? ++at : at];
-        const bool is_special = std::string_view(R"(\.+*?()|[]{}^$)").find(c) != std::string_view::npos;
-        if (is_special != is_escaped) return {};
-        out.back() += c;
-    }
-    return out;
+/// What every matching line contains. May be empty.
+std::string contained_text(const LineFilter::Wanted& wanted) {
+    if (!wanted.is_address) return wanted.text;
+    const Result<query::AddressRange> range = query::AddressRange::make(wanted.text);
+    return range.ok() ? range->prefix() : "";
 }
 
 /// Every line that passes contains one of these in some letter case; none if that is not known.
@@ -118,8 +107,8 @@ std::vector<std::string> alternatives_of(const LineFilter& filter) {
     std::vector<std::string> out;
     for (const LineFilter::Wanted& wanted : filter.any_of) {
         std::vector<std::string> texts;
-        if (filter.match == LineMatch::regex) texts = plain_texts_of(wanted.text);
-        if (filter.match == LineMatch::contains && !wanted.is_address) texts = {wanted.text};
+        if (filter.match == LineMatch::regex) texts = query::required_alternatives(wanted.text);
+        if (filter.match == LineMatch::contains) texts = {contained_text(wanted)};
         if (texts.empty() || std::ranges::any_of(texts, &std::string::empty)) return {};
         out.insert(out.end(), texts.begin(), texts.end());
     }

@@ -24,7 +24,7 @@ LineScan::LineScan(const LogView& sources,
     for (const std::string& text : scan.contained)
         wanted_.add(words_of(text));
     for (const std::vector<std::string>& texts : scan.contained_in_any_case)
-        if (texts.size() == 1) wanted_.add(words_in_any_case(texts[0]));
+        std::ranges::transform(texts, std::back_inserter(alternatives_.emplace_back()), words_in_any_case);
     // a value ends where its words end
     for (const model::LogScan::Field& field : scan.fields)
         fields_.push_back({&field, words_of(fmt::format(" {} ", field.value))});
@@ -55,6 +55,28 @@ Status LineScan::check_fields(const LogFile& file,
             blocks[i] |= with_words[i];
     }
     return {};
+}
+
+Status LineScan::check_alternatives(const LogFile& file,
+                                    const LogFile::Place& stream,
+                                    FilterTableReader& filters,
+                                    std::vector<uint8_t>& blocks) const {
+    for (const std::vector<WantedWords>& any_of : alternatives_) {
+        std::vector<uint8_t> without = blocks;
+        for (const WantedWords& words : any_of) {
+            const std::vector<uint8_t> with =
+                TRY(file.blocks_with(stream.tenant, stream.stream, words, without, context_, &filters));
+            std::ranges::transform(without, with, without.begin(), std::minus<uint8_t>());
+        }
+        std::ranges::transform(blocks, without, blocks.begin(), std::minus<uint8_t>());
+    }
+    return {};
+}
+
+bool LineScan::may_have_alternatives(const BlockWords& block) const {
+    return std::ranges::all_of(alternatives_, [&](const std::vector<WantedWords>& any_of) {
+        return std::ranges::any_of(any_of, [&](const WantedWords& words) { return words.may_be_in(block); });
+    });
 }
 
 bool LineScan::may_have_fields(model::LabelsView stream, const BlockWords& words) const {
@@ -107,6 +129,7 @@ Status LineScan::find_blocks(const LogFile& file, const LogFile::Tenant& tenant,
         for (const LineBlockSummary& block : stream.blocks)
             may_match.push_back(is_in_range(block) ? 1 : 0);
         may_match = TRY(file.blocks_with(number, s, wanted_, std::move(may_match), context_, &filters));
+        TRY(check_alternatives(file, {number, s, 0}, filters, may_match));
         TRY(check_fields(file, {number, s, 0}, labels, filters, may_match));
         for (uint32_t b = 0; b < stream.blocks.size(); ++b) {
             if (may_match[b] == 0) continue;
@@ -132,7 +155,7 @@ void LineScan::find_in_head(const LogEpoch& epoch) {
         if (stream.begin_ns >= scan_.to_ns || stream.end_ns < scan_.from_ns) continue;
         if (!matches(model::LabelsView(labels))) continue;
         for (const auto& block : stream.blocks)
-            if (is_in_range(block->summary) && wanted_.may_be_in(block->words) &&
+            if (is_in_range(block->summary) && wanted_.may_be_in(block->words) && may_have_alternatives(block->words) &&
                 may_have_fields(model::LabelsView(labels), block->words))
                 add_block(model::LabelsView(labels), block->summary, parts_).block = block;
         if (stream.pieces.empty()) continue;
@@ -152,7 +175,8 @@ Status LineScan::find_parts() {
         const LogFile::Tenant* tenant = sources_.files[i]->find_tenant(tenant_);
         return tenant ? find_blocks(*sources_.files[i], *tenant, by_file[i]) : Status();
     };
-    const bool reads_indexes = wanted_.needs_filter() || !wanted_.letters.empty() || !fields_.empty();
+    const bool reads_indexes =
+        wanted_.needs_filter() || !wanted_.letters.empty() || !alternatives_.empty() || !fields_.empty();
     TRY((reads_indexes ? context_ : ReadContext::strict()).try_each(by_file.size(), search_file));
     for (std::vector<Part>& found : by_file)
         std::ranges::move(std::exchange(found, std::vector<Part>()), std::back_inserter(parts_));

@@ -74,6 +74,11 @@ class LineScan {
                                       model::LabelsView labels,
                                       FilterTableReader& filters,
                                       std::vector<uint8_t>& blocks) const;
+    [[nodiscard]] Status check_alternatives(const LogFile& file,
+                                            const LogFile::Place& stream,
+                                            FilterTableReader& filters,
+                                            std::vector<uint8_t>& blocks) const;
+    [[nodiscard]] bool may_have_alternatives(const BlockWords& block) const;
     [[nodiscard]] bool may_have_fields(model::LabelsView stream, const BlockWords& words) const;
     [[nodiscard]] bool has_level(const LineBlockSummary& block) const;
     [[nodiscard]] bool matches(model::LabelsView stream) const;
@@ -146,6 +151,7 @@ class LineScan {
     uint64_t shrunk_bytes_ = 0;                                             // what the last shrinking left of that
     std::vector<std::unique_ptr<model::LinePredicate::ByParts>> by_parts_;  // by lane; empty: there is no predicate
     WantedWords wanted_;
+    std::vector<std::vector<WantedWords>> alternatives_;  // one of each list
     std::vector<WantedField> fields_;
     std::vector<Part> parts_;                      // as they were received
     std::vector<size_t> opening_order_;            // indexes of `parts_`

@@ -33,6 +33,24 @@ TEST_CASE("the text that all matches of an expression have") {
         CHECK_MESSAGE(text_in_all_matches(one.first) == one.second, one.first);
 }
 
+TEST_CASE("the alternatives of which every match contains one") {
+    using Texts = std::vector<std::string>;
+    const std::pair<const char*, Texts> cases[] = {
+        {"panic|[Ff]atal", {"fatal", "panic"}},
+        {"(?i)Sockets", {"sockets"}},
+        {R"(GET \S+ timeout|reset.*by peer)", {" timeout", "by peer"}},
+        {"panic|", {}},
+        {R"(panic|\w+)", {}},
+        {"(panic)?", {}},
+        {"(", {}},
+    };
+    for (const auto& one : cases) {
+        Texts texts = query::required_alternatives(one.first);
+        std::ranges::sort(texts);
+        CHECK_MESSAGE(texts == one.second, one.first);
+    }
+}
+
 TEST_CASE("no match is without it, whatever the expression") {
     std::mt19937_64 random(5);
     const auto one_of = [&](std::initializer_list<const char*> all) {
@@ -49,7 +67,8 @@ TEST_CASE("no match is without it, whatever the expression") {
         }
         const auto pattern = model::Pattern::make(regex);
         const std::string text = text_in_all_matches(regex);
-        if (!pattern.ok() || text.empty()) continue;
+        const std::vector<std::string> alternatives = query::required_alternatives(regex);
+        if (!pattern.ok() || (text.empty() && alternatives.empty())) continue;
         for (int k = 0; k < 60; ++k) {
             std::string line;
             for (size_t size = random() % 12; size > 0; --size)
@@ -57,6 +76,9 @@ TEST_CASE("no match is without it, whatever the expression") {
             if (!pattern->found_in(line)) continue;
             ++checked;
             REQUIRE_MESSAGE(line.find(text) != std::string::npos, regex, " in ", line);
+            const auto is_in_line = [&](const std::string& one) { return line.find(one) != std::string::npos; };
+            REQUIRE_MESSAGE((alternatives.empty() || std::ranges::any_of(alternatives, is_in_line)), regex, " in ",
+                            line);
         }
     }
     CHECK(checked > 1'000);

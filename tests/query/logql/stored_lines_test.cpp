@@ -229,12 +229,24 @@ TEST_CASE("stored lines are found by alternatives and in any letter case") {
     const query::LogStoreSource source(**store, [] {});
     const test::LogqlTimes times{.grid = {BEGIN_MS + 90'000, 90'000, 4}};
     for (const char* filter :
-         {"|~ `(?i)timeout|refused`", "|~ `TimeOut|refused`", "|~ `(?i)MS OK`", "|~ `REFUSED|`", R"(|~ `(?i)a\|B`)",
-          R"(|~ `(?i)0\.3\.17`)", R"(|= "10.0" |= "2.5")", R"(|= "TimeOut" or "3.17")", "!~ `(?i)timeout|s ok`"}) {
+         {"|~ `(?i)timeout|refused`", "|~ `TimeOut|refused`", "|~ `(?i)MS OK`", "|~ `REFUSED|`",
+          "|~ `panic|[Tt]ime[Oo]ut`", "|~ `o\u212a|REF.SED`", R"(|~ `(?i)a\|B`)", R"(|~ `(?i)0\.3\.17`)",
+          R"(|= "10.0" |= "2.5")", R"(|= "TimeOut" or "3.17")", "!~ `(?i)timeout|s ok`"}) {
         const std::string text = fmt::format(R"(sum by (host) (count_over_time({{app="a"}} {} [90s])))", filter);
         const test::LogqlAnswer expected = test::answer_plainly(lines, text, times);
         const std::string difference = answer(source, logql::parse(text).value(), times).difference(expected);
         CHECK_MESSAGE(difference.empty(), fmt::format("{}\n  {}", text, difference));
+        CHECK_MESSAGE(!expected.is_empty(), text);
+    }
+    for (const auto& [range, regex] :
+         {std::pair("10.0.3.17", R"(10\.0\.3\.17 )"), std::pair("10.0.3.0/24", R"(10\.0\.3\.)"),
+          std::pair("10.0.2.0-10.0.3.255", R"(10\.0\.[23]\.)"), std::pair("0.0.0.0/0", "took")}) {
+        const auto count = [&](const std::string& filter) {
+            return fmt::format(R"(sum by (host) (count_over_time({{app="a"}} {} [90s])))", filter);
+        };
+        const test::LogqlAnswer expected = test::answer_plainly(lines, count(fmt::format("|~ `{}`", regex)), times);
+        const std::string text = count(fmt::format(R"(|= ip("{}"))", range));
+        CHECK_MESSAGE(answer(source, logql::parse(text).value(), times).difference(expected).empty(), text);
         CHECK_MESSAGE(!expected.is_empty(), text);
     }
 }

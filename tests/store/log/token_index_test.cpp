@@ -30,7 +30,9 @@ struct Searched {
     uint64_t lines_read = 0;
 };
 
-Searched search_store(const LogStore& store, std::vector<std::string> contained) {
+Searched search_store(const LogStore& store,
+                      std::vector<std::string> contained,
+                      std::vector<std::vector<std::string>> in_any_case = {}) {
     Searched out;
     const auto meter = [&](uint64_t lines, uint64_t /*bytes*/) {
         out.lines_read += lines;
@@ -40,7 +42,8 @@ Searched search_store(const LogStore& store, std::vector<std::string> contained)
         out.lines.emplace_back(line.text);
         return true;
     };
-    const model::LogScan scan{.to_ns = INT64_MAX, .contained = std::move(contained)};
+    const model::LogScan scan{
+        .to_ns = INT64_MAX, .contained = std::move(contained), .contained_in_any_case = std::move(in_any_case)};
     REQUIRE(store.scan("default", scan, model::LogOrder::oldest_first, meter, keep).ok());
     return out;
 }
@@ -149,6 +152,8 @@ TEST_CASE("the token index of each file version finds every line, also after com
         REQUIRE(store->compact().ok());
         check_substrings(*store, random);
         CHECK(search_store(*store, {"203.0.113.77"}).lines_read == (version == 5 ? LINES : 0));
+        CHECK(search_store(*store, {}, {{"panic", "segfault"}}).lines_read == 0);
+        CHECK(search_store(*store, {}, {{"panic", "error"}}).lines_read > 0);
     }
 }
 
