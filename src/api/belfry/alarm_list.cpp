@@ -222,7 +222,7 @@ Result<http::Response> list(const AlarmApiParts& parts, const http::Request& req
 void add_alarm_list_routes(http::Router& router, const AlarmApiParts& parts) {
     using http::Access;
     const http::RouteTable<AlarmApiParts> rows = {
-        {"GET", "/api/v1/belfry/alarms", Access::read, list},
+        {"GET", "/api/v1/belfry/alarms", Access::read, list, {.skips_query_queue = true}},
         {"GET", "/api/v1/belfry/alarm-indicators", Access::read, list_alarm_indicators},
     };
     http::add_routes(router, parts, rows);

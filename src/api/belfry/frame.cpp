@@ -117,7 +117,11 @@ http::Response host_live(const BelfryParts& parts, const http::Request& request)
 void add_frame_routes(http::Router& router, const BelfryParts& parts) {
     using http::Access;
     const http::RouteTable<BelfryParts> rows = {
-        {"GET", "/api/v1/belfry/frame", Access::read, frame, {.allows_stale_credentials = true}},
+        {"GET",
+         "/api/v1/belfry/frame",
+         Access::read,
+         frame,
+         {.skips_query_queue = true, .allows_stale_credentials = true}},
         {"GET", "/api/v1/belfry/host/live", Access::read, host_live},
     };
     http::add_routes(router, parts, rows);

@@ -103,6 +103,14 @@ TEST_CASE("the list has the worst first, exact counts, filters, sorting and page
     CHECK(f.json(f.call("GET", ALARMS, request)).int_or("total", -1) == 0);
 }
 
+TEST_CASE("the alarm list and the page frame do not wait behind slow queries") {
+    const Fixture f;
+    for (const char* path : {ALARMS, "/api/v1/belfry/frame"}) {
+        const http::Route* route = f.router.find("GET", path).route;
+        CHECK((route != nullptr && route->options.skips_query_queue));
+    }
+}
+
 TEST_CASE("a hundred thousand alarms are listed at once, a page of them") {
     Fixture f;
     model::AlarmBatch batch{.origin = "threshold"};
