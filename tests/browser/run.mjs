@@ -8,6 +8,7 @@ import { startServer } from './server.mjs';
 import { Skipped } from './tools.mjs';
 import { journeys as main } from './journeys.mjs';
 import { journeys as alarms } from './alarms.mjs';
+import { journeys as authOff } from './auth_off.mjs';
 import { journeys as calls } from './calls.mjs';
 import { journeys as causes } from './causes.mjs';
 import { journeys as chain } from './chain.mjs';
@@ -38,12 +39,14 @@ import { journeys as resources } from './resources.mjs';
 import { journeys as targets } from './targets.mjs';
 import { journeys as team } from './team.mjs';
 import { journeys as traceTools } from './trace_tools.mjs';
+import { journeys as traceTotal } from './trace_total.mjs';
 import { journeys as traces } from './traces.mjs';
 
 const only = process.argv.slice(2);
 const all = [
   ...main,
   ...alarms,
+  ...authOff,
   ...calls,
   ...chain,
   ...chartActions,
@@ -60,6 +63,7 @@ const all = [
   ...team,
   ...traces,
   ...traceTools,
+  ...traceTotal,
   ...logSearch,
   ...slowSearch,
   ...alarmForms,

@@ -62,7 +62,10 @@ export async function startBinary(args = [], program = process.env.BELFRY) {
     );
     const hear = (d) => {
       said += d;
-      const m = /https?:\/\/\S+\/#t=[^\s"']+/.exec(said);
+      // With `--auth off`, the link has no token.
+      const m = (
+        args.join(' ').includes('--auth off') ? /https?:\/\/\S+/ : /https?:\/\/\S+\/#t=[^\s"']+/
+      ).exec(said);
       if (m && /\s/.test(said.slice(m.index + m[0].length))) {
         clearTimeout(late);
         done(m[0]);

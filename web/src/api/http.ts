@@ -24,6 +24,8 @@ export type Link = 'connecting' | 'connected' | 'lost';
 export const link = signal<Link>('connecting');
 /** Set when the server wants a login before it shows anything. */
 export const needLogin = signal(false);
+/** The server has no login. A 401 then concerns only its own route, such as PxL, which requires a key. */
+export const authOff = signal(false);
 export const csrf = signal<string | null>(null);
 
 /** The session allows no reads. Requests then fail locally, because the server would audit each as a denial. */
@@ -136,7 +138,12 @@ async function once<T>(path: string, a: Asked): Promise<Answer<T>> {
   if (!r.ok || json?.status === 'error') {
     // A wrong password is the form's matter; everything else wants somebody to sign in first.
     // A request that was sent before the sign-in says nothing about the new session.
-    if (r.status === 401 && !path.endsWith('/belfry/login') && csrf.peek() === sessionAtStart)
+    if (
+      r.status === 401 &&
+      !authOff.peek() &&
+      !path.endsWith('/belfry/login') &&
+      csrf.peek() === sessionAtStart
+    )
       needLogin.value = true;
     // Loki's API tells errors as plain text.
     const told = /^text\/plain\b/.test(r.headers.get('Content-Type') ?? '') ? text.trim() : '';

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { BASE, href, page } from '../state/url.ts';
-import { ask, csrf, get, needLogin, signedOut } from './http.ts';
+import { ask, authOff, csrf, get, needLogin, signedOut } from './http.ts';
 import type { Session } from './types.ts';
 
 export type { Session };
@@ -9,6 +9,7 @@ export const session = signal<Session | null>(null);
 
 function take(s: Session): Session {
   signedOut.value = !s.authenticated && s.auth === 'on' && !s.anonymous_read;
+  authOff.value = s.auth === 'off';
   session.value = s;
   csrf.value = s.csrf;
   needLogin.value = signedOut.peek();

@@ -1,5 +1,6 @@
 // What a panel says when it has nothing to show: what would be here, why it is not, what to do.
 import type { ComponentChildren } from 'preact';
+import { authOff } from '../api/http.ts';
 import type { Loaded } from '../state/live.ts';
 import { Glyph } from './state.tsx';
 import { Ico } from './icon.tsx';
@@ -42,7 +43,9 @@ export const Fault = ({
       {l.status === 0
         ? 'Not connected'
         : l.status === 401
-          ? 'Not signed in'
+          ? authOff.value
+            ? 'Authentication required'
+            : 'Not signed in'
           : l.status === 403
             ? 'Permission denied'
             : l.status === 404

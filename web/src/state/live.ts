@@ -2,7 +2,8 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { getFrame, type Frame } from '../api/frame.ts';
-import { ApiError, get, isAbort, link, messageOf, needLogin } from '../api/http.ts';
+import { ApiError, authOff, get, isAbort, link, messageOf, needLogin } from '../api/http.ts';
+import { loadSession } from '../api/session.ts';
 import { hidden, isRefresh, paused, skewMs } from './time.ts';
 
 export interface Loaded<T> {
@@ -174,6 +175,8 @@ export function startFrame(): void {
       } catch (e) {
         if (e instanceof ApiError && e.offline) link.value = 'lost';
         else if (!isAbort(e)) link.value = 'connected';
+        // The server was restarted with authentication.
+        if (e instanceof ApiError && e.status === 401 && authOff.peek()) await loadSession();
         throw e;
       }
     },

@@ -1,6 +1,7 @@
 // The log or trace search of a page: its progress, and stopping it together with the panels that scan the same data.
 import { type Signal, signal } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { scanQueue } from '../lib/scan_queue.ts';
 import { type Searched, searchInSlices, type Sliced } from '../lib/sliced_search.ts';
 import { type Loaded, useAsk } from './live.ts';
 import { param } from './url.ts';
@@ -16,14 +17,20 @@ export function useScan<T>(
   return useAsk(load, deps, about, searchStopped.value);
 }
 
+/** For every scan beside the search itself. The page then holds at most two of the tenant's query slots. */
+export const queued = scanQueue();
+/** Priorities for `queued`. Facets have the default, which is the lowest. */
+export const HISTOGRAM_PRIORITY = 2,
+  FIELDS_PRIORITY = 1;
+
 const BRIEF_MS = 5000;
 
-/** For a scan that the user has not asked for and cannot stop. */
+/** For a scan that the user has not asked for and cannot stop. The timeout includes the time in the queue. */
 export const briefly =
   <T>(load: (signal: AbortSignal) => Promise<T>) =>
   (stop: AbortSignal): Promise<T> => {
     const timeout = AbortSignal.timeout(BRIEF_MS);
-    return load(AbortSignal.any([stop, timeout])).catch((e: unknown) => {
+    return queued(load)(AbortSignal.any([stop, timeout])).catch((e: unknown) => {
       throw timeout.aborted
         ? new Error('It takes too long. Choose a longer time range to search them.')
         : e;

@@ -80,24 +80,29 @@ export const range = computed<Range>(() =>
 const wrongBy10s = computed(() => Math.round(skewMs.value / 10_000));
 
 let ticking = false;
-/** Whether the refresh timer caused the current render. Renders are microtasks, so they run before the next timer. */
+/** Whether only the passing of time caused the current render. Renders are microtasks, so they run before the next timer. */
 export const isRefresh = (): boolean => ticking;
 
-let timer: ReturnType<typeof setInterval> | undefined;
+function tick(): void {
+  ticking = true;
+  now.value = untracked(serverNow);
+  setTimeout(() => {
+    ticking = false;
+  });
+}
+
+let timer: ReturnType<typeof setInterval> | undefined,
+  before = { skew: 0, hidden: hidden.peek() };
 effect(() => {
   clearInterval(timer);
-  void wrongBy10s.value;
-  const every = refreshMs.value;
+  const every = refreshMs.value,
+    // Neither a return to the tab nor a clock correction, which one slow response can cause, restarts running requests.
+    catchesUp = wrongBy10s.value !== before.skew || hidden.value !== before.hidden;
+  before = { skew: wrongBy10s.value, hidden: hidden.value };
   if (paused.value || hidden.value) return;
-  now.value = untracked(serverNow);
-  if (!every) return;
-  timer = setInterval(() => {
-    ticking = true;
-    now.value = serverNow();
-    setTimeout(() => {
-      ticking = false;
-    });
-  }, every);
+  if (catchesUp) tick();
+  else now.value = untracked(serverNow);
+  if (every) timer = setInterval(tick, every);
 });
 
 export function setRange(s: RangeSpec): void {

@@ -8,7 +8,7 @@ import { fmt } from '../../lib/units.ts';
 import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Bar } from '../../parts/state.tsx';
-import { useScan } from '../../state/search.ts';
+import { queued, useScan } from '../../state/search.ts';
 import { chosen, filterBy } from './query.ts';
 
 const VALUES = 10,
@@ -36,7 +36,7 @@ function Group({
         ? query
         : `${query} | ${place}`,
     l = useScan(
-      open && counted !== null ? (s) => valuesOf(counted, name, range, VALUES, s) : null,
+      open && counted !== null ? queued((s) => valuesOf(counted, name, range, VALUES, s)) : null,
       [open, counted, range.fromMs, range.toMs],
       counted ?? '',
     ).value,

@@ -11,7 +11,7 @@ import { Pin } from '../../parts/pin.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { asTables } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
-import { useScan } from '../../state/search.ts';
+import { FIELDS_PRIORITY, HISTOGRAM_PRIORITY, queued, useScan } from '../../state/search.ts';
 import { narrow } from '../../state/theme.ts';
 import { live, range, setAbsolute } from '../../state/time.ts';
 import { param, setParams } from '../../state/url.ts';
@@ -41,15 +41,23 @@ function LogSearch() {
   const volume = useScan(
     lineQuery === null
       ? null
-      : (s) =>
-          volumeOf(lineQuery, { fromMs: grid.range.fromMs, toMs: grid.range.toMs + 1 }, stepMs, s),
+      : queued(
+          (s) =>
+            volumeOf(
+              lineQuery,
+              { fromMs: grid.range.fromMs, toMs: grid.range.toMs + 1 },
+              stepMs,
+              s,
+            ),
+          HISTOGRAM_PRIORITY,
+        ),
     // The last column grows while lines come in.
     [lineQuery, grid.range.fromMs, grid.range.toMs, Math.floor(r.toMs / 10_000)],
     lineQuery ?? '',
   ).value;
   const due = Math.floor(r.toMs / FIELDS_DUE_MS),
     found = useScan(
-      (s) => placesOf(lineQuery ?? '{}', r, s),
+      queued((s) => placesOf(lineQuery ?? '{}', r, s), FIELDS_PRIORITY),
       [lineQuery, due, r.toMs - r.fromMs],
     ).value;
   useEffect(() => {

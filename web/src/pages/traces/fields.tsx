@@ -15,7 +15,7 @@ import { Ico } from '../../parts/icon.tsx';
 import { Mid } from '../../parts/mid.tsx';
 import { Bar } from '../../parts/state.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
-import { useScan } from '../../state/search.ts';
+import { queued, useScan } from '../../state/search.ts';
 import { addCondition } from './query_bar.tsx';
 
 const SHOWN = 8,
@@ -34,8 +34,9 @@ function useCounts(
   return useScan(
     key === null
       ? null
-      : (s) =>
-          !q && width >= INDEXED_RANGE_MS ? fromIndex(s) : spanCountsBy(q, fieldOf(key), range, s),
+      : !q && width >= INDEXED_RANGE_MS
+        ? fromIndex
+        : queued((s) => spanCountsBy(q, fieldOf(key), range, s)),
     [key, q, width, Math.floor(range.toMs / REFRESH_MS)],
     q,
   ).value;

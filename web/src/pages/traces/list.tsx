@@ -1,5 +1,5 @@
 // Traces: what there is to filter by, durations over time, and the traces or spans that match.
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import {
   listSpans,
   listTraces,
@@ -24,7 +24,14 @@ import { SearchProgress } from '../../parts/search_progress.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { ServiceAlarms } from '../../parts/service_alarms.tsx';
 import { useAsk, type Loaded } from '../../state/live.ts';
-import { briefly, type Search, useScan, useSearch } from '../../state/search.ts';
+import {
+  briefly,
+  HISTOGRAM_PRIORITY,
+  queued,
+  type Search,
+  useScan,
+  useSearch,
+} from '../../state/search.ts';
 import { dropFilters } from '../../state/filter.ts';
 import { narrow } from '../../state/theme.ts';
 import { live, range, serverNow, setAbsolute } from '../../state/time.ts';
@@ -58,10 +65,15 @@ export function TraceList() {
     of: Counted = (view === 'compare' ? param('of') : view) === 'spans' ? 'spans' : 'traces',
     sort = (param('sort') || 'newest') as Sort,
     limit = Math.min(ROWS_MOST, Number(param('limit')) || ROWS),
-    grid = gridRange(r, innerWidth - (narrow.value ? 60 : 500), live.value),
-    // The longest of all are looked for as seldom as the picture is drawn: both read every trace.
-    listed = sort === 'newest' ? r : grid.range,
+    widthPx = innerWidth - (narrow.value ? 60 : 500),
+    grid = gridRange(r, widthPx, live.value),
+    // Totals count only the selected range. The widened grid decides when they are refreshed: once per column.
+    exact = gridRange({ fromMs: Math.round(r.fromMs), toMs: Math.round(r.toMs) }, widthPx, false),
+    due = [grid.range.fromMs, grid.range.toMs, param('t')],
     about = [q, sort, limit].join(' '),
+    // The longest of all are looked for as seldom as the picture is drawn: both read every trace.
+    rangeWhenDue = useMemo(() => r, [about, view, ...due]),
+    listed = sort === 'newest' ? r : rangeWhenDue,
     sliced = <Row extends TraceRow | SpanRow>(
       load: (slice: Range, s: AbortSignal) => Promise<Listing<Row>>,
     ) => ({
@@ -87,8 +99,8 @@ export function TraceList() {
       about,
     ),
     overview = useScan(
-      numbers ? null : (s) => overviewOf({ q, of, ...grid }, s),
-      [q, of, grid.range.fromMs, grid.range.toMs],
+      numbers ? null : queued((s) => overviewOf({ q, of, ...exact }, s), HISTOGRAM_PRIORITY),
+      [q, of, ...due],
       q,
     ).value,
     services = useAsk((s) => servicesSeen(r, s), [r.fromMs, r.toMs]).value.data ?? [],
@@ -123,7 +135,7 @@ export function TraceList() {
                 <Picture
                   o={overview.data}
                   query={q}
-                  columns={grid.columns}
+                  columns={exact.columns}
                   of={of}
                   comparing={view === 'compare'}
                   selection={selection}
