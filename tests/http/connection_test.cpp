@@ -157,13 +157,14 @@ TEST_CASE("a request that comes too slowly is cut off, and an idle connection la
 
 TEST_CASE("only a route for slow uploads accepts a progressing body beyond the total timeout") {
     HttpFixture f;
-    f.config.body_timeout_ms = 400;
+    f.config.header_timeout_ms = 100;
+    f.config.body_timeout_ms = 1'000;
     f.config.body_total_ms = 1;
     const auto accept = [](const Request&) { return empty_response(); };
     f.router.add("POST", "/slow", Access::ingest, accept, {.raw_body = true, .allows_slow_upload = true});
     f.router.add("POST", "/other", Access::ingest, accept, {.raw_body = true});
     f.start();
-    constexpr size_t PIECES = 50;
+    constexpr size_t PIECES = 12;
     const std::string piece(HttpConfig::BODY_WINDOW_BYTES, 'x');
     const auto begin = [&](std::string_view path) {
         RawClient client = f.client();
@@ -176,7 +177,7 @@ TEST_CASE("only a route for slow uploads accepts a progressing body beyond the t
     RawClient stalled = begin("/slow");
     RawClient slow = begin("/slow");
     for (size_t i = 0; i <= PIECES; ++i) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        CHECK(f.client().closed_by_peer());  // paces the upload by the header timeout
         slow.send(piece);
     }
     CHECK(slow.receive().status == 204);
