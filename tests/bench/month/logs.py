@@ -96,8 +96,9 @@ def requests(end, items):
     yield "absent address", 500, *search('|= "203.0.113.77"', 0)
     yield "rare address", 500, *search('|= "198.51.100.23"', 1)
     yield "rare word", None, *search('|= "NEEDLE"', 1)
+    yield "absent alternatives", None, *search('|~ "panic|[Ff]atal"', 0)
     yield "newest 100 errors", None, *search('|= "error"', 100)
-    yield "regular expression without an index", None, *search('|~ "[xy]{3}[0-9]"', 0)
+    yield "regular expression without an index", None, *search('|~ "[p-z]{12}[0-9]"', 0)
     yield "volume by level", None, *query('sum by (detected_level) (count_over_time({env="bench"}[6h]))', counts_all)
     yield "error volume", None, *query('sum(count_over_time({env="bench"} |= "error" [6h]))', bool)
     p99 = 'quantile_over_time(0.99, {app="checkout"} | json | unwrap duration_ms [6h]) by (host)'

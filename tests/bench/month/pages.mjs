@@ -8,6 +8,7 @@ const only = process.argv.slice(2);
 const browser = await launch();
 const context = await browser.newContext({
   baseURL: process.env.BASE_URL,
+  extraHTTPHeaders: JSON.parse(process.env.HEADERS),
   viewport: { width: 1440, height: 900 },
 });
 

@@ -78,11 +78,11 @@ if __name__ == "__main__":
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as temporary:
         data = Path(args.data or temporary) / "pages"
-        is_loaded = data.exists()
         print("pages", flush=True)
-        with Server("--auth", "off", "--retention", "1y", data=str(data)) as running:
-            if not is_loaded:
-                load(running)
+        if not data.exists():
+            with Server("--auth", "off", "--retention", "1y", data=str(data)) as loading:
+                load(loading)
+        with Server("--retention", "1y", data=str(data)) as running:
             settle(running)
-            env = {**os.environ, "BASE_URL": f"http://127.0.0.1:{running.port}"}
+            env = {**os.environ, "BASE_URL": f"http://127.0.0.1:{running.port}", "HEADERS": json.dumps(running.admin())}
             subprocess.run(["node", Path(__file__).with_suffix(".mjs"), *args.pages], env=env, check=True)
