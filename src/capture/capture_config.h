@@ -6,8 +6,23 @@
 
 namespace belfry::capture {
 
+enum class Detail : uint8_t { values, metadata };
+
+/// Selects requests whose values are stored in metadata mode. An empty field matches every request.
+struct ValueRule {
+    std::string service;
+    std::string route;   // a pattern for `model::matches_pattern`
+    std::string status;  // "503", "5xx", or "error" for a failed request of any protocol
+};
+
 struct CaptureConfig {
     bool enabled = false;
+    Detail detail = Detail::values;
+    bool has_explicit_detail = false;
+    std::vector<ValueRule> value_rules;
+    bool recordings = true;
+    std::vector<std::string> routes;
+    std::vector<std::string> ignored_paths;
     std::vector<std::string> scope = {"host"};  // "host", "netns" or cgroup paths; empty matches nothing
     std::vector<std::string> tls_processes;
     bool redact = true;

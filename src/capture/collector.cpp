@@ -45,7 +45,8 @@ ProcessRegistryOptions Collector::registry_options() {
             .in_scope = [this](uint32_t pid) { return parts_.scope.contains(pid); },
             .redact = parts_.config.redact ? [this](std::string_view text) { return redactor_.redact(text); }
                                            : CommandLineRedactor(),
-            .pods = parts_.pods};
+            .pods = parts_.pods,
+            .keeps_arguments = parts_.config.detail == Detail::values};
 }
 
 TrackerCallbacks Collector::tracker_callbacks() {
@@ -55,7 +56,12 @@ TrackerCallbacks Collector::tracker_callbacks() {
         processes_.on_dns_answer(address, name);
     };
     callbacks.last_drop_ns = [this] { return last_drop_ns(); };
+    callbacks.service_of = [this](const table::Uint128& upid) {
+        return std::string(service_name_of(processes_.find(upid).get()));
+    };
+    callbacks.is_recorded = [this](std::string_view service) { return recordings_.remaining_ms(service) > 0; };
     if (!parts_.config.service_metrics) return callbacks;
+    callbacks.on_unseen_traffic = std::bind_front(&ServiceMetrics::observe_unseen, &service_metrics_);
     callbacks.on_connect_failed = std::bind_front(&ServiceMetrics::observe_failed_connect, &service_metrics_);
     callbacks.on_exchange = [this](const ExchangeSide& side, const Exchange& exchange) {
         if (!service_metrics_.observe(side, exchange)) return;

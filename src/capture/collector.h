@@ -4,6 +4,7 @@
 #include "capture/probe/probes.h"
 #include "capture/process/process_registry.h"
 #include "capture/process/process_sampler.h"
+#include "capture/recordings.h"
 #include "capture/redactor.h"
 #include "capture/service_metrics.h"
 #include "capture/tracker.h"
@@ -48,6 +49,7 @@ class Collector final : private EventSink {
     /// Any thread.
     [[nodiscard]] std::vector<FacilityStatus> status() const;
     [[nodiscard]] ProcessRegistry& processes() { return processes_; }
+    [[nodiscard]] Recordings& recordings() { return recordings_; }
 
   private:
     void run();
@@ -68,6 +70,7 @@ class Collector final : private EventSink {
 
     const Parts parts_;
     const Redactor redactor_;
+    Recordings recordings_{parts_.clock};
     ProcessRegistry processes_;
     ProcessSampler sampler_;
     std::mutex counting_mutex_;  // held while `service_metrics_` counts or writes

@@ -6,10 +6,83 @@ namespace belfry::capture {
 
 using namespace schema;
 
+namespace {
+
+Status check_path_pattern(std::string_view pattern) {
+    const size_t rest = pattern.find("**");
+    if (pattern.starts_with('/') && (rest == pattern.npos || pattern.substr(rest - 1) == "/**")) return {};
+    return make_error(Code::invalid, "a path pattern must begin with / and can have /** only at its end: {}", pattern);
+}
+
+Key<CaptureConfig> patterns_key(std::string name,
+                                std::vector<std::string> CaptureConfig::*field,
+                                std::string sentence) {
+    Key<CaptureConfig> key = list_key(std::move(name), "path patterns", field, std::move(sentence));
+    key.set = [field, set = key.set](CaptureConfig& config, const RawValue& raw) -> Status {
+        TRY(set(config, raw));
+        for (const std::string& pattern : config.*field)
+            TRY(check_path_pattern(pattern));
+        return {};
+    };
+    return key;
+}
+
+Key<CaptureConfig> detail_key() {
+    Key<CaptureConfig> key =
+        enum_key("capture.detail", {{"values", Detail::values}, {"metadata", Detail::metadata}}, &CaptureConfig::detail,
+                 "What is stored: headers, bodies and statements with best-effort redaction, or only routes, statuses, "
+                 "sizes, timings and statements without literals.");
+    key.set = [set = key.set](CaptureConfig& config, const RawValue& raw) {
+        config.has_explicit_detail = true;
+        return set(config, raw);
+    };
+    return key;
+}
+
+constexpr std::pair<std::string_view, std::string ValueRule::*> VALUE_RULE_FIELDS[] = {
+    {"service", &ValueRule::service}, {"route", &ValueRule::route}, {"status", &ValueRule::status}};
+
+Result<ValueRule> read_value_rule(const RawTable& table) {
+    ValueRule rule;
+    for (const auto& entry : table) {
+        const auto* field =
+            std::ranges::find_if(VALUE_RULE_FIELDS, [&](const auto& known) { return known.first == entry.first; });
+        if (field == std::end(VALUE_RULE_FIELDS))
+            return make_error(Code::invalid, "unknown field in capture.value_rules: {}", entry.first);
+        rule.*field->second = entry.second;
+    }
+    const std::string& status = rule.status;
+    if (rule.service.empty() && rule.route.empty() && status.empty())
+        return make_error(Code::invalid, "a rule in capture.value_rules needs a service, a route or a status");
+    if (!rule.route.empty()) TRY(check_path_pattern(rule.route));
+    if (!status.empty() && status != "error" &&
+        (status.size() != 3 || status.find_first_not_of("0123456789x") != status.npos))
+        return make_error(Code::invalid, "status must be like 503, 5xx or error, not {}", status);
+    return rule;
+}
+
+RawTable write_value_rule(const ValueRule& rule) {
+    RawTable out;
+    for (const auto& [name, field] : VALUE_RULE_FIELDS)
+        if (!(rule.*field).empty()) out.emplace_back(name, rule.*field);
+    return out;
+}
+
+}  // namespace
+
 Keys<CaptureConfig> capture_keys() {
     return {
         switch_key("capture.enabled", &CaptureConfig::enabled,
                    "Capture the requests, connections and CPU profiles of other processes with eBPF."),
+        detail_key(),
+        tables_key("capture.value_rules", "rules {service, route, status}", &CaptureConfig::value_rules,
+                   read_value_rule, write_value_rule, "Requests whose values are stored in metadata mode."),
+        switch_key("capture.recordings", &CaptureConfig::recordings,
+                   "Let users with pxl-payloads record a service's values for 15 minutes in metadata mode."),
+        patterns_key("capture.routes", &CaptureConfig::routes,
+                     "HTTP routes, such as /users/{id} or /static/**. The first match replaces the learned route."),
+        patterns_key("capture.ignored_paths", &CaptureConfig::ignored_paths,
+                     "HTTP requests that are neither stored nor counted, such as health checks."),
         list_key(
             "capture.scope", "host | netns | cgroup paths", &CaptureConfig::scope,
             "Processes to observe: the whole host, Belfry's own network namespace, or the listed cgroups and their "

@@ -21,11 +21,11 @@ constexpr int64_t IDLE_MS = 600'000;
 constexpr int64_t FIRST_SPANS_MS = 15'000;  // SDKs export every 5 s, and a collector adds its own batching
 constexpr size_t OVERFLOW_LABEL = 4;        // its position in the span and edge families
 
-/// Without its namespace.
-std::string_view service_name_of(const table::Process* process) {
-    if (process == nullptr) return "unknown";
-    const std::string_view name = process->workload->service_name;
-    return name.substr(name.find('/') + 1);
+trend::Row& row_at(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
+    std::string key;
+    for (const std::string_view label : labels)
+        trend::put_label(key, label);
+    return table.at(key);
 }
 
 std::string_view connection_type(Protocol protocol) {
@@ -60,6 +60,12 @@ std::string_view captured_server_of(std::string_view edge_key) {
 
 }  // namespace
 
+std::string_view service_name_of(const table::Process* process) {
+    if (process == nullptr) return "unknown";
+    const std::string_view name = process->workload->service_name;
+    return name.substr(name.find('/') + 1);
+}
+
 ServiceMetrics::ServiceMetrics(
     std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms, bool is_forwarded)
     : node_(std::move(node)),
@@ -67,6 +73,7 @@ ServiceMetrics::ServiceMetrics(
       is_forwarded_(is_forwarded),
       span_budget_{.max = ROWS_MAX},
       edge_budget_{.max = ROWS_MAX},
+      unparsed_budget_{.max = ROWS_MAX},
       spans_(trend::span_family(), span_budget_),
       edges_(trend::edge_family(), edge_budget_),
       untraced_calls_(trend::untraced_call_family(), edge_budget_),
@@ -82,10 +89,13 @@ bool ServiceMetrics::observe(const ExchangeSide& side, const Exchange& exchange)
         capture_uncounted_requests.add();
         return true;
     }
-    queue_->requests.push_back({side, queue_->keep(exchange.operation), queue_->keep(exchange.path),
+    queue_->requests.push_back({side, queue_->keep(exchange.operation),
+                                queue_->keep(exchange.route.empty() ? exchange.path : exchange.route),
                                 queue_->keep(exchange.host), std::max<int64_t>(exchange.end_ns - exchange.start_ns, 0),
                                 exchange.failed, exchange.may_lack_route});
     queue_->requests.back().status_unknown = exchange.status_unknown && !exchange.failed;
+    queue_->requests.back().has_route = !exchange.route.empty();
+    queue_->requests.back().http_status = exchange.http_status;
     if (exchange.request_count > 1) {
         constexpr uint64_t REPEATS_MAX = 1'000'000;  // the count comes from the wire, and costs CPU
         const uint64_t repeats = std::min(exchange.request_count - 1, REPEATS_MAX - queue_->repeats);
@@ -100,6 +110,13 @@ void ServiceMetrics::observe_failed_connect(const ExchangeSide& side, int error)
     const std::lock_guard lock(mutex_);
     if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
     queue_->requests.push_back({side, "", "", "", 0, true, false, error});
+}
+
+void ServiceMetrics::observe_unseen(const ExchangeSide& side, const UnseenTraffic& traffic) {
+    const std::lock_guard lock(mutex_);
+    if (queue_->requests.size() >= QUEUE_MAX) return capture_uncounted_requests.add();
+    queue_->requests.push_back({side});
+    queue_->requests.back().unseen = traffic;
 }
 
 std::string_view ServiceMetrics::Queue::keep(std::string_view text) {
@@ -147,6 +164,10 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
             capture_uncounted_requests.add(1 + request.repeats);
             continue;
         }
+        if (request.unseen.unparsed_bytes > 0 || request.unseen.gaps > 0) {
+            count_unseen(own, party_of(request.remote_upid), request, names, now_ms);
+            continue;
+        }
         if (request.exports_spans && !request.failed) {
             own.service->exporting_until_ms = now_ms + IDLE_MS;
             if (is_forwarded_ || has_spans_) own.service->instrumented_until_ms = now_ms + IDLE_MS;
@@ -161,12 +182,61 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
     }
 }
 
+void ServiceMetrics::count_unseen(
+    const Party& own, const Party& peer, const ObservedRequest& request, const Names& names, int64_t now_ms) {
+    const bool is_traced = own.service->instrumented_until_ms > now_ms;
+    if (request.unseen.gaps > 0 && !is_traced) {
+        trend::Row& row = row_at(gaps_, {own.identity.name, own.identity.name_space, own.identity.environment, node_});
+        row.cells[0] += request.unseen.gaps;
+        row.changed_ms = now_ms;
+    }
+    // A captured client counts for both sides. Spans name the other peers of their service better than an address does.
+    const bool is_client = request.role == Role::client;
+    const bool is_captured = peer.service != nullptr;
+    if (request.unseen.unparsed_bytes == 0 || (is_captured ? !is_client : is_traced)) return;
+    const Identity other = is_captured ? peer.identity : Identity{is_client ? external_name(request, names) : "user"};
+    const Identity& client = is_client ? own.identity : other;
+    const Identity& server = is_client ? other : own.identity;
+    const std::string_view reason = request.unseen.is_encrypted ? "encrypted" : "unsupported_protocol";
+    trend::Row* row = row_of(
+        unparsed_, {client.name, server.name, is_captured ? "" : "virtual_node",
+                    is_captured ? ""
+                    : is_client ? "server"
+                                : "client",
+                    "", client.name_space, client.environment, server.name_space, server.environment, reason, node_});
+    if (row == nullptr) row = row_of(unparsed_, {"", "", "", "", "true", "", "", "", "", reason, node_});
+    if (row == nullptr) return;
+    row->cells[0] += request.unseen.unparsed_bytes;
+    row->changed_ms = now_ms;
+}
+
+/// `operation` is null for the routes beyond a limit.
+void ServiceMetrics::count_response(const Party& server, std::string_view name, Operation* operation, int status) {
+    constexpr std::string_view CLASSES[] = {"1xx", "2xx", "3xx", "4xx", "5xx"};
+    if (status < 100 || status >= 600) return;
+    const auto index = static_cast<size_t>(status / 100 - 1);
+    trend::Row* row = operation != nullptr ? operation->responses[index] : nullptr;
+    const Identity& identity = server.identity;
+    if (row == nullptr)
+        row = &row_at(responses_,
+                      {identity.name, identity.name_space, identity.environment, name, CLASSES[index], node_});
+    if (operation != nullptr) operation->responses[index] = row;
+    ++row->cells[0];
+    row->changed_ms = server.service->active_ms;
+}
+
 trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest& request) {
+    const size_t outcome = request.failed ? 1 : request.status_unknown ? 2 : 0;
     const auto row_named = [&](std::string_view operation) {
-        const std::string_view status = request.failed ? "STATUS_CODE_ERROR" : "STATUS_CODE_UNSET";
+        constexpr std::string_view STATUSES[] = {"STATUS_CODE_UNSET", "STATUS_CODE_ERROR", "STATUS_CODE_UNKNOWN"};
+        const std::string_view status = STATUSES[outcome];
         return row_of(
             spans_, {server.identity.name, operation, trend::kind_label(model::SpanKind::server), status,
                      operation.empty() ? "true" : "", server.identity.name_space, server.identity.environment, node_});
+    };
+    const auto overflow_row = [&] {
+        count_response(server, "(other)", nullptr, request.http_status);
+        return row_named("");
     };
     Service& service = *server.service;
     if (!service.is_server && server_count_ >= SERVERS_MAX) return nullptr;
@@ -176,18 +246,22 @@ trend::Row* ServiceMetrics::span_row(const Party& server, const ObservedRequest&
     }
     operation_ = request.operation;
     if (request.may_lack_route) {  // a scanner's paths must not create routes
-        (operation_ += ' ') += service.routes.route_of(request.path);
+        (operation_ += ' ') += request.has_route ? std::string(request.path) : service.routes.route_of(request.path);
         if (!service.operations.contains(operation_)) operation_ = request.operation;
+    } else if (request.has_route) {
+        (operation_ += ' ') += request.path;
     } else if (!request.path.empty()) {
         service.routes.add_and_append_route(request.path, service.active_ms, operation_ += ' ');
     }
-    if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return row_named("");
+    if (service.operations.size() >= routes_max_ && !service.operations.contains(operation_)) return overflow_row();
     Operation& operation = service.operations[operation_];
     operation.active_ms = service.active_ms;
-    if (std::exchange(operation.scope_hash, server.scope_hash) != server.scope_hash) operation.rows = {};
-    trend::Row*& row = operation.rows[request.failed];
+    if (std::exchange(operation.scope_hash, server.scope_hash) != server.scope_hash) operation.forget_rows();
+    trend::Row*& row = operation.rows[outcome];
     if (row == nullptr) row = row_named(operation_);
-    return row != nullptr ? row : row_named("");
+    if (row == nullptr) return overflow_row();
+    count_response(server, operation_, &operation, request.http_status);
+    return row;
 }
 
 trend::Row* ServiceMetrics::row_of(trend::RowTable& table, std::initializer_list<std::string_view> labels) {
@@ -306,13 +380,15 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
         if (const auto service = services_.find(name); service != services_.end())
             service->second.instrumented_until_ms = now_ms + IDLE_MS;
     requests_.collect(spans_, now_ms);
-    std::vector<trend::RowTable*> tables = {&spans_, &edges_, &untraced_calls_};
+    std::vector<trend::RowTable*> tables = {&spans_, &edges_, &untraced_calls_, &responses_, &gaps_};
     for (trend::RowTable* table : requests_.tables()) {
         hold_new_services(*table, now_ms);
         tables.push_back(table);
     }
     for (trend::RowTable* table : tables)
         drop_instrumented(*table, now_ms);
+    unparsed_.forget_before(now_ms - IDLE_MS);
+    tables.push_back(&unparsed_);
     writer_.write(model::DEFAULT_TENANT, tables, now_ms);
     const int64_t idle_ms = now_ms - IDLE_MS;
     std::erase_if(services_, [&](const auto& entry) {
@@ -325,7 +401,7 @@ void ServiceMetrics::write(const std::vector<std::string>& instrumented, int64_t
         server_count_ += service.is_server;
         std::erase_if(service.operations, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
         for (auto& [operation_name, operation] : service.operations)
-            operation.rows = {};
+            operation.forget_rows();
     }
     std::erase_if(destinations_, [&](const auto& entry) { return entry.second.active_ms < idle_ms; });
 }

@@ -28,7 +28,13 @@ struct ObservedRequest : ExchangeSide {
     int connect_error = 0;  // the client could not even connect
     uint32_t repeats = 0;   // further requests with the same outcome
     bool status_unknown = false;
+    bool has_route = false;  // `path` is the final route
+    int http_status = 0;
+    UnseenTraffic unseen = {};  // if it has any, this is no request
 };
+
+/// The name in service metrics, which has no namespace.
+[[nodiscard]] std::string_view service_name_of(const table::Process* process);
 
 /// Counts captured requests in the service metrics, the span metrics and the service graph, with the label `capture_node`.
 /// A service that sends spans is left to them, so that it is not counted twice.
@@ -51,6 +57,9 @@ class ServiceMetrics {
     /// A failed call, provided that the address has been called before. Any thread.
     void observe_failed_connect(const ExchangeSide& side, int error);
 
+    /// Any thread.
+    void observe_unseen(const ExchangeSide& side, const UnseenTraffic& traffic);
+
     // One thread at a time calls these.
     /// Counts the queued requests.
     void count(const Names& names, int64_t now_ms);
@@ -66,8 +75,14 @@ class ServiceMetrics {
     };
     struct Operation {
         int64_t active_ms = 0;
-        std::array<trend::Row*, 2> rows{};  // by failure; a cache that `write` empties
-        uint64_t scope_hash = 0;            // of those rows
+        std::array<trend::Row*, 3> rows{};       // by outcome; a cache that `write` empties
+        std::array<trend::Row*, 5> responses{};  // by status class; likewise
+        uint64_t scope_hash = 0;                 // of those rows
+
+        void forget_rows() {
+            rows = {};
+            responses = {};
+        }
     };
     struct Service {
         model::RouteSet routes;
@@ -104,6 +119,9 @@ class ServiceMetrics {
     [[nodiscard]] Service* find_service(std::string_view name, int64_t now_ms);
     /// Null if there are too many.
     [[nodiscard]] trend::Row* span_row(const Party& server, const ObservedRequest& request);
+    void count_response(const Party& server, std::string_view name, Operation* operation, int status);
+    void count_unseen(
+        const Party& own, const Party& peer, const ObservedRequest& request, const Names& names, int64_t now_ms);
     void count_served(Party& server, const Party& client, const ObservedRequest& request, int64_t now_ms);
     void count_call(
         const Party& client, const Party& server, const ObservedRequest& request, const Names& names, int64_t now_ms);
@@ -138,9 +156,14 @@ class ServiceMetrics {
     Destination unlisted_;  // when those are too many
     trend::RowBudget span_budget_;
     trend::RowBudget edge_budget_;
+    trend::RowBudget unparsed_budget_;
+    trend::RowBudget derived_budget_;  // without a limit: each row belongs to a span row or a service
     trend::RowTable spans_;
     trend::RowTable edges_;
     trend::RowTable untraced_calls_;
+    trend::RowTable responses_{trend::http_response_family(), derived_budget_};
+    trend::RowTable gaps_{trend::capture_gap_family(), derived_budget_};
+    trend::RowTable unparsed_{trend::unparsed_traffic_family(), unparsed_budget_};
     trend::ServiceRequests requests_{trend::captured_request_family()};
     trend::RowWriter writer_;
     std::string key_;

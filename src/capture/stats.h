@@ -27,9 +27,8 @@ inline Counter capture_ignored_sockets(
 inline Counter capture_uncounted_requests(
     "belfry_capture_uncounted_requests_total",
     "Captured requests that are missing from the service metrics, because a limit was reached.");
-inline Counter capture_unknown_status_requests(
-    "belfry_capture_unknown_status_requests_total",
-    "Captured requests that the service metrics count as not failed, because their status is unknown.");
+inline Counter capture_unknown_status_requests("belfry_capture_unknown_status_requests_total",
+                                               "Captured requests whose outcome is unknown. Error rates exclude them.");
 inline Counter capture_profile_samples("belfry_capture_profile_samples_total", "CPU profile samples.");
 inline Counter capture_lost_profile_samples(
     "belfry_capture_lost_profile_samples_total",

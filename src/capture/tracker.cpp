@@ -71,7 +71,9 @@ class Tracker::State {
           options_{.body_bytes_max = config.body_bytes_max, .redact = config.redact},
           memory_bytes_max_(config.buffer_bytes_max),
           exchanges_(config, sink, callbacks_, stats_),
-          traffic_(sink, stats_, config.buffer_bytes_max / CONN_STATS_BUDGET_DIVISOR) {}
+          traffic_(sink, callbacks_, stats_, config.buffer_bytes_max / CONN_STATS_BUDGET_DIVISOR) {
+        options_.wants_values = &exchanges_.wants_values();
+    }
 
     void on_event(const SocketEvent& event) {
         const bool is_stream = event.transport == Transport::stream;
@@ -170,7 +172,10 @@ class Tracker::State {
         // An event that another thread has overtaken was already passed on as a gap.
         if (event.offset >= expected) {
             if (event.offset > expected) {
-                if (!layer.conversation.finished()) ++stats_.gaps;
+                if (!layer.conversation.finished()) {
+                    ++stats_.gaps;
+                    ++connection.traffic.gaps;
+                }
                 feed(connection, layer, event.sent,
                      {.missing_bytes = event.offset - expected, .time_ns = event.time_ns});
             }
@@ -272,6 +277,7 @@ class Tracker::State {
             at->second = active_list(key).emplace(active_list(key).end());
             at->second->key = key;
             at->second->connection.transport = transport;
+            at->second->connection.socket_id = key.socket_id;
             if (at->second->is_connection()) ++stats_.connections;
         }
         if (!has_peer) cached = at->second;
@@ -315,6 +321,9 @@ class Tracker::State {
     ConversationContext context_for(const Connection& connection, const Connection::Layer& layer) {
         exchanges_.select(connection, layer);
         options_.transport = connection.transport;
+        // Both sides of a TCP connection know the client's port, and so does the server's list of sessions.
+        const Endpoint& client = (connection.role() == Role::server ? connection.remote : connection.local).endpoint;
+        options_.connection_number = client.port != 0 ? client.port : connection.socket_id;
         return {.specs = specs_, .options = options_, .sink = exchanges_, .stats = stats_};
     }
 

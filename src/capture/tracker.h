@@ -25,6 +25,13 @@ struct ExchangeSide {
     bool remote_traced = false;  // it has rows for this connection too
 };
 
+/// What a TCP connection has transferred without producing requests, since it was last reported.
+struct UnseenTraffic {
+    uint64_t unparsed_bytes = 0;
+    bool is_encrypted = false;  // otherwise, its protocol is not supported
+    uint64_t gaps = 0;          // from dropped events
+};
+
 /// Each is optional and is called on the tracker's thread. Views are valid during the call.
 struct TrackerCallbacks {
     /// The bytes on the wire are of no known protocol, or are encrypted. Plaintext from a TLS library is still wanted.
@@ -35,6 +42,10 @@ struct TrackerCallbacks {
     /// A time that is not before the kernel last dropped an event, or 0 if it has dropped none.
     std::function<int64_t()> last_drop_ns;
     std::function<void(const ExchangeSide& side, int error)> on_connect_failed;
+    std::function<void(const ExchangeSide& side, const UnseenTraffic& traffic)> on_unseen_traffic;
+    std::function<std::string(const table::Uint128& upid)> service_of;
+    /// Whether a user has asked for the service's values.
+    std::function<bool(std::string_view service)> is_recorded;
 };
 
 /// Turns socket events into redacted rows of the protocol and connection tables. Its connections stay within

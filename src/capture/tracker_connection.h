@@ -32,6 +32,7 @@ struct Traffic {
     uint64_t sent_bytes = 0;
     uint64_t received_bytes = 0;
     uint64_t retransmits = 0;
+    uint64_t gaps = 0;
     [[nodiscard]] bool empty() const { return sent_bytes == 0 && received_bytes == 0 && retransmits == 0; }
 };
 
@@ -44,6 +45,7 @@ struct Connection {
     };
 
     table::Uint128 upid;  // the process that used the socket last
+    uint64_t socket_id = 0;
     Transport transport = Transport::stream;
     NamedEndpoint local;
     NamedEndpoint remote;

@@ -1,9 +1,12 @@
 #include "capture/tracker_rows.h"
 
+#include "base/hash.h"
+#include "base/json.h"
 #include "base/result.h"
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
 #include "capture/endpoint.h"
+#include "capture/flat_json.h"
 #include "capture/protocol/row_text.h"
 #include "table/short_text.h"
 
@@ -38,7 +41,12 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
                                table::RowSink& sink,
                                const TrackerCallbacks& callbacks,
                                TrackerStats& stats)
-    : sink_(sink), callbacks_(callbacks), stats_(stats), body_bytes_max_(config.body_bytes_max) {
+    : sink_(sink),
+      callbacks_(callbacks),
+      stats_(stats),
+      body_bytes_max_(config.body_bytes_max),
+      policy_(config, callbacks),
+      subject_pattern_(std::bind_front(&DetailPolicy::subject_pattern, &policy_)) {
     if (config.redact) redactor_.emplace();
     for (const table::Schema& schema : table::schemas()) {
         const auto has = [&](std::string_view name) { return table::find_field(schema.relation, name).has_value(); };
@@ -46,6 +54,7 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
                                                       .encrypted = has("encrypted"),
                                                       .latency = has("latency"),
                                                       .remote_upid = has("remote_upid"),
+                                                      .has_payloads = schema.has_payloads(),
                                                       .column_count = schema.relation.size()});
         // time_, upid, remote_addr, remote_port and trace_role are always there
         layout.first_own = 5U + 2U * layout.local + layout.encrypted;
@@ -53,7 +62,12 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
             if (schema.relation[index].type != table::Type::string) continue;
             const bool has_size =
                 index + 1 < layout.column_count && schema.relation[index + 1].semantic == table::Semantic::bytes;
-            layout.texts.push_back({.index = index, .has_size = has_size});
+            const table::Field& field = schema.relation[index];
+            layout.texts.push_back({.index = index,
+                                    .has_size = has_size,
+                                    .is_payload = field.payload,
+                                    .is_headers = field.name.ends_with("headers"),
+                                    .reducer = metadata_reducer(schema.id, field.name)});
         }
     }
 }
@@ -61,28 +75,65 @@ ExchangeWriter::ExchangeWriter(const CaptureConfig& config,
 [[gnu::flatten]] void ExchangeWriter::emit(const Exchange& exchange) {
     Layout& layout = layouts_[static_cast<size_t>(exchange.table)];
     const ExchangeSide side = side_of(exchange);
-    Exchange redacted = exchange;
-    redacted.cells = fill_row(layout, exchange, side);
-    std::array unchecked = {&redacted.operation, &redacted.path, &redacted.host};
+    ++stats_.exchanges;
+    if (SocketEnd* end = connection_->end.get()) end->update(end->own.has_rows[is_plaintext()], true);
+    if (exchange.table != table::TableId::http2_messages) {
+        is_ignored_ = policy_.is_ignored(exchange);
+        is_requested_ = policy_.is_metadata_mode() && policy_.is_requested(exchange);
+    }
+    if (is_ignored_) return;
+    Exchange stored = exchange;
+    stored.target = {};
+    stored.cells = fill_row(layout, exchange, side);
+    stored.route = policy_.route_of(exchange, side.role);
+    if (policy_.is_metadata_mode())
+        reduce_to_metadata(layout, exchange, stored);
+    else
+        redact_row(layout, stored);
+    if (layout.remote_upid && !side.remote_traced && may_precede_client(exchange))
+        defer(side, stored);
+    else
+        write(row_, side, stored);
+}
+
+void ExchangeWriter::reduce_to_metadata(Layout& layout, const Exchange& parsed, Exchange& stored) {
+    for (TextColumn& column : layout.texts) {
+        auto& text = std::get<std::string_view>(row_[column.index]);
+        if (column.is_payload && is_requested_) {
+            // `req_path` needs no permission, so the path goes into the headers, where HTTP/2 has it too.
+            if (&column == layout.texts.data() && !parsed.path.empty() && text.find(R"(":path":)") == text.npos) {
+                std::string& headers = texts_.emplace_back(R"({":path":)");
+                append_json_string(headers, parsed.target);
+                text = headers.append(text.size() > 2 ? "," : "").append(text.substr(1));
+            }
+            if (!text.empty()) clean_cell(column, text);
+            continue;
+        }
+        column.metadata.clear();
+        if (column.reducer != nullptr) column.reducer({text, parsed, stored.route, subject_pattern_}, column.metadata);
+        if (!is_utf8(column.metadata)) column.metadata = to_valid_utf8(column.metadata);
+        text = column.metadata;
+    }
+    if (layout.has_payloads) row_.back() = int64_t{!is_requested_};
+    // The operations of the other protocols are static text.
+    if (parsed.table == table::TableId::http_events) stored.operation = valid_method(parsed.operation);
+    stored.path = stored.route;
+    stored.host = valid_host(parsed.host);
+}
+
+void ExchangeWriter::redact_row(Layout& layout, Exchange& stored) {
+    const bool is_http2 = layer_->conversation.protocol() == Protocol::http2;
+    std::array unchecked = {&stored.operation, &stored.path, &stored.host};
     for (TextColumn& column : layout.texts) {
         auto& text = std::get<std::string_view>(row_[column.index]);
         if (text.empty()) continue;
-        if (!(side.protocol == Protocol::http2 ? clean_http2_cell(exchange.table, column, text)
-                                               : clean_cell(column, text)))
-            continue;
+        if (!(is_http2 ? clean_http2_cell(stored.table, column, text) : clean_cell(column, text))) continue;
 #pragma GCC unroll 3
         for (std::string_view*& label : unchecked)  // the beginning of a cell without secrets has none
             if (label != nullptr && label->data() == text.data() && label->size() <= text.size()) label = nullptr;
     }
-    ++stats_.exchanges;
-
     for (std::string_view* label : unchecked)
         if (label != nullptr && callbacks_.on_exchange) *label = clean_label(*label);
-    if (SocketEnd* end = connection_->end.get()) end->update(end->own.has_rows[is_plaintext()], true);
-    if (layout.remote_upid && !side.remote_traced && may_precede_client(exchange))
-        defer(side, redacted);
-    else
-        write(row_, side, redacted);
 }
 
 ExchangeSide ExchangeWriter::side_of(const Exchange& exchange) const {
@@ -116,7 +167,8 @@ bool ExchangeWriter::may_precede_client(const Exchange& exchange) const {
     DeferredRow& row = deferred_.emplace_back(DeferredRow{connection_->end, is_plaintext(), side, exchange, row_});
     row.exchange.cells = {row.cells.data() + (exchange.cells.data() - row_.data()), exchange.cells.size()};
     const auto for_each_text = [&](const auto& visit) {
-        for (std::string_view* label : {&row.exchange.operation, &row.exchange.path, &row.exchange.host})
+        for (std::string_view* label :
+             {&row.exchange.operation, &row.exchange.path, &row.exchange.host, &row.exchange.route})
             visit(*label);
         for (table::Cell& cell : row.cells)
             if (auto* text = std::get_if<std::string_view>(&cell)) visit(*text);
@@ -143,8 +195,9 @@ void ExchangeWriter::write_oldest_deferred() {
     DeferredRow& row = deferred_.front();
     row.side.remote_upid = row.end->other.upid;
     row.side.remote_traced = row.end->other.has_rows[row.is_plaintext];
-    row.cells.end()[-2] = row.side.remote_upid;
-    row.cells.back() = static_cast<int64_t>(row.side.remote_traced);
+    const auto end = row.cells.end() - (layouts_[static_cast<size_t>(row.exchange.table)].has_payloads ? 1 : 0);
+    end[-2] = row.side.remote_upid;
+    end[-1] = static_cast<int64_t>(row.side.remote_traced);
     write(row.cells, row.side, row.exchange);
     deferred_bytes_ -= row.text.size();
     deferred_.pop_front();
@@ -170,13 +223,14 @@ bool ExchangeWriter::server_read_since(int64_t time_ns) {
 
 void ExchangeWriter::resolved(const Endpoint& address, std::string_view name) {
     if (!callbacks_.on_dns_answer) return;
-    callbacks_.on_dns_answer(address_text(address), redactor_ ? redactor_->redact(name) : to_valid_utf8(name));
+    callbacks_.on_dns_answer(address_text(address),
+                             redactor_ && !policy_.is_metadata_mode() ? redactor_->redact(name) : to_valid_utf8(name));
 }
 
 std::span<table::Cell> ExchangeWriter::fill_row(const Layout& layout,
                                                 const Exchange& exchange,
                                                 const ExchangeSide& side) {
-    const size_t common_count = layout.first_own + layout.latency + 2U * layout.remote_upid;
+    const size_t common_count = layout.first_own + layout.latency + 2U * layout.remote_upid + layout.has_payloads;
     INVARIANT(common_count + exchange.cells.size() == layout.column_count,
               "a parser gives one cell per column of its protocol");
     if (exchange.table != table::TableId::http2_messages) {
@@ -205,6 +259,7 @@ std::span<table::Cell> ExchangeWriter::fill_row(const Layout& layout,
         add(side.remote_upid);
         add(static_cast<int64_t>(side.remote_traced));
     }
+    if (layout.has_payloads) add(int64_t{0});
     return own;
 }
 
@@ -214,10 +269,29 @@ bool ExchangeWriter::clean_cell(TextColumn& column, std::string_view& text) {
     const bool is_partial = column.has_size && std::get<int64_t>(row_[column.index + 1]) > std::ssize(text);
     const bool is_whole = !is_partial && text.size() < body_bytes_max_ && !has_truncation_marker(text);
     if (is_whole && table::same_text(text, column.last_clean)) return true;
-    const std::string_view original =
-        std::exchange(text, clean(text, is_whole ? Redactor::Extent::whole : Redactor::Extent::truncated));
+    const std::string_view original = text;
+    if (!column.is_headers || !redactor_ || !has_clean_headers(text))
+        text = clean(text, is_whole ? Redactor::Extent::whole : Redactor::Extent::truncated);
     if (text.data() != original.data()) return false;
     if (is_whole && text.size() <= REMEMBERED_BYTES_MAX) column.last_clean = text;
+    return true;
+}
+
+bool ExchangeWriter::has_clean_headers(std::string_view json) {
+    new_headers_.clear();
+    new_header_hashes_.clear();
+    size_t seen_bytes = 1;
+    for_each_json_member(json, [&](const JsonMember& header) {
+        seen_bytes += header.text.size() + 1;
+        const uint64_t hash = hash64(header.text);
+        if (clean_headers_[hash % clean_headers_.size()] == hash) return;
+        (new_headers_ += new_headers_.empty() ? '{' : ',') += header.text;
+        new_header_hashes_.push_back(hash);
+    });
+    if (seen_bytes != json.size()) return false;
+    if (!new_headers_.empty() && clean(new_headers_ += '}').data() != new_headers_.data()) return false;
+    for (const uint64_t hash : new_header_hashes_)
+        clean_headers_[hash % clean_headers_.size()] = hash;
     return true;
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "capture/detail_policy.h"
+#include "capture/metadata_columns.h"
 #include "capture/redactor.h"
 #include "capture/tracker.h"
 #include "capture/tracker_connection.h"
@@ -10,8 +12,8 @@
 
 namespace belfry::capture {
 
-/// Completes the exchanges of all parsers to rows. This is the one place where captured text is made valid UTF-8 and
-/// is redacted.
+/// Completes the exchanges of all parsers to rows. This is the one place where captured text is made valid UTF-8, and
+/// is either reduced to metadata or redacted.
 class ExchangeWriter final : public ExchangeSink {
   public:
     /// All arguments but `config` outlive the writer.
@@ -24,7 +26,9 @@ class ExchangeWriter final : public ExchangeSink {
     void select(const Connection& connection, const Connection::Layer& layer) {
         connection_ = &connection;
         layer_ = &layer;
+        policy_.select(connection.upid, now_ns_);
     }
+    [[nodiscard]] const bool& wants_values() const { return policy_.wants_values(); }
     void emit(const Exchange& exchange) override;
     /// Writes the rows that need not wait for their client any longer.
     void write_deferred(int64_t now_ns) {
@@ -46,7 +50,11 @@ class ExchangeWriter final : public ExchangeSink {
     /// A string column that a parser fills.
     struct TextColumn {
         size_t index = 0;
-        bool has_size = false;   // the next column is the size of the whole body
+        bool has_size = false;  // the next column is the size of the whole body
+        bool is_payload = false;
+        bool is_headers = false;
+        MetadataReducer reducer = nullptr;
+        std::string metadata;    // of the current row
         std::string last_clean;  // the latest short text that needed no change
     };
 
@@ -56,6 +64,7 @@ class ExchangeWriter final : public ExchangeSink {
         bool encrypted = false;
         bool latency = false;
         bool remote_upid = false;
+        bool has_payloads = false;
         size_t column_count = 0;
         size_t first_own = 0;  // the first column that the parser fills
         std::vector<TextColumn> texts;
@@ -80,6 +89,11 @@ class ExchangeWriter final : public ExchangeSink {
     void write(std::span<const table::Cell> row, const ExchangeSide& side, const Exchange& exchange);
     /// Returns the parser's part of the row.
     std::span<table::Cell> fill_row(const Layout& layout, const Exchange& exchange, const ExchangeSide& side);
+    /// Reduces the current row and its labels to the allowlist, except for payload columns that were requested.
+    void reduce_to_metadata(Layout& layout, const Exchange& parsed, Exchange& stored);
+    void redact_row(Layout& layout, Exchange& stored);
+    /// Examines only the headers that were not found to be free of secrets before. False if that is not conclusive.
+    [[nodiscard]] bool has_clean_headers(std::string_view json);
     /// Whether the cell of the current row was left as it is.
     bool clean_cell(TextColumn& column, std::string_view& text);
     /// The same. The rows of `http2_messages` follow that of their request, and reuse its results.
@@ -94,6 +108,14 @@ class ExchangeWriter final : public ExchangeSink {
     TrackerStats& stats_;
     const size_t body_bytes_max_;
     std::optional<Redactor> redactor_;
+    DetailPolicy policy_;
+    const std::function<std::string(std::string_view)> subject_pattern_;
+    // Of the last request. Its rows of `http2_messages` follow it.
+    bool is_ignored_ = false;
+    bool is_requested_ = false;
+    std::array<uint64_t, 1024> clean_headers_{};  // hashes, each at its value modulo the size
+    std::vector<uint64_t> new_header_hashes_;
+    std::string new_headers_;
     std::vector<Layout> layouts_;  // by TableId
     std::string last_clean_label_;
     const Connection* connection_ = nullptr;

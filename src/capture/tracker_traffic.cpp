@@ -13,10 +13,21 @@ constexpr int64_t IDLE_ROW_INTERVAL_NS = 30'000'000'000;
 /// The counters of a peer without connections restart from zero after this time.
 constexpr int64_t PEER_RETENTION_NS = 600'000'000'000;
 
+/// Nothing but the ports shows the role of an unparsed TCP connection that predates capture.
+Role likely_role(const Connection& connection) {
+    constexpr uint16_t EPHEMERAL_PORT_MIN = 32768;  // Linux's default
+    const bool is_local_ephemeral = connection.local.endpoint.port >= EPHEMERAL_PORT_MIN;
+    const bool is_unparsed = connection.transport == Transport::stream && connection.wire.conversation.finished();
+    if (connection.role() != Role::unknown || !is_unparsed ||
+        is_local_ephemeral == (connection.remote.endpoint.port >= EPHEMERAL_PORT_MIN))
+        return connection.role();
+    return is_local_ephemeral ? Role::client : Role::server;
+}
+
 PeerKey peer_key_of(const Connection& connection) {
     PeerKey key{.upid = connection.upid,
                 .remote = normalized(connection.remote.endpoint),
-                .role = connection.role(),
+                .role = likely_role(connection),
                 .protocol = connection.protocol(),
                 .encrypted = connection.encrypted()};
     if (key.role != Role::client) key.remote.port = 0;  // clients' ports are ephemeral
@@ -30,14 +41,18 @@ size_t TrafficWriter::KeyHash::operator()(const PeerKey& key) const {
     return hash64(address, table::Uint128Hash()(key.upid) + key.remote.port);
 }
 
-TrafficWriter::TrafficWriter(table::RowSink& sink, TrackerStats& stats, size_t memory_bytes_max)
-    : sink_(sink), stats_(stats), peers_max_(memory_bytes_max / PEER_BYTES) {}
+TrafficWriter::TrafficWriter(table::RowSink& sink,
+                             const TrackerCallbacks& callbacks,
+                             TrackerStats& stats,
+                             size_t memory_bytes_max)
+    : sink_(sink), callbacks_(callbacks), stats_(stats), peers_max_(memory_bytes_max / PEER_BYTES) {}
 
 void TrafficWriter::report(Connection& connection, int64_t now_ns) {
     const Traffic traffic = std::exchange(connection.traffic, {});
     if (traffic.empty() && connection.counted_as) return;
     const bool is_tcp = connection.transport == Transport::stream && connection.remote.endpoint.family != AF_UNIX;
     if (is_tcp && !traffic.empty()) write_tcp_row(connection, traffic, now_ns);
+    if (is_tcp && callbacks_.on_unseen_traffic) report_unseen(connection, traffic);
 
     const PeerKey key = peer_key_of(connection);
     if (peers_.size() >= peers_max_ && !peers_.contains(key)) {
@@ -57,6 +72,26 @@ void TrafficWriter::report(Connection& connection, int64_t now_ns) {
     peer.sent_bytes += traffic.sent_bytes;
     peer.received_bytes += traffic.received_bytes;
     peer.changed = true;
+}
+
+void TrafficWriter::report_unseen(const Connection& connection, const Traffic& traffic) {
+    const Protocol protocol = connection.protocol();
+    const Role role = likely_role(connection);
+    // Until both sides have sent something, the protocol may just not be inferred yet.
+    const bool is_unparsed =
+        role != Role::unknown && (protocol == Protocol::unknown || protocol == Protocol::tls) &&
+        (connection.wire.conversation.finished() || (traffic.sent_bytes > 0 && traffic.received_bytes > 0));
+    const UnseenTraffic unseen{.unparsed_bytes = is_unparsed ? traffic.sent_bytes + traffic.received_bytes : 0,
+                               .is_encrypted = protocol == Protocol::tls && !connection.plaintext,
+                               .gaps = traffic.gaps};
+    if (unseen.unparsed_bytes == 0 && unseen.gaps == 0) return;
+    callbacks_.on_unseen_traffic({.upid = connection.upid,
+                                  .role = role,
+                                  .protocol = protocol,
+                                  .remote = connection.remote.endpoint,
+                                  .netns_inode = connection.netns_inode,
+                                  .remote_upid = connection.end ? connection.end->other.upid : table::Uint128{}},
+                                 unseen);
 }
 
 void TrafficWriter::report_closed(Connection& connection, int64_t now_ns) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "capture/tracker.h"
 #include "capture/tracker_connection.h"
 #include "table/schemas.h"
 
@@ -10,8 +11,11 @@ namespace belfry::capture {
 /// Writes `tcp_stats_events`, and keeps and writes the counters of `conn_stats`.
 class TrafficWriter {
   public:
-    /// `sink` and `stats` outlive the writer.
-    TrafficWriter(table::RowSink& sink, TrackerStats& stats, size_t memory_bytes_max);
+    /// The references outlive the writer.
+    TrafficWriter(table::RowSink& sink,
+                  const TrackerCallbacks& callbacks,
+                  TrackerStats& stats,
+                  size_t memory_bytes_max);
 
     /// Takes the connection's traffic, and counts the connection as open the first time.
     void report(Connection& connection, int64_t now_ns);
@@ -39,11 +43,13 @@ class TrafficWriter {
     /// With the node's and the bucket's pointers and the allocator's header.
     static constexpr size_t PEER_BYTES = sizeof(PeerKey) + sizeof(Peer) + 48;
 
+    void report_unseen(const Connection& connection, const Traffic& traffic);
     void deactivate(const Connection& connection);
     void write_tcp_row(const Connection& connection, const Traffic& traffic, int64_t now_ns);
     void write_peer_row(const PeerKey& key, const Peer& peer, int64_t now_ns);
 
     table::RowSink& sink_;
+    const TrackerCallbacks& callbacks_;
     TrackerStats& stats_;
     const size_t peers_max_;
     std::unordered_map<PeerKey, Peer, KeyHash> peers_;

@@ -30,6 +30,7 @@ constexpr IdentityMetric IDENTITY_METRICS[] = {
     {"belfry_service_requests_total", Origin::capture, "capture_node"},
     {"traces_spanmetrics_calls_total", Origin::capture, "capture_node"},  // from older agents
     {"traces_service_graph_request_total", Origin::call},
+    {"belfry_service_unparsed_bytes_total", Origin::call},
     {"target_info", Origin::otlp_metrics},
     {"up", Origin::target},
     {"kube_node_info", Origin::infrastructure},

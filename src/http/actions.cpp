@@ -79,6 +79,8 @@ constexpr Action ACTION_TABLE[] = {
     {"pxl.write", Access::edit, WRITERS, "Change PxL scripts and schedules", Scope::tenant, Credential::always},
     {"pxl.payloads", Access::read, PXL_PAYLOADS, "Read captured headers, bodies and statements", Scope::tenant,
      Credential::always},
+    {"pxl.record", Access::edit, PXL_PAYLOADS, "Record the captured values of a service for 15 minutes", Scope::tenant,
+     Credential::always},
     {"pxl.trace", Access::read, PXL_TRACE, "Use tracepoints", Scope::tenant, Credential::always},
     {"pxl.export", Access::read, PXL_EXPORT, "Export from PxL scripts", Scope::tenant, Credential::always},
 };

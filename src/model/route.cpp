@@ -1,7 +1,10 @@
 #include "model/route.h"
 
+#include "base/hash.h"
+
 #include <algorithm>
 #include <array>
+#include <span>
 
 namespace belfry::model {
 namespace {
@@ -15,6 +18,10 @@ constexpr size_t SEGMENT_VALUES_MAX = 24;
 // A scanner's paths are not repeated, and a busy variable segment reaches its limit sooner than this.
 constexpr uint64_t ESTABLISHED_REQUESTS_MIN = 10;
 constexpr int64_t ESTABLISHED_AGE_MS_MIN = 10'000;
+constexpr int64_t FREQUENCY_WINDOW_MS = 3'600'000;
+constexpr size_t CANDIDATES = 512;
+constexpr size_t CANDIDATE_WAYS = 4;
+constexpr size_t FREQUENT_NODES_RESERVE = 500;  // beyond NODES_MAX, which a scan can exhaust
 // In `lines`, the segment that was found to be variable, as opposed to one that looks like an ID.
 constexpr std::string_view VARIABLE = "{}";
 
@@ -43,13 +50,18 @@ bool is_api_prefix(std::string_view segment) {
     return segment == "api" || is_version || segment.find('.') != std::string_view::npos;
 }
 
+std::string_view without_origin_and_query(std::string_view path) {
+    path = {path.begin(), std::ranges::find_if(path, [](char c) { return c == '?' || c == '#'; })};
+    if (const size_t scheme = path.starts_with('/') ? path.npos : path.find("://"); scheme != path.npos)
+        path.remove_prefix(std::min(path.find('/', scheme + 3), path.size()));
+    return path;
+}
+
 /// The non-empty segments of a path or URL.
 class Segments {
   public:
     explicit Segments(std::string_view path) {
-        path = {path.begin(), std::ranges::find_if(path, [](char c) { return c == '?' || c == '#'; })};
-        if (const size_t scheme = path.starts_with('/') ? path.npos : path.find("://"); scheme != path.npos)
-            path.remove_prefix(std::min(path.find('/', scheme + 3), path.size()));
+        path = without_origin_and_query(path);
         while (!path.empty() && count_ <= SEGMENTS_MAX) {
             const auto end = static_cast<size_t>(std::ranges::find(path, '/') - path.begin());
             // Without parameters, as in `cart;jsessionid=1`
@@ -100,13 +112,99 @@ bool matches_route(std::string_view path, std::string_view route) {
         [](std::string_view segment, std::string_view pattern) { return pattern == "*" || segment == pattern; });
 }
 
+bool matches_pattern(std::string_view path, std::string_view pattern) {
+    const auto take_segment = [](std::string_view& text) {
+        text.remove_prefix(std::min(text.find_first_not_of('/'), text.size()));
+        const std::string_view segment = text.substr(0, text.find('/'));
+        text.remove_prefix(segment.size());
+        return segment;
+    };
+    for (path = without_origin_and_query(path);;) {
+        const std::string_view wanted = take_segment(pattern);
+        const std::string_view actual = take_segment(path);
+        if (wanted == "**") return true;
+        if (wanted.empty() || actual.empty()) return wanted == actual;
+        if (wanted != actual && wanted != "*" && wanted[0] != '{' && wanted[0] != ':') return false;
+    }
+}
+
+bool is_word_like(std::string_view text) {
+    constexpr size_t SWITCHES_FREE = 2;
+    constexpr size_t BYTES_PER_SWITCH_MIN = 4;
+    size_t switches = 0;  // to a capital or a digit, which random text has at every other character
+    char previous = 'a';
+    for (const char c : text) {
+        const char kind = c >= 'A' && c <= 'Z' ? 'A' : c >= '0' && c <= '9' ? '0' : 'a';
+        if (c <= ' ' || c > '~' || c == '\\' || c == '+') return false;
+        switches += kind != 'a' && kind != previous;
+        previous = kind;
+    }
+    return !text.empty() && !looks_like_id(text) &&
+           (switches <= SWITCHES_FREE || switches * BYTES_PER_SWITCH_MIN <= text.size());
+}
+
+size_t RouteSet::values_max(const Node& parent) const {
+    return &parent == &root_ || parent.precedes_resource ? RESOURCE_VALUES_MAX : SEGMENT_VALUES_MAX;
+}
+
+/// A new segment takes the place of the rarest one of its set, and wears it down first if it has been repeated.
+const RouteSet::Candidate& RouteSet::count(std::string_view segment, size_t depth) {
+    static constexpr Candidate UNCOUNTED{.requests = 1};
+    candidates_.resize(CANDIDATES);
+    const uint64_t hash = hash64(segment, depth);
+    const auto set =
+        std::span(candidates_).subspan(hash % (CANDIDATES / CANDIDATE_WAYS) * CANDIDATE_WAYS, CANDIDATE_WAYS);
+    for (Candidate& candidate : set)
+        if (std::abs(now_ms_ - candidate.first_ms) > FREQUENCY_WINDOW_MS) candidate = {};
+    auto found = std::ranges::find(set, hash, &Candidate::hash);
+    if (found == set.end()) {
+        found = std::ranges::min_element(set, {}, &Candidate::requests);
+        if (found->requests > 1) {
+            --found->requests;
+            return UNCOUNTED;
+        }
+        *found = {.hash = hash, .first_ms = now_ms_};
+    }
+    found->requests = std::min(found->requests + 1, 2 * ESTABLISHED_REQUESTS_MIN);
+    return *found;
+}
+
+/// `child_of` for a live request, which can make the segment frequent.
+RouteSet::Node& RouteSet::observe(Node& parent, std::string_view segment, size_t depth) {
+    const auto known = parent.children.find(segment);
+    if (known != parent.children.end() && known->second.is_frequent) return known->second;
+    if (segment == "*" || !is_word_like(segment)) return child_of(parent, segment);
+    const Candidate& candidate = count(segment, depth);
+    if (parent.variable && candidate.requests == 1) {
+        if (now_ms_ - parent.counted_ms > FREQUENCY_WINDOW_MS) {
+            parent.counted_ms = now_ms_;
+            parent.new_values = 0;
+        }
+        if (++parent.new_values >= SEGMENT_VALUES_MAX) parent.varied_ms = now_ms_;
+    }
+    if (candidate.requests < ESTABLISHED_REQUESTS_MIN || now_ms_ - candidate.first_ms < ESTABLISHED_AGE_MS_MIN)
+        return child_of(parent, segment);
+    // Scans of the resource names never end. Elsewhere, a stream of new values means user names or the like.
+    const bool recovers = values_max(parent) == RESOURCE_VALUES_MAX || now_ms_ - parent.varied_ms > FREQUENCY_WINDOW_MS;
+    const bool has_room =
+        parent.children.size() < values_max(parent) && node_count_ < NODES_MAX + FREQUENT_NODES_RESERVE;
+    Node& child = known == parent.children.end() && has_room && (!parent.variable || recovers)
+                      ? add_child(parent, segment)
+                      : child_of(parent, segment);
+    child.is_frequent = !child.is_wildcard;
+    return child;
+}
+
 RouteSet::Node& RouteSet::child_of(Node& parent, std::string_view segment) {
     if (parent.variable && parent.children.size() == 1) return parent.children.begin()->second;
     if (const auto found = parent.children.find(segment); found != parent.children.end()) return found->second;
     if (parent.variable) return parent.children["*"];
-    const size_t values_max = &parent == &root_ || parent.precedes_resource ? RESOURCE_VALUES_MAX : SEGMENT_VALUES_MAX;
-    if (segment == VARIABLE || parent.children.size() >= values_max || node_count_ >= NODES_MAX)
+    if (segment == VARIABLE || parent.children.size() >= values_max(parent) || node_count_ >= NODES_MAX)
         return make_variable(parent);
+    return add_child(parent, segment);
+}
+
+RouteSet::Node& RouteSet::add_child(Node& parent, std::string_view segment) {
     ++node_count_;
     Node& child = parent.children[std::string(segment)];
     child.created_ms = now_ms_;
@@ -117,12 +215,14 @@ RouteSet::Node& RouteSet::child_of(Node& parent, std::string_view segment) {
 /// Merges the values that are not established into `*`, and returns that.
 RouteSet::Node& RouteSet::make_variable(Node& parent) {
     parent.variable = true;
+    parent.varied_ms = now_ms_;
     Node& any = parent.children["*"];
     any.is_wildcard = true;
     for (auto at = parent.children.begin(); at != parent.children.end();) {
         const Node& value = at->second;
-        const bool stays = value.is_wildcard || (value.requests >= ESTABLISHED_REQUESTS_MIN &&
-                                                 now_ms_ - value.created_ms >= ESTABLISHED_AGE_MS_MIN);
+        const bool stays =
+            value.is_wildcard || value.is_frequent ||
+            (value.requests >= ESTABLISHED_REQUESTS_MIN && now_ms_ - value.created_ms >= ESTABLISHED_AGE_MS_MIN);
         if (!stays) merge(any, value);
         at = stays ? std::next(at) : parent.children.erase(at);
     }
@@ -147,9 +247,10 @@ void RouteSet::add_and_append_route(std::string_view path, int64_t now_ms, std::
     Segments segments = template_segments(path);
     Node* node = &root_;
     for (std::string_view& segment : segments) {
-        node = &child_of(*node, segment);
+        node = &observe(*node, segment, static_cast<size_t>(&segment - segments.begin()));
         ++node->requests;
-        if (node->is_wildcard) segment = "*";
+        if (node->is_wildcard || (literals_ == Literals::frequent && !node->is_frequent && segment != "**"))
+            segment = "*";
     }
     node->ends_route = true;
     segments.append_to(out);
@@ -159,10 +260,13 @@ std::string RouteSet::route_of(std::string_view path) const {
     Segments segments = template_segments(path);
     const Node* node = &root_;
     for (std::string_view& segment : segments) {
-        if (node->variable && !node->children.contains(segment)) segment = "*";
-        const auto found = node->children.find(segment);
-        if (found == node->children.end()) break;
-        node = &found->second;
+        if (node != nullptr) {
+            if (node->variable && !node->children.contains(segment)) segment = "*";
+            const auto found = node->children.find(segment);
+            node = found == node->children.end() ? nullptr : &found->second;
+        }
+        if (literals_ == Literals::frequent && (node == nullptr || !node->is_frequent) && segment != "**")
+            segment = "*";
     }
     return join_segments(segments);
 }
@@ -189,7 +293,7 @@ void RouteSet::add_lines(std::string_view text) {
 }
 
 size_t RouteSet::memory_bytes() const {
-    return node_count_ * (sizeof(Node) + 2 * SEGMENT_BYTES_MAX);
+    return node_count_ * (sizeof(Node) + 2 * SEGMENT_BYTES_MAX) + candidates_.size() * sizeof(Candidate);
 }
 
 }  // namespace belfry::model

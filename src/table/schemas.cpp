@@ -1,5 +1,6 @@
 #include "table/schemas.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -232,6 +233,9 @@ std::vector<Schema> make_schemas() {
     for (const auto group : {protocol_schemas, connection_schemas, process_schemas})
         for (Schema& schema : group(shared))
             all.push_back(std::move(schema));
+    for (Schema& schema : all)
+        if (std::ranges::any_of(schema.relation, &Field::payload))
+            schema.relation.push_back(flag(METADATA_ONLY_COLUMN, "Whether the payload columns hold no values"));
     return all;
 }
 
@@ -240,6 +244,10 @@ std::vector<Schema> make_schemas() {
 std::span<const Schema> schemas() {
     static const std::vector<Schema> all = make_schemas();
     return all;
+}
+
+Relation script_relation(const Schema& schema) {
+    return {schema.relation.begin(), schema.relation.end() - (schema.has_payloads() ? 1 : 0)};
 }
 
 const Schema& schema_of(TableId id) {

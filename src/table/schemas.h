@@ -37,16 +37,23 @@ enum class TableId : uint8_t {
     process_cpu,
 };
 
+/// The last column of each table with payload columns. It is false in the rows of earlier releases. Scripts do not see it.
+inline constexpr const char* METADATA_ONLY_COLUMN = "metadata_only";
+
 struct Schema {
     TableId id;
     std::string_view name;
     std::string_view description;
     Relation relation;  // the first column is `time_`
+
+    [[nodiscard]] bool has_payloads() const { return relation.back().name == METADATA_ONLY_COLUMN; }
 };
 
 /// In the order of `TableId`.
 [[nodiscard]] std::span<const Schema> schemas();
 [[nodiscard]] const Schema& schema_of(TableId id);
+/// The columns that scripts can read, with the same indexes.
+[[nodiscard]] Relation script_relation(const Schema& schema);
 
 /// Receives captured rows, which are already redacted. Any thread.
 class RowSink {

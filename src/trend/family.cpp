@@ -97,6 +97,25 @@ constexpr Measure UNTRACED_MEASURES[] = {
      "Durations of the untraced calls since the previous sample."},
 };
 
+constexpr std::string_view RESPONSE_LABELS[] = {"service", "service_namespace", "environment", "operation",
+                                                "status_class"};
+constexpr Measure RESPONSE_MEASURES[] = {{"belfry_service_http_responses_total", model::MetricType::counter, 0, "",
+                                          "Captured HTTP responses of a service by status class."}};
+constexpr std::string_view UNPARSED_LABELS[] = {"client",
+                                                "server",
+                                                "connection_type",
+                                                "virtual_node",
+                                                "metric_overflow",
+                                                "client_service_namespace",
+                                                "client_environment",
+                                                "server_service_namespace",
+                                                "server_environment",
+                                                "reason"};
+constexpr Measure UNPARSED_MEASURES[] = {{"belfry_service_unparsed_bytes_total", model::MetricType::counter, 0, "bytes",
+                                          "Captured TCP traffic that is encrypted or of an unsupported protocol."}};
+constexpr Measure GAP_MEASURES[] = {{"belfry_service_capture_gaps_total", model::MetricType::counter, 0, "",
+                                     "Gaps that dropped events have left in the connections of a service."}};
+
 constexpr std::string_view KINDS[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL", "SPAN_KIND_SERVER",
                                       "SPAN_KIND_CLIENT",      "SPAN_KIND_PRODUCER", "SPAN_KIND_CONSUMER"};
 
@@ -130,6 +149,9 @@ constexpr Family FAMILIES[] = {
      .schema = REQUEST_SCHEMA,
      .is_cumulative = true},
     {8, EDGE_LABELS, UNTRACED_MEASURES, EDGE_CLIENT + HISTOGRAM_CELLS},
+    {9, RESPONSE_LABELS, RESPONSE_MEASURES, 1},
+    {10, UNPARSED_LABELS, UNPARSED_MEASURES, 1},
+    {11, ROLLUP_LABELS, GAP_MEASURES, 1},
 };
 
 std::vector<Column> make_columns(const Family& family) {
@@ -243,6 +265,18 @@ const Family& captured_request_family() {
 
 const Family& untraced_call_family() {
     return FAMILIES[8];
+}
+
+const Family& http_response_family() {
+    return FAMILIES[9];
+}
+
+const Family& unparsed_traffic_family() {
+    return FAMILIES[10];
+}
+
+const Family& capture_gap_family() {
+    return FAMILIES[11];
 }
 
 std::string_view kind_label(model::SpanKind kind) {

@@ -87,6 +87,10 @@ inline constexpr size_t RANK_SEEN_MS = 1;  // of the latter: the time of the las
 [[nodiscard]] const Family& info_family();
 /// Captured calls to a service that sends spans, which the service graph attributes to `user`. Has the cells of an edge.
 [[nodiscard]] const Family& untraced_call_family();
+/// Counters of capture, with one cell each.
+[[nodiscard]] const Family& http_response_family();
+[[nodiscard]] const Family& unparsed_traffic_family();
+[[nodiscard]] const Family& capture_gap_family();
 
 /// The value of the label `span_kind`.
 [[nodiscard]] std::string_view kind_label(model::SpanKind kind);

@@ -83,6 +83,7 @@ void fill(store::TableStore& tables, std::string* csv) {
                                      2,
                                      latency,
                                      table::Uint128{},
+                                     0,
                                      0};
         tables.append(table::TableId::http_events, cells);
         if (csv != nullptr)

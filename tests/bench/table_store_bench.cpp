@@ -70,6 +70,7 @@ void append_rows(store::TableStore& tables, bool unique) {
                                                    static_cast<int64_t>(exchange.body.size()),
                                                    noise % 5'000'000,
                                                    table::Uint128{},
+                                                   0,
                                                    0};
         tables.append(TableId::http_events, cells);
     }

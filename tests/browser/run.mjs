@@ -10,6 +10,7 @@ import { journeys as main } from './journeys.mjs';
 import { journeys as alarms } from './alarms.mjs';
 import { journeys as authOff } from './auth_off.mjs';
 import { journeys as calls } from './calls.mjs';
+import { journeys as captureService } from './capture_service.mjs';
 import { journeys as causes } from './causes.mjs';
 import { journeys as chain } from './chain.mjs';
 import { journeys as chartActions } from './chart_actions.mjs';
@@ -75,6 +76,7 @@ const all = [
   ...fleet,
   ...machine,
   ...entities,
+  ...captureService,
   ...kubernetes,
   ...causes,
   ...grafana,

@@ -143,13 +143,38 @@ TEST_CASE("a service that exports to another backend is counted, unless that bac
     }
 }
 
-TEST_CASE("a request whose status is unknown counts as a call, so that it cannot raise the error rate") {
+TEST_CASE("a request whose status is unknown is neither a success nor a failure") {
     Rig rig;
     const auto before = capture_unknown_status_requests.value();
     rig.metrics.observe({SHOP, Role::server, Protocol::http2, EPHEMERAL}, {.operation = "GET", .status_unknown = true});
     rig.write();
-    CHECK(rig.total(CALLS, {"STATUS_CODE_UNSET"}) == 1);
+    CHECK(rig.total(CALLS, {"STATUS_CODE_UNKNOWN"}) == 1);
+    CHECK(rig.total(CALLS) == 1);
     CHECK(capture_unknown_status_requests.value() == before + 1);
+}
+
+TEST_CASE("HTTP responses are counted by route and status class") {
+    Rig rig;
+    for (const int status : {200, 401, 429, 0})
+        rig.metrics.observe(
+            {SHOP, Role::server, Protocol::http, OUTSIDE},
+            {.operation = "GET", .path = "/users/ann", .route = "/users/{name}", .http_status = status});
+    rig.write();
+    CHECK(rig.total("belfry_service_http_responses_total") == 3);
+    CHECK(rig.total("belfry_service_http_responses_total", {"GET /users/{name}", R"(status_class="4xx")"}) == 2);
+}
+
+TEST_CASE("unparsed traffic is counted once per pair, and adds no calls") {
+    Rig rig;
+    const UnseenTraffic traffic{.unparsed_bytes = 100, .is_encrypted = true, .gaps = 1};
+    rig.metrics.observe_unseen({PROXY, Role::client, Protocol::tls, SHOP_PORT, false, 0, SHOP}, traffic);
+    rig.metrics.observe_unseen({SHOP, Role::server, Protocol::tls, EPHEMERAL, false, 0, PROXY}, traffic);
+    rig.metrics.observe_unseen({SHOP, Role::client, Protocol::unknown, OUTSIDE}, {.unparsed_bytes = 7});
+    rig.write();
+    CHECK(rig.total("belfry_service_unparsed_bytes_total", {"proxy", "shop", "encrypted"}) == 100);
+    CHECK(rig.total("belfry_service_unparsed_bytes_total", {"192.0.2.1:5432", "unsupported_protocol"}) == 7);
+    CHECK(rig.total("belfry_service_capture_gaps_total", {"shop"}) == 1);
+    CHECK(rig.total(EDGES) + rig.total(CALLS) == 0);
 }
 
 TEST_CASE("a call to a service that sends spans is left to its spans") {

@@ -188,3 +188,31 @@ def test_a_stream_does_not_repeat_the_rows_that_a_restarted_agent_restores():
         agent.start()
         get(8080, ["/after"])
         check(next(paths) == "/after", "a row was repeated")
+
+
+@in_namespace
+def test_a_recording_reaches_agents_and_a_read_key_sees_only_metadata_rows():
+    with contextlib.ExitStack() as stack:
+        certificate, private_key = make_certificate(stack.enter_context(tempfile.TemporaryDirectory()))
+        flags = ("--listen", "0.0.0.0:0", "--tls-certificate", certificate, "--tls-key", private_key)
+        server, trust = stack.enter_context(Server(*flags, env=QUIET)), f"server.ca_file={certificate}"
+        url_of, key = lambda host: f"https://{host.gateway}:{server.port}", new_key(server, "ingest")
+        metadata = "capture.detail=metadata"
+        settings = [(metadata,), (metadata, "capture.recordings=false"), ()]
+        hosts = [start_host(stack, number, url_of, key, trust, *own)[0] for number, own in enumerate(settings, 1)]
+
+        def latest_headers(credential=None):
+            for host in hosts:
+                with host:
+                    get(8080, ["/private"])
+            rows = run_script(server, SERVED + "df = df.sort('time_')[['node', 'req_headers']]", credential)["rows"]
+            return [dict(rows).get(f"edge{number}", "") for number in (1, 2, 3)]
+
+        until("all agents have rows", lambda: all(latest_headers()), 60)
+        reader = bearer(new_key(server, "read"))
+        check([text == "<restricted>" for text in latest_headers(reader)] == [False, False, True], "metadata rows")
+        (service,) = run_script(server, SERVED + "df.s = df.ctx['service']\ndf = df[['s']].head(1)")["rows"][0]
+        state = call(server, "PUT", "/api/v1/capture/recordings/" + service.split("/")[1])
+        check(state["nodes"] == 1 and "edge2: " in state["warnings"][0], state)
+        until("edge1 stores values", lambda: "/private" in latest_headers()[0])
+        check([text == "<restricted>" for text in latest_headers(reader)] == [True, False, True], "recorded rows")

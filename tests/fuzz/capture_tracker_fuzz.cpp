@@ -83,6 +83,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
         read_socket_events(input, {.transport = options.transport, .remote = {.family = AF_INET}});
 
     CheckedRows rows;
+    for (const auto& rules :
+         {std::vector<capture::ValueRule>(), std::vector<capture::ValueRule>{{.status = "error"}}}) {
+        capture::Tracker metadata(
+            {.detail = capture::Detail::metadata, .value_rules = rules, .body_bytes_max = options.body_bytes_max},
+            rows);
+        for (const SocketEvent& event : events)
+            metadata.on_event(event);
+    }
     int64_t last_drop_ns = 0;
     capture::Tracker tracker({.buffer_bytes_max = FUZZ_BUDGET_BYTES, .body_bytes_max = options.body_bytes_max}, rows,
                              {.last_drop_ns = [&] { return last_drop_ns; }});

@@ -106,3 +106,43 @@ TEST_CASE("an API prefix can be followed by many resources") {
         CHECK(routes.route_of(prefix + "users") == prefix + "users");
     }
 }
+
+TEST_CASE("frequent routes recover after a scan, and frequent user names do not become routes") {
+    std::mt19937 random(6);
+    RouteSet routes;
+    const auto serve = [&](const std::string& path, int64_t now_ms) {
+        std::string route;
+        routes.add_and_append_route(path, now_ms, route);
+        return route;
+    };
+    for (int64_t second = 0; second < 60; ++second) {
+        for (int index = 0; index < 100; ++index)
+            serve("/" + word(random), second * 1000);
+        for (const char* path : {"/checkout", "/api/users/ann"})
+            serve(path, second * 1000);
+        for (int index = 0; index < 30; ++index)
+            serve("/api/users/" + word(random), second * 1000);
+        if (second > 30) serve("/api/users/bob", second * 1000);
+    }
+    CHECK(serve("/checkout", 60'000) == "/checkout");
+    CHECK(serve("/api/users/bob", 60'000) == "/api/users/*");
+}
+
+TEST_CASE("a set of frequent literals shows a segment only after ten requests in ten seconds or more") {
+    RouteSet routes(RouteSet::Literals::frequent);
+    std::string route;
+    for (int64_t second = 0; second <= 10; ++second) {
+        for (const char* path : {"/s/qTzKwRbXmLpVdHn", "/s/list"})
+            routes.add_and_append_route(path, second * 1000, route = "");
+        CHECK(route == (second < 10 ? "/*/*" : "/s/list"));
+    }
+    CHECK(routes.route_of("/s/qTzKwRbXmLpVdHn") == "/s/*");
+    CHECK(routes.route_of("/s/rare/list") == "/s/*/*");
+}
+
+TEST_CASE("a path pattern has placeholders for one segment or for the rest") {
+    CHECK(matches_pattern("/users/ann/posts/7?x=/", "/users/{name}/posts/:id"));
+    CHECK(matches_pattern("http://shop/static/a/b.css", "/static/**"));
+    CHECK_FALSE(matches_pattern("/users", "/users/*"));
+    CHECK_FALSE(matches_pattern("/healthz/deep", "/healthz"));
+}

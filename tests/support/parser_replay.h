@@ -76,7 +76,7 @@ class ParserReplay final : capture::ExchangeSink {
     bool checks_json = false;
 
     void emit(const capture::Exchange& exchange) override {
-        const table::Relation& relation = table::schema_of(exchange.table).relation;
+        const table::Relation relation = table::script_relation(table::schema_of(exchange.table));
         // The protocol's columns follow `encrypted`.
         auto field = std::ranges::find(relation, "encrypted", &table::Field::name) + 1;
         if (relation.end() - field - (table::find_field(relation, "latency") ? 3 : 2) != std::ssize(exchange.cells))

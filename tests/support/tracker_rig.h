@@ -105,6 +105,8 @@ class TrackerRig : private table::RowSink {
     std::vector<uint64_t> ignored;
     std::vector<std::string> requests;  // from `on_exchange`: "operation host path failed"
     std::map<std::string, std::string> host_names;
+    std::string recorded_service;  // every process belongs to "shop"
+    std::vector<capture::UnseenTraffic> unseen;
     capture::Tracker tracker;
 
   private:
@@ -120,7 +122,10 @@ class TrackerRig : private table::RowSink {
                                                        exchange.failed));
                     },
                 .on_dns_answer = [this](auto address, auto name) { host_names[std::string(address)] = name; },
-                .last_drop_ns = [this] { return last_drop_ns; }};
+                .last_drop_ns = [this] { return last_drop_ns; },
+                .on_unseen_traffic = [this](const auto&, const auto& traffic) { unseen.push_back(traffic); },
+                .service_of = [](const auto&) { return "shop"; },
+                .is_recorded = [this](auto service) { return service == recorded_service; }};
     }
 
     void note_loss(table::TableId table, int64_t time_ns) override { losses[table] = time_ns; }

@@ -123,6 +123,8 @@ agent:
 capture:
   # Capture the traffic and CPU profiles of all processes on each node with eBPF.
   enabled: false
+  # "metadata" stores no headers, bodies or SQL values, and is recommended. Unset, they are stored.
+  detail: ""
   # Processes whose OpenSSL plaintext is captured. This adds CAP_SYS_ADMIN.
   tlsProcesses: []
 

@@ -22,7 +22,12 @@ std::string error_count(std::string_view range) {
 }
 
 std::string error_ratio(std::string_view range) {
-    return fmt::format("{} / ({} > 0)", error_count(range), request_count(range));
+    return fmt::format("{} / ({} > 0)", error_count(range), over_requests("increase", range, ", outcome!=\"unknown\""));
+}
+
+std::string worst_error_ratio(std::string_view range) {
+    return fmt::format("{} / ({} > 0)", over_requests("increase", range, ", outcome!=\"success\""),
+                       request_count(range));
 }
 
 /// Zero for a service whose series have ended within `memory`.
@@ -72,7 +77,8 @@ std::vector<Indicator> make_indicator_table() {
          .threshold = 0.05,
          .for_ms = 120'000,
          .condition = "More than $threshold of requests to $entity fail",
-         .summary = "$value of requests fail"},
+         .summary = "$value of requests fail",
+         .worst_case = worst_error_ratio("[5m]")},
         {.key = "latency",
          .title = "p95 latency",
          .unit = "seconds",
@@ -120,7 +126,8 @@ std::vector<Indicator> make_indicator_table() {
          .condition = "The error rate of $entity is above $threshold and three times its usual level",
          .summary = "$value of requests fail",
          .baseline = fmt::format("clamp_max(3 * {}, 0.5)", usual_level(error_ratio("[2m]"), "2m")),
-         .guards = {has_traffic, error_count("[2m]") + " >= 5"}},
+         .guards = {has_traffic, error_count("[2m]") + " >= 5"},
+         .worst_case = worst_error_ratio("[2m]")},
         {.key = "latency_jump",
          .title = "Jump in p95 latency",
          .measure = "p95 latency",

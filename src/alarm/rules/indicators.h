@@ -41,6 +41,8 @@ struct Indicator {
     std::string baseline = {};
     /// An alarm starts only for a service that all of these return. The cheapest is first.
     std::vector<std::string> guards = {};
+    /// The value if all unknown outcomes were failures. A firing alarm does not resolve while this breaches.
+    std::string worst_case = {};
 };
 
 [[nodiscard]] std::span<const Indicator> indicators();

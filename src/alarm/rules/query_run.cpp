@@ -247,11 +247,11 @@ Result<std::vector<QueryRow>> QueryRun::query_rows(int64_t at_ms) {
 Status QueryRun::see(int64_t at_ms, bool is_data_missing, const LiveSnapshot* snapshot) {
     if (!condition_.ok()) return condition_.error();
     const Condition& condition = *condition_;
-    const std::vector<QueryRow> rows =
-        TRY(snapshot == nullptr ? query_rows(at_ms) : live_rows(*snapshot, *live_selector_));
+    std::vector<QueryRow> rows = TRY(snapshot == nullptr ? query_rows(at_ms) : live_rows(*snapshot, *live_selector_));
     if (rows.size() > parts_.config.definition_alarms_max)
         return make_error(Code::exhausted, "{} alarms, more than the limit of {} (alarm.definition_alarms_max)",
                           rows.size(), parts_.config.definition_alarms_max);
+    TRY(drop_uncertain_rows(rows, at_ms));
     Patience patience = patience_of(*definition_);
     if (is_data_missing && patience.for_ms > 0) patience.for_ms = INT64_MAX;  // the sample may be outdated
     const auto advance = [&](Entry& entry, Seen seen) {

@@ -147,6 +147,8 @@ class QueryRun final : public Turn {
     [[nodiscard]] Result<std::map<std::string, double>> ask_for(std::string_view query,
                                                                 const std::vector<Entry*>& entries,
                                                                 int64_t at_ms);
+    /// Removes the rows of firing alarms that look healthy only because of unknown outcomes. They count as missing data.
+    [[nodiscard]] Status drop_uncertain_rows(std::vector<QueryRow>& rows, int64_t at_ms);
     /// Decides `is_breaching` of the entries that have a value.
     [[nodiscard]] Status apply_guards(std::vector<Entry*> entries, int64_t at_ms);
     [[nodiscard]] Seen seen_without_data(const Entry& entry) const;

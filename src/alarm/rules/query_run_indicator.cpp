@@ -67,6 +67,22 @@ Status QueryRun::apply_guards(std::vector<Entry*> entries, int64_t at_ms) {
     return {};
 }
 
+Status QueryRun::drop_uncertain_rows(std::vector<QueryRow>& rows, int64_t at_ms) {
+    if (indicator_ == nullptr || indicator_->worst_case.empty()) return {};
+    std::vector<Entry*> firing;
+    for (auto& [id, entry] : entries_)
+        if (entry.machine.state == model::AlarmState::alarm) firing.push_back(&entry);
+    const auto worst_cases = TRY(ask_for(indicator_->worst_case, firing, at_ms));
+    for (const Entry* entry : firing) {
+        const auto worst = worst_cases.find(entry->labels.bytes());
+        if (worst == worst_cases.end() || !condition_->breaches(worst->second, threshold_of(*entry))) continue;
+        std::erase_if(rows, [&](const QueryRow& row) {
+            return row.labels == entry->labels && !condition_->breaches(row.value, threshold_of(*entry));
+        });
+    }
+    return {};
+}
+
 Seen QueryRun::seen_without_data(const Entry& entry) const {
     if (!condition_->split) return Seen::good;
     if (indicator_ == nullptr || (!is_guarded() && definition_->no_data != catalog::NoData::keep)) return Seen::nothing;

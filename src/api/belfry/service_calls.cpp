@@ -103,6 +103,7 @@ double fine_quantile(const std::map<double, double>& buckets, double q) {
 CallCount& CallCount::operator+=(const CallCount& other) {
     calls += other.calls;
     failed += other.failed;
+    unknown += other.unknown;
     shortest_s = std::fmin(shortest_s, other.shortest_s);
     longest_s = std::fmax(longest_s, other.longest_s);
     total_s += other.total_s;
@@ -142,7 +143,8 @@ double CallCount::quantile(double q) const {
 void CallCount::write(JsonWriter& json, model::TimeRange range) const {
     const double seconds = static_cast<double>(range.to_ms - range.from_ms) / 1e3;
     json.field("calls", std::round(calls)).field("per_s", calls / seconds);
-    json.field("failed_ratio", calls > 0 ? failed / calls : std::nan(""));
+    json.field("failed_ratio", calls > unknown ? failed / (calls - unknown) : std::nan(""));
+    if (unknown > 0) json.field("unknown_ratio", unknown / calls);
     json.field("p50_ms", quantile(0.5) * 1e3);
     json.field("p95_ms", quantile(0.95) * 1e3).field("p99_ms", quantile(0.99) * 1e3);
     if (!has_fine_buckets() && !std::isnan(quantile(0.5))) json.field("coarse_percentiles", true);
@@ -228,6 +230,7 @@ Result<TrendReader::Counts> TrendReader::matching_spans(const std::vector<std::s
         CallCount& count = out[key_of(labels, by)];
         count.calls += value;
         if (labels.get("status_code") == "STATUS_CODE_ERROR") count.failed += value;
+        if (labels.get("status_code") == "STATUS_CODE_UNKNOWN") count.unknown += value;
     }));
     if (out.empty()) return out;
     TRY(fine_durations("traces_spanmetrics_latency_distribution", matchers, by, out));
@@ -263,6 +266,7 @@ Result<TrendReader::Counts> TrendReader::requests() const {
                 CallCount& count = out[key_of(labels, by)];
                 count.calls += value;
                 if (labels.get("outcome") == "error") count.failed += value;
+                if (labels.get("outcome") == "unknown") count.unknown += value;
             }));
     if (const std::string text = latency_rollup_query("", range_); !text.empty()) TRY(add_histograms(text, by, out));
     return out;
@@ -349,6 +353,13 @@ Result<TrendReader::Counts> TrendReader::edge_counts(const std::string& prefix) 
 Result<TrendReader::Counts> TrendReader::untraced_calls() const {
     Counts out = TRY(edge_counts("belfry_service_untraced_calls"));
     if (!out.empty()) TRY(fine_durations("belfry_service_untraced_calls_distribution", "", edge_labels(), out));
+    return out;
+}
+
+Result<TrendReader::Counts> TrendReader::unparsed_edges() const {
+    Counts out;
+    TRY(sum("belfry_service_unparsed_bytes_total", "", edge_labels(),
+            [&](const model::Labels& labels, double) { out.try_emplace(key_of(labels, edge_labels())); }));
     return out;
 }
 

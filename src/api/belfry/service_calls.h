@@ -20,6 +20,7 @@ namespace belfry::api {
 struct CallCount {
     double calls = 0;
     double failed = 0;
+    double unknown = 0;              // calls whose outcome capture has missed
     std::map<double, double> up_to;  // bound in seconds -> calls that took no longer; empty buckets included
     double shortest_s = NAN;         // of spans; NaN when unknown
     double longest_s = NAN;
@@ -60,6 +61,8 @@ class TrendReader {
     [[nodiscard]] Result<Counts> edges() const;
     /// Captured calls to services that send spans, with the keys of `edges`.
     [[nodiscard]] Result<Counts> untraced_calls() const;
+    /// Pairs with captured traffic but no requests, with the keys of `edges` and no calls.
+    [[nodiscard]] Result<Counts> unparsed_edges() const;
     /// The service metrics by service, namespace and environment. Durations are those of the range's whole minutes.
     [[nodiscard]] Result<Counts> requests() const;
     /// The request counters of these services, from the start of the range until now.

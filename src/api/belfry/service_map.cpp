@@ -40,7 +40,10 @@ class ServiceMapBuilder {
             server = is_peer ? peer(key[1], client, kind) : service(server);
         }
         if (ServiceMap::Node& node = map_.nodes.at(server); node.kind != "service") node.count += count;
-        map_.edges[{client, server, type}] += count;
+        const auto next = map_.edges.lower_bound({client, server, ""});
+        const bool is_known =
+            next != map_.edges.end() && std::get<0>(next->first) == client && std::get<1>(next->first) == server;
+        if (!is_known || count.calls > 0 || count.failed > 0) map_.edges[{client, server, type}] += count;
         if (is_untraced) subtract_from_user(server, count);
     }
 
@@ -127,6 +130,8 @@ Result<ServiceMap> read_service_map(const TrendReader& trends) {
         builder.add_edge(edge->first, edge->second, false);
     for (const auto& [key, count] : TRY(trends.untraced_calls()))
         builder.add_edge(key, count, true);
+    for (const auto& [key, count] : TRY(trends.unparsed_edges()))
+        builder.add_edge(key, count, false);
     return builder.take();
 }
 

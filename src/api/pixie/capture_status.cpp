@@ -33,6 +33,8 @@ std::string privileged_launcher() {
 /// It keeps the user, the data directory and the address, and never widens the scope.
 std::string enable_command(const CaptureFacts& facts) {
     std::string out = privileged_launcher() + " belfry serve --capture";
+    out += facts.stores_values && facts.has_explicit_detail ? " --set capture.detail=values"
+                                                            : " --set capture.detail=metadata";
     out += " --data " + shell_argument(facts.data_directory) + " --listen " + shell_argument(facts.listen);
     if (facts.scope != std::vector<std::string>{"host"}) {
         JsonWriter scope;
@@ -62,6 +64,7 @@ http::Response capture_status(const FactSource& source, const http::Request& req
             .end_object();
     json.end_array()
         .field("enable_command", http::sees_capture(request.identity) ? enable_command(facts) : "")
+        .field("detail", facts.stores_values ? "values" : "metadata")
         .field("events", facts.events)
         .field("dropped_events", facts.dropped_events)
         .field("discarded_exchanges", facts.discarded_exchanges)

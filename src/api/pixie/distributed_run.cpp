@@ -1,6 +1,7 @@
 #include "api/pixie/distributed_run.h"
 
 #include "api/pixie/fragment_run.h"
+#include "api/pixie/recording_routes.h"
 #include "api/pixie/visibility.h"
 #include "fleet/heartbeat.h"
 #include "fleet/json_fields.h"
@@ -168,6 +169,7 @@ Status DistributedRun::finish_round(query::Context& context, RunSummary& summary
 
 fleet::TaskHandler fragment_handler(const PxlParts& parts, bool allows_payloads) {
     return [parts, allows_payloads](const fleet::NodeTask& task, const fleet::ResponseWriter& write) -> Status {
+        if (is_recording_task(task.body)) return write(TRY(run_recording_task(parts, allows_payloads, task.body)));
         const FragmentRequest request = TRY(FragmentRequest::decode(task.body));
         query::BudgetLimits limits = parts.limits;
         limits.wall_ms_max = limits.wall_ms_max > 0 ? std::min(limits.wall_ms_max, task.timeout_ms) : task.timeout_ms;

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,10 @@ struct PxlParts {
     int64_t started_ns = 0;
     std::string version;
     FleetAccess fleet;
+    /// Sets how long this node records a service's values, if a duration is given. Returns the remaining time, or nothing
+    /// if the node is not in metadata mode.
+    std::function<Result<std::optional<int64_t>>(std::string_view service, std::optional<int64_t> duration_ms)> record =
+        {};
     std::shared_ptr<OpenStreams> open_streams = std::make_shared<OpenStreams>();
 };
 

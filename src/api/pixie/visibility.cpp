@@ -12,11 +12,11 @@ namespace {
 /// A captured table as other tenants see it.
 class EmptyTable final : public pxl::TableSource {
   public:
-    explicit EmptyTable(const table::Schema& schema) : schema_(schema) {}
+    explicit EmptyTable(const table::Schema& schema) : schema_(schema), relation_(table::script_relation(schema)) {}
 
     [[nodiscard]] std::string_view name() const override { return schema_.name; }
     [[nodiscard]] std::string_view description() const override { return schema_.description; }
-    [[nodiscard]] const table::Relation& relation() const override { return schema_.relation; }
+    [[nodiscard]] const table::Relation& relation() const override { return relation_; }
     [[nodiscard]] Result<uint64_t> scan(const pxl::ScanRequest&,
                                         query::Context&,
                                         const pxl::BatchConsumer&) const override {
@@ -25,6 +25,7 @@ class EmptyTable final : public pxl::TableSource {
 
   private:
     const table::Schema& schema_;  // static
+    const table::Relation relation_;
 };
 
 table::ColumnPtr placeholder_column(table::Type type, size_t rows) {
@@ -69,8 +70,19 @@ table::ColumnPtr without_query_strings(const table::ColumnPtr& paths) {
     return encoded;
 }
 
-/// Hides the payload columns and the query strings of a table. Payload columns are never read, and neither is used as a
-/// hint, so a script cannot test a guess.
+/// The cells of `original` in the rows without values, and those of `restricted` in the others.
+table::ColumnPtr merged_by_row(const table::Column& metadata_only,
+                               const table::Column& original,
+                               const table::Column& restricted) {
+    auto out = std::make_shared<table::Column>();
+    out->type = original.type;
+    for (size_t row = 0; row < metadata_only.size(); ++row)
+        out->append((metadata_only.integers[row] != 0 ? original : restricted).cell_at(row));
+    return out;
+}
+
+/// Hides the payload columns and the query strings of the rows that hold values. Neither is used as a hint, so a script
+/// cannot test a guess.
 class RestrictedTable final : public pxl::SourceWrapper {
   public:
     using SourceWrapper::SourceWrapper;
@@ -79,25 +91,30 @@ class RestrictedTable final : public pxl::SourceWrapper {
                                         query::Context& context,
                                         const pxl::BatchConsumer& consume) const override {
         const table::Relation& fields = relation();
+        const auto is_restricted = [&](size_t column) {
+            return fields[column].payload || has_query_strings(fields[column]);
+        };
+        const std::optional<size_t> flag = wrapped().metadata_only_column();
         pxl::ScanRequest permitted = request;
-        std::erase_if(permitted.columns, [&](size_t column) { return fields[column].payload; });
-        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) {
-            return fields[hint.column].payload || has_query_strings(fields[hint.column]);
-        });
-        return wrapped().scan(permitted, context, [&](table::Batch batch) {
-            table::Batch out{.rows = batch.rows};
-            size_t next = 0;
-            for (const size_t column : request.columns) {
-                const table::Field& field = fields[column];
-                if (field.payload)
-                    out.columns.push_back(placeholder_column(field.type, batch.rows));
-                else if (has_query_strings(field))
-                    out.columns.push_back(without_query_strings(batch.columns[next++]));
-                else
-                    out.columns.push_back(std::move(batch.columns[next++]));
-            }
-            return consume(std::move(out));
-        });
+        if (flag) permitted.columns.push_back(*flag);
+        std::erase_if(permitted.hints, [&](const pxl::EqualityHint& hint) { return is_restricted(hint.column); });
+        return wrapped().scan_lazily(
+            permitted, context, [&](table::Batch batch, const pxl::ColumnLoader& load) -> Result<bool> {
+                const table::ColumnPtr flags = flag ? batch.columns.back() : nullptr;
+                const size_t value_rows =
+                    flags ? static_cast<size_t>(std::ranges::count(flags->integers, 0)) : batch.rows;
+                batch.columns.resize(request.columns.size());
+                for (size_t position = 0; position < batch.columns.size(); ++position) {
+                    const table::Field& field = fields[request.columns[position]];
+                    table::ColumnPtr& column = batch.columns[position];
+                    if (!column && (!field.payload || value_rows < batch.rows)) column = TRY(load(position));
+                    if (!is_restricted(request.columns[position]) || (column && value_rows == 0)) continue;
+                    const table::ColumnPtr hidden =
+                        field.payload ? placeholder_column(field.type, batch.rows) : without_query_strings(column);
+                    column = value_rows == batch.rows ? hidden : merged_by_row(*flags, *column, *hidden);
+                }
+                return consume(std::move(batch));
+            });
     }
 };
 
@@ -110,7 +127,7 @@ Tables empty_captured_tables() {
 
 bool has_captured_values(const PxlParts& parts, std::string_view name) {
     for (const table::Schema& schema : table::schemas())
-        if (schema.name == name) return std::ranges::any_of(schema.relation, &table::Field::payload);
+        if (schema.name == name) return schema.has_payloads();
     return std::ranges::none_of(parts.telemetry_tables, [&](const auto& source) { return source->name() == name; });
 }
 

@@ -1,6 +1,7 @@
 #include "app/components/agent_list.h"
 
 #include "api/pixie/profile_route.h"
+#include "api/pixie/recording_routes.h"
 #include "app/components/agent.h"
 #include "app/components/audit.h"
 #include "app/components/blob_api.h"
@@ -59,7 +60,8 @@ pixie::PxlParts fragment_parts(Shared& shared, CatalogComponent& catalog, Captur
             .captured_tables = [&capture] { return capture.tables(); },
             .metadata = [&capture] { return capture.metadata(); },
             .started_ns = ns_of_ms(shared.server.start_ms),
-            .version = shared.server.version};
+            .version = shared.server.version,
+            .record = std::bind_front(&CaptureComponent::record, &capture)};
 }
 
 /// Runs local scripts on the captured tables. Tracepoints work only this way, not through the server.
@@ -86,6 +88,7 @@ class AgentPxlComponent final : public Component {
         pixie::add_pxl_routes(router, parts_);
         pixie::add_vizier_methods(router, parts_);
         pixie::add_profile_route(router, parts_);
+        pixie::add_recording_routes(router, parts_);
     }
 
   private:

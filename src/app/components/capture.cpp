@@ -77,6 +77,9 @@ void CaptureComponent::start() {
     else if (expire_files())
         expiry_.emplace("capture-expiry", EXPIRY_MS, [this] { expire_files(); });
     if (!collector_) return;
+    if (!config_.has_explicit_detail)
+        log_warn("capture", "storing headers, bodies and SQL values, which can contain personal data and secrets",
+                 {{"remedy", "set capture.detail to metadata to store none, or to values to silence this notice"}});
     collector_->start();
     for (const capture::FacilityStatus& facility : collector_->status())
         if (!facility.active && !facility.remedy.empty())
@@ -163,10 +166,22 @@ pxl::Tracer* CaptureComponent::tracer() const {
     return tracepoints_.get();
 }
 
+Result<std::optional<int64_t>> CaptureComponent::record(std::string_view service, std::optional<int64_t> duration_ms) {
+    if (!collector_ || config_.detail != capture::Detail::metadata) return std::optional<int64_t>();
+    if (!config_.recordings) return make_error(Code::invalid, "capture.recordings is off");
+    if (duration_ms) {
+        TRY(collector_->recordings().set(service, *duration_ms));
+        log_info("capture", *duration_ms > 0 ? "recording values" : "stopped recording values", {{"service", service}});
+    }
+    return std::optional(collector_->recordings().remaining_ms(service));
+}
+
 void CaptureComponent::add_routes(http::Router& router) {
     pixie::add_capture_status_route(router, [this] {
         pixie::CaptureFacts facts{.enabled = config_.enabled,
                                   .scope = config_.scope,
+                                  .stores_values = config_.detail == capture::Detail::values,
+                                  .has_explicit_detail = config_.has_explicit_detail,
                                   .events = capture::capture_events.value(),
                                   .dropped_events = capture::capture_dropped_events.value(),
                                   .discarded_exchanges = capture::capture_discarded_exchanges.value(),
@@ -176,7 +191,7 @@ void CaptureComponent::add_routes(http::Router& router) {
                                   .listen = shared_.config.server.listen};
         facts.has_other_settings = std::ranges::any_of(shared_.server.config, [](const api::ConfigRow& row) {
             constexpr std::string_view IN_FACTS[] = {"server.data", "server.listen", "capture.enabled",
-                                                     "capture.scope"};
+                                                     "capture.detail", "capture.scope"};
             return std::ranges::count(IN_FACTS, row.key) == 0 && !row.source.starts_with("memory");
         });
         if (collector_)
@@ -221,7 +236,7 @@ void CaptureComponent::report_losses(api::StatusFacts& out) const {
     report(store_.lost_before_ns(), "skipped an unreadable file of captured rows", "see the log");
     report(uncounted_requests_.time_ns, "omitted requests from the service metrics",
            "belfry_capture_uncounted_requests_total");
-    report(unknown_statuses_.time_ns, "counted requests with an unreadable status as successful",
+    report(unknown_statuses_.time_ns, "seen requests with an unknown outcome",
            "belfry_capture_unknown_status_requests_total");
     if (!losses.empty())
         out.problems.push_back(

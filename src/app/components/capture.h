@@ -38,6 +38,8 @@ class CaptureComponent final : public Component {
     [[nodiscard]] std::vector<fleet::ProbeStatus> probes() const;
     /// Null while capture is off.
     [[nodiscard]] pxl::Tracer* tracer() const;
+    /// See `pixie::PxlParts::record`.
+    [[nodiscard]] Result<std::optional<int64_t>> record(std::string_view service, std::optional<int64_t> duration_ms);
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;

@@ -3,6 +3,7 @@
 #include "api/pixie/agent_statuses.h"
 #include "api/pixie/distributed_run.h"
 #include "api/pixie/profile_route.h"
+#include "api/pixie/recording_routes.h"
 #include "api/pixie/telemetry_tables.h"
 #include "base/time_units.h"
 #include "cluster/startup.h"
@@ -65,6 +66,7 @@ pixie::PxlParts PxlComponent::make_parts() {
         .started_ns = ns_of_ms(shared_.server.start_ms),
         .version = shared_.server.version,
         .fleet = fleet_access(),
+        .record = std::bind_front(&CaptureComponent::record, &uses_.capture),
     };
 }
 
@@ -109,6 +111,7 @@ void PxlComponent::add_routes(http::Router& router) {
     pixie::add_pxl_routes(router, parts_);
     pixie::add_vizier_methods(router, parts_);
     pixie::add_profile_route(router, parts_);
+    pixie::add_recording_routes(router, parts_);
     fleet::add_channel_route(router, hub_);
 }
 

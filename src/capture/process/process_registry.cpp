@@ -43,9 +43,15 @@ void ProcessRegistry::on_event(const ProcessEvent& event) {
         record_exit(event);
 }
 
+std::optional<ProcessIdentity> ProcessRegistry::read_identity(const table::Uint128& upid, uint64_t cgroup_id) {
+    std::optional<ProcessIdentity> identity = resolver_.read(upid, cgroup_id);
+    if (identity && !options_.keeps_arguments) identity->command_line = identity->name;
+    return identity;
+}
+
 void ProcessRegistry::add_seen(const ProcessEvent& event) {
     const std::lock_guard resolving(resolver_mutex_);
-    std::optional<ProcessIdentity> identity = resolver_.read(event.upid, event.cgroup_id);
+    std::optional<ProcessIdentity> identity = read_identity(event.upid, event.cgroup_id);
     if (!identity) {
         // What was read from /proc earlier is more complete, unless the process has since executed another program.
         const std::shared_ptr<const table::Process> known = find(event.upid);
@@ -156,7 +162,7 @@ void ProcessRegistry::identify(RunningProcess& process, bool refresh) {
         time_since_boot_ns() - static_cast<int64_t>(process.upid.low * PROC_TICK_NS) < METADATA_REFRESH_INTERVAL_NS;
     if (refresh || (is_young && may_run_script(process.name)) || !running || known->name != process.name) {
         lock.unlock();
-        std::optional<ProcessIdentity> identity = resolver_.read(process.upid, 0);
+        std::optional<ProcessIdentity> identity = read_identity(process.upid, 0);
         if (!identity && !known) identity = resolver_.infer(process.upid, 0, process.name);
         lock.lock();
         if (identity && !(running && same_identity(*known, *identity)))

@@ -30,6 +30,7 @@ struct ProcessRegistryOptions {
     std::function<bool(uint32_t pid)> in_scope;  // for `scan`; if empty, no process is in scope
     CommandLineRedactor redact;                  // called by one thread at a time
     ingest::kubernetes::PodSource pods;
+    bool keeps_arguments = true;  // otherwise, the command line is only the process name
 };
 
 /// An in-scope process that a scan found.
@@ -71,6 +72,7 @@ class ProcessRegistry {
 
   private:
     void add_seen(const ProcessEvent& event);
+    [[nodiscard]] std::optional<ProcessIdentity> read_identity(const table::Uint128& upid, uint64_t cgroup_id);
     void record_exit(const ProcessEvent& event);
     [[nodiscard]] std::vector<RunningProcess> list_processes() const;
     void identify(RunningProcess& process, bool refresh);

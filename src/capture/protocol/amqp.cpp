@@ -101,7 +101,7 @@ class AmqpParser final : public FramedParser {
             json.begin_object().field("size", size);
             // A later frame can begin within a secret, whose name is in the previous one.
             const uint64_t body_bytes = take_body_size(event);
-            if (body_bytes > 0 || !options_.redact)
+            if (options_.keeps_values() && (body_bytes > 0 || !options_.redact))
                 json.field("body", limit_value(in.rest(), row_text_limit(options_), !header.ok() || body_bytes > size));
             report_alone(event, {0, 0, json.end_object().text()}, "", false, sink);
         }

@@ -218,7 +218,7 @@ std::string read_amqp_content_header(FieldReader in, const ParserOptions& option
     AmqpDecoder decoder(options);
     decoder.read_fields(":2 body_size:8", in);
     const auto present = static_cast<uint16_t>(in.be(2));
-    decoder.read_fields(AMQP_PROPERTIES, in, present);
+    if (options.keeps_values()) decoder.read_fields(AMQP_PROPERTIES, in, present);
     return decoder.finish().json;
 }
 

@@ -122,6 +122,7 @@ BsonJson::BsonJson(Options options) : options_(options) {
 }
 
 void BsonJson::add_sequence(std::string_view name, std::string_view documents) {
+    if (options_.omit_documents) return;
     truncated_ = truncated_ || name.size() >= room();
     if (truncated_) return;
     json_.key(name).begin_array();
@@ -145,6 +146,8 @@ void BsonJson::write_elements(std::string_view elements, bool is_array, int dept
     while (!truncated_) {
         const std::optional<BsonElement> element = take_bson_element(in);
         if (!element) break;
+        if (options_.omit_documents && has_elements(*element) && !is_array && !element->name.starts_with("write"))
+            continue;
         truncated_ = element->name.size() >= room() || depth > BSON_DEPTH_MAX;
         if (truncated_) break;
         if (!is_array) json_.key(element->name);

@@ -34,6 +34,7 @@ class BsonJson {
         bool authentication = false;  // also the fields of a SASL exchange
         bool hide_errors = false;     // also error messages, which can repeat a value, and the result of `distinct`
         bool hide_results = false;    // also the documents of a cursor
+        bool omit_documents = false;  // except those of write errors
     };
 
     explicit BsonJson(Options options);

@@ -17,8 +17,9 @@ SqlStatement read_cql_statement(FieldReader& in, const ParserOptions& options) {
 
 PreparedStatement read_cql_prepared(FieldReader& in, PreparedStatements& statements, const ParserOptions& options) {
     const std::string_view id = read_cql_string(in);
-    const PreparedStatement* known = statements.find(id);
-    return known != nullptr ? *known : PreparedStatement{statement_prepared_earlier(hex_encode(id), options)};
+    const PreparedStatement* known = statements.find_to_execute(id, SqlDialect::cql, options);
+    const ParserOptions unnumbered{.redact = options.redact};  // the ID is a hash of the statement
+    return known != nullptr ? *known : PreparedStatement{statement_prepared_earlier(hex_encode(id), unnumbered)};
 }
 
 /// Decodes numbers, timestamps, booleans and UUIDs. Other values stay as they are.
@@ -207,7 +208,7 @@ SqlStatement read_cql_request(CqlBody body, PreparedStatements& statements, cons
             PreparedStatement statement = prepared ? read_cql_prepared(body.in, statements, options)
                                                    : PreparedStatement{read_cql_statement(body.in, options)};
             if (prepared && body.version >= 5) read_cql_string(body.in);  // ID of the result metadata
-            append_cql_values(statement, body, options);
+            if (options.keeps_values()) append_cql_values(statement, body, options);
             return std::move(statement.sql);
         }
         case CqlOpcode::prepare: return read_cql_statement(body.in, options);

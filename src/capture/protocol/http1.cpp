@@ -49,6 +49,9 @@ class Http1Parser final : public Parser {
                 !responses_.announces_close()) {
                 partial.grpc_status = GRPC_UNAVAILABLE;
                 partial.end_ns = socket_close.time_ns;
+            } else if (socket_close.by_server && responses_.lacks_announced_bytes() &&
+                       !sink.dropped_events_since(partial.end_ns)) {
+                partial.cut_short(socket_close);
             }
             finish_response(sink);
             responses_.abandon();

@@ -41,6 +41,8 @@ class Http1Reader {
     [[nodiscard]] bool in_body() const { return step_ > Step::header; }
     /// A gap has hidden the framing of the current message, so only the beginning of another shows its end.
     [[nodiscard]] bool unframed() const { return step_ == Step::unframed; }
+    /// The framing says that more of the body follows.
+    [[nodiscard]] bool lacks_announced_bytes() const { return step_ >= Step::content && step_ <= Step::chunk_content; }
     [[nodiscard]] bool expects_continue() const { return framing_.expects_continue; }
     /// The current or last message is the last one of the connection.
     [[nodiscard]] bool announces_close() const { return framing_.closes || framing_.ends_at_close; }

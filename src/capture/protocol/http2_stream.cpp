@@ -102,6 +102,7 @@ void Http2Stream::fail(int64_t time_ns) {
 }
 
 void Http2Stream::interrupt(const SocketClose& socket_close) {
+    if (!is_grpc() && socket_close.by_server && !has_whole_body()) response_.cut_short(socket_close);
     // In an incomplete gRPC-Web body, what looked like a status can be part of a message.
     if (!is_grpc() || (response_.grpc_status && !socket_close.by_server) || has_whole_body()) return;
     response_.end_ns = socket_close.time_ns;

@@ -25,6 +25,8 @@ constexpr size_t HEADER_NAME_BYTES_MAX = 256;
 constexpr size_t HEADER_VALUE_BYTES_MAX = 1024;
 constexpr size_t HOST_BYTES_MAX = 261;  // a DNS name and a port
 constexpr size_t ENCODING_BYTES_MAX = 15;
+/// Without values, the first length prefix still identifies a gRPC call whose headers are unreadable.
+constexpr size_t GRPC_PREFIX_BYTES = 5;
 /// A compressed body begins with its Huffman tables, so this much is kept even if the body limit is lower.
 constexpr size_t COMPRESSED_BYTES_MIN = 512;
 /// A client that closes within a round trip of reusing an idle connection has run into the server's keep-alive timeout.
@@ -117,7 +119,8 @@ void append_member(std::string& object, std::string_view name, std::string_view 
 }
 
 /// Sets the fields of the message that come from this header, and changes the header to its stored form.
-void interpret_header(HttpMessage& message,
+/// Returns whether it is to be copied.
+bool interpret_header(HttpMessage& message,
                       std::string_view& name,
                       std::string_view& value,
                       const ParserOptions& options) {
@@ -132,9 +135,10 @@ void interpret_header(HttpMessage& message,
         name = "traceparent";  // scripts look it up by this spelling
     } else if (is_header(name, "grpc-status")) {
         set_grpc_status(message, value);
-    } else if (options.redact && is_secret_header(name)) {
+    } else if (options.redact && options.keeps_values() && is_secret_header(name)) {
         value = "[token]";
     }
+    return options.keeps_values() || message.may_export_spans || is_metadata_header(name);
 }
 
 std::string decompressed(std::string_view encoding, std::string_view bytes, size_t bytes_max) {
@@ -161,6 +165,21 @@ bool submits_login_code(const HttpMessage& request) {
 }
 
 }  // namespace
+
+bool is_metadata_header(std::string_view name) {
+    return is_header(name, "host") || is_header(name, ":authority") || is_header(name, "content-type") ||
+           is_header(name, "content-encoding") || is_header(name, "traceparent") || is_header(name, "grpc-status") ||
+           is_header(name, ":status");
+}
+
+bool is_outcome_message(std::string_view text) {
+    constexpr std::string_view RESET = "RST_STREAM ";
+    if (text.starts_with(RESET))
+        return text == "RST_STREAM unknown" ||
+               text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_1", RESET.size()) == text.npos;
+    return text == HTTP_UNKNOWN_FIELD || text == HTTP_CONNECTION_CLOSED || text == HTTP_RESPONSE_CUT_SHORT ||
+           std::ranges::count(GRPC_STATUSES, text, &GrpcStatus::name) > 0;
+}
 
 bool is_secret_header(std::string_view name) {
     static constexpr std::array<uint32_t, 32> BY_LAST = suffixes_by_byte(1);
@@ -189,11 +208,11 @@ void HttpMessage::set_path(std::string_view target) {
     if (!target.starts_with('/') && target.find('/') == target.npos) target.remove_prefix(target.rfind('@') + 1);
     path = target.substr(0, TARGET_BYTES_MAX);
     if (target.size() > TARGET_BYTES_MAX) path += "...";
+    may_export_spans = has_span_export_path(path);
 }
 
 void HttpMessage::add_header(std::string_view name, std::string_view value, const ParserOptions& options) {
-    interpret_header(*this, name, value, options);
-    if (headers_full) return;
+    if (!interpret_header(*this, name, value, options) || headers_full) return;
 
     const size_t size_before = headers.size();
     append_member(headers, name, value);
@@ -217,7 +236,7 @@ bool PlainHeaderWriter::add(std::string_view name, std::string_view value) {
     constexpr size_t ADDED_BYTES_MAX = sizeof R"("":"[token]",)";
     if (name.size() > HEADER_NAME_BYTES_MAX || size_ + name.size() + value.size() + ADDED_BYTES_MAX > size_max_)
         return false;
-    interpret_header(message_, name, value, options_);
+    if (!interpret_header(message_, name, value, options_)) return true;
     char* end = members_.data() + size_;
     *end++ = '"';
     end = table::copy_text(name, end);
@@ -236,10 +255,19 @@ void PlainHeaderWriter::finish() {
 
 void HttpMessage::add_body(std::string_view bytes, uint64_t missing_bytes, const ParserOptions& options) {
     const bool is_compressed = !content_encoding.empty() && options.body_bytes_max > 0;
-    if (body.size() == body_bytes)
+    if (body.size() == body_bytes && (options.keeps_values() || may_export_spans))
         append_bounded(body, bytes, std::max(options.body_bytes_max, is_compressed ? COMPRESSED_BYTES_MIN : 0));
+    else if (body.size() == body_bytes && major_version == 2)
+        append_bounded(body, bytes, GRPC_PREFIX_BYTES);
     body_bytes += bytes.size() + missing_bytes;
     if (is_grpc_web) set_grpc_status(*this, grpc_web_status(bytes));
+}
+
+void HttpMessage::cut_short(const SocketClose& socket_close) {
+    is_cut_short = true;
+    end_ns = socket_close.time_ns;
+    // A client may have left the rest unread in its socket.
+    reason = socket_close.side == Sender::server ? HTTP_RESPONSE_CUT_SHORT : HTTP_UNKNOWN_FIELD;
 }
 
 void HttpMessage::drop_payload() {
@@ -269,7 +297,7 @@ void HttpMessage::reset() {
     minor_version = 0;
     content_type = ContentType::other;
     headers_full = false;
-    is_grpc_web = false;
+    is_grpc_web = is_cut_short = may_export_spans = false;
     grpc_status.reset();
 }
 
@@ -293,6 +321,7 @@ size_t HttpMessage::heap_bytes() const {
 }
 
 void decode_bodies(HttpMessage& request, HttpMessage& response, const ParserOptions& options) {
+    if (!options.keeps_values() && !request.may_export_spans) return;
     request.decode_body(options);
     response.decode_body(options);
     if (options.redact && submits_login_code(request)) request.body = REDACTED_VALUE;
@@ -325,10 +354,13 @@ void emit_http_exchange(const HttpMessage& request, const HttpMessage& response,
                .cells = cells,
                .operation = request.method,
                .path = std::string_view(request.path).substr(0, request.path.find('?')),
+               .target = request.path,
                .host = request.host,
-               .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE,
-               .status_unknown =
-                   (request.major_version == 2 || response.is_grpc_web) && response.reason == HTTP_UNKNOWN_FIELD,
+               .http_status = response.status,
+               .failed = failed || response.status >= 500 || response.status == HTTP_NO_RESPONSE ||
+                         (response.is_cut_short && response.reason == HTTP_RESPONSE_CUT_SHORT),
+               .status_unknown = (request.major_version == 2 || response.is_grpc_web || response.is_cut_short) &&
+                                 response.reason == HTTP_UNKNOWN_FIELD,
                .is_span_export = is_span_export(request, response),
                .may_lack_route = response.status == 404 || response.status == 405});
 }

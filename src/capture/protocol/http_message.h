@@ -16,6 +16,8 @@ namespace belfry::capture {
 inline constexpr std::string_view HTTP_UNKNOWN_FIELD = "[unknown]";
 /// The `resp_message` of a request whose connection was closed before a response.
 inline constexpr std::string_view HTTP_CONNECTION_CLOSED = "Connection closed before response";
+/// The same if the server closed it before the end of the response.
+inline constexpr std::string_view HTTP_RESPONSE_CUT_SHORT = "Connection closed during response";
 // Values of `resp_status`
 inline constexpr int16_t HTTP_NO_RESPONSE = 0;
 inline constexpr int16_t HTTP_STATUS_UNKNOWN = -1;
@@ -44,11 +46,15 @@ struct HttpMessage {
     ContentType content_type = ContentType::other;
     bool headers_full = false;
     bool is_grpc_web = false;
+    bool is_cut_short = false;
+    bool may_export_spans = false;
     std::optional<uint8_t> grpc_status;
 
     void set_path(std::string_view target);
     void add_header(std::string_view name, std::string_view value, const ParserOptions& options);
     void add_body(std::string_view bytes, uint64_t missing_bytes, const ParserOptions& options);
+    /// The server has closed the connection before the end of this response was seen.
+    void cut_short(const SocketClose& socket_close);
     /// Frees the memory of the headers and the body. The body's size is still counted.
     void drop_payload();
     /// Resets the message and releases its memory.
@@ -94,6 +100,11 @@ class PlainHeaderWriter {
     }
     return true;
 }
+
+/// Whether metadata mode stores this header.
+[[nodiscard]] bool is_metadata_header(std::string_view name);
+/// Whether this `resp_message` is one that capture writes itself, such as the name of a gRPC status.
+[[nodiscard]] bool is_outcome_message(std::string_view text);
 
 /// Also for the headers of NATS and AMQP messages.
 [[nodiscard]] bool is_secret_header(std::string_view name);

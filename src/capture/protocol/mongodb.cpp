@@ -243,8 +243,12 @@ class MongoParser final : public FramedParser {
     }
 
     [[nodiscard]] BsonJson::Options json_options(std::string_view command, int32_t secrecy) const {
-        return {row_text_limit(options_), options_.redact, !find_mongo_command(MONGO_AUTHENTICATION, command).empty(),
-                secrecy != none, secrecy == results};
+        return {row_text_limit(options_),
+                options_.redact && options_.keeps_values(),
+                !find_mongo_command(MONGO_AUTHENTICATION, command).empty(),
+                secrecy != none,
+                secrecy == results,
+                !options_.keeps_values()};
     }
 
     static std::string_view command_of(const PendingRequest& request) {

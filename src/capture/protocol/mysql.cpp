@@ -182,7 +182,7 @@ class MysqlParser final : public FramedParser {
     SqlStatement read_execution(MysqlCommand command, FieldReader in) {
         const auto id = static_cast<uint32_t>(in.le(4));
         const MysqlExecuteLayout layout{query_attributes_, std::exchange(long_data_, {})};
-        const PreparedStatement* statement = statements_.find(key_of(id));
+        const PreparedStatement* statement = statements_.find_to_execute(key_of(id), SqlDialect::mysql, options_);
         if (statement == nullptr) {
             SqlStatement unknown = statement_prepared_earlier(std::to_string(id), options_);
             unknown.text = ExecutionText(unknown, limit()).finish();
@@ -238,7 +238,10 @@ class MysqlParser final : public FramedParser {
         PreparedStatement statement{
             {request.text, request.operation, response.parameter_count(), {request.id}, request.detail == has_secrets}};
         const PreparedStatement* last = statements_.find(key_of(MYSQL_LAST_PREPARED));
-        if (last != nullptr && last->sql.text == request.text) statement.parameter_types = last->parameter_types;
+        if (last != nullptr && last->sql.text == request.text) {
+            statement.parameter_types = last->parameter_types;
+            statement.sql.is_unexamined = last->sql.is_unexamined;
+        }
         if (last == nullptr || last->preparation_ns) statement.preparation_ns = end_ns - request.start_ns;
         statements_.put(key_of(response.statement_id()), std::move(statement));
     }

@@ -124,7 +124,8 @@ std::string_view nats_rejection(const NatsLine& line, std::string_view content) 
 /// Pending operations have their index in NATS_OPERATIONS as `code`.
 class NatsParser final : public FramedParser {
   public:
-    explicit NatsParser(const ParserOptions& options) : limit_(row_text_limit(options)), redact_(options.redact) {}
+    explicit NatsParser(const ParserOptions& options)
+        : limit_(row_text_limit(options)), redact_(options.redact), options_(options) {}
 
   private:
     [[nodiscard]] FrameHeader measure(Sender /*sender*/, std::string_view bytes) const override {
@@ -192,6 +193,7 @@ class NatsParser final : public FramedParser {
         for (size_t field = 0, word = 0; field < operation.field_count(); ++field)
             if (field != operation.optional_field || line.has_optional_field)
                 json.field(operation.fields[field], limit_text(line.words[word++], NATS_WORD_BYTES_MAX));
+        if (!options_.keeps_values()) return json.end_object().take();
         FieldReader in(payload);
         const auto add_part = [&](std::string_view name, uint64_t size) {
             const std::string_view part = in.bytes(size);
@@ -215,6 +217,7 @@ class NatsParser final : public FramedParser {
         if (!parsed.ok() || !parsed.value().is_object()) return "{}";
         const JsonView& options = parsed.value();
         if (line.operation->name == "CONNECT") verbose_ = options.bool_or("verbose", true);
+        if (!options_.keeps_values()) return "{}";
         JsonWriter json;
         json.begin_object();
         bool truncated = false;
@@ -249,6 +252,7 @@ class NatsParser final : public FramedParser {
 
     size_t limit_;
     bool redact_;
+    ParserOptions options_;
     PendingRequests pending_;
     uint64_t discarded_ = 0;  // operations that did not fit, and whose acknowledgments are still to come
     bool verbose_ = false;    // the server acknowledges each operation

@@ -59,7 +59,10 @@ struct Exchange {
     // For service metrics
     std::string_view operation;  // "GET", "SELECT", "Produce"; empty: not counted as a request
     std::string_view path;       // HTTP only
+    std::string_view target;     // the path with its query; only `ExchangeWriter` sees it
     std::string_view host;       // HTTP only
+    std::string_view route;      // set by `ExchangeWriter` if it is configured, or in metadata mode
+    int http_status = 0;
     bool failed = false;
     bool status_unknown = false;  // it may have failed
     bool is_span_export = false;
@@ -93,7 +96,13 @@ struct ParserOptions {
     size_t body_bytes_max = 1024;  // longer bodies and statements are truncated
     /// Replace the credentials that only the protocol can identify, such as the arguments of Redis' AUTH.
     bool redact = true;
-    bool is_midstream = false;  // the connection has had messages that this parser has not seen
+    bool is_midstream = false;       // the connection has had messages that this parser has not seen
+    uint64_t connection_number = 0;  // identifies the connection to users; 0 if unknown
+    const bool* wants_values = nullptr;
+
+    /// False while no values of this connection can be stored, so that parsers need not copy or redact them. It can change
+    /// between calls. It only saves work: `ExchangeWriter` enforces metadata mode, whatever a parser emits.
+    [[nodiscard]] bool keeps_values() const { return wants_values == nullptr || *wants_values; }
 };
 
 /// The observed process has closed its socket, or has exited.

@@ -143,15 +143,17 @@ class PgsqlParser final : public FramedParser {
         const std::string_view portal = in.c_string();
         const std::string_view name = in.c_string();
         const std::string key = key_of('S', name);
-        const PreparedStatement* statement = in.ok() ? statements_.find(key) : nullptr;
+        const PreparedStatement* statement =
+            in.ok() ? statements_.find_to_execute(key, SqlDialect::pgsql, options_) : nullptr;
         PreparedStatement unknown;
         if (statement == nullptr) {
             unknown.sql = statement_prepared_earlier(name, options_);
             statement = &unknown;
         }
-        SqlStatement bound{.text = pgsql_execution_text(*statement, in, limit()),
+        SqlStatement bound{.text = options_.keeps_values() ? pgsql_execution_text(*statement, in, limit())
+                                                           : ExecutionText(statement->sql, limit()).finish(),
                            .operation = statement->sql.operation,
-                           .has_secrets = statement->sql.has_secrets};
+                           .has_secrets = statement->sql.has_secrets || !options_.keeps_values()};
         bind_ns_ = time_ns;
         statements_.put(key_of('P', portal), {std::move(bound), {}, statements_.take_preparation_ns(key).value_or(0)});
     }

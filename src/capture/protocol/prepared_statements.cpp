@@ -26,6 +26,19 @@ const PreparedStatement* PreparedStatements::find(std::string_view key) {
     return &found->second->statement;
 }
 
+const PreparedStatement* PreparedStatements::find_to_execute(std::string_view key,
+                                                             SqlDialect dialect,
+                                                             const ParserOptions& options) {
+    const PreparedStatement* found = find(key);
+    if (found == nullptr || !found->sql.is_unexamined || !options.keeps_values()) return found;
+    SqlStatement& sql = entries_.front().statement.sql;
+    const SqlStatement examined = read_sql_statement(sql.text, false, dialect, options);
+    sql.secret_parameters = examined.secret_parameters;
+    sql.has_secrets = examined.has_secrets;
+    sql.is_unexamined = false;
+    return found;
+}
+
 void PreparedStatements::set_preparation_ns(std::string_view key, int64_t duration_ns) {
     const auto found = by_key_.find(key);
     if (found == by_key_.end()) return;

@@ -28,6 +28,10 @@ class PreparedStatements {
     void put(std::string_view key, PreparedStatement statement);
     /// Valid until the next `put`, `erase` or `clear`.
     [[nodiscard]] const PreparedStatement* find(std::string_view key);
+    /// `find` for an execution. A statement from before values were requested is examined for secret parameters now.
+    [[nodiscard]] const PreparedStatement* find_to_execute(std::string_view key,
+                                                           SqlDialect dialect,
+                                                           const ParserOptions& options);
     /// Keeps the longest. Has no effect after an execution, because a pipelined one already includes the wait.
     void set_preparation_ns(std::string_view key, int64_t duration_ns);
     /// Marks the statement as executed. Returns nothing if it was executed before or is unknown.

@@ -91,6 +91,7 @@ class RedisParser final : public FramedParser {
             return --words_left_ == 0 ? on_command(frame.last_ns, sink) : State::parsing;
         }
         command_ns_ = frame.first_ns;
+        if (!options_.keeps_values()) command_.omit_values();
         command_.lower_limit(pending_.text_limit(options_.body_bytes_max));
         if (frame.bytes[0] == '*') {
             words_left_ = read_resp_element(frame).children;
@@ -143,6 +144,7 @@ class RedisParser final : public FramedParser {
 
     State on_reply_element(const Frame& frame, ExchangeSink& sink) {
         if (reply_.type() == 0) reply_ns_ = frame.first_ns;
+        if (!options_.keeps_values()) reply_.omit_values();
         const RedisReply::Step step = reply_.add(read_resp_element(frame));
         if (reply_.type() == '*' && reply_.kind() == "REPLCONF" && frame.bytes == "$3\r\nACK\r\n")
             return leave_replication_link();

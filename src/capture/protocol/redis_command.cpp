@@ -112,6 +112,10 @@ void RedisCommand::add(std::string_view word, uint64_t missing_bytes) {
         name_.append(" ").append(redis_name_of(truncated ? "" : word));
         return;
     }
+    if (omits_values_ && name_ != "CLIENT REPLY" && name_ != "REPLCONF") {
+        ++argument_count_;
+        return;
+    }
     const bool secret = redact_ && (damaged_ || is_secret(word));
     has_secrets_ = has_secrets_ || secret;
     ++argument_count_;

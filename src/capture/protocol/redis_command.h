@@ -20,6 +20,8 @@ class RedisCommand {
 
     /// Keeps at most this much of the arguments. Called before the first `add`.
     void lower_limit(size_t limit) { limit_ = std::min(limit_, limit); }
+    /// Copies no arguments, except those that change how the server replies.
+    void omit_values() { omits_values_ = true; }
     /// Adds the name or the next argument. Its last `missing_bytes` were not captured.
     void add(std::string_view word, uint64_t missing_bytes);
     /// The arguments as JSON: an object for the most common commands, otherwise an array.
@@ -53,6 +55,7 @@ class RedisCommand {
     uint64_t secrets_ahead_ = 0;
     bool wants_subcommand_ = false;
     bool is_object_ = false;
+    bool omits_values_ = false;
     bool in_list_ = false;
     bool full_ = false;
     bool has_secrets_ = false;

@@ -88,6 +88,7 @@ void RedisReply::write(const RespElement& element) {
     ends_with_zero_ = element.type == ':' && element.text == "0";
     const bool is_error = element.type == '-' || element.type == '!';
     has_error_ = has_error_ || is_error;
+    full_ = full_ || (omits_values_ && !(count_ == 1 && (is_error || element.type == '+' || element.null)));
     if (full_) return;
     if (open_.empty() && !element.is_aggregate()) {
         if (failed()) json_.buffer() = "-";

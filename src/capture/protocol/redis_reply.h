@@ -35,6 +35,8 @@ class RedisReply {
 
     explicit RedisReply(const ParserOptions& options);
 
+    /// From now on, copies only a status, an error or null.
+    void omit_values() { omits_values_ = true; }
     [[nodiscard]] Step add(const RespElement& element);
     /// Closes the open aggregates of an incomplete reply, too.
     [[nodiscard]] std::string finish();
@@ -68,6 +70,7 @@ class RedisReply {
     int attributes_ = 0;
     char type_ = 0;
     bool full_ = false;
+    bool omits_values_ = false;
     bool has_error_ = false;
     bool after_secret_name_ = false;
     bool ends_with_zero_ = false;

@@ -21,6 +21,12 @@ constexpr SpanExportFormat SPAN_EXPORT_FORMATS[] = {
 
 }  // namespace
 
+bool has_span_export_path(std::string_view target) {
+    const std::string_view path = target.substr(0, target.find('?'));
+    return std::ranges::any_of(SPAN_EXPORT_FORMATS,
+                               [&](const SpanExportFormat& format) { return path.ends_with(format.path_suffix); });
+}
+
 bool is_span_export(const HttpMessage& request, const HttpMessage& response) {
     if (request.body_bytes == 0 || response.status / 100 != 2) return false;
     const std::string_view path = std::string_view(request.path).substr(0, request.path.find('?'));

@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "capture/protocol/embedded_sql.h"
 #include "capture/protocol/row_text.h"
+#include "capture/protocol/sql_literals.h"
 #include "capture/protocol/sql_result_secrets.h"
 #include "capture/protocol/sql_secret_finder.h"
 #include "capture/redactor.h"
@@ -206,6 +207,18 @@ SqlStatement read_sql_statement(std::string_view sql,
                                 bool truncated,
                                 SqlDialect dialect,
                                 const ParserOptions& options) {
+    if (!options.keeps_values()) {
+        StatementShape shape = without_literals(sql, truncated, dialect);
+        const std::string_view operation = sql_operation(sql, dialect);
+        const size_t limit = row_text_limit(options);
+        const bool is_whole = !shape.is_truncated && shape.text.size() <= limit;
+        if (!is_whole && operation == "SELECT") shape.text = shorten_select_list(shape.text, dialect, limit / 4);
+        return {.text = limit_text(shape.text, limit, shape.is_truncated),
+                .operation = operation,
+                .secret_parameters = PositionSet::all(),
+                .has_secrets = true,
+                .is_unexamined = is_whole && !shape.had_strings};
+    }
     SqlStatement out = redact_statement(sql, truncated, dialect, options);
     if (!options.redact) return out;
     size_t end =
@@ -221,7 +234,11 @@ SqlStatement read_sql_statement(std::string_view sql,
 
 SqlStatement statement_prepared_earlier(std::string_view name, const ParserOptions& options) {
     constexpr size_t name_bytes_max = 64;
-    return {.text = name.empty() ? "prepared earlier" : "prepared earlier: " + limit_value(name, name_bytes_max),
+    std::string text(PREPARED_EARLIER);
+    if (!name.empty()) text += ": " + limit_value(name, name_bytes_max);
+    // A name is valid only within its connection.
+    if (options.connection_number != 0) text += fmt::format(" (connection {})", options.connection_number);
+    return {.text = std::move(text),
             .operation = "EXECUTE",
             .secret_parameters = options.redact ? PositionSet::all() : PositionSet(),
             .has_secrets = options.redact};

@@ -23,6 +23,9 @@ struct PositionSet {
     [[nodiscard]] bool empty() const { return bits == 0; }
 };
 
+/// Begins the text of a statement whose preparation was not captured.
+inline constexpr std::string_view PREPARED_EARLIER = "prepared earlier";
+
 struct SqlStatement {
     std::string text;            // redacted and limited
     std::string_view operation;  // "SELECT"; static text
@@ -31,6 +34,8 @@ struct SqlStatement {
     /// A literal or parameter is redacted, or a secret is selected under another name. Error messages and result rows
     /// can contain it, so they are omitted.
     bool has_secrets = false;
+    /// It was read without values, so all parameters count as secret. Its text suffices to find those that are.
+    bool is_unexamined = false;
 };
 
 /// With `options.redact`, replaces the literals that are credentials and finds the parameters that are.

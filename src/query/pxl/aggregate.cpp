@@ -195,8 +195,8 @@ class QuantilesAccumulator final : public Accumulator {
         return {};
     }
     void finish(uint32_t group, Column& out) const override {
-        static constexpr std::array NAMES = {"p01", "p10", "p25", "p50", "p75", "p90", "p99"};
-        static constexpr std::array SHARES = {0.01, 0.10, 0.25, 0.50, 0.75, 0.90, 0.99};
+        static constexpr std::array NAMES = {"p01", "p10", "p25", "p50", "p75", "p90", "p95", "p99"};
+        static constexpr std::array SHARES = {0.01, 0.10, 0.25, 0.50, 0.75, 0.90, 0.95, 0.99};
         const query::QuantileSketch& sketch = sketches_[group];
         const auto values = sketch.empty() ? std::vector<double>(SHARES.size()) : sketch.quantiles(SHARES);
         JsonWriter json;

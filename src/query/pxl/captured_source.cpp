@@ -5,11 +5,12 @@ namespace {
 
 class CapturedSource : public TableSource {
   public:
-    CapturedSource(const store::TableStore& tables, const table::Schema& schema) : tables_(tables), schema_(schema) {}
+    CapturedSource(const store::TableStore& tables, const table::Schema& schema)
+        : tables_(tables), schema_(schema), relation_(table::script_relation(schema)) {}
 
     [[nodiscard]] std::string_view name() const override { return schema_.name; }
     [[nodiscard]] std::string_view description() const override { return schema_.description; }
-    [[nodiscard]] const table::Relation& relation() const override { return schema_.relation; }
+    [[nodiscard]] const table::Relation& relation() const override { return relation_; }
 
     [[nodiscard]] Result<uint64_t> scan(const ScanRequest& request,
                                         query::Context& context,
@@ -26,6 +27,9 @@ class CapturedSource : public TableSource {
 
     [[nodiscard]] std::optional<int64_t> complete_since_ns() const override {
         return tables_.statistics(schema_.id).complete_since_ns;
+    }
+    [[nodiscard]] std::optional<size_t> metadata_only_column() const override {
+        return schema_.has_payloads() ? std::optional(relation_.size()) : std::nullopt;
     }
     [[nodiscard]] bool can_pause() const override { return true; }
     [[nodiscard]] bool can_repeat() const override { return true; }
@@ -97,6 +101,7 @@ class CapturedSource : public TableSource {
 
     const store::TableStore& tables_;  // outlives this
     const table::Schema& schema_;      // static
+    const table::Relation relation_;
 };
 
 }  // namespace

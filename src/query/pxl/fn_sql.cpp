@@ -154,6 +154,7 @@ bool precedes_operand(const SqlToken& token) {
 template <SqlDialect DIALECT>
 std::string fingerprint(string_view text) {
     string_view sql = split_execution(text, DIALECT).sql;
+    if (sql.starts_with("prepared earlier")) return std::string(sql);  // its numbers identify the statement
     std::string out;
     size_t value_count = 0;
     GeneratedNames names;

@@ -63,6 +63,8 @@ class TableSource {
     }
     /// The time before which rows have been evicted or were never captured, if there is one.
     [[nodiscard]] virtual std::optional<int64_t> complete_since_ns() const { return std::nullopt; }
+    /// The index of a hidden BOOLEAN column that marks the rows whose payload columns hold no values.
+    [[nodiscard]] virtual std::optional<size_t> metadata_only_column() const { return std::nullopt; }
     /// An error once the table can get no more rows. A stream ends with it after the last row.
     [[nodiscard]] virtual Status check_open() const { return {}; }
     /// If the consumer stops a scan, its cursor continues after the last consumed batch.

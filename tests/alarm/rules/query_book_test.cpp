@@ -139,6 +139,23 @@ struct ServiceWorld : World {
 
 }  // namespace
 
+TEST_CASE("unknown outcomes neither fire nor resolve an error rate alarm") {
+    ServiceWorld world("error_rate");
+    const auto serve_unknown = [&](int minutes, double successes) {
+        std::string out;
+        for (int minute = 0; minute < minutes; ++minute) {
+            world.totals["unknown"] += 600;
+            out += world.serve(1, successes);
+        }
+        return out;
+    };
+    CHECK(serve_unknown(10, 60).empty());
+    CHECK(world.serve(10, 600, 600) == "F");
+    CHECK(serve_unknown(15, 0).empty());
+    CHECK(serve_unknown(15, 60).empty());
+    CHECK(world.serve(20, 600) == "R");
+}
+
 TEST_CASE("a service's jump in errors resolves only when it is back at its earlier level") {
     ServiceWorld w("service_errors");
     CHECK(w.serve(10, 100, 4).empty());

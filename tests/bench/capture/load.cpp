@@ -25,6 +25,7 @@ constexpr size_t PACED_CONNECTIONS = 64;
 constexpr size_t FLOOD_CONNECTIONS = 5000;
 constexpr size_t FLOOD_BODY_BYTES = 16 << 10;  // fits in a socket buffer, so no write waits for its reader
 constexpr size_t RANDOM_TEXT_BYTES = 8 << 20;
+constexpr size_t ITEMS_BYTES = 1900;  // for a response of 2 KB; a request has twelve headers
 constexpr size_t TICKS_PER_S = 1000;
 
 long checked(long result, const char* call) {
@@ -35,7 +36,7 @@ long checked(long result, const char* call) {
 
 class Messages {
   public:
-    explicit Messages(bool flood) : flood_(flood), text_(flood ? RANDOM_TEXT_BYTES : 0, ' ') {
+    explicit Messages(bool flood) : flood_(flood), text_(flood ? RANDOM_TEXT_BYTES : RANDOM_TEXT_BYTES / 64, ' ') {
         for (char& letter : text_)
             letter = static_cast<char>('a' + random_() % 26);
     }
@@ -48,6 +49,11 @@ class Messages {
                              " HTTP/1.1\r\nHost: shop.example.com\r\n"
                              "User-Agent: Mozilla/5.0 (X11; Linux x86_64; rv:128.0) Gecko/20100101 Firefox/128.0\r\n"
                              "Accept: application/json\r\nAccept-Encoding: gzip, deflate, br\r\n"
+                             "Accept-Language: en-US,en;q=0.5\r\nOrigin: https://shop.example.com\r\n"
+                             "Referer: https://shop.example.com/checkout?step=2\r\n"
+                             "Cookie: theme=dark; session=" +
+                             text(32) +
+                             "\r\n"
                              "Authorization: Bearer c2hvcC1iZW5jaG1hcmstdG9rZW4\r\nX-Request-Id: req-" +
                              number(1'000'000'000),
                          R"({"item":)" + number(10'000) + R"(,"quantity":)" + number(9) + R"(,"currency":"EUR"})");
@@ -58,12 +64,21 @@ class Messages {
         return with_body(
             "HTTP/1.1 " + status + "\r\nServer: shop\r\nDate: Mon, 05 Jan 2026 10:00:00 GMT\r\nCache-Control: no-store",
             R"({"id":)" + number(1'000'000) + R"(,"status":"confirmed","total":)" + number(500) +
-                R"(.99,"customer":{"name":"Ann Example","city":"Berlin"},"tags":["express","gift"]})");
+                R"(.99,"customer":{"name":"Ann Example","city":"Berlin"},"items":[)" + items() + "]}");
     }
 
   private:
     std::string number(unsigned limit) { return std::to_string(random_() % limit); }
     std::string text(size_t bytes) { return text_.substr(random_() % (text_.size() - bytes), bytes); }
+
+    std::string items() {
+        std::string out;
+        while (out.size() < ITEMS_BYTES)
+            out += R"({"sku":)" + number(1'000'000) + R"(,"title":")" + text(8) + " " + text(6) + R"(","price":)" +
+                   number(500) + R"(.99,"quantity":)" + number(9) + R"(,"in_stock":true,"category":"garden"},)";
+        out.pop_back();
+        return out;
+    }
 
     std::string with_body(const std::string& head, const std::string& json) {
         const std::string body = flood_ ? R"({"text":")" + text(FLOOD_BODY_BYTES) + "\"}" : json;

@@ -2,7 +2,6 @@
 import argparse
 import collections
 import glob
-import itertools
 import os
 import re
 import resource
@@ -27,7 +26,7 @@ FLOOD_RATE = 1_000_000  # more than the machine can send
 FULL = 0.9  # of capture.table_bytes_max; eviction keeps the tables below the limit
 MIB = 1 << 20
 Load = collections.namedtuple("Load", "requests cpu_s")
-markers = itertools.count()
+detail = "values"  # of the servers; `main` sets it
 
 
 def load(mode, rate, seconds):
@@ -36,7 +35,7 @@ def load(mode, rate, seconds):
 
 
 def default_server():
-    return CaptureServer("capture.stats_interval=2s")
+    return CaptureServer("capture.stats_interval=2s", f"capture.detail={detail}")
 
 
 def cpu_seconds(server):
@@ -50,13 +49,11 @@ def peak_rss_mib(server):
 
 def drained_status(server):
     """The status once the ring buffer is empty, which is when a later request has its row."""
-    marker = f"/-/ready?marker={next(markers)}"
     script = (
-        f"import px\ndf = px.DataFrame('http_events', start_time='-20s')\npx.display(df[df.req_path == '{marker}'])"
+        f"import px\ndf = px.DataFrame('http_events', start_time={time.time_ns()})\n"
+        f"px.display(df[df.remote_port == {server.port}][['time_']].head(1))"
     )
-    until(
-        "the events are processed", lambda: server.request("GET", marker) and server.pxl(script=script)["output"], 120
-    )
+    until("the events are processed", lambda: server.pxl(script=script)["output"], 120)
     time.sleep(0.7)  # the number of drops is published every 500 ms
     return server.capture_status()
 
@@ -107,6 +104,16 @@ def measure_cost(scale, rounds):
         print(
             f"CPU, {mode.replace('-', ' ')} in scope, {PACED_RATE:,} requests/s: {total:.1%} of a core"
             f" (Belfry {summary(belfry[mode])}; probes {summary(probes[mode])}; budget 8%)"
+        )
+
+
+def measure_capacity(seconds):
+    with default_server() as server:
+        requests = load("one-side", PACED_RATE, seconds).requests
+        status = drained_status(server)
+        row_bytes = status["table_bytes"] / requests
+        print(
+            f"Tables: {row_bytes:.0f} bytes per request, so {status['table_bytes_max'] / row_bytes:,.0f} requests fit"
         )
 
 
@@ -168,13 +175,20 @@ def measure_scripts(server, seconds_max, rounds_max=10):
 
 @in_namespace
 def main():
+    global detail
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--scale", type=float, default=1, help="multiplies the duration of each phase")
     parser.add_argument("--rounds", type=int, default=3, help="of the CPU measurement, whose median is reported")
+    parser.add_argument("--detail", choices=("metadata", "values"), default="metadata", help="capture.detail")
+    parser.add_argument("--no-flood", action="store_true", help="measure only CPU and table capacity")
     options = parser.parse_args()
+    detail = options.detail
     sys.stdout.reconfigure(line_buffering=True)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     measure_cost(options.scale, options.rounds)
+    measure_capacity(10 * options.scale)
+    if options.no_flood:
+        return
     with default_server() as server:
         measure_flood(server, 15 * options.scale)
         # Small rows replace the flood's large ones, so the scripts have more rows to read.

@@ -73,7 +73,8 @@ TEST_CASE("captured HTTP/1: a row has all columns") {
                                   {"resp_body_size", "2"},
                                   {"latency", "3000"},
                                   {"remote_upid", "0"},
-                                  {"remote_traced", "0"}};
+                                  {"remote_traced", "0"},
+                                  {"metadata_only", "0"}};
     CHECK(rig.take() == std::vector{expected});
     CHECK(rig.requests == std::vector<std::string>{"POST shop /orders true"});
 }

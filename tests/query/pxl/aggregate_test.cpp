@@ -50,7 +50,7 @@ TEST_CASE("PxL aggregates compute their values") {
     CHECK(aggregate_of("min", Type::int64, {}) == "0");
     CHECK(aggregate_of("mean", Type::int64, {}) == "nan");
     CHECK(aggregate_of("quantiles", Type::float64, {1.0, nan, 2.0, 3.0, 4.0}) ==
-          R"({"p01":1,"p10":1,"p25":1,"p50":2,"p75":3,"p90":4,"p99":4})");
+          R"({"p01":1,"p10":1,"p25":1,"p50":2,"p75":3,"p90":4,"p95":4,"p99":4})");
     CHECK(JsonView::parse(aggregate_of("quantiles", Type::int64, {}))->double_or("p50", -1) == 0);
 }
 

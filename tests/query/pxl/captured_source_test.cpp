@@ -118,7 +118,7 @@ struct RequestsWithBodies {
             const std::string body = fmt::format("{:x}{:>200}", random(), row);
             const int64_t status = row < 50 && row % 7 == 0 ? 500 : 200;
             const auto latency = static_cast<int64_t>(random() % 20) + (row < 50 ? 20 : 0);
-            tables.append(table::TableId::http_events, std::array<table::Cell, 24>{row,
+            tables.append(table::TableId::http_events, std::array<table::Cell, 25>{row,
                                                                                    table::Uint128{},
                                                                                    "",
                                                                                    0,
@@ -141,6 +141,7 @@ struct RequestsWithBodies {
                                                                                    2,
                                                                                    latency,
                                                                                    table::Uint128{},
+                                                                                   0,
                                                                                    0});
             if (row % 50 == 49) tables.seal_all();
         }

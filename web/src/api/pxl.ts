@@ -3,7 +3,14 @@ import { quoteLargeIntegers } from '../lib/large_integers.ts';
 import type { Schema } from '../lib/pxl/language.ts';
 import type { Arguments, Source } from '../lib/pxl/vis.ts';
 import { ask, get, qs } from './http.ts';
-import type { Responses, ScriptEntry, Script, ScriptResult, CaptureStatus } from './types.ts';
+import type {
+  Recording,
+  Responses,
+  ScriptEntry,
+  Script,
+  ScriptResult,
+  CaptureStatus,
+} from './types.ts';
 
 export type { ScriptEntry, Script, ScriptResult, CaptureStatus };
 
@@ -47,6 +54,17 @@ export const capturesRequests = (s: CaptureStatus): boolean =>
 
 export const getCaptureStatus = (signal?: AbortSignal): Promise<CaptureStatus> =>
   get('/api/v1/capture/status', signal);
+export const changeRecording = async (
+  service: string,
+  method: 'GET' | 'PUT' | 'DELETE',
+  signal?: AbortSignal,
+): Promise<Recording> =>
+  (
+    await ask<Recording>(`/api/v1/capture/recordings/${encodeURIComponent(service)}`, {
+      method,
+      signal,
+    })
+  ).body;
 /** The path of a CPU profile in pprof format. */
 export const profilePath = (start: string, end: string, filter: Arguments): string =>
   `/api/v1/capture/profile${qs({ start, end, ...filter })}`;

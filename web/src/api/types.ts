@@ -501,6 +501,8 @@ export type CallStats = {
   per_s: number;
   /** null without calls. */
   failed_ratio: number | null;
+  /** The share of calls whose outcome capture has missed, which `failed_ratio` excludes. */
+  unknown_ratio?: number;
   p50_ms: number | null;
   p95_ms: number | null;
   p99_ms: number | null;
@@ -522,6 +524,7 @@ export type CaptureStatus = {
   table_bytes?: number;
   table_bytes_max?: number;
   scope?: string[];
+  detail?: "metadata" | "values";
 };
 
 export type Cardinality = {
@@ -1401,6 +1404,15 @@ export type ReceiverTest = {
   detail: string;
 };
 
+export type Recording = {
+  /** The number of nodes in metadata mode that allow recordings. */
+  nodes: number;
+  /** 0 if no node is recording. */
+  remaining_ms: number;
+  /** The nodes that refused or did not respond. */
+  warnings: string[];
+};
+
 /** `kind`, `name`, an optional `tenant`, and the fields that `resources/schema` describes. */
 export type Resource = { [key: string]: unknown };
 
@@ -1453,6 +1465,7 @@ export type Responses = {
   "DELETE alarms/:id/mute": Alarm;
   "DELETE demo": Demo;
   "DELETE resources/:kind/*name": ApplyResult;
+  "DELETE /api/v1/capture/recordings/:service": Recording;
   "GET agents": AgentRegistry;
   "GET alarm-definitions": {
     definitions: AlarmDefinition[];
@@ -1708,6 +1721,7 @@ export type Responses = {
     roles: string[];
     effective_roles: string[];
   };
+  "GET /api/v1/capture/recordings/:service": Recording;
   "GET /api/v1/capture/status": CaptureStatus;
   "GET /api/v1/pxl/destinations": {
     destinations: ExportDestination[];
@@ -1805,6 +1819,7 @@ export type Responses = {
   "PUT storage": StorageReport;
   "PUT transforms": { [key: string]: unknown };
   "PUT users/:name": User;
+  "PUT /api/v1/capture/recordings/:service": Recording;
   "PUT /api/v1/pxl/schedules/:id": Schedule;
   "PUT /api/v1/pxl/script": Script;
 };
@@ -2125,6 +2140,7 @@ export type Service = CallStats & ServiceScope & {
   name: string;
 };
 
+/** An edge without calls stands for captured connections that are encrypted or of an unsupported protocol. */
 export type ServiceEdge = CallStats & {
   client: string;
   server: string;

@@ -15,5 +15,10 @@ export const Failed = ({ c }: { c: Calls }) => (
     data-head="Error rate"
   >
     {failed(c)}
+    {!!c.unknown_ratio && (
+      <span class="faint" title="Capture missed these outcomes, so the error rate excludes them">
+        {` (${fmt(c.unknown_ratio, 'ratio')} unknown)`}
+      </span>
+    )}
   </td>
 );

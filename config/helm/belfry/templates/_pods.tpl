@@ -204,6 +204,9 @@ projected:
         {{- end }}
         {{- if $capture.enabled }}
         - --set=capture.enabled=true
+        {{- with $capture.detail }}
+        - --set=capture.detail={{ . }}
+        {{- end }}
         {{- with $capture.tlsProcesses }}
         - {{ printf "--set=capture.tls_processes=%s" (toJson .) | quote }}
         {{- end }}

@@ -14,7 +14,7 @@ import { Machine } from './machine.tsx';
 import { servesRequests } from './queries.ts';
 import { RequestCharts } from './requests.tsx';
 import { UsageCharts } from './resources.tsx';
-import { isKubernetesObject, type TabProps } from './tab.ts';
+import { BlindSpots, isKubernetesObject, type TabProps } from './tab.ts';
 
 const RELATIONS = [
     ['called_by', 'Called by'],
@@ -31,6 +31,7 @@ const alarmSubject = (e: EntityDetail): Entity =>
 export const Overview = ({ entity }: TabProps) => (
   <>
     {servesRequests(entity) ? <RequestCharts entity={entity} /> : <UsageCharts entity={entity} />}
+    {servesRequests(entity) && <BlindSpots entity={entity} />}
     {entity.type === 'host' && <Machine entity={entity} />}
     {isKubernetesObject(entity) && (
       <>

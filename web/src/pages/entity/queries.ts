@@ -86,6 +86,13 @@ export function serviceQueries(
   };
 }
 
+export const statusClassQuery = (
+  e: { selectors: { service_metrics: string } },
+  operation: string,
+  windowS: number,
+): string =>
+  `sum by (status_class) (rate(belfry_service_http_responses_total{${e.selectors.service_metrics.slice(1, -1)}${operation && `, operation=${quote(operation)}`}}[${windowS}s]))`;
+
 /** A dependency sends no spans, so its callers measure it. Without an environment, all callers count. */
 export function dependencyQueries(
   e: EntityRef & { aliases: string[] },

@@ -16,9 +16,10 @@ import {
   servesRequests,
   serviceQueries,
   spanMatchers,
+  statusClassQuery,
   windowSeconds,
 } from './queries.ts';
-import { Captured, spanQuery, type TabProps } from './tab.ts';
+import { Captured, RecordValues, spanQuery, type TabProps } from './tab.ts';
 import { TrendChart } from './trend_chart.tsx';
 
 const REFRESH_MS = 10_000;
@@ -122,6 +123,25 @@ export function Requests({ entity }: TabProps) {
             <Examples selector={spanMatchers(entity, operation, inboundOnly)} due={due} />
           )}
         </div>
+      )}
+      {entity.type === 'service' && captureOnly && (
+        <TrendChart
+          title="HTTP responses by status class"
+          unit="per_s"
+          queries={[
+            statusClassQuery(
+              entity,
+              operation,
+              windowSeconds(range.value.toMs - range.value.fromMs),
+            ),
+          ]}
+          alarmQuery={statusClassQuery(entity, operation, ALARM_WINDOW_S)}
+          name="status_class"
+          colours={[1, 2, 5, 4]}
+        />
+      )}
+      {servesRequests(entity) && entity.signals.includes('capture') && (
+        <RecordValues entity={entity} />
       )}
       <Captured entity={entity} view="requests" />
       {!captureOnly && <Heat q={spanQuery(entity, spans)} />}

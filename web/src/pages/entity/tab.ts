@@ -28,3 +28,5 @@ export const spanQuery = (e: EntityDetail, conditions = ''): string =>
   );
 
 export const Captured = later(() => import('./captured.tsx'));
+export const BlindSpots = later(() => import('./blind_spots.tsx'));
+export const RecordValues = later(() => import('./record_values.tsx'));

@@ -25,7 +25,12 @@ const nodeOf = (n: Node, ambiguous: boolean): GraphNode => ({
   kind: n.kind,
   weight: n.per_s,
   failed: n.failed_ratio,
-  below: n.kind === 'user' ? '' : [ambiguous && scopeText(n), rate(n)].filter(Boolean).join(' · '),
+  below:
+    n.kind === 'user'
+      ? ''
+      : [ambiguous && scopeText(n), n.calls || n.kind === 'service' ? rate(n) : 'no request data']
+          .filter(Boolean)
+          .join(' · '),
   says:
     n.kind === 'user'
       ? 'Users'
@@ -38,11 +43,14 @@ const edgeOf = (e: Edge): GraphEdge => ({
   weight: e.calls,
   width: Math.min(8, 1 + Math.sqrt(e.per_s) / 8),
   failed: e.failed_ratio,
-  label:
-    (e.failed_ratio ?? 0) >= TELLING_RATIO
+  label: !e.calls
+    ? 'no request data'
+    : (e.failed_ratio ?? 0) >= TELLING_RATIO
       ? `${failed(e)} errors`
       : `${rate(e)} · ${lasting(e.p95_ms)}`,
-  says: `${e.client} calls ${e.server}: ${rate(e)}, ${failed(e)} errors, p95 ${lasting(e.p95_ms)}`,
+  says: !e.calls
+    ? `${e.client} connects to ${e.server}: no request data`
+    : `${e.client} calls ${e.server}: ${rate(e)}, ${failed(e)} errors, p95 ${lasting(e.p95_ms)}`,
 });
 
 export function GraphView({ g, found, chosen }: { g: Graph; found: string; chosen: string }) {

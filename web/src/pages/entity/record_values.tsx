@@ -1,0 +1,53 @@
+// Starts and stops the recording of a service's headers, bodies and SQL values in metadata mode.
+import { useState } from 'preact/hooks';
+import { changeRecording } from '../../api/pxl.ts';
+import { can, deniedHint } from '../../api/session.ts';
+import { plural } from '../../lib/units.ts';
+import { usePoll } from '../../state/live.ts';
+import type { TabProps } from './tab.ts';
+
+const REFRESH_MS = 15_000;
+
+export default function RecordValues(props: TabProps) {
+  return can('pxl.read') ? <Control {...props} /> : null;
+}
+
+function Control({ entity }: TabProps) {
+  const [changes, setChanges] = useState(0),
+    [error, setError] = useState(''),
+    state = usePoll((s) => changeRecording(entity.name, 'GET', s), REFRESH_MS, true, [changes])
+      .value.data;
+  if (!state?.nodes) return null;
+  const recording = state.remaining_ms > 0,
+    allowed = can('pxl.record'),
+    toggle = (): void =>
+      void changeRecording(entity.name, recording ? 'DELETE' : 'PUT')
+        .then(
+          () => setError(''),
+          (e: unknown) => setError(e instanceof Error ? e.message : String(e)),
+        )
+        .finally(() => setChanges(changes + 1));
+  return (
+    <section class="tags" aria-label="Value recording">
+      <button
+        type="button"
+        class="ctl sm"
+        disabled={!allowed}
+        title={allowed ? undefined : deniedHint('record values')}
+        onClick={toggle}
+      >
+        {recording ? 'Stop recording' : 'Record values for 15 minutes'}
+      </button>
+      <span class="small faint" role="status">
+        {recording
+          ? `Storing headers, bodies and SQL values for ${plural(Math.ceil(state.remaining_ms / 60_000), 'more minute')}.`
+          : 'Capture stores only metadata. A recording adds headers, bodies and SQL values, and is audited.'}
+      </span>
+      {[error, ...state.warnings].filter(Boolean).map((text) => (
+        <span key={text} class="small c-alarm">
+          {text}
+        </span>
+      ))}
+    </section>
+  );
+}
