@@ -23,6 +23,12 @@ class SymbolIndex {
     /// The name offset of the symbol that contains the address.
     [[nodiscard]] std::optional<uint32_t> find(uint64_t address) const;
 
+    template <typename Visit>
+    void for_each(Visit visit) const {
+        for (const Entry& entry : entries_)
+            visit(Symbol{entry.start, entry.size, entry.name_offset});
+    }
+
     /// Whether symbols were dropped because of SYMBOLS_MAX.
     [[nodiscard]] bool truncated() const { return truncated_; }
     [[nodiscard]] size_t memory_bytes() const { return entries_.capacity() * sizeof(Entry); }
