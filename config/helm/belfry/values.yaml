@@ -125,7 +125,7 @@ capture:
   enabled: false
   # "metadata" stores no headers, bodies or SQL values, and is recommended. Unset, they are stored.
   detail: ""
-  # Processes whose OpenSSL plaintext is captured. This adds CAP_SYS_ADMIN.
+  # Processes whose TLS plaintext is captured. This adds CAP_SYS_ADMIN and CAP_LEASE.
   tlsProcesses: []
 
 operator:

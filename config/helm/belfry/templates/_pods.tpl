@@ -220,7 +220,7 @@ projected:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-          add: [BPF, PERFMON, SYS_PTRACE, DAC_READ_SEARCH, SYSLOG{{ if $capture.tlsProcesses }}, SYS_ADMIN{{ end }}]
+          add: [BPF, PERFMON, SYS_PTRACE, DAC_READ_SEARCH, SYSLOG{{ if $capture.tlsProcesses }}, SYS_ADMIN, LEASE{{ end }}]
         {{- else }}
         {{- include "belfry.unprivilegedContainer" . | nindent 8 }}
         {{- end }}
