@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "capture/probe/procfs.h"
 #include "capture/process/container_name.h"
+#include "capture/process/package_name.h"
 #include "capture/process/program_name.h"
 #include "capture/process/secret_arguments.h"
 #include "ingest/host/decode.h"
@@ -121,9 +122,12 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
         owner = {.slice = "kernel"};
         program = program.substr(0, program.find('/'));  // "kworker/0:1"
     }
+    const bool is_named_by_program = owner.unit.empty() && owner.container_id.empty();
+    const std::string workload =
+        is_named_by_program ? application_name(paths_, pid, words, program) : std::string(program);
     ProcessIdentity out{.name = printable_process_text(name, WORKLOAD_NAME_BYTES_MAX),
                         .command_line = printable_process_text(command_line, COMMAND_LINE_BYTES_MAX),
-                        .workload = workload_of(upid, owner, program, declared_service(variables, words))};
+                        .workload = workload_of(upid, owner, workload, declared_service(variables, words))};
     const uint32_t application = application_pid(pid, arguments, paths_.proc);
     if (application == pid) return out;
     if (auto parent = read(table::make_upid(0, application, start_ticks_of(application, paths_.proc)), cgroup_id))

@@ -181,6 +181,40 @@ TEST_CASE("interpreters outside a unit are grouped by their script") {
     }
 }
 
+TEST_CASE("applications with a generic entry point are named after their package, and JAR files lose their version") {
+    ProcTree host;
+    host.write("proc/10/root/srv/cart/package.json", R"({"name": "@shop/cart"})");
+    host.write("proc/10/root/srv/cart/dist/package.json", R"({"type": "module"})");
+    host.write("proc/10/root/srv/odd/package.json", R"({"name": "two words"})");
+    host.write("proc/10/root/srv/cache/package.json", R"({"name": "redis"})");
+    host.write("proc/10/cwd/package.json", R"({"name": "billing"})");
+    host.write("proc/10/cwd/pyproject.toml", "[tool.x]\nname = 'x'\n[project]\nnames = 'y'\nname = \"stock\" # a\n");
+    const std::vector<std::pair<std::string, std::string>> cases = {
+        {"node|/srv/cart/dist/index.js", "host/cart"},
+        {"node|server.js", "host/billing"},
+        {"node|worker.js", "host/worker.js"},
+        {"node|/srv/odd/index.js", "host/index.js"},
+        {"node|/srv/cache/index.js", "host/index.js"},
+        {"node|/missing/index.js", "host/index.js"},
+        {"python3|/usr/bin/gunicorn|app:app", "host/stock"},
+        {"python3|manage.py|runserver", "host/stock"},
+        {"java|-jar|stock-1.4.2.jar", "host/stock.jar"},
+        {"java|-jar|shop-2-api-10.0-SNAPSHOT.jar", "host/shop-2-api.jar"},
+        {"java|-jar|shard-2.jar", "host/shard-2.jar"},
+    };
+    ProcessRegistry registry(host.clock, host.tables, host.options());
+    const auto service_of = [&](const std::string& arguments, const std::string& cgroup) {
+        const table::Uint128 upid = host.add({.pid = 10, .name = "comm", .arguments = arguments, .cgroup = cgroup});
+        registry.on_event(seen_event(host, upid, "comm"));
+        return workload_in(registry, upid).service_name;
+    };
+    for (const auto& [arguments, service] : cases)
+        CHECK(service_of(arguments, "/") == service);
+    CHECK(service_of("node|server.js", "/system.slice/web.service") == "system/web");
+    host.write("proc/10/environ", "OTEL_SERVICE_NAME=pay");
+    CHECK(service_of("node|server.js", "/") == "host/pay");
+}
+
 TEST_CASE("command lines are redacted, printable and bounded, and a secret does not become a name") {
     ProcTree host;
     ProcessRegistryOptions options = host.options();
