@@ -1,6 +1,7 @@
 #include "capture/protocol/amqp.h"
 #include "capture/protocol/cql.h"
 #include "capture/protocol/dns.h"
+#include "capture/protocol/fastcgi.h"
 #include "capture/protocol/http1.h"
 #include "capture/protocol/http2.h"
 #include "capture/protocol/kafka.h"
@@ -20,6 +21,7 @@ std::span<const ProtocolSpec> protocols() {
         {Protocol::http, "http", match_http1, make_http1_parser},
         {Protocol::tls, "tls", match_tls, make_tls_parser},
         {Protocol::http2, "http2", match_http2, make_http2_parser},
+        {Protocol::http, "fastcgi", match_fastcgi, make_fastcgi_parser},
         {Protocol::pgsql, "pgsql", match_pgsql, make_pgsql_parser},
         {Protocol::mysql, "mysql", match_mysql, make_mysql_parser},
         {Protocol::redis, "redis", match_redis, make_redis_parser},
