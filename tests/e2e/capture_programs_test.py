@@ -5,6 +5,8 @@ import ctypes
 import http.client
 import json
 import os
+import pathlib
+import re
 import select
 import shutil
 import socket
@@ -15,7 +17,7 @@ import time
 
 import proxy_test
 from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
-from capture_rig import in_namespace, interactive, on_port, output_of, program
+from capture_rig import in_namespace, interactive, loaded_libssl, on_port, output_of, program, with_private_openssl
 from harness import Server, check, skip, until
 
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "capture")
@@ -34,6 +36,11 @@ http {{
         location /file {{ sendfile on; }}
         location /copy {{ sendfile off; }}
         location /local {{ return 200 $request_uri; }}
+        location /php {{
+            fastcgi_pass 127.0.0.1:9000; fastcgi_param SCRIPT_FILENAME {directory}/index.php;
+            fastcgi_param REQUEST_METHOD $request_method; fastcgi_param REQUEST_URI $request_uri;
+            fastcgi_param QUERY_STRING $query_string; fastcgi_param CONTENT_LENGTH $content_length;
+        }}
         location / {{ proxy_pass http://echo; proxy_http_version 1.1; proxy_set_header Connection ""; }}
     }}
 }}
@@ -81,14 +88,24 @@ def nginx(workers=2):
         }.items():
             with open(os.path.join(directory, name), "w") as file:
                 file.write(text)
-        with program(80, found[0], "-p", directory, "-c", "conf", env=found[1]):
+        libraries = filter(None, (os.environ.get("PRIVATE_OPENSSL"), found[1].get("LD_LIBRARY_PATH")))
+        env = {**found[1], "LD_LIBRARY_PATH": ":".join(libraries)}
+        with program(80, shutil.copy(found[0], directory), "-p", directory, "-c", "conf", env=env):
             yield directory
 
 
 def wait_for_uprobes(server, request):
     """Repeats `request` for the path /warmup until its plaintext is captured."""
     until("uprobes are attached", lambda: request() and server.rows("http_events", "df.req_path == '/warmup'"))
-    time.sleep(1)  # the other processes that the same scan found
+    time.sleep(1)  # the other files that the same scan found
+
+
+def tls_problem(server):
+    return next(probe["reason"] for probe in server.capture_status()["probes"] if probe["name"] == "tls")
+
+
+def link_count(server):
+    return output_of("ls", "-l", f"/proc/{server.process.pid}/fd").count("bpf_link")
 
 
 @in_namespace
@@ -251,6 +268,7 @@ def test_kcat_against_the_kafka_port_of_another_belfry():
             check(row["client_id"] == "rdkafka" and "orders" in row["req_body"], row)
 
 
+@with_private_openssl()
 @in_namespace
 def test_openssl_plaintext_of_the_selected_processes_only():
     with nginx(), python_server(), CaptureServer("capture.tls_processes=nginx") as server:
@@ -265,6 +283,7 @@ def test_openssl_plaintext_of_the_selected_processes_only():
         )
 
 
+@with_private_openssl("node")
 @in_namespace
 def test_openssl_plaintext_on_both_sides():
     def get(*paths):
@@ -281,23 +300,24 @@ def test_openssl_plaintext_on_both_sides():
             check(all(row["encrypted"] for row in side), side)
 
 
+@with_private_openssl()
 @in_namespace
 def test_openssl_plaintext_of_a_process_that_loads_a_second_copy():
     def get(path):
         connection = http.client.HTTPSConnection("127.0.0.1", 8080, context=ssl._create_unverified_context())
         return connection.request("GET", path) or connection.getresponse().read()
 
-    with open("/proc/self/comm") as own_name, open("/proc/self/maps") as maps:
+    with open("/proc/self/comm") as own_name:
         selected = f"capture.tls_processes={own_name.read().strip()}"
-        library = next(line.split()[-1] for line in maps if "/libssl" in line)
     with certificate_directory() as directory, node_server("https", directory):
-        ctypes.CDLL(shutil.copy(library, f"{directory}/libssl-copy.so"))
+        ctypes.CDLL(shutil.copy(loaded_libssl(), f"{directory}/libssl-copy.so"))
         with CaptureServer(selected) as server:
             wait_for_uprobes(server, lambda: get("/warmup"))
             get("/ok")
             server.exactly(1, "http_events", "df.req_path == '/ok'")
 
 
+@with_private_openssl("node")
 @in_namespace
 def test_concurrent_handshakes_of_a_client_with_memory_bios():
     with nginx() as directory, node_server("https", directory), CaptureServer("capture.tls_processes=node") as server:
@@ -311,6 +331,7 @@ def test_concurrent_handshakes_of_a_client_with_memory_bios():
         check_same([(row["remote_port"], row["resp_body"]) for row in rows], expected)
 
 
+@with_private_openssl()
 @in_namespace
 def test_a_client_that_completes_all_handshakes_before_its_first_request():
     """As httpx does on asyncio: the order of transfers says nothing about the socket of an SSL call."""
@@ -347,14 +368,70 @@ def test_a_client_that_completes_all_handshakes_before_its_first_request():
         check_same([(row["remote_port"], row["req_path"]) for row in rows], expected)
 
 
+@with_private_openssl()
 @in_namespace
-def test_clean_shutdown_with_many_tls_processes():
-    if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 10):
-        skip("this kernel detaches uprobes one at a time")
-    with nginx(workers=60), CaptureServer("capture.tls_processes=nginx") as server:
-        descriptors = f"/proc/{server.process.pid}/fd"
-        until("uprobes are attached", lambda: output_of("ls", "-l", descriptors).count("bpf_link") >= 61 * 9, 60)
+def test_a_large_pool_shares_its_uprobes():
+    with nginx(workers=80), CaptureServer("capture.tls_processes=nginx") as server:
+        wait_for_uprobes(server, lambda: curl("https://127.0.0.1/warmup"))
+        curl("-H", "Connection: close", "--http1.1", *(f"https://127.0.0.1/local{n}" for n in range(40)))
+        server.exactly(40, "http_events", "px.contains(df.req_path, '/local')")
+        check(tls_problem(server) == "" and link_count(server) < 40, (tls_problem(server), link_count(server)))
         check(server.stop(120) == 0, "the server exits with status 0")
+
+
+@with_private_openssl("curl")
+@in_namespace
+def test_short_lived_clients_and_a_library_that_is_overwritten_in_place():
+    with nginx() as directory, CaptureServer("capture.tls_processes=curl") as server:
+        links_without_uprobes = link_count(server)
+        library = shutil.copy(loaded_libssl(), directory)
+
+        def get(path):
+            words = ["curl", "-sk", "--noproxy", "*", f"https://127.0.0.1{path}"]
+            return output_of(*words, env={**os.environ, "LD_LIBRARY_PATH": directory})
+
+        wait_for_uprobes(server, lambda: get("/warmup"))
+        check([get(f"/local{n}") for n in range(10)] == [f"/local{n}" for n in range(10)], "curl failed")
+        server.exactly(10, "http_events", "px.contains(df.req_path, '/local')")
+        # The uprobes would corrupt new code at their offsets.
+        with open(library, "r+b"):
+            check(link_count(server) == links_without_uprobes, "a file with uprobes can be written")
+
+
+def check_uprobes_per_process(library, reason):
+    """A script is selected by its name, although another one runs the same interpreter and library."""
+    script = "import http.client, ssl, sys\nfor path in sys.stdin:\n"
+    script += " c = http.client.HTTPSConnection('127.0.0.1', context=ssl._create_unverified_context())\n"
+    script += " c.request('GET', path.strip()); print(c.getresponse().status, flush=True)"
+    directory = os.path.dirname(library)
+    with CaptureServer("capture.tls_processes=selected.py") as server, contextlib.ExitStack() as stack:
+        clients = []
+        for name in ("selected.py", "other.py"):
+            pathlib.Path(directory, name).write_text(script)
+            words = [sys.executable, f"{directory}/{name}"]
+            clients.append(stack.enter_context(interactive(*words, env={"LD_LIBRARY_PATH": directory})))
+        wait_for_uprobes(server, lambda: clients[0]("/warmup"))
+        check([get(f"/local{n}") for n, get in enumerate(clients)] == ["200", "200"], "a request failed")
+        (row,) = server.exactly(1, "http_events", "px.contains(df.req_path, '/local')")
+        check(row["req_path"] == "/local0" and reason in tls_problem(server), (row, tls_problem(server)))
+
+
+@with_private_openssl()
+@in_namespace
+def test_uprobes_are_attached_per_process_without_a_lease():
+    with nginx() as directory, open(shutil.copy(loaded_libssl(), directory), "r+b") as library:
+        check_uprobes_per_process(library.name, "take a lease")
+
+
+@with_private_openssl()
+@in_namespace
+def test_uretprobes_are_attached_per_process_if_the_return_instructions_are_unknown():
+    with nginx() as directory:
+        library = pathlib.Path(shutil.copy(loaded_libssl(), directory))
+        symbol = re.search(r"(\w+) (\w+) T SSL_read_ex\b", output_of("nm", "-DS", library))
+        address, size = (int(field, 16).to_bytes(8, "little") for field in symbol.groups())
+        library.write_bytes(library.read_bytes().replace(address + size, address + bytes(8)))
+        check_uprobes_per_process(library, "return instructions")
 
 
 @in_namespace

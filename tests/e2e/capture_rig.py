@@ -6,8 +6,12 @@ import functools
 import json
 import os
 import re
+import shutil
 import socket
+import ssl
 import subprocess
+import sys
+import tempfile
 import time
 
 from harness import Failure, Server, check, skip, until
@@ -37,13 +41,46 @@ def in_namespace(test):
     return run
 
 
+def loaded_libssl():
+    with open("/proc/self/maps") as maps:
+        paths = [line.split()[-1] for line in maps if "/libssl" in line]
+    return paths[0] if paths else skip(f"Python links {ssl.OPENSSL_VERSION} statically")
+
+
+def with_private_openssl(*programs):
+    """Uprobes affect every process that maps their file, so this restarts the test with copies of libssl and `programs`."""
+
+    def decorate(test):
+        @functools.wraps(test)
+        def run():
+            directory = os.environ.get("PRIVATE_OPENSSL")
+            if not directory:
+                sources = [loaded_libssl(), *(shutil.which(name) or skip(f"no {name}") for name in programs)]
+                directory = os.path.realpath(tempfile.mkdtemp())
+                for source in sources:
+                    shutil.copy(source, directory)
+                paths = {"PATH": f"{directory}:{os.environ['PATH']}", "LD_LIBRARY_PATH": directory}
+                os.execve(sys.executable, sys.orig_argv, {**os.environ, **paths, "PRIVATE_OPENSSL": directory})
+            try:
+                check(loaded_libssl().startswith(directory), "Python does not use the copy of libssl")
+                test()
+            finally:
+                shutil.rmtree(directory)
+
+        return run
+
+    return decorate
+
+
 class CaptureServer(Server):
     def __init__(self, *settings, data=None):
+        self.has_uprobes = any(setting.startswith("capture.tls_processes=") for setting in settings)
         all_settings = ["capture.stats_interval=200ms", *settings, "capture.scope=netns"]
         super().__init__("--capture", *(word for setting in all_settings for word in ("--set", setting)), data=data)
 
     def start(self):
         check(os.readlink("/proc/thread-self/ns/net") == own_namespace, "capture tests need @in_namespace")
+        check(not self.has_uprobes or "PRIVATE_OPENSSL" in os.environ, "TLS tests need @with_private_openssl")
         self.started_ns = time.monotonic_ns()
         super().start()
         sockets = until("the probes are reported", lambda: self.capture_status()["probes"])[0]

@@ -155,16 +155,34 @@ Result<BpfLink> BpfObject::attach_perf_event(const char* program, int perf_fd) c
 }
 
 Result<UprobeLink> BpfObject::attach_uprobe(const char* program, const UprobeTarget& target) const {
-    const auto pid = static_cast<pid_t>(target.pid);
-    INVARIANT(pid > 0, "a uprobe is attached to one process, never to all");
-    if (uprobe_multi_)
-        return UprobeLink{.multi = TRY(attach_uprobe_multi(bpf_program__fd(find_program(program)), target))};
+    const uint64_t offset = TRY(uprobe_file_offset(target));  // libbpf can take an imported function for a defined one
+    std::vector<UprobeLink> links;
+    TRY(attach_uprobes(program, target, {&offset, 1}, links));
+    return std::move(links.front());
+}
+
+Status BpfObject::attach_uprobes(const char* program,
+                                 const UprobeTarget& target,
+                                 std::span<const uint64_t> offsets,
+                                 std::vector<UprobeLink>& links) const {
+    INVARIANT(target.all_processes ? target.pid == 0 && !target.on_return : static_cast<pid_t>(target.pid) > 0,
+              "a uprobe applies to all processes only on request, and a uretprobe never");
+    if (uprobe_multi_) {
+        UniqueFd link = TRY(attach_uprobe_multi(bpf_program__fd(find_program(program)), target, offsets));
+        links.push_back({.multi = std::move(link)});
+        return {};
+    }
     bpf_uprobe_opts options{};
     options.sz = sizeof(options);
     options.retprobe = target.on_return;
-    const uint64_t offset = TRY(uprobe_file_offset(target));  // libbpf can take an imported function for a defined one
-    bpf_link* link = bpf_program__attach_uprobe_opts(find_program(program), pid, target.path.c_str(), offset, &options);
-    return UprobeLink{.perf_event = TRY(checked_link(link, program))};
+    const pid_t pid = target.all_processes ? -1 : static_cast<pid_t>(target.pid);
+    for (const uint64_t offset : offsets) {
+        BpfLink link = TRY(checked_link(
+            bpf_program__attach_uprobe_opts(find_program(program), pid, target.path.c_str(), offset, &options),
+            program));
+        links.push_back({.perf_event = std::move(link)});
+    }
+    return {};
 }
 
 Status BpfObject::run(const char* program) const {

@@ -54,9 +54,10 @@ struct BpfOptions {
     std::string btf_path;  // empty for the running kernel's BTF
 };
 
-/// A function in an ELF file, to be probed in one process.
+/// A function in an ELF file, to be probed in one process or in all.
 struct UprobeTarget {
     uint32_t pid = 0;
+    bool all_processes = false;  // that map the file, now or later; never for a uretprobe
     std::string path;
     std::string function;  // empty to use `offset`
     uint64_t offset = 0;   // in the file
@@ -81,6 +82,11 @@ class BpfObject {
     [[nodiscard]] Result<BpfLink> attach_perf_event(const char* program, int perf_fd) const;
     /// Before a return probe, see uretprobe_safety.h.
     [[nodiscard]] Result<UprobeLink> attach_uprobe(const char* program, const UprobeTarget& target) const;
+    /// The same at several offsets, which replace the target's own. Appends to `links`.
+    [[nodiscard]] Status attach_uprobes(const char* program,
+                                        const UprobeTarget& target,
+                                        std::span<const uint64_t> offsets,
+                                        std::vector<UprobeLink>& links) const;
     /// Runs a raw_tp program once, on the calling thread.
     [[nodiscard]] Status run(const char* program) const;
 

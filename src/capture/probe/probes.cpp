@@ -6,7 +6,6 @@
 #include "capture/probe/event_ring.h"
 #include "capture/probe/privileges.h"
 #include "capture/probe/tls_probes.h"
-#include "capture/probe/uretprobe_safety.h"
 
 #include <bpf/bpf.h>
 #include <poll.h>
@@ -63,7 +62,7 @@ struct Probes::State {
     std::atomic<uint64_t> ignore_version = 0;
 
     std::mutex maintenance_mutex;  // serializes `maintain` and guards `tls`
-    std::optional<TlsProbes> tls;
+    std::unique_ptr<TlsProbes> tls;
 
     mutable std::mutex status_mutex;  // guards `tls_status`
     FacilityStatus tls_status;
@@ -73,8 +72,9 @@ struct Probes::State {
         BpfOptions bpf_options{.map_sizes = {{"events", static_cast<uint32_t>(std::bit_ceil(config.ring_bytes))}},
                                .btf_path = options.btf_path};
         if (!with_tls) {
-            bpf_options.skipped_programs = TlsProbes::programs();
-            bpf_options.map_sizes.insert({{"tls_threads", 1}, {"tls_sessions", 1}, {"tls_hellos", 1}});
+            bpf_options.skipped_programs = tls_programs();
+            bpf_options.map_sizes.insert(
+                {{"tls_threads", 1}, {"tls_sessions", 1}, {"tls_hellos", 1}, {"tls_selected", 1}, {"go_calls", 1}});
         }
         auto loaded = TRY(BpfObject::load("probes.bpf.o", scope, bpf_options));
         ring = TRY(EventRing::open(loaded->map_fd("events"), asid, clock));
@@ -97,14 +97,10 @@ struct Probes::State {
         return {.name = facility.name, .active = true};
     }
 
-    FacilityStatus start_tls(const std::vector<std::string>& names) {
-        if (const Status safe = check_kernel_allows_uretprobes(*object, TlsProbes::RETURN_PROGRAM); !safe) {
-            const bool kills = safe.error().code == Code::conflict;
-            return inactive_facility(
-                "tls", safe.error().message,
-                kills ? "Upgrade to Linux 6.12.14, 6.13.3 or later." : "Use a kernel with CONFIG_UPROBE_EVENTS.");
-        }
-        tls.emplace(*object, scope, names);
+    FacilityStatus start_tls(const std::vector<std::string>& names, const Clock& clock) {
+        auto opened = TlsProbes::open(*object, scope, names, clock);
+        if (!opened) return inactive_facility("tls", opened.error().message, "Use a kernel with CONFIG_UPROBE_EVENTS.");
+        tls = std::move(*opened);
         return {.name = "tls", .active = true};
     }
 
@@ -140,7 +136,7 @@ std::unique_ptr<Probes> Probes::open(
     else if (!loaded)
         state->tls_status = inactive_facility("tls", loaded.error().message, remedy);
     else
-        state->tls_status = state->start_tls(config.tls_processes);
+        state->tls_status = state->start_tls(config.tls_processes, clock);
     return std::unique_ptr<Probes>(new Probes(std::move(state)));
 }
 
@@ -157,10 +153,9 @@ void Probes::maintain(bool sweeps_sockets) {
     if (const Status swept = sweeps_sockets ? state_->object->run("sweep_sockets") : Status(); !swept)
         log_warn("capture", "cannot check for closed sockets", {{"error", swept.error().message}});
     if (!state_->tls) return;
-    state_->tls->update();
-    std::string problem = state_->tls->problem();
+    std::string problem = state_->tls->update();
     if (const uint64_t unmapped = state_->counters().unmapped_tls_calls; unmapped > 0 && problem.empty())
-        problem = fmt::format("{} OpenSSL calls were skipped because their socket is unknown", unmapped);
+        problem = fmt::format("{} TLS calls were skipped because their socket is unknown", unmapped);
     const std::lock_guard lock(state_->status_mutex);
     state_->tls_status.reason = std::move(problem);
 }

@@ -33,7 +33,7 @@ struct ProbeOptions {
     std::string btf_path;  // empty for the running kernel's BTF
 };
 
-/// The BPF programs that trace sockets, processes and OpenSSL, and the ring buffer of their events.
+/// The BPF programs that trace sockets, processes and TLS libraries, and the ring buffer of their events.
 /// One thread calls `poll`. The other methods are thread-safe.
 class Probes {
   public:

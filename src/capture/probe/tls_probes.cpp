@@ -1,156 +1,218 @@
 #include "capture/probe/tls_probes.h"
 
+#include "base/bytes.h"
+#include "capture/probe/bpf/records.h"
 #include "capture/probe/detach.h"
 #include "capture/probe/procfs.h"
 #include "capture/probe/uretprobe_safety.h"
 #include "capture/process/program_name.h"
 #include "ingest/host/proc_file.h"
 
+#include <bpf/bpf.h>
+#include <bpf/libbpf.h>
+#include <fcntl.h>
+#include <pthread.h>
+
 #include <algorithm>
-#include <array>
 
 namespace belfry::capture {
 namespace {
 
-struct OpenSslHook {
-    const char* function;
-    const char* program;
-    bool needs_return;
-    bool required;  // the _ex functions are missing in BoringSSL and before OpenSSL 1.1.1
-};
+constexpr int LEASE_CHECK_INTERVAL_MS = 50;
 
-constexpr std::array<OpenSslHook, 5> OPENSSL_HOOKS = {{
-    {"SSL_free", "ssl_free", false, true},
-    {"SSL_read", "ssl_read", true, true},
-    {"SSL_write", "ssl_write", true, true},
-    {"SSL_read_ex", "ssl_read_ex", true, false},
-    {"SSL_write_ex", "ssl_write_ex", true, false},
-}};
-
-/// The executable, which may link OpenSSL statically, and each libssl, by device and inode. A Python package can bring its own
-/// copy. These paths also reach files in containers and files that an upgrade has replaced.
-std::map<std::string, std::string> openssl_candidates_of(uint32_t pid) {
-    std::map<std::string, std::string> out = {{"", fmt::format("/proc/{}/exe", pid)}};
+/// Each libssl, and the executable, which may contain OpenSSL or Go's crypto/tls. A Python package can bring its own libssl.
+/// These paths also reach files in containers and files that an upgrade has replaced.
+std::vector<std::string> tls_candidates_of(uint32_t pid) {
+    if (inode_of_path(fmt::format("/proc/{}/exe", pid)) == 0) pid = other_thread_of(pid);
+    std::vector<std::string> paths;
     const std::string maps = ingest::host::read_small_file(fmt::format("/proc/{}/maps", pid));
     for (const std::string_view line : split_nonempty(maps, '\n')) {
         const std::string_view file = line.substr(line.rfind('/') + 1);
         if (!file.starts_with("libssl.so") && !file.starts_with("libssl-")) continue;
-        const std::vector<std::string_view> fields = split_nonempty(line, ' ');
-        if (fields.size() < 5) continue;
-        out.emplace(fmt::format("{} {}", fields[3], fields[4]),
-                    fmt::format("/proc/{}/map_files/{:x}-{:x}", pid, procfs_hex(line),
-                                procfs_hex(line.substr(line.find('-') + 1))));
+        if (line.substr(line.find(' ') + 1, 3) != "r-x") continue;
+        paths.push_back(fmt::format("/proc/{}/map_files/{:x}-{:x}", pid, procfs_hex(line),
+                                    procfs_hex(line.substr(line.find('-') + 1))));
     }
-    return out;
+    paths.push_back(fmt::format("/proc/{}/exe", pid));
+    return paths;
 }
 
-std::string tls_process_identity(uint32_t pid) {
-    return fmt::format("{} {}", start_ticks_of(pid), inode_of_path(fmt::format("/proc/{}/exe", pid)));
+std::string tls_process_name(uint32_t pid) {
+    return ingest::host::read_small_file(fmt::format("/proc/{}/comm", pid));
+}
+
+ebpf::TlsSelection tls_selection_key(uint32_t pid, std::string_view name) {
+    ebpf::TlsSelection key{.pid = pid};
+    name.copy(key.name, PROCESS_NAME_BYTES_MAX);
+    return key;
 }
 
 }  // namespace
 
+TlsProbes::TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names, const Clock& clock)
+    : object_(object), scope_(std::move(scope)), names_(std::move(names)), clock_(clock) {}
+
 TlsProbes::~TlsProbes() {
-    release_all_except({});
+    watcher_ = {};
+    ring_buffer__free(clients_ring_);
+    release_files_if([](const File&) { return true; });
 }
 
-void TlsProbes::release_all_except(const std::vector<uint32_t>& pids) {
-    const auto is_released = [&](const auto& entry) { return std::count(pids.begin(), pids.end(), entry.first) == 0; };
-    std::vector<UprobeLink> links;
-    for (auto& entry : processes_) {
-        if (is_released(entry))
-            std::move(entry.second.links.begin(), entry.second.links.end(), std::back_inserter(links));
+Result<std::unique_ptr<TlsProbes>> TlsProbes::open(const BpfObject& object,
+                                                   Scope scope,
+                                                   std::vector<std::string> names,
+                                                   const Clock& clock) {
+    const Status uretprobes = check_kernel_allows_uretprobes(object, OPENSSL_RETURN_PROGRAM);
+    if (!uretprobes && uretprobes.error().code != Code::conflict) return uretprobes.error();
+    std::unique_ptr<TlsProbes> probes(new TlsProbes(object, std::move(scope), std::move(names), clock));
+    probes->kernel_allows_uretprobes_ = uretprobes;
+    const auto on_client = [](void* pids, void* record, size_t /*size*/) {
+        static_cast<std::vector<uint32_t>*>(pids)->push_back(get_le<uint32_t>(static_cast<const char*>(record)));
+        return 0;
+    };
+    probes->clients_ring_ = ring_buffer__new(object.map_fd("tls_clients"), on_client, &probes->new_clients_, nullptr);
+    if (probes->clients_ring_ == nullptr) return errno_error("map the BPF ring buffer", errno);
+    TRY(probes->select_in_kernel({}));
+    probes->watcher_ = std::jthread([self = probes.get()](const std::stop_token& stop) { self->watch(stop); });
+    return probes;
+}
+
+void TlsProbes::watch(const std::stop_token& stop) {
+    ::pthread_setname_np(::pthread_self(), "capture-tls");
+    while (!stop.stop_requested()) {
+        ring_buffer__poll(clients_ring_, LEASE_CHECK_INTERVAL_MS);
+        const std::lock_guard lock(mutex_);
+        release_files_if([](const File& file) { return file.probes->blocks_writer(); });
+        for (const uint32_t pid : std::exchange(new_clients_, {})) {
+            // The PID may belong to another process by now. `update` reports the problems of those that keep running.
+            if (scope_.contains(pid) && is_selected(pid, tls_process_name(pid))) std::ignore = trace(pid);
+        }
     }
-    std::erase_if(processes_, is_released);
+}
+
+bool TlsProbes::has_selected_name(std::string_view process_name) const {
+    return std::ranges::any_of(
+        names_, [&](std::string_view name) { return process_name == name.substr(0, PROCESS_NAME_BYTES_MAX); });
+}
+
+bool TlsProbes::is_selected(uint32_t pid, const std::string& process_name) const {
+    if (has_selected_name(process_name)) return true;
+    const std::string arguments =
+        may_run_script(process_name) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
+    const uint32_t application = application_pid(pid, arguments);
+    if (application != pid && is_selected(application, tls_process_name(application))) return true;
+    const std::string_view program = interpreted_program(split_nonempty(arguments, '\0'), process_name);
+    return !program.empty() && std::ranges::find(names_, program) != names_.end();
+}
+
+Status TlsProbes::select_in_kernel(std::set<Selection> selections) {
+    for (const std::string& name : names_)
+        selections.emplace(0, name);
+    const int map = object_.map_fd("tls_selected");
+    for (const Selection& old : std::exchange(selections_, selections)) {
+        const ebpf::TlsSelection key = tls_selection_key(old.first, old.second);
+        if (!selections.contains(old)) bpf_map_delete_elem(map, &key);
+    }
+    const uint8_t present = 1;
+    for (const auto& [pid, name] : selections) {
+        const ebpf::TlsSelection key = tls_selection_key(pid, name);
+        if (bpf_map_update_elem(map, &key, &present, BPF_ANY) != 0)
+            return errno_error(fmt::format("select {} processes for TLS capture", selections.size()), errno);
+    }
+    return {};
+}
+
+Result<TlsProbes::File*> TlsProbes::find_or_open(const std::string& path) {
+    const std::string version = TlsFile::version_of(path);
+    if (version.empty()) return errno_error("open its executable or libssl", errno);
+    if (const auto known = files_.find(version); known != files_.end()) return &known->second;
+    const auto is_attached = [](const auto& entry) { return entry.second.probes->is_attached_per_file(); };
+    if (static_cast<size_t>(std::ranges::count_if(files_, is_attached)) >= FILES_MAX)
+        return make_error(Code::exhausted, "the limit of {} files with uprobes is reached", FILES_MAX);
+    UniqueFd opened(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    if (opened.get() < 0) return errno_error("open its executable or libssl", errno);
+    if (TlsFile::version_of(fmt::format("/proc/self/fd/{}", opened.get())) != version)
+        return make_error(Code::not_found, "the process has replaced its program");
+    File& file = files_[version];
+    file.probes = std::make_unique<TlsFile>(object_, std::move(opened), kernel_allows_uretprobes_);
+    return &file;
+}
+
+Status TlsProbes::trace(uint32_t pid) {
+    const TlsFile::Process process{pid, start_ticks_of(pid)};
+    bool has_library = false;
+    Status problem;
+    for (const std::string& path : tls_candidates_of(pid)) {
+        const Result<File*> found = find_or_open(path);
+        if (!found) {
+            // Otherwise it has exited, or the loader is still changing its mappings.
+            if (inode_of_path(path) == 0 && errno == ENOENT)
+                has_library = true;
+            else
+                problem = found.error();
+            continue;
+        }
+        File& file = **found;
+        file.is_seen = true;
+        file.used_ms = clock_.monotonic_ms();
+        const Result<bool> traced = file.probes->trace(process);
+        if (!traced) problem = traced.error();
+        has_library |= traced.ok() && *traced;
+    }
+    if (!problem || has_library) return problem;
+    return make_error(Code::not_found, "it has loaded neither OpenSSL nor Go's crypto/tls");
+}
+
+void TlsProbes::release_files_if(const std::function<bool(const File&)>& is_released, std::vector<UprobeLink> links) {
+    std::vector<std::unique_ptr<TlsFile>> released;
+    for (auto& [version, file] : files_) {
+        if (!is_released(file)) continue;
+        file.probes->release_all(links);
+        released.push_back(std::move(file.probes));
+    }
+    std::erase_if(files_, [](const auto& entry) { return entry.second.probes == nullptr; });
     detach_concurrently(std::move(links));
 }
 
-TlsProbes::TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names)
-    : object_(object), scope_(std::move(scope)), names_(std::move(names)) {}
-
-std::vector<std::string> TlsProbes::programs() {
-    std::vector<std::string> names = {RETURN_PROGRAM};
-    for (const OpenSslHook& hook : OPENSSL_HOOKS)
-        names.emplace_back(hook.program);
-    return names;
-}
-
-bool TlsProbes::is_selected(uint32_t pid) const {
-    const std::string comm = ingest::host::read_small_file(fmt::format("/proc/{}/comm", pid));
-    const std::string arguments =
-        may_run_script(comm) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
-    if (const uint32_t application = application_pid(pid, arguments); application != pid && is_selected(application))
-        return true;
-    const std::string_view program = interpreted_program(split_nonempty(arguments, '\0'), comm);
-    return std::any_of(names_.begin(), names_.end(), [&](const std::string& name) {
-        return (!program.empty() && program == name) || comm == name.substr(0, PROCESS_NAME_BYTES_MAX);
-    });
-}
-
-Result<std::vector<UprobeLink>> TlsProbes::attach(uint32_t pid, const std::string& path) const {
-    TRY(check_process_allows_uretprobes(pid));
-    std::vector<UprobeLink> links;
-    for (const OpenSslHook& hook : OPENSSL_HOOKS) {
-        // The return probe comes first, so that no call is entered without being left.
-        UprobeTarget target{.pid = pid, .path = path, .function = hook.function, .on_return = hook.needs_return};
-        auto link = object_.attach_uprobe(hook.needs_return ? RETURN_PROGRAM : hook.program, target);
-        if (!link && link.error().code == Code::not_found && !hook.required) continue;
-        links.push_back(TRY(std::move(link)));
-        target.on_return = false;
-        if (hook.needs_return) links.push_back(TRY(object_.attach_uprobe(hook.program, target)));
+std::string TlsProbes::update() {
+    std::vector<uint32_t> pids;
+    std::set<Selection> scripts;
+    for (const uint32_t pid : scope_.pids()) {
+        std::string name = tls_process_name(pid);
+        if (!is_selected(pid, name)) continue;
+        pids.push_back(pid);
+        if (!has_selected_name(name)) scripts.emplace(pid, std::move(name));
     }
-    return links;
-}
+    std::ranges::sort(pids);
 
-void TlsProbes::update() {
-    std::vector<uint32_t> pids = scope_.pids();
-    std::erase_if(pids, [&](uint32_t pid) { return !is_selected(pid); });
-    release_all_except(pids);
-    const auto is_attached = [](const auto& entry) { return !entry.second.links.empty(); };
+    std::vector<std::string> problems;
     for (const uint32_t pid : pids) {
-        std::string identity = tls_process_identity(pid);
-        Process& process = processes_[pid];
-        // The kernel inserts a uprobe through the main thread. Those that are attached keep working.
-        if (inode_of_path(fmt::format("/proc/{}/exe", pid)) == 0 && errno == ENOENT && other_thread_of(pid) != pid) {
-            if (process.links.empty()) process.problem = "its main thread has exited";
-            continue;
-        }
-        if (process.identity != identity) {
-            process = {};
-            if (std::ranges::count_if(processes_, is_attached) >= static_cast<ptrdiff_t>(PROCESSES_MAX)) {
-                process.problem = fmt::format("the limit of {} processes is reached", PROCESSES_MAX);
-                continue;
-            }
-            process.identity = std::move(identity);
-        }
-        attach_new_files(pid, process);
+        const std::lock_guard lock(mutex_);
+        if (const Status traced = trace(pid); !traced)
+            problems.push_back(fmt::format("PID {}: {}", pid, traced.error().message));
     }
-}
-
-void TlsProbes::attach_new_files(uint32_t pid, Process& process) const {
-    for (const auto& [file, path] : openssl_candidates_of(pid)) {
-        if (!process.files.insert(file).second) continue;
-        Result<std::vector<UprobeLink>> links = attach(pid, path);
-        if (links.ok())
-            std::ranges::move(*links, std::back_inserter(process.links));
-        else if (!file.empty() && inode_of_path(path) == 0 && errno == ENOENT)
-            process.files.erase(file);  // the loader was still changing its mappings
-        else if (links.error().code != Code::not_found)
-            process.problem = links.error().message;
-    }
-}
-
-std::string TlsProbes::problem() const {
-    if (processes_.empty()) return "no process in the scope matches capture.tls_processes";
-    const auto has_problem = [](const auto& entry) {
-        return !entry.second.problem.empty() || entry.second.links.empty();
+    const std::lock_guard lock(mutex_);
+    const Status selected = select_in_kernel(std::move(scripts));
+    std::vector<UprobeLink> links;
+    for (auto& [version, file] : files_)
+        file.probes->release_unseen(links);
+    const int64_t now_ms = clock_.monotonic_ms();
+    const auto is_unused = [&](const File& file) {
+        return !file.is_seen && (!file.probes->is_attached_per_file() || now_ms - file.used_ms >= UNUSED_FILE_MS_MAX);
     };
-    const auto first = std::find_if(processes_.begin(), processes_.end(), has_problem);
-    if (first == processes_.end()) return "";
-    return fmt::format("{} of {} matching processes are not traced; PID {}: {}",
-                       std::count_if(processes_.begin(), processes_.end(), has_problem), processes_.size(),
-                       first->first,
-                       first->second.problem.empty() ? "it has not loaded OpenSSL" : first->second.problem);
+    release_files_if(is_unused, std::move(links));
+    std::string per_process_reason;
+    for (auto& [version, file] : files_) {
+        file.is_seen = false;
+        if (per_process_reason.empty()) per_process_reason = file.probes->per_process_reason();
+    }
+
+    if (!selected) return selected.error().message;
+    if (!problems.empty())
+        return fmt::format("{} of {} matching processes are not traced; {}", problems.size(), pids.size(), problems[0]);
+    if (!per_process_reason.empty())
+        return fmt::format("the first requests of a new process are missed, because {}", per_process_reason);
+    return pids.empty() && files_.empty() ? "no process in the scope matches capture.tls_processes" : "";
 }
 
 }  // namespace belfry::capture

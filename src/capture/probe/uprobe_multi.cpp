@@ -24,17 +24,18 @@ struct UprobeMultiAttributes {
     uint64_t offsets = 0;
     uint64_t reference_counter_offsets = 0;
     uint64_t cookies = 0;
-    uint32_t count = 1;
+    uint32_t count = 0;
     uint32_t flags = 0;
     uint32_t pid = 0;
     uint32_t padding = 0;
 };
 
 /// A descriptor, or -1 with errno set.
-int create_uprobe_multi_link(int program_fd, const UprobeTarget& target, const uint64_t& offset) {
+int create_uprobe_multi_link(int program_fd, const UprobeTarget& target, std::span<const uint64_t> offsets) {
     const UprobeMultiAttributes attributes{.program_fd = static_cast<uint32_t>(program_fd),
                                            .path = reinterpret_cast<uint64_t>(target.path.c_str()),
-                                           .offsets = reinterpret_cast<uint64_t>(&offset),
+                                           .offsets = reinterpret_cast<uint64_t>(offsets.data()),
+                                           .count = static_cast<uint32_t>(offsets.size()),
                                            .flags = target.on_return ? UPROBE_MULTI_RETURN : 0,
                                            .pid = target.pid};
     return static_cast<int>(::syscall(SYS_bpf, BPF_LINK_CREATE, &attributes, sizeof(attributes)));
@@ -69,21 +70,26 @@ std::optional<GElf_Sym> find_function_symbol(Elf* elf, uint32_t table_type, std:
 
 }  // namespace
 
-Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
-    if (target.function.empty()) return target.offset;
-    const UniqueFd file(::open(target.path.c_str(), O_RDONLY | O_CLOEXEC));
+Result<FunctionRange> find_elf_function(const std::string& path, std::string_view function) {
+    const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (file.get() < 0) return errno_error("open the file to probe", errno);
     elf_version(EV_CURRENT);
     const std::unique_ptr<Elf, int (*)(Elf*)> elf(elf_begin(file.get(), ELF_C_READ, nullptr), elf_end);
-    std::optional<GElf_Sym> symbol = find_function_symbol(elf.get(), SHT_DYNSYM, target.function);
-    if (!symbol) symbol = find_function_symbol(elf.get(), SHT_SYMTAB, target.function);
+    std::optional<GElf_Sym> symbol = find_function_symbol(elf.get(), SHT_DYNSYM, function);
+    if (!symbol) symbol = find_function_symbol(elf.get(), SHT_SYMTAB, function);
     GElf_Shdr code{};
     if (!symbol || gelf_getshdr(elf_getscn(elf.get(), symbol->st_shndx), &code) == nullptr)
-        return make_error(Code::not_found, "{} does not define {}", target.path, target.function);
+        return make_error(Code::not_found, "{} does not define {}", path, function);
     if (GELF_ST_TYPE(symbol->st_info) == STT_GNU_IFUNC)
         return make_error(Code::invalid, "{} is an indirect function (IFUNC); probe one of its implementations instead",
-                          target.function);
-    return symbol->st_value - code.sh_addr + code.sh_offset;
+                          function);
+    return FunctionRange{symbol->st_value - code.sh_addr + code.sh_offset, symbol->st_size};
+}
+
+Result<uint64_t> uprobe_file_offset(const UprobeTarget& target) {
+    if (target.function.empty()) return target.offset;
+    const FunctionRange range = TRY(find_elf_function(target.path, target.function));
+    return range.offset;
 }
 
 /// Attaches nothing, because the path is a directory. Before Linux 6.10, a link observed only one thread of its
@@ -96,8 +102,9 @@ bool kernel_supports_uprobe_multi() {
     options.expected_attach_type = static_cast<bpf_attach_type>(UPROBE_MULTI_ATTACH_TYPE);
     const UniqueFd program(
         bpf_prog_load(BPF_PROG_TYPE_KPROBE, nullptr, "GPL", RETURN_ZERO.data(), RETURN_ZERO.size(), &options));
+    const uint64_t offset = 0;
     const auto fails_with = [&](uint32_t pid, int error) {
-        return create_uprobe_multi_link(program.get(), {.pid = pid, .path = "/"}, 0) < 0 && errno == error;
+        return create_uprobe_multi_link(program.get(), {.pid = pid, .path = "/"}, {&offset, 1}) < 0 && errno == error;
     };
     return program.get() >= 0 && fails_with(static_cast<uint32_t>(::getpid()), EBADF) && fails_with(UINT32_MAX, EINVAL);
 }
@@ -117,7 +124,11 @@ bool prepare_uprobe_multi(bpf_object* object) {
 
 Result<UniqueFd> attach_uprobe_multi(int program_fd, const UprobeTarget& target) {
     const uint64_t offset = TRY(uprobe_file_offset(target));
-    const int link = create_uprobe_multi_link(program_fd, target, offset);
+    return attach_uprobe_multi(program_fd, target, {&offset, 1});
+}
+
+Result<UniqueFd> attach_uprobe_multi(int program_fd, const UprobeTarget& target, std::span<const uint64_t> offsets) {
+    const int link = create_uprobe_multi_link(program_fd, target, offsets);
     if (link >= 0) return UniqueFd(link);
     return errno_error("attach the uprobe", errno);
 }

@@ -17,10 +17,21 @@ constexpr uint32_t UPROBE_MULTI_ATTACH_TYPE = 48;  // BPF_TRACE_UPROBE_MULTI
 /// program or the kernel is too old.
 [[nodiscard]] bool prepare_uprobe_multi(bpf_object* object);
 
+struct FunctionRange {
+    uint64_t offset = 0;  // in the file
+    uint64_t size = 0;
+};
+/// `not_found` if the file does not define the function.
+[[nodiscard]] Result<FunctionRange> find_elf_function(const std::string& path, std::string_view function);
+
 /// The offset of the target in its file. `not_found` if the file does not define the function.
 [[nodiscard]] Result<uint64_t> uprobe_file_offset(const UprobeTarget& target);
 
 /// Closing the descriptor detaches the program. `not_found` if the file does not define the function.
 [[nodiscard]] Result<UniqueFd> attach_uprobe_multi(int program_fd, const UprobeTarget& target);
+/// The same at several offsets, which replace the target's own.
+[[nodiscard]] Result<UniqueFd> attach_uprobe_multi(int program_fd,
+                                                   const UprobeTarget& target,
+                                                   std::span<const uint64_t> offsets);
 
 }  // namespace belfry::capture

@@ -46,17 +46,21 @@ bool has_exception_symbol(Elf* elf) {
     return false;
 }
 
-Status reject_elf_if(const std::string& path, bool (*is_unsafe)(Elf*), std::string_view reason) {
+Result<bool> elf_file_matches(const std::string& path, bool (*predicate)(Elf*)) {
     const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0) return errno_error("open the executable", errno);
     elf_version(EV_CURRENT);
     Elf* elf = elf_begin(fd, ELF_C_READ, nullptr);
     const bool readable = elf != nullptr && elf_kind(elf) == ELF_K_ELF;
-    const bool rejected = readable && is_unsafe(elf);
+    const bool matches = readable && predicate(elf);
     elf_end(elf);
     ::close(fd);
     if (!readable) return make_error(Code::invalid, "the executable is not a readable ELF file");
-    if (rejected) return make_error(Code::invalid, "{}", reason);
+    return matches;
+}
+
+Status reject_elf_if(const std::string& path, bool (*is_unsafe)(Elf*), std::string_view reason) {
+    if (TRY(elf_file_matches(path, is_unsafe))) return make_error(Code::invalid, "{}", reason);
     return {};
 }
 
@@ -99,6 +103,11 @@ Status check_process_allows_uretprobes(uint32_t pid) {
 
 Status check_file_allows_uretprobes(const std::string& path) {
     return reject_elf_if(path, has_go_section, "it is a Go program, which a uretprobe would crash");
+}
+
+bool is_go_file(const std::string& path) {
+    const Result<bool> found = elf_file_matches(path, has_go_section);
+    return found.ok() && *found;
 }
 
 Status check_file_has_no_exceptions(const std::string& path) {

@@ -16,6 +16,8 @@ namespace belfry::capture {
 /// The same for one file, such as a library that is written in Go.
 [[nodiscard]] Status check_file_allows_uretprobes(const std::string& path);
 
+[[nodiscard]] bool is_go_file(const std::string& path);
+
 /// Fails for a file that uses C++ exceptions, because unwinding cannot pass that address. A function that is known not to throw
 /// needs no such check.
 [[nodiscard]] Status check_file_has_no_exceptions(const std::string& path);

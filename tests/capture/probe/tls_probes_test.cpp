@@ -70,7 +70,12 @@ void exchange_over_tls(const char* process_name) {
 
 /// asyncio uses the shared library through memory BIOs, so no OpenSSL call touches a socket.
 constexpr const char* ASYNCIO_EXCHANGE = R"(
-import asyncio, os, signal, ssl
+import asyncio, os, shutil, signal, ssl, sys
+with open("/proc/self/maps") as maps:
+    library = next(line.split()[-1] for line in maps if "/libssl" in line)
+if not library.startswith(sys.argv[1]):  # uprobes belong on a private copy only
+    shutil.copy(library, sys.argv[1])
+    os.execve(sys.executable, sys.orig_argv, {"LD_LIBRARY_PATH": sys.argv[1]})
 def context(protocol):
     result = ssl.SSLContext(protocol)
     result.check_hostname, result.verify_mode, result.maximum_version = False, ssl.CERT_NONE, ssl.TLSVersion.TLSv1_2
@@ -129,30 +134,43 @@ TEST_CASE("OpenSSL plaintext is a second layer on its socket, also for a process
         CHECK(event.role == (event.payload == "response" ? Role::client : Role::server));
     CHECK(live.stream(true).starts_with("\x16\x03"));
     CHECK(live.stream(true).find("request") == std::string::npos);
-
-    live.probes->maintain();
-    CHECK(live.facility("tls").reason == "no process in the scope matches capture.tls_processes");
 }
 
-TEST_CASE("OpenSSL plaintext is not captured from a process with another name or outside the scope") {
+TEST_CASE("OpenSSL plaintext is captured from a new process, but not with another name or outside the scope") {
     LiveCapture live;
     if (!start_with_tls(live, "selected")) return;
-    ForkedChild unnamed([] { exchange_over_tls("other"); });
-    attach_and_finish(live, unnamed);
-    ForkedChild outside([] {
-        child_check(enter_new_network());
-        exchange_over_tls("selected");
-    });
-    attach_and_finish(live, outside);
+    live.probes->maintain();
+    CHECK(live.facility("tls").reason == "no process in the scope matches capture.tls_processes");
+    ForkedChild first([] { exchange_over_tls("selected"); });
+    attach_and_finish(live, first);
+    live.sockets.clear();
+
+    // All of these run the file that has the uprobes now, and no scan finds them.
+    const auto run = [&](const char* name, bool is_in_scope) {
+        ForkedChild child([&] {
+            child_check(is_in_scope || enter_new_network());
+            exchange_over_tls(name);
+        });
+        child.wait_until_stopped();
+        child.resume();
+        REQUIRE(child.wait() == 0);
+        live.drain();
+    };
+    run("other", true);
+    run("selected", false);
     CHECK(!live.stream(true).empty());
     CHECK(live.stream(true, true).empty());
-    CHECK(live.facility("tls").reason == "no process in the scope matches capture.tls_processes");
+    run("selected", true);
+    CHECK(live.stream(true, true) == "request,response");
 }
 
 TEST_CASE("OpenSSL plaintext of concurrent connections with memory BIOs reaches the right sockets") {
     LiveCapture live;
     if (!start_with_tls(live, "asyncio-app")) return;
-    ForkedChild child([] { ::execlp("python3", "python3", "-I", "-S", "-c", ASYNCIO_EXCHANGE, nullptr); });
+    const TempDir directory;
+    const std::string path = directory.path();
+    ForkedChild child(
+        [&] { ::execlp("python3", "python3", "-I", "-S", "-c", ASYNCIO_EXCHANGE, path.c_str(), nullptr); });
     attach_and_finish(live, child);
     std::map<uint16_t, std::string> by_client_port;
     for (const RecordedSocketEvent& event : live.sockets) {
@@ -168,7 +186,7 @@ TEST_CASE("OpenSSL plaintext of concurrent connections with memory BIOs reaches 
     CHECK(conversations == expected);
 }
 
-TEST_CASE("a Go program gets no uretprobe, and the status says why") {
+TEST_CASE("a Go program without a function table gets no probe, and the status says why") {
     const TempDir directory;
     const std::string path = directory.file("go-server");
     write_fake_go_program(path);
@@ -176,6 +194,7 @@ TEST_CASE("a Go program gets no uretprobe, and the status says why") {
     if (!start_with_tls(live, "go-server")) return;
     ForkedChild child([&] { ::execl(path.c_str(), "sh", "-c", "kill -STOP $$", nullptr); });
     attach_and_finish(live, child);
-    CHECK(live.facility("tls").reason.ends_with("it is a Go program, which a uretprobe would crash"));
+    CHECK(live.facility("tls").reason.ends_with("it has no function table of Go 1.18 or later"));
+    CHECK(!check_file_allows_uretprobes(path).ok());
     CHECK(check_process_allows_uretprobes(static_cast<uint32_t>(::getpid())).ok());
 }

@@ -203,7 +203,7 @@ struct socket_alloc {
 
 #if defined(BELFRY_ARCH_x86_64)
 struct pt_regs {
-    unsigned long di, si, dx, cx, r10, r8, ax, orig_ax;
+    unsigned long di, si, dx, cx, bx, r10, r8, r14, ax, orig_ax;
 };
 #elif defined(BELFRY_ARCH_aarch64)
 struct pt_regs {
@@ -225,6 +225,9 @@ struct pt_regs {
 #define FUNCTION_ARGUMENTS(r) \
     { (r)->di, (r)->si, (r)->dx, (r)->cx }
 #define FUNCTION_RESULT(r) ((r)->ax)
+#define GO_ARGUMENTS(r) \
+    { (r)->ax, (r)->bx, (r)->cx }
+#define GO_GOROUTINE(r) ((r)->r14)
 #elif defined(BELFRY_ARCH_aarch64)
 #define SYSCALL_NUMBER(r) ((r)->syscallno)
 #define SYSCALL_ARGUMENTS(r) \
@@ -233,6 +236,8 @@ struct pt_regs {
 #define FUNCTION_ARGUMENTS(r) \
     { (r)->regs[0], (r)->regs[1], (r)->regs[2], (r)->regs[3] }
 #define FUNCTION_RESULT(r) ((r)->regs[0])
+#define GO_ARGUMENTS(r) FUNCTION_ARGUMENTS(r)
+#define GO_GOROUTINE(r) ((r)->regs[28])
 #endif
 
 #define BPF_MAP(name, map_type, key_type, value_type, entries, flags) \

@@ -26,6 +26,7 @@ struct TlsHelloKey {
 };
 
 enum {
+    TLS_HANDSHAKE = 22,  // a record type
     HELLO_RANDOM_AT = 11,
     HELLO_OFFSET_MAX = 4096,  // in the stream, where it can follow STARTTLS or CONNECT
     SSL_SEARCHED_WORDS = 96,
@@ -35,9 +36,24 @@ BPF_MAP(tls_hellos, BPF_MAP_TYPE_LRU_HASH, struct TlsHelloKey, struct SocketKey,
 BPF_MAP(tls_threads, BPF_MAP_TYPE_LRU_HASH, __u64, struct TlsThread, 4096, 0);
 BPF_MAP(tls_sessions, BPF_MAP_TYPE_LRU_HASH, struct TlsSessionKey, struct SocketKey, 16384, 0);
 
+// The PIDs of selected processes at their first connect, for TlsProbes.
+struct {
+    __uint(type, BPF_MAP_TYPE_RINGBUF);
+    __uint(max_entries, 64 << 10);
+} tls_clients SEC(".maps");
+
 static __always_inline bool tls_enabled(void) {
     const struct SharedState* state = shared_state();
     return state && state->tls_enabled;
+}
+
+/// A client such as curl exits before a scan of /proc finds its libraries. A fork has those of its parent.
+GLOBAL_FUNCTION int report_tls_client(void) {
+    if (!tls_enabled() || (bpf_get_current_task_btf()->group_leader->flags & PF_FORKNOEXEC) || !is_tls_selected())
+        return 0;
+    struct ProcessKey process = current_process(record_tls_client);
+    if (mark_reported(&process)) bpf_ringbuf_output(&tls_clients, &process.pid, sizeof(process.pid), 0);
+    return 0;
 }
 
 static __always_inline struct TlsThread* find_tls_thread(void) {
@@ -92,7 +108,7 @@ static __always_inline void note_client_hello(const struct SocketKey* key,
     const char* address = payload_address(transfer);
     __u8 header[6] = {};
     bpf_probe_read_user(header, sizeof(header), address);
-    if (header[0] != 22 || header[1] != 3 || header[5] != 1) return;
+    if (header[0] != TLS_HANDSHAKE || header[1] != 3 || header[5] != 1) return;
     bpf_probe_read_user(&hello.random, sizeof(hello.random), address + HELLO_RANDOM_AT);
     const struct SocketKey value = *key;
     bpf_map_update_elem(&tls_hellos, &hello, &value, BPF_ANY);
@@ -117,12 +133,16 @@ GLOBAL_FUNCTION int bind_by_client_random(__u64 ssl, __u32 word) {
     return true;
 }
 
-/// Whether the first transfer in a direction starts with the header of a TLS record (RFC 8446, section 5.1).
-static __always_inline bool starts_tls_stream(const struct Socket* socket, const struct Transfer* transfer) {
-    if (transfer->remaining_bytes < 2 || socket->offsets[0][transfer->record.sent & 1] != 0) return false;
+/// The type of the TLS record whose header begins the transfer (RFC 8446, section 5.1); 0 if there is none.
+static __always_inline int tls_record_type(const struct Transfer* transfer) {
+    if (transfer->remaining_bytes < 2) return 0;
     __u8 header[2] = {};
     bpf_probe_read_user(header, sizeof(header), payload_address(transfer));
-    return header[0] >= 20 && header[0] <= 23 && header[1] == 3;
+    return header[0] >= 20 && header[0] <= 23 && header[1] == 3 ? header[0] : 0;
+}
+
+static __always_inline bool starts_tls_stream(const struct Socket* socket, const struct Transfer* transfer) {
+    return socket->offsets[0][transfer->record.sent & 1] == 0 && tls_record_type(transfer);
 }
 
 /// Called for each system call on a stream, to learn which socket belongs to the thread's SSL object.
@@ -166,8 +186,21 @@ static __always_inline struct Socket* socket_of_tls_call(const struct TlsThread*
     return socket;
 }
 
+GLOBAL_FUNCTION int emit_plaintext(struct Socket* socket, __u64 buffer, __u64 bytes, int sent) {
+    if (!socket) return 0;
+    const struct ProcessKey process = current_process(record_process_seen);
+    announce_process(&process);
+    struct Transfer transfer = {.record = socket->record, .remaining_bytes = bytes, .part = {buffer, bytes}};
+    transfer.record.pid = process.pid;
+    transfer.record.start_ns = process.start_ns;
+    transfer.record.sent = sent;
+    transfer.record.decrypted = true;
+    emit_transfer(socket, &transfer);
+    return 0;
+}
+
 static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, bool extended) {
-    if (!in_scope()) return 0;
+    if (!in_scope() || !is_tls_selected()) return 0;
     const __u64 arguments[] = FUNCTION_ARGUMENTS(registers);
     struct TlsThread* thread = find_or_add_tls_thread();
     if (!thread) return 0;
@@ -200,9 +233,10 @@ int ssl_write_ex(struct pt_regs* registers) {
     return enter_tls_call(registers, true, true);
 }
 
-SEC("uretprobe")
+/// On each return instruction, or as a uretprobe.
+SEC("uprobe")
 int ssl_return(struct pt_regs* registers) {
-    if (!in_scope()) return 0;
+    if (!in_scope() || !is_tls_selected()) return 0;
     struct TlsThread* thread = find_tls_thread();
     if (!thread || !thread->ssl) return 0;
     const __u64 ssl = thread->ssl;
@@ -217,20 +251,12 @@ int ssl_return(struct pt_regs* registers) {
     }
     __u64 bytes = result;
     if (thread->count_address) bpf_probe_read_user(&bytes, sizeof(bytes), (void*)thread->count_address);
-    const struct ProcessKey process = current_process(record_process_seen);
-    announce_process(&process);
-    struct Transfer transfer = {.record = socket->record, .remaining_bytes = bytes, .part = {thread->buffer, bytes}};
-    transfer.record.pid = process.pid;
-    transfer.record.start_ns = process.start_ns;
-    transfer.record.sent = thread->sent;
-    transfer.record.decrypted = true;
-    emit_transfer(socket, &transfer);
-    return 0;
+    return emit_plaintext(socket, thread->buffer, bytes, thread->sent);
 }
 
 SEC("uprobe")
 int ssl_free(struct pt_regs* registers) {
-    if (!in_scope()) return 0;
+    if (!in_scope() || !is_tls_selected()) return 0;
     const __u64 arguments[] = FUNCTION_ARGUMENTS(registers);
     const struct TlsSessionKey session = tls_session_key(arguments[0]);
     bpf_map_delete_elem(&tls_sessions, &session);

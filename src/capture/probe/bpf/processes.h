@@ -2,7 +2,7 @@
 #pragma once
 
 #include "capture/probe/bpf/ring.h"
-#include "capture/probe/bpf/scope.h"
+#include "capture/probe/bpf/tls_selection.h"
 
 struct ProcessKey {
     __u64 start_ns;
@@ -56,6 +56,7 @@ static __always_inline bool announce_process(const struct ProcessKey* process) {
 SEC("tp_btf/sched_process_exec")
 int process_exec(void* context) {
     if (!in_scope()) return 0;
+    deselect_current_process();
     const struct ProcessKey process = current_process(record_process_seen);
     if (emit_process(&process))
         mark_reported(&process);

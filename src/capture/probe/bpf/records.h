@@ -24,6 +24,7 @@ enum RecordKind {
     record_retransmit,
     record_process_seen,
     record_process_exit,
+    record_tls_client,  // only a key of the map `reported`
 };
 
 enum RecordRole { role_unknown, role_client, role_server };
@@ -66,6 +67,12 @@ struct ProcessRecord {
     __u32 wait_status;  // as from waitpid
     __u32 parent_pid;   // 0 unless the process still runs its parent's program, in the same cgroup
     __u64 parent_start_ns;
+};
+
+/// A key of the map `tls_selected`.
+struct TlsSelection {
+    __u32 pid;      // 0 for every process with this name
+    char name[16];  // padded with zeros
 };
 
 /// The only entry of the map `shared`.

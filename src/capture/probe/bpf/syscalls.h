@@ -1,7 +1,7 @@
 // Socket events from the exit of system calls.
 #pragma once
 
-#include "capture/probe/bpf/openssl.h"
+#include "capture/probe/bpf/go_tls.h"
 
 enum Layout {
     layout_buffer,    // fd, buffer, length
@@ -15,7 +15,8 @@ struct DataCall {
     long result;
     __u64 pointer;
     __u64 count;
-    __u64 address;  // of the sockaddr of sendto and recvfrom
+    __u64 address;    // of the sockaddr of sendto and recvfrom
+    __u64 goroutine;  // if the caller is a Go program
     __u32 fd;
     __u32 flags;
     __u32 layout;
@@ -55,7 +56,10 @@ GLOBAL_FUNCTION int trace_transfer(const struct DataCall* call,
         // With MSG_TRUNC, TCP discards the bytes and leaves the buffer untouched.
         if (!call->sent && (call->flags & MSG_TRUNC) && transfer.record.local.family != AF_UNIX)
             transfer.part.length = transfer.parts_left = 0;
-        if (tls_enabled()) note_tls_socket(key, socket, &transfer);
+        if (tls_enabled()) {
+            note_tls_socket(key, socket, &transfer);
+            note_go_socket(call->goroutine, key, socket, &transfer);
+        }
     }
     return emit_transfer(socket, &transfer);
 }
@@ -103,6 +107,7 @@ static __always_inline bool is_connect_failure(const struct Socket* socket, long
 }
 
 GLOBAL_FUNCTION int trace_connect(__u32 fd, __u64 address, long result) {
+    report_tls_client();
     struct SocketKey key = {};
     struct Socket* socket = use_descriptor(fd, &key);
     if (!socket || socket->phase == phase_open) return 0;
@@ -161,6 +166,7 @@ static __always_inline int trace_splice(struct DataCall* call, __u32 from_fd, __
 static __always_inline int trace_syscall(struct pt_regs* registers, long result) {
     const __u64 arguments[] = SYSCALL_ARGUMENTS(registers);
     struct DataCall call = {.result = result, .fd = arguments[0], .pointer = arguments[1], .count = arguments[2]};
+    call.goroutine = GO_GOROUTINE(registers);
     switch (SYSCALL_NUMBER(registers)) {
         case __NR_read: return trace_call(&call, false, layout_buffer, 0);
         case __NR_write: return trace_call(&call, true, layout_buffer, 0);
