@@ -85,7 +85,7 @@ $(SDKS)/pxapi/.installed: tests/clients/pxapi/requirements.txt
 pxapi-test: release $(SDKS)/pxapi/.installed
 	@BELFRY=build/release/belfry $(SDKS)/pxapi/bin/python -B tests/clients/pxapi/run.py
 
-## capture-clients: eBPF capture of Go, gRPC, PostgreSQL, MariaDB and Redis in a network namespace; part of clients
+## capture-clients: eBPF capture of Go, gRPC, PHP-FPM, PostgreSQL, MariaDB and Redis in a network namespace; part of clients
 .PHONY: capture-clients
 POSTGRESQL = $(shell apt-cache depends postgresql | grep -om1 'postgresql-[0-9]\+')
 DATABASES := build/databases/usr/sbin/mariadbd
@@ -94,7 +94,12 @@ $(DATABASES): | build/deps.stamp
 	  redis-server redis-tools)
 build/capture-go/goshop: $(wildcard tests/clients/capture/go/*)
 	@cd tests/clients/capture/go && go build -o "$(CURDIR)/$@" .
-capture-clients: release test-deps $(DATABASES) build/capture-go/goshop
+PHP_FPM := build/php/.unpacked
+$(PHP_FPM): | build/deps.stamp
+	@$(call unpack,build/php,php-fpm)
+build/capture-go/tlsload: tests/clients/capture/go/tlsload/main.go
+	@cd tests/clients/capture/go && CGO_ENABLED=0 go build -ldflags='-s -w' -o "$(CURDIR)/$@" ./tlsload
+capture-clients: release test-deps $(DATABASES) $(PHP_FPM) build/capture-go/goshop build/capture-go/tlsload
 	@BELFRY=build/release/belfry python3 tests/e2e/capture_clients.py $(ARGS)
 
 ## pixie-library: run Pixie's script library against the server (SCRIPTS=the directory src/pxl_scripts of a Pixie checkout)

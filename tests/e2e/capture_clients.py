@@ -1,4 +1,4 @@
-"""Capture of Go, gRPC, PostgreSQL, MariaDB and Redis. `make capture-clients` builds and unpacks them.
+"""Capture of Go, gRPC, PHP-FPM, PostgreSQL, MariaDB and Redis. `make capture-clients` builds and unpacks them.
 
     python3 tests/e2e/capture_clients.py [part of a name]
 """
@@ -6,6 +6,7 @@ import contextlib
 import glob
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -13,12 +14,15 @@ import tempfile
 
 import parallel
 from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
-from capture_rig import in_namespace, interactive, on_port, output_of, program
+from capture_rig import in_namespace, interactive, on_port, output_of, program, with_private_openssl
+from capture_programs_test import certificate_directory, curl, nginx
 from entities_test import ENVIRONMENT, attributes, get, listed, send_span
 from harness import check, until
 
 GO = os.path.abspath("build/capture-go/goshop")
+GO_TLS = os.path.abspath("build/capture-go/tlsload")  # stripped
 DATABASES = os.path.abspath("build/databases")
+PHP = os.path.abspath("build/php")
 PASSWORD = "hunter2"
 
 
@@ -107,6 +111,44 @@ def test_go_http_server_and_concurrent_client():
         check_same(edges(server), [(go, go, "HTTP", 300), (curl, go, "HTTP", 2)])
 
 
+@contextlib.contextmanager
+def go_tls():
+    """Yields a function that runs concurrent clients and checks the rows of their requests."""
+    with certificate_directory() as directory, CaptureServer("capture.tls_processes=tlsload") as server:
+        with interactive(shutil.copy(GO_TLS, directory), directory) as run:
+            until("uprobes are attached", lambda: run("http1 warmup 1") and server.rows("http_events", on_port(8080)))
+
+            def load(mode, clients):
+                moved_buffers = int(run(f"{mode} {mode} {clients}"))
+                paths = [f"/{mode}/{client}/{n}" for client in range(clients) for n in range(5)]
+                sides = check_http(
+                    server, f"px.contains(df.req_path, '/{mode}/')", [(path, 200, path) for path in paths]
+                )
+                ports = [
+                    {row["req_path"]: row[port] for row in side}
+                    for side, port in zip(sides, ("local_port", "remote_port"))
+                ]
+                check(ports[0] == ports[1], "the two sides of a request have different connections")
+                return {row["major_version"] for side in sides for row in side}, moved_buffers
+
+            yield load
+
+
+@with_private_openssl()
+@in_namespace
+def test_go_tls_with_concurrent_clients():
+    with go_tls() as load:
+        check(load("http1", 400)[0] == {1} and load("http2", 200)[0] == {2}, "another HTTP version")
+
+
+@with_private_openssl()
+@in_namespace
+def test_go_tls_while_stacks_move():
+    with go_tls() as load:
+        _, moved_buffers = load("stacks", 300)
+        check(moved_buffers >= 300, f"only {moved_buffers} buffers moved during a Read")
+
+
 @in_namespace
 def test_concurrent_grpc_calls():
     with program(8080, GO, "serve"), CaptureServer() as server:
@@ -119,6 +161,26 @@ def test_concurrent_grpc_calls():
             for row in side:
                 check((row["req_path"], row["content_type"]) == ("/grpc.health.v1.Health/Check", 2), row)
                 check_latency(server, row, 100)
+
+
+@in_namespace
+def test_fastcgi_between_nginx_and_php_fpm():
+    script = "<?php http_response_code($_GET['status'] ?? 200); echo $_SERVER['REQUEST_URI'];"
+    pool = "[global]\nerror_log=/dev/null\n[www]\nlisten=127.0.0.1:9000\npm=static\npm.max_children=2\n"
+    with nginx() as directory, CaptureServer() as server:
+        pathlib.Path(directory, "index.php").write_text(script)
+        pathlib.Path(directory, "pool").write_text(pool)
+        (fpm,) = glob.glob(f"{PHP}/usr/sbin/php-fpm*")
+        with program(9000, fpm, "-nFR", "-y", f"{directory}/pool", env=environment(PHP)):
+            statuses = {"/php/ok": 200, "/php/broken?status=503": 503, "/php/upload": 200}
+            curl("http://127.0.0.1/php/ok", "http://127.0.0.1/php/broken?status=503")
+            curl("--data-binary", "x" * 10_000, "http://127.0.0.1/php/upload")
+            for side in check_http(server, on_port(9000), [(path, status, path) for path, status in statuses.items()]):
+                check(
+                    [(row["req_method"], row["req_body_size"]) for row in side[1:]] == [("GET", 0), ("POST", 10_000)],
+                    side,
+                )
+                check("curl" in json.loads(side[0]["req_headers"])["user-agent"], side)
 
 
 @in_namespace
