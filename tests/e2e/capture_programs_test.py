@@ -18,7 +18,7 @@ import time
 import proxy_test
 from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
 from capture_rig import in_namespace, interactive, loaded_libssl, on_port, output_of, program, with_private_openssl
-from harness import Server, check, skip, until
+from harness import Server, check, until
 
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "capture")
 PYTHON_SERVER, NODE_PROGRAM = os.path.join(PROGRAMS, "server.py"), os.path.join(PROGRAMS, "program.mjs")
@@ -396,6 +396,22 @@ def test_short_lived_clients_and_a_library_that_is_overwritten_in_place():
         # The uprobes would corrupt new code at their offsets.
         with open(library, "r+b"):
             check(link_count(server) == links_without_uprobes, "a file with uprobes can be written")
+
+
+@with_private_openssl()
+@in_namespace
+def test_forks_of_a_selected_script():
+    script = "import http.client, os, ssl, sys\nfor path in sys.stdin:\n if os.fork(): os.wait(); continue\n"
+    script += " c = http.client.HTTPSConnection('127.0.0.1', context=ssl._create_unverified_context())\n"
+    script += " c.request('GET', path.strip()); print(c.getresponse().status, flush=True); os._exit(0)"
+    with nginx() as directory, CaptureServer("capture.tls_processes=forks.py") as server:
+        for name in ("forks.py", "other.py"):
+            pathlib.Path(directory, name).write_text(script)
+        with interactive(sys.executable, f"{directory}/forks.py") as get:
+            wait_for_uprobes(server, lambda: get("/warmup"))
+            check(output_of(sys.executable, f"{directory}/other.py", input="/local") == "200\n", "a request failed")
+            check([get(f"/local{n}") for n in range(10)] == ["200"] * 10, "a request failed")
+            server.exactly(10, "http_events", "px.contains(df.req_path, '/local')")
 
 
 def check_uprobes_per_process(library, reason):
