@@ -168,7 +168,7 @@ TEST_CASE("OpenSSL plaintext of concurrent connections with memory BIOs reaches 
     LiveCapture live;
     if (!start_with_tls(live, "asyncio-app")) return;
     const TempDir directory;
-    const std::string path = directory.path();
+    const std::string& path = directory.path();
     ForkedChild child(
         [&] { ::execlp("python3", "python3", "-I", "-S", "-c", ASYNCIO_EXCHANGE, path.c_str(), nullptr); });
     attach_and_finish(live, child);
