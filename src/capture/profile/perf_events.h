@@ -19,7 +19,6 @@ class PerfEvents {
     [[nodiscard]] Status update();
     /// What the last `update` skipped; empty if nothing.
     [[nodiscard]] const std::string& problem() const { return problem_; }
-    [[nodiscard]] int64_t period_ns() const { return period_ns_; }
 
   private:
     [[nodiscard]] Result<BpfLink> open(int cpu) const;

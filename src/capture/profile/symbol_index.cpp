@@ -25,13 +25,18 @@ void SymbolIndex::sort() {
     sorted_count_ = entries_.size();
 }
 
-std::optional<uint32_t> SymbolIndex::find(uint64_t address) const {
+std::optional<SymbolIndex::Symbol> SymbolIndex::symbol_at(uint64_t address) const {
     const auto after = std::upper_bound(entries_.begin(), entries_.end(), address,
                                         [](uint64_t value, const Entry& entry) { return value < entry.start; });
     if (after == entries_.begin()) return std::nullopt;
     const Entry& entry = *std::prev(after);
     if (address - entry.start >= entry.size) return std::nullopt;
-    return entry.name_offset;
+    return Symbol{.start = entry.start, .size = entry.size, .name_offset = entry.name_offset};
+}
+
+std::optional<uint32_t> SymbolIndex::find(uint64_t address) const {
+    const std::optional<Symbol> symbol = symbol_at(address);
+    return symbol ? std::optional(static_cast<uint32_t>(symbol->name_offset)) : std::nullopt;
 }
 
 }  // namespace belfry::capture

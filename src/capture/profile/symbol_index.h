@@ -20,6 +20,8 @@ class SymbolIndex {
     void add(const Symbol& symbol);
     /// Call between `add` and `find`. Of symbols with the same start, the one that was added last remains.
     void sort();
+    /// The symbol that contains the address.
+    [[nodiscard]] std::optional<Symbol> symbol_at(uint64_t address) const;
     /// The name offset of the symbol that contains the address.
     [[nodiscard]] std::optional<uint32_t> find(uint64_t address) const;
 

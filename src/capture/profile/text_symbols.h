@@ -33,6 +33,9 @@ struct CodeMapping {
     uint64_t file_offset = 0;
     uint64_t inode = 0;  // 0 for anonymous memory
     std::string path;    // or a name such as [vdso]; without " (deleted)"
+
+    [[nodiscard]] std::string_view file_name() const { return std::string_view(path).substr(path.rfind('/') + 1); }
+    [[nodiscard]] bool is_anonymous() const { return path.empty(); }
 };
 
 /// Nothing if the line of /proc/PID/maps is malformed or the range is not executable.
