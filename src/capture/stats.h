@@ -32,7 +32,7 @@ inline Counter capture_unknown_status_requests("belfry_capture_unknown_status_re
 inline Counter capture_profile_samples("belfry_capture_profile_samples_total", "CPU profile samples.");
 inline Counter capture_lost_profile_samples(
     "belfry_capture_lost_profile_samples_total",
-    "CPU profile samples lost in the kernel, because the stack map was full or the stack was unreadable.");
+    "CPU profile samples lost in the kernel, because the ring buffer was full or the stack was unreadable.");
 inline Gauge capture_symbol_cache_bytes("belfry_capture_symbol_cache_bytes",
                                         "Memory used for symbolizing CPU profiles.");
 inline Gauge capture_connections("belfry_capture_connections", "Tracked connections.");
