@@ -52,7 +52,7 @@ void append_runtime_hints(std::string& folded,
                           std::span<const uint64_t> frames) {
     const ProcessRuntime runtime = symbolizer.runtime_of(upid);
     append_hint(folded, runtime.python_hint);
-    if (runtime.unnamed_jit_hint.empty()) return;
+    if (!runtime.has_jit()) return;
     bool has_jit_code = false;
     bool has_unnamed_jit_code = false;
     for (size_t i = 0; i < frames.size() && !has_unnamed_jit_code; ++i) {
@@ -62,7 +62,8 @@ void append_runtime_hints(std::string& folded,
         has_unnamed_jit_code = symbolizer.name_at(upid, address) == UNKNOWN_FRAME;
     }
     if (has_jit_code) append_hint(folded, runtime.jit_hint);
-    if (has_unnamed_jit_code) append_hint(folded, runtime.unnamed_jit_hint);
+    if (has_unnamed_jit_code)
+        append_hint(folded, symbolizer.has_perf_map(upid) ? runtime.stale_perf_map_hint : runtime.no_perf_map_hint);
 }
 
 }  // namespace

@@ -20,9 +20,9 @@ void ProcessRuntime::detect_jit(const CodeMapping& mapping, const HostPaths& pat
     const std::string_view name = mapping.file_name();
     if (name == "node" || name == "nodejs" || name.starts_with("libnode.so")) {
         // Without the second flag, interpreted functions have no frames of their own.
-        unnamed_jit_hint = "start Node.js with `--perf-basic-prof --interpreted-frames-native-stack`";
+        no_perf_map_hint = "start Node.js with `--perf-basic-prof --interpreted-frames-native-stack`";
     } else if (name == "libjvm.so") {
-        unnamed_jit_hint = "run `jcmd PID Compiler.perfmap` periodically to name Java methods";
+        no_perf_map_hint = stale_perf_map_hint = "run `jcmd PID Compiler.perfmap` periodically to name Java methods";
         if (!may_preserve_frame_pointer(paths, pid)) jit_hint = "start the JVM with `-XX:+PreserveFramePointer`";
     }
 }

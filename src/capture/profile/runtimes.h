@@ -9,9 +9,11 @@ namespace belfry::capture {
 struct ProcessRuntime {
     std::optional<ebpf::PythonLayout> python;  // with the process's addresses
     std::string python_hint;                   // for every sample
-    std::string_view unnamed_jit_hint;         // for a sample with JIT code that no perf map names
+    std::string_view no_perf_map_hint;         // for a sample with unnamed JIT code, if there is no perf map
+    std::string_view stale_perf_map_hint;      // the same if there is one
     std::string_view jit_hint;                 // for a sample with any JIT code
 
+    [[nodiscard]] bool has_jit() const { return !no_perf_map_hint.empty(); }
     /// Call for each mapping. `pid` names the process's directory in /proc.
     void detect_jit(const CodeMapping& mapping, const HostPaths& paths, uint32_t pid);
     /// Call for each mapping of the image.

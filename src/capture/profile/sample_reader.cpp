@@ -13,8 +13,8 @@
 namespace belfry::capture {
 namespace {
 
-constexpr std::chrono::milliseconds SAMPLE_ROUND_INTERVAL{100};
-constexpr size_t ROUND_SAMPLES_MAX = 4096;  // bounds the CPU time; the kernel reduces and then drops further samples
+constexpr std::chrono::milliseconds SAMPLE_POLL_INTERVAL{100};
+constexpr size_t POLL_SAMPLES_MAX = 4096;  // bounds the CPU time; the kernel reduces and then drops further samples
 constexpr size_t PENDING_STACK_BYTES_MAX = 4 << 20;
 constexpr uint64_t STACK_ID_MASK = (1ULL << 53) - 1;  // exact as a JSON number
 
@@ -59,26 +59,33 @@ void SampleReader::run() {
     ::pthread_setname_np(::pthread_self(), "profiler");
     for (bool is_last = false; !is_last;) {
         std::unique_lock lock(mutex_);
-        wake_.wait_for(lock, SAMPLE_ROUND_INTERVAL, [this] { return rows_requested_; });
+        wake_.wait_for(lock, SAMPLE_POLL_INTERVAL, [this] { return rows_requested_; });
         const bool ends_batch = std::exchange(rows_requested_, false);
         is_last = stopping_;
         lock.unlock();
 
-        round_samples_ = 0;
-        symbolizer_.begin_round();
+        polled_samples_ = 0;
+        begin_round();
         ring_buffer__consume(ring_);
         if (ends_batch) finish_batch();
     }
 }
 
+void SampleReader::begin_round() {
+    round_start_ns_ = system_clock().monotonic_ns();
+    symbolizer_.begin_round();
+}
+
 int SampleReader::on_record(void* self, void* record, size_t size) {
     auto& reader = *static_cast<SampleReader*>(self);
     reader.add({static_cast<const char*>(record), size});
-    return ++reader.round_samples_ < ROUND_SAMPLES_MAX ? 0 : -1;  // libbpf stops after this record on a negative value
+    return ++reader.polled_samples_ < POLL_SAMPLES_MAX ? 0 : -1;  // libbpf stops after this record on a negative value
 }
 
 void SampleReader::add(std::string_view record) {
     const auto sample = get_le<ebpf::Sample>(record.data());
+    // What the symbolizer has read in this round can be older than this sample.
+    if (static_cast<int64_t>(sample.time_ns) > round_start_ns_) begin_round();
     const table::Uint128 upid =
         table::make_upid(options_.asid, sample.process.pid, BpfObject::start_ticks(sample.process.start_ns));
     const auto [entry, is_new] =

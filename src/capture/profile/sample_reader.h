@@ -40,6 +40,7 @@ class SampleReader {
   private:
     SampleReader(const BpfObject& object, const Options& options, const Clock& clock, table::RowSink& rows);
     void run();
+    void begin_round();
     static int on_record(void* self, void* record, size_t size);
     void add(std::string_view record);
     void write_rows();
@@ -55,7 +56,8 @@ class SampleReader {
     Symbolizer symbolizer_;
     std::map<std::pair<table::Uint128, std::string>, int64_t> counts_;  // by process and folded stack
     size_t pending_bytes_ = 0;
-    size_t round_samples_ = 0;
+    size_t polled_samples_ = 0;
+    int64_t round_start_ns_ = 0;
     bool has_reduced_samples_ = false;
 
     mutable std::mutex mutex_;  // guards the next three members

@@ -3,6 +3,7 @@
 #include "capture/probe/procfs.h"
 #include "capture/profile/elf_symbols.h"
 #include "capture/profile/frame_name.h"
+#include "capture/profile/vdso.h"
 #include "ingest/host/decode.h"
 
 #include <fmt/format.h>
@@ -47,6 +48,7 @@ CodeLocation Symbolizer::locate(const table::Uint128& upid, uint64_t address) {
     if (region == nullptr) return {};
     FileSymbols* symbols = elf_file(process, *region);
     const uint64_t file_offset = address - region->mapping.start + region->mapping.file_offset;
+    if (region->mapping.path == "[vdso]") return {.is_code = true, .rule = vdso_unwind_rule(file_offset)};
     const auto function = symbols != nullptr ? symbols->eh_frame.functions().symbol_at(file_offset) : std::nullopt;
     if (!function) return {.is_code = true};
     auto rows = symbols->unwind_rows.find(function->name_offset);
@@ -79,6 +81,10 @@ const ProcessRuntime& Symbolizer::runtime_of(const table::Uint128& upid) {
 bool Symbolizer::is_jit_code(const table::Uint128& upid, uint64_t address) {
     const Region* region = find_region(find_process(upid), address);
     return region != nullptr && region->mapping.is_anonymous();
+}
+
+bool Symbolizer::has_perf_map(const table::Uint128& upid) {
+    return find_process(upid).perf_map.file.has_value();
 }
 
 std::string Symbolizer::fold(const table::Uint128& upid, const StackAddresses& stack) {
@@ -200,8 +206,8 @@ Symbolizer::FileSymbols* Symbolizer::elf_file(const Process& process, Region& re
 
 std::string Symbolizer::jit_name(Process& process, uint64_t address) {
     const bool is_new_round = std::exchange(process.perf_map_round, round_) != round_;
-    if (!std::exchange(process.perf_map.searched, true) || (is_new_round && process.perf_map.file))
-        follow_perf_map(process);
+    const bool expects_file = process.perf_map.file || (process.runtime && process.runtime->has_jit());
+    if (!std::exchange(process.perf_map.searched, true) || (is_new_round && expects_file)) follow_perf_map(process);
     return name_in(cached_file(process.perf_map), address, [&] { return open_perf_map(process); });
 }
 

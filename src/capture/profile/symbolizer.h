@@ -40,6 +40,9 @@ class Symbolizer {
     [[nodiscard]] const ProcessRuntime& runtime_of(const table::Uint128& upid);
     /// Whether the address is in anonymous executable memory.
     [[nodiscard]] bool is_jit_code(const table::Uint128& upid, uint64_t address);
+    /// Whether `name_at` or `fold` has found one in this batch.
+    [[nodiscard]] bool has_perf_map(const table::Uint128& upid);
+
     /// The frames from the root, separated by semicolons. Kernel frames start with "[k] ". A frame without a symbol is
     /// `file+0xOFFSET`, with the offset of its function if that is known, or `[unknown]` outside of files.
     [[nodiscard]] std::string fold(const table::Uint128& upid, const StackAddresses& stack);

@@ -126,6 +126,53 @@ TEST_CASE("a perf map is followed as it grows, and later entries win") {
     CHECK(host.fold({0x9000, 0x9025}) == "last;recompiled");
 }
 
+TEST_CASE("a perf map that is rewritten with more entries is read again") {
+    SymbolizedHost host;
+    host.write("7/root/tmp/perf-1.map", "9000 10 first\n");
+    CHECK(host.fold({0x9000}) == "first");
+    host.write("7/root/tmp/perf-1.map", "9100 10 other\n9000 10 second\n");
+    CHECK(host.fold({0x9000, 0x9101}) == "other;second");
+}
+
+TEST_CASE("memory maps are read again after exec, and once per round for an unknown address") {
+    SymbolizedHost host;
+    CHECK_FALSE(host.symbolizer.locate(host.upid, 0xB000).is_code);
+    host.write("7/maps", "b000-c000 rwxp 00000000 00:00 0 \n", std::ios::app);
+    CHECK_FALSE(host.symbolizer.locate(host.upid, 0xB000).is_code);
+    host.symbolizer.begin_round();
+    CHECK(host.symbolizer.locate(host.upid, 0xB000).is_code);
+    host.write("7/maps", "d000-e000 rwxp 00000000 00:00 0 \n");
+    host.symbolizer.follow_exec(host.upid, 1);
+    CHECK_FALSE(host.symbolizer.locate(host.upid, 0xB000).is_code);
+}
+
+TEST_CASE("a JVM is told about frame pointers only if it cannot have the flag") {
+    SymbolizedHost host;
+    host.write("7/maps", "b000-c000 r-xp 00000000 08:01 5 /jdk/lib/server/libjvm.so\n");
+    const auto has_hint = [&](std::string_view arguments, std::string_view variables) {
+        host.write("7/cmdline", arguments);
+        host.write("7/environ", variables);
+        host.symbolizer.begin_batch();
+        return !host.symbolizer.runtime_of(host.upid).jit_hint.empty();
+    };
+    CHECK(has_hint("java\0-Dmail=a@b\0Shop\0"sv, ""));
+    CHECK_FALSE(has_hint("java\0-XX:+PreserveFramePointer\0Shop\0"sv, ""));
+    CHECK_FALSE(has_hint("java\0@options\0Shop\0"sv, ""));
+    CHECK_FALSE(has_hint("java\0Shop\0"sv, "JAVA_TOOL_OPTIONS=-XX:+PreserveFramePointer"));
+}
+
+TEST_CASE("a Python frame names its function and its file without directories") {
+    const auto text = [](std::string_view bytes, uint8_t character_bytes = 1) {
+        ebpf::PythonText out{.size_bytes = static_cast<uint8_t>(bytes.size()), .character_bytes = character_bytes};
+        bytes.copy(out.bytes, bytes.size());
+        return out;
+    };
+    CHECK(python_frame_name({text("Cart.total"), text("/srv/1.2/cart.py")}) == "Cart.total (cart.py)");
+    CHECK(python_frame_name({text("gr\xF6\xDF;"), text("/srv/shop/__init__.py")}) == "größ: (shop/__init__.py)");
+    CHECK(python_frame_name({text("\xA1\x8B", 2), text("<string>")}) == "计 (<string>)");
+    CHECK(python_frame_name({text("abc", 3), text("a.py")}) == "[unknown] (a.py)");
+}
+
 TEST_CASE("a FIFO or a symbolic link is not read as a perf map") {
     SymbolizedHost host;
     host.write("7/root/tmp/other", "9000 10 other\n");

@@ -47,6 +47,7 @@ static __always_inline bool report_sample(void* context) {
     struct Scratch* s = own_scratch();
     if (!s) return false;
     struct Sample* sample = &s->sample;
+    sample->time_ns = bpf_ktime_get_ns();
     sample->process.start_ns = current_start_ns();
     sample->process.pid = current_pid();
     sample->process.exec_id = sampled_task()->self_exec_id;

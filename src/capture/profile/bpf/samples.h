@@ -67,6 +67,7 @@ enum SampleFlag {
 /// the start of the stack pointer's page. All frames are leaf first; the arrays are zero-padded.
 struct Sample {
     struct SampledProcess process;
+    __u64 time_ns;               // CLOCK_MONOTONIC
     __u64 pc, sp, fp, lr;        // in user mode; all 0 if unknown
     __u64 python_stack_address;  // a variable of the innermost interpreter loop; 0 if unknown
     __u32 flags;
