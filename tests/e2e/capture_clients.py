@@ -16,6 +16,7 @@ import parallel
 from capture_rig import CaptureServer, both_sides, check_http, check_latency, check_same, edges
 from capture_rig import in_namespace, interactive, on_port, output_of, program, with_private_openssl
 from capture_programs_test import certificate_directory, curl, nginx
+from capture_stacks_test import check_java_frames
 from entities_test import ENVIRONMENT, attributes, get, listed, send_span
 from harness import check, until
 
@@ -95,6 +96,11 @@ def calls_by_query(server):
     for row in server.pxl(name="sql_queries")["sql_queries"]:
         calls[row["query"]] = calls.get(row["query"], 0) + row["calls"]
     return calls
+
+
+@in_namespace
+def test_a_jvm_names_what_gives_it_java_frames():
+    check_java_frames()
 
 
 @in_namespace

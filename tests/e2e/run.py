@@ -67,6 +67,7 @@ ONE_SERVER = {
     "test_a_three_node_cluster_opens_and_fails_over": "starts a cluster itself",
     "capture_profile_test": "captured tables stay on their node",
     "capture_metadata_test": "captured tables stay on their node",
+    "capture_stacks_test": "captured tables stay on their node",
     "capture_test": "captured tables stay on their node",
     "capture_programs_test": "captured tables stay on their node",
     "capture_topology_test": "captured tables stay on their node",
