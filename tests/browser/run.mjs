@@ -28,6 +28,7 @@ import { journeys as machine } from './machine.mjs';
 import { journeys as manual } from './manual.mjs';
 import { journeys as alarmForms } from './alarm_forms.mjs';
 import { journeys as paging } from './paging.mjs';
+import { journeys as profiles } from './profiles.mjs';
 import { journeys as logs } from './logs.mjs';
 import { journeys as queue } from './queue.mjs';
 import { journeys as nodes } from './nodes.mjs';
@@ -73,6 +74,7 @@ const all = [
   ...manual,
   ...guide,
   ...live,
+  ...profiles,
   ...fleet,
   ...machine,
   ...entities,

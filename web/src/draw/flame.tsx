@@ -19,6 +19,13 @@ export interface FlameTexts {
   label: (call: number) => string;
   detail: (call: number) => string;
 }
+/** The appearance of a call that replaces its service's colour. */
+export interface FlameStyle {
+  colour: number;
+  opacity: number;
+  /** Follows the label. */
+  note: string;
+}
 const spanTexts = (calls: readonly Call[]): FlameTexts => ({
   summary: `Flame graph of ${plural(calls.length, 'call')}. The Operations tab shows the same data as a table.`,
   label: (i) => `${calls[i]!.service} ${calls[i]!.name}`,
@@ -48,11 +55,13 @@ export function Flame({
   calls,
   colours,
   texts = spanTexts(calls),
+  styleOf,
   onOpen,
 }: {
   calls: readonly Call[];
   colours: ReadonlyMap<string, number>;
   texts?: FlameTexts;
+  styleOf?: (call: number) => FlameStyle;
   /** A click enlarges a call and gives a span of it. */
   onOpen?: (span: number) => void;
 }) {
@@ -80,8 +89,9 @@ export function Flame({
         x1 = Math.min(w, ((from[i]! + width[i]! - left) / share) * w),
         y = c.depth * ROW_PX;
       if (x1 - x0 < LEAST_PX || c.depth > DEPTH_MOST) return;
-      g.fillStyle = colourOf(colours.get(c.service) ?? 0);
-      g.globalAlpha = 0.28;
+      const style = styleOf?.(i);
+      g.fillStyle = colourOf(style?.colour ?? colours.get(c.service) ?? 0);
+      g.globalAlpha = style?.opacity ?? 0.28;
       g.fillRect(x0, y, Math.max(1, x1 - x0 - 1), ROW_PX - 2);
       g.globalAlpha = 1;
       g.fillRect(x0, y, Math.min(3, Math.max(1, x1 - x0 - 1)), ROW_PX - 2);
@@ -95,7 +105,7 @@ export function Flame({
       g.rect(x0, y, x1 - x0 - 4, ROW_PX);
       g.clip();
       g.fillStyle = token('text');
-      g.fillText(texts.label(i), x0 + 8, y + ROW_PX / 2 - 1);
+      g.fillText(`${texts.label(i)}  ${style?.note ?? ''}`, x0 + 8, y + ROW_PX / 2 - 1);
       g.restore();
     });
   };

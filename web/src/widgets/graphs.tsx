@@ -1,14 +1,10 @@
-// Graph and flame graph widgets.
+// The graph widget.
 import { useMemo, useState } from 'preact/hooks';
 import { CallGraph, type Calls, type GraphNode } from '../draw/call_graph.tsx';
-import { Flame } from '../draw/flame.tsx';
-import { Colours } from '../lib/color.ts';
 import type { Graph } from '../lib/pxl/graph.ts';
-import type { Profile } from '../lib/pxl/stacks.ts';
 import type { Cell } from '../lib/pxl/table.ts';
-import { fmt, plural } from '../lib/units.ts';
+import { fmt } from '../lib/units.ts';
 import { CellText } from './links.tsx';
-import { SCROLLABLE } from '../parts/scrollable.ts';
 
 const EDGE_PX = { min: 1, max: 5 },
   DETAIL_LINES_MAX = 8;
@@ -66,35 +62,6 @@ export function GraphWidget({ data }: { data: Graph }) {
         chosen={chosen}
         thicker={`more ${data.weightName}`}
         onOpen={(n) => setChosen(n.name === chosen ? '' : n.name)}
-      />
-    </div>
-  );
-}
-
-export function FlameWidget({ data }: { data: Profile }) {
-  const { calls, differences } = data,
-    [palette] = useState(() => new Colours()),
-    samples = calls[0]!.total;
-  const colours = useMemo(() => {
-    const services = [...new Set(calls.map((c) => c.service))].filter(Boolean),
-      assigned = palette.assign(services);
-    return new Map(services.map((service, i) => [service, assigned[i]!]));
-  }, [calls]);
-  const detail = (i: number): string => {
-    const { total, self } = calls[i]!,
-      text = `${plural(total, 'sample')} (${fmt(total / samples, 'ratio')}), ${fmt(self)} self`;
-    return differences ? `${text}, difference ${fmt(differences[i])}` : text;
-  };
-  return (
-    <div class="dp-table" {...SCROLLABLE}>
-      <Flame
-        calls={calls}
-        colours={colours}
-        texts={{
-          summary: `Flame graph of ${plural(samples, 'sample')}. Press v for a table.`,
-          label: (i) => calls[i]!.name,
-          detail,
-        }}
       />
     </div>
   );

@@ -11,7 +11,7 @@ import { barsOf, boundLabels, histogramOf, timeSeriesOf } from '../../src/lib/px
 import { graphOf } from '../../src/lib/pxl/graph.ts';
 import { quoteLargeIntegers } from '../../src/lib/large_integers.ts';
 import { complete, offsetOf, tokenize, type Schema } from '../../src/lib/pxl/language.ts';
-import { profileOf } from '../../src/lib/pxl/stacks.ts';
+import { changeOf, profileOf } from '../../src/lib/pxl/stacks.ts';
 import {
   cellOf,
   filterRows,
@@ -291,6 +291,41 @@ test('stack traces merge into a tree below their pod', () => {
     calls.map((c) => `${c.depth} ${c.name} ${c.total} ${c.self}`),
     ['0 all 7 0', '1 p 3 0', '2 main 3 1', '3 a 2 2', '1 q 4 0', '2 main 4 4'],
   );
+});
+
+test('hints about missing frames become notices, and do not split the call tree', () => {
+  const t = table('service stack n:INT64', [
+      ['shop', '[missing frames: add `-a`];[missing frames: add `-b`];main', 1],
+      ['shop', '[missing frames: add `-b`];main', 2],
+      ['shop', 'main', 1],
+    ]),
+    profile = profileOf(t, { stacktraceColumn: 'stack', countColumn: 'n', podColumn: 'service' });
+  assert.deepEqual(
+    profile.calls.map((c) => `${c.name} ${c.total}`),
+    ['all 4', 'shop 4', 'main 4'],
+  );
+  assert.deepEqual(
+    profile.hints.map((h) => `${h.text} ${h.share}`),
+    ['add `-b` 0.75', 'add `-a` 0.25'],
+  );
+  assert.equal(profile.service, 'shop');
+});
+
+test('a comparison uses shares, and keeps the calls of both sides', () => {
+  const spec = { stacktraceColumn: 'stack', countColumn: 'n', baselineColumn: 'b' },
+    changes = (rows: Row[]): string[] => {
+      const { calls, comparison } = profileOf(table('stack n:INT64 b:INT64', rows), spec);
+      return calls.map((c, i) => `${c.name} ${c.total} ${changeOf(comparison!, i)}`);
+    };
+  assert.deepEqual(
+    changes([
+      ['same', 2, 20],
+      ['added', 2, 0],
+      ['removed', 0, 20],
+    ]),
+    ['all 2 0', 'same 1 0', 'added 0.5 0.5', 'removed 0.5 -0.5'],
+  );
+  assert.deepEqual(changes([['alone', 3, 0]]), ['all 1 0', 'alone 1 0']);
 });
 
 test('strings hide comments, and comments hide strings', () => {
