@@ -121,11 +121,13 @@ def running_jit(*words):
 def test_node_names_the_flags_that_give_it_javascript_frames():
     with CaptureServer(HZ) as server:
         with running_jit("node", "-e", NODE) as process:
-            rows = until("the hint", lambda: [r for r in stacks_of(server, process) if "missing" in r["stack_trace"]])
+            rows = until(
+                "the hint", lambda: [r for r in stacks_of(server, process) if "[missing frames" in r["stack_trace"]]
+            )
         flags = re.match(r"\[missing frames: start Node.js with `(.*?)`\];", rows[0]["stack_trace"])[1].split()
         with running_jit("node", *flags, "-e", NODE) as process:
             until("the function", lambda: matching(server, process, r"_start;.*node::Start.*handleOrder"))
-            check(not samples(stacks_of(server, process), "missing"), "a process with the flags has the hint")
+            check(not samples(stacks_of(server, process), "[missing frames"), "a process with the flags has the hint")
 
 
 def check_java_frames():
