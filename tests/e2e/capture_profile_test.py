@@ -137,6 +137,29 @@ def test_a_busy_program_appears_in_the_table_the_flame_graph_and_pprof():
 
 
 @in_namespace
+def test_a_profile_is_compared_with_the_preceding_time_range_or_an_earlier_one():
+    with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server, running(path) as process:
+        for ms in (100, 400, 200):
+            written = samples(stacks_of(server, process))
+            burn(process, ms)
+            until("new samples", lambda: samples(stacks_of(server, process)) > written)
+        rows = stacks_of(server, process)
+        *_, earlier, latest = sorted({int(row["time_"]) for row in rows})
+        at = lambda time_ns: samples(row for row in rows if int(row["time_"]) == time_ns)
+
+        def sums(start_ns, end_ns, **arguments):
+            times = {"start_time": str(start_ns), "end_time": str(end_ns)}
+            graph = server.pxl(name="perf_flamegraph_diff", args={"service": "burner", **times, **arguments})
+            return [sum(row[side] for row in graph["cpu_profile"]) for side in ("count", "baseline")]
+
+        before = samples(rows) - at(latest)
+        check(sums(latest - 1000, latest + 3600 * 10**9)[1] == before, "the preceding time range")
+        offset = f"{(latest - earlier) // 10**6}ms"
+        found = sums(latest - 2 * 10**6, latest + 2 * 10**6, baseline_offset=offset)
+        check(found == [at(latest), at(earlier)], f"{found} with an offset: {rows}")
+
+
+@in_namespace
 def test_a_busy_process_of_another_namespace_is_not_sampled():
     with burner() as path, CaptureServer(f"capture.profile_hz={HZ}") as server:
         with running("unshare", "-n", path) as outside, running(path) as inside:

@@ -14,7 +14,10 @@ namespace belfry::capture {
 namespace {
 
 constexpr std::chrono::milliseconds SAMPLE_POLL_INTERVAL{100};
-constexpr size_t POLL_SAMPLES_MAX = 4096;  // bounds the CPU time; the kernel reduces and then drops further samples
+// At the normal interval, about 45 busy CPUs would fill half of the largest ring buffer.
+constexpr std::chrono::milliseconds BUSY_POLL_INTERVAL{25};
+constexpr size_t BUSY_POLL_SAMPLES_MIN = 32;
+constexpr size_t POLL_SAMPLES_MAX = 4096;  // so that rows are also written during an overload
 constexpr size_t PENDING_STACK_BYTES_MAX = 4 << 20;
 constexpr uint64_t STACK_ID_MASK = (1ULL << 53) - 1;  // exact as a JSON number
 
@@ -59,7 +62,8 @@ void SampleReader::run() {
     ::pthread_setname_np(::pthread_self(), "profiler");
     for (bool is_last = false; !is_last;) {
         std::unique_lock lock(mutex_);
-        wake_.wait_for(lock, SAMPLE_POLL_INTERVAL, [this] { return rows_requested_; });
+        const auto interval = polled_samples_ >= BUSY_POLL_SAMPLES_MIN ? BUSY_POLL_INTERVAL : SAMPLE_POLL_INTERVAL;
+        wake_.wait_for(lock, interval, [this] { return rows_requested_; });
         const bool ends_batch = std::exchange(rows_requested_, false);
         is_last = stopping_;
         lock.unlock();

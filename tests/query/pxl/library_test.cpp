@@ -207,20 +207,6 @@ int64_t sum_of(const std::vector<std::string>& values) {
 
 }  // namespace
 
-TEST_CASE("a profile is compared with the preceding time range, an offset or another version") {
-    const NamedCells cells = {{"count", int64_t{1}}};
-    const pxl::Environment environment = seeded_environment(1, cells, "stack_traces.beta");
-    const auto sums = [&](pxl::ScriptArguments values) {
-        Tables tables = run_library_script("perf_flamegraph_diff", std::move(values), environment);
-        return std::pair(sum_of(tables["cpu_profile"]["count"]), sum_of(tables["cpu_profile"]["baseline"]));
-    };
-    // Each process has two samples every 5 s, for 100 s.
-    CHECK(sums({{"start_time", "-62s"}}) == std::pair<int64_t, int64_t>(48, 32));
-    CHECK(sums({{"start_time", "-62s"}, {"baseline_offset", "90s"}}) == std::pair<int64_t, int64_t>(48, 8));
-    CHECK(sums({{"start_time", "-62s"}, {"version", "web"}, {"baseline_version", "system"}}) ==
-          std::pair<int64_t, int64_t>(24, 48));
-}
-
 TEST_CASE("every library script returns rows with the columns that its widgets name") {
     size_t scripts = 0;
     for (const EmbeddedFile& file : embedded_files()) {

@@ -69,8 +69,9 @@ export function profileOf(t: Table, spec: JsonObject): Profile {
       service = labelAt(t, row, pod),
       frames = inert(String(row[stack])).split(';');
     serviceSamples.set(service, (serviceSamples.get(service) ?? 0) + samples);
-    for (let text; (text = HINT.exec(frames[0] ?? '')?.[1]); frames.shift()) {
-      const key = `${text};${service}`;
+    while (HINT.test(frames[0] ?? '')) {
+      const text = frames.shift()!.replace(HINT, '$1'),
+        key = `${text};${service}`;
       hinted.set(key, { service, text, samples: (hinted.get(key)?.samples ?? 0) + samples });
     }
     const names = [...groups.map((c) => labelAt(t, row, c)), ...frames];
