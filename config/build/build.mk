@@ -24,7 +24,7 @@ INNER_SOURCES_release_gcc := $(addprefix src/,base/json.cpp codec/chunk.cpp code
   ingest/prometheus/decode% ingest/prometheus/map% ingest/logs/level.cpp ingest/loki/decode.cpp store/log/text_values.cpp \
   store/log/text_writer.cpp store/log/words.cpp capture/protocol/http1% capture/protocol/http_message.cpp capture/tracker% \
   capture/%_secrets.cpp capture/redactor% capture/service_metrics.cpp capture/protocol/span_export.cpp \
-  ingest/traces/secret_prefilter.cpp cluster/forwarding/forwarded_samples.cpp shard/split.cpp api/belfry/service_calls.cpp \
+  redact/% cluster/forwarding/forwarded_samples.cpp shard/split.cpp api/belfry/service_calls.cpp \
   store/log/address_tokens.cpp store/trace/block_reader.cpp store/trace/block_spans.cpp query/traceql/span_samples.cpp \
   codec/otlp_spans.cpp store/trace/block_writer.cpp store/trace/span_rows.cpp trend/row_table.cpp trend/service_graph.cpp trend/span_%)
 INNER_SOURCES := $(INNER_SOURCES_$(BUILD)_$(FAMILY))

@@ -3,6 +3,7 @@
 #include "base/hex.h"
 #include "capture/protocol/byte_search.h"
 #include "capture/protocol/row_text.h"
+#include "redact/text.h"
 
 #include <algorithm>
 #include <tuple>
@@ -38,8 +39,7 @@ bool begins_like_binary(std::string_view text) {
 std::optional<std::string> redact_binary_secrets(std::string_view text,
                                                  const std::function<bool(std::string_view)>& has_secret) {
     if (begins_like_binary(text) && has_binary_secret_name(text)) return std::string(REDACTED_VALUE);
-    std::string out;
-    size_t copied = 0;
+    redact::Replacements out(text);
     for (size_t at = next_hex_prefix(text, 0); at < text.size(); at = next_hex_prefix(text, at + 1)) {
         for (const std::string_view prefix : HEX_PREFIXES) {
             if (!text.substr(at).starts_with(prefix)) continue;
@@ -48,13 +48,10 @@ std::optional<std::string> redact_binary_secrets(std::string_view text,
                 text.substr(begin, text.find_first_not_of("0123456789abcdefABCDEF", begin) - begin);
             std::string bytes(digits.size() / 2, '\0');
             std::ignore = hex_decode(digits, bytes.data());  // truncation can leave an unpaired digit
-            if (!has_binary_secret_name(bytes) && !has_secret(bytes)) continue;
-            out.append(text.substr(copied, begin - copied)).append(REDACTED_VALUE);
-            copied = begin + digits.size();
+            if (has_binary_secret_name(bytes) || has_secret(bytes)) out.add(begin, begin + digits.size());
         }
     }
-    if (copied == 0) return std::nullopt;
-    return out.append(text.substr(copied));
+    return out.apply();
 }
 
 }  // namespace belfry::capture

@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "capture/protocol/byte_search.h"
+#include "redact/text.h"
 
 #include <algorithm>
 #include <array>
@@ -156,8 +157,7 @@ bool is_bare_token(std::string_view text) {
 }
 
 [[gnu::flatten]] std::optional<std::string> redact_path_secrets(std::string_view text) {
-    std::string out;
-    size_t copied = 0;
+    redact::Replacements out(text);
     for (size_t at = next_slash(text, 0); at < text.size(); at = next_slash(text, at)) {
         if (!begins_path(text, at)) {
             ++at;
@@ -171,13 +171,10 @@ bool is_bare_token(std::string_view text) {
             if (segment.ends_with("...")) segment.remove_suffix(3);  // the truncation marker
             const size_t parents = std::max(path, begin - std::min(begin, PARENTS_BYTES_MAX));
             const size_t offset = secret_offset(text.substr(parents, begin - parents), segment);
-            if (offset == segment.npos) continue;
-            out.append(text.substr(copied, begin + offset - copied)).append("[token]");
-            copied = begin + segment.size();
+            if (offset != segment.npos) out.add(begin + offset, begin + segment.size());
         }
     }
-    if (copied == 0) return std::nullopt;
-    return out.append(text.substr(copied));
+    return out.apply();
 }
 
 }  // namespace belfry::capture

@@ -3,129 +3,84 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "capture/binary_secrets.h"
-#include "capture/dsn_secrets.h"
-#include "capture/field_secrets.h"
 #include "capture/path_secrets.h"
-#include "capture/redactor_rules.h"
+#include "capture/redactor_json.h"
 #include "capture/tracker_stats.h"
-#include "capture/url_secrets.h"
-#include "ingest/traces/encoded_secrets.h"
-#include "ingest/traces/secret_prefilter.h"
+#include "redact/encodings.h"
+#include "redact/scanner.h"
+#include "redact/text.h"
 
 #include <algorithm>
+#include <atomic>
+#include <list>
+#include <mutex>
 
 namespace belfry::capture {
 namespace {
 
-using ingest::ByteClasses;
+using redact::ByteClasses;
 
-constexpr std::string_view TRUNCATED_LABEL = " [TRUNCATED]";  // follows "..." in the database parsers
+/// Global, because the parsers look names up in free functions.
+std::atomic<const redact::Scanner*> current_scanner = nullptr;
 
-/// Captured bodies have more secret names than spans and logs, in every syntax that the rules for those know.
-std::string captured_secret_words() {
-    return fmt::format(
-        R"((?:{}|(?:jwt|otp|cvv|cvc|(?:session|master|app)[_.-]?key|secret_id)s?|(?:[_.]|\b)credentials?|passwords|secrets)"
-        R"(|\b(?:pass[12](?:-text)?|(?:new|old|db)pass)|(?:bind|root|admin|user)(?:pass|pw)|(?:smtp|store)pass)"
-        R"(|(?:api|private|access)[_.-]?keys|(?:access|refresh|auth)[_.-]?tokens))",
-        ingest::SECRET_WORDS);
+const redact::Scanner& shared_scanner() {
+    if (current_scanner.load() == nullptr) [[unlikely]]
+        INVARIANT(set_secret_names({}).ok(), "the built-in names are valid");
+    return *current_scanner.load();
 }
 
-template <typename T>
-T built_in(Result<T> result) {
-    INVARIANT(result.ok(), "the built-in patterns compile");
-    return std::move(*result);
-}
-
-/// The prefilter, except for the members of a JSON object that a parser has redacted, as in `{"Cookie":"[token]"}`.
-[[gnu::flatten]] bool may_need_redaction(std::string_view text, ByteClasses classes) {
-    constexpr std::string_view REDACTED_MEMBER_END = R"(":"[token]")";
-    constexpr size_t BRACKET_AT = REDACTED_MEMBER_END.find('[');
-    if (!classes.may_have(ByteClasses::OPENING_BRACKET) || !text.starts_with(R"({")"))
-        return ingest::may_contain_secret(text, classes);
-    for (size_t at = text.find('[', BRACKET_AT + 1); at != text.npos; at = text.find('[', BRACKET_AT + 1)) {
-        const size_t name_end = at - BRACKET_AT;
-        if (!text.substr(name_end).starts_with(REDACTED_MEMBER_END)) break;
-        const size_t name_begin = text.rfind('"', name_end - 1);
-        if (name_begin == text.npos) break;
-        if (ingest::may_contain_secret(text.substr(0, name_begin), classes)) return true;
-        text.remove_prefix(name_end + REDACTED_MEMBER_END.size());
-    }
-    return ingest::may_contain_secret(text, classes);
-}
-
-/// Applies the rules for URLs to those that are percent-encoded, as in `/login?next=%2Fa%3Fcode%3Dx`.
-std::optional<std::string> redact_encoded_urls(std::string_view text) {
-    constexpr std::string_view DELIMITERS[] = {"%2F", "%2f", "%3D", "%3d", "%40", "%25"};
-    if (std::ranges::none_of(DELIMITERS, [&](std::string_view one) { return text.find(one) != text.npos; }))
+/// As in `/login?next=%2Freset%2Fa1b2c3`.
+std::optional<std::string> redact_encoded_paths(std::string_view text) {
+    constexpr std::string_view SLASHES[] = {"%2F", "%2f", "%25"};
+    if (std::ranges::none_of(SLASHES, [&](std::string_view one) { return text.find(one) != text.npos; }))
         return std::nullopt;
-    return ingest::redact_encoded(text, [](std::string_view url) {
-        std::optional<std::string> out;
-        for (const auto rule : {redact_secret_parameters, redact_dsn_passwords, redact_path_secrets})
-            if (auto clean = rule(out ? std::string_view(*out) : url)) out = std::move(clean);
-        return out;
-    });
+    return redact::redact_encoded(text, redact_path_secrets);
 }
 
 }  // namespace
 
-Redactor::Rules::Rules()
-    : secrets(built_in(
-          ingest::SpanRules::make({.secrets = {"card", "token"}}, &capture_redactions, captured_secret_words()))),
-      truncated(built_in(ingest::TruncatedSecrets::make(captured_secret_words()))) {}
-
-bool Redactor::Rules::names_secret(std::string_view name) const {
-    return secrets.names_secret(name) || is_secret_field(name);
+Status set_secret_names(std::span<const std::string> names) {
+    static std::mutex mutex;  // guards scanners
+    // Never freed: redactors keep pointing to theirs, also during exit.
+    static auto& scanners = *new std::list<redact::Scanner>;
+    redact::Names table = TRY(redact::Names::make(true, names));
+    const std::scoped_lock lock(mutex);
+    current_scanner = &scanners.emplace_back(redact::ScannerOptions{.cards = true, .tokens = true, .captured = true},
+                                             std::move(table), capture_redactions);
+    return {};
 }
 
-std::optional<std::string> Redactor::Rules::scrub(std::string_view text, std::string_view name) const {
-    return ingest::may_contain_secret(text) ? secrets.scrub(text, name) : std::nullopt;
+const redact::Names& secret_names() {
+    return shared_scanner().names();
 }
 
-std::optional<std::string> Redactor::Rules::scrub_plain(std::string_view text) const {
-    const size_t end = text.starts_with("query=[") && text.ends_with(']') ? text.find("] params=[") : text.npos;
-    if (end == text.npos) return secrets.scrub(text);
-    const std::optional<std::string> statement = scrub(text.substr(0, end));
-    std::optional<std::string> parameters = scrub(text.substr(end, text.size() - end - 1));
-    if (parameters) *parameters += ']';
-    if (!statement && !parameters) return std::nullopt;
-    return statement.value_or(std::string(text.substr(0, end))) + parameters.value_or(std::string(text.substr(end)));
-}
-
-std::optional<std::string> Redactor::Rules::scrub_end(std::string_view text) const {
-    const std::string_view label = text.ends_with(TRUNCATED_LABEL) ? TRUNCATED_LABEL : "";
-    std::optional<std::string> out = truncated.scrub(text.substr(0, text.size() - label.size()));
-    if (out && !label.empty()) out->append("...").append(label);
-    return out;
-}
-
-Redactor::Redactor() {
-    static const Rules rules;
-    rules_ = &rules;
-}
+Redactor::Redactor() : scanner_(&shared_scanner()) {}
 
 std::optional<std::string> Redactor::find_and_redact(std::string_view text, Extent extent, ByteClasses classes) const {
-    std::optional<std::string> out = may_need_redaction(text, classes) ? apply_span_rules(text) : std::nullopt;
+    if (const std::string_view body = without_truncated_label(text); body.size() < text.size()) {
+        std::optional<std::string> out = find_and_redact(body, extent, classes);
+        if (out) append_truncated_label(*out);
+        return out;
+    }
+    redact::Redacted out{text};
+    if (scanner_->may_contain_secret(text, classes))
+        out.update(redact_captured_text(*scanner_, text, extent == Extent::truncated));
     const auto apply = [&](bool may_match, const auto& rule) {
-        if (!may_match && !out) return;  // a replacement can add other bytes
-        if (std::optional<std::string> clean = rule(out ? std::string_view(*out) : text)) {
-            capture_redactions.at({"token"}).add();
-            out = std::move(clean);
-        }
+        if (may_match && out.update(rule(out.text()))) capture_redactions.at({"token"}).add();
     };
-    apply(classes.may_have(ByteClasses::EQUALS_SIGN), redact_secret_parameters);
-    apply(classes.may_have(ByteClasses::AT_SIGN), redact_dsn_passwords);
     apply(classes.may_have(ByteClasses::SLASH), redact_path_secrets);
-    apply(classes.may_have(ByteClasses::PERCENT_OR_DOLLAR), redact_encoded_urls);
+    apply(classes.may_have(ByteClasses::PERCENT_OR_DOLLAR), redact_encoded_paths);
     apply(classes.may_have(ByteClasses::BACKSLASH | ByteClasses::PERCENT_OR_DOLLAR) || begins_like_binary(text),
           [this](std::string_view binary) {
               return redact_binary_secrets(binary, [this](std::string_view bytes) {
                   return find_and_redact(to_valid_utf8(bytes), Extent::whole).has_value();
               });
           });
-    if (extent == Extent::whole) return out;
-    std::optional<std::string> shorter = rules_->scrub_end(out ? std::string_view(*out) : text);
+    if (extent == Extent::whole) return std::move(out.changed);
+    std::optional<std::string> shorter = scanner_->redact_truncated_end(out.text());
     const bool is_closed = text.ends_with('}') || text.ends_with(']');
-    return !shorter || (is_closed && JsonView::parse(text).ok()) ? out : shorter;  // complete JSON was not truncated
+    if (shorter && !(is_closed && JsonView::parse(text).ok())) return shorter;  // complete JSON was not truncated
+    return std::move(out.changed);
 }
 
 bool Redactor::has_encoded_secret(std::string_view literal) const {

@@ -53,8 +53,7 @@ Status Metrics::open_writer() {
                                                                   .budget = with.config.server.cardinality_budget,
                                                                   .is_budget_enforced = limits.is_budget_enforced});
     writer_ = std::make_unique<ingest::MetricWriter>(with.clock, wal(), *dictionary_, limits);
-    if (const ingest::SpanRulesConfig& rules = with.config.span_rules;
-        !rules.secrets.empty() || !rules.secret_patterns.empty())
+    if (const ingest::SpanRulesConfig& rules = with.config.span_rules; rules.redacts())
         secrets_ = std::make_shared<const ingest::LineSecrets>(TRY(ingest::LineSecrets::make(rules)));
     return {};
 }

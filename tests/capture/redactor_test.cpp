@@ -3,13 +3,10 @@
 
 #include "capture/protocol/http_message.h"
 #include "capture/protocol/row_text.h"
-#include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_rules.h"
 #include "support/tracker_rig.h"
 
 #include <doctest/doctest.h>
-
-#include <random>
 
 using namespace belfry;
 using capture::Redactor;
@@ -122,27 +119,6 @@ TEST_CASE("redactor: invalid UTF-8 is replaced and does not end a secret") {
     CHECK(shared_redactor().redact("a\xff\xfe password=x\xffhunter2 \xc3") == "a\uFFFD password=[token] \uFFFD");
 }
 
-TEST_CASE("redactor: the prefilter passes every text in which the rules find a secret") {
-    const ingest::SpanRules rules = ingest::SpanRules::make({.secrets = {"card", "token"}}).value();
-    std::mt19937 random(1);
-    int found = 0;
-    for (int round = 0; round < 1500; ++round) {
-        std::string text(SECRET_SAMPLES[random() % std::size(SECRET_SAMPLES)]);
-        const size_t at = random() % text.size();
-        if (round % 3 == 0) text.replace(at, 1, fmt::format("%{:02x}", text[at]));
-        if (round % 3 == 1) text.erase(at, random() % 4);
-        if (round % 3 == 2) text[at] = static_cast<char>(std::toupper(text[at]));
-        text.insert(0, random() % 13, ' ');
-        if (!rules.scrub(text)) continue;
-        ++found;
-        if (!ingest::may_contain_secret(text)) FAIL_CHECK(text);
-    }
-    CHECK(found > 1000);
-    CHECK_FALSE(ingest::may_contain_secret(R"({"keywords":"ann@example.org"})"));
-    CHECK(ingest::may_contain_secret("smtp://ann@example.org:zzz@host"));
-    CHECK_FALSE(ingest::may_contain_secret(R"({"Host":"shop","Date":"Sat, 26 Dec 2026 20:00:00 GMT"})"));
-}
-
 TEST_CASE("redactor: headers, the path and a body cut by a gap are redacted in rows and callbacks") {
     tests::TrackerRig rig;
     rig.play(
@@ -159,7 +135,7 @@ TEST_CASE("redactor: headers, the path and a body cut by a gap are redacted in r
 TEST_CASE("redactor: URL parameters and names that are secrets only in captured data") {
     const std::pair<std::string_view, std::string_view> rows[] = {
         {"/a?pass=x&jwt=y&key=z&n=1", "/a?pass=[token]&jwt=[token]&key=[token]&n=1"},
-        {"/a;jsessionid=x?PHPSESSID=y", "/a;jsessionid=[token]"},
+        {"/a;jsessionid=x?PHPSESSID=y", "/a;jsessionid=[token]?PHPSESSID=[token]"},
         {"/a?PHPSESSID=abc...", "/a?PHPSESSID=[token]..."},
         {"/cb?code=x&state=1", "/cb?code=[token]&state=1"},
         {"pass=x&user=ann", "pass=[token]&user=ann"},
@@ -224,26 +200,6 @@ TEST_CASE("redactor: a member that a parser has redacted does not hide the secre
     CHECK(redact(R"({"Cookie":"[token]","pwd":"a"})") == R"({"Cookie":"[token]","pwd":"[token]"})");
     CHECK(redact(R"({"a":[1],"b":"[token]","credentials":"a"})") ==
           R"({"a":[1],"b":"[token]","credentials":"[token]"})");
-}
-
-TEST_CASE("redactor: the prefilter finds a keyword at every position, also at the very end") {
-    for (const std::string_view keyword : {"key", "PWD", "Secret", "sig="})
-        for (size_t before = 0; before < 12; ++before)
-            for (size_t after = 0; after < 7; ++after)
-                CHECK(ingest::may_contain_secret(std::string(before, '.').append(keyword).append(after, '.')));
-}
-
-TEST_CASE("redactor: the prefilter finds a secret at every position of a long text") {
-    for (const std::string_view hint :
-         {"key", "PWD", "eyJ", "sk-", "bf_", "Secret", "sig=", "ghp_", "k_live", "cvv\"", "AIza", "mysql",
-          "options.auth", "4222222222222", "4111 1111-1111 1111", ":z@", "k%65y", "k\\u0065y"})
-        for (const char filler : {'~', '\xc3'})
-            for (size_t before = 0; before < 72; ++before)
-                for (const size_t after : {0U, 1U, 2U, 31U, 32U, 40U}) {
-                    const std::string text = std::string(before, filler).append(hint).append(after, filler);
-                    CAPTURE(text);
-                    REQUIRE(ingest::may_contain_secret(text));
-                }
 }
 
 TEST_CASE("redactor: a secret path is found at every position of a long text") {

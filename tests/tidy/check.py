@@ -42,7 +42,7 @@ ROOMS = [
     ["cluster/links"],
     ["raft", "s3"],
     ["journal", "net", "http", "table"],
-    ["codec", "templates"],
+    ["codec", "redact", "templates"],
     ["model"],
     ["schema"],  # what a table of configuration keys is made of
     ["base"],

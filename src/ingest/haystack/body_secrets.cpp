@@ -1,31 +1,37 @@
 #include "ingest/haystack/body_secrets.h"
 
 #include "ingest/traces/stats.h"
+#include "redact/text.h"
 
 namespace belfry::ingest::haystack {
 namespace {
 
-constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
+/// Bytes that end a value in other text, such as `;` and quotes, can be part of one in a form.
+std::optional<std::string> redact_form(std::string_view text, const SpanRules& rules) {
+    redact::Replacements out(text);
+    for (size_t begin = 0; begin < text.size();) {
+        const std::string_view field = text.substr(begin, text.find('&', begin) - begin);
+        const std::string_view word = field.substr(0, field.find_first_of(" \t\r\n"));
+        if (const size_t equals = word.find('='); equals != word.npos && rules.names_secret(word.substr(0, equals)))
+            out.add(begin + equals + 1, begin + word.size());
+        begin += field.size() + 1;
+    }
+    return out.apply();
+}
 
 }  // namespace
 
 Result<BodySecrets> BodySecrets::make(SpanRulesConfig config) {
     BodySecrets out;
-    out.is_enabled_ = !config.secrets.empty() || !config.secret_patterns.empty();
-    if (std::find(config.secrets.begin(), config.secrets.end(), "token") != config.secrets.end()) {
-        // what ends a value elsewhere may stand in one of a form
-        const std::string form = fmt::format(R"((?i)((?:^|&)[^=&\s]*{}=)[^&\s]+)", SECRET_WORDS);
-        out.form_ = TRY(model::Pattern::make(form));
-    }
+    out.is_enabled_ = config.redacts();
     config.changes.clear();  // of attributes
     out.rules_ = TRY(SpanRules::make(std::move(config)));
     return out;
 }
 
 std::string BodySecrets::scrub(std::string text) const {
-    if (form_ && form_->found_in(text)) {
-        const Result<std::string> changed = form_->replace_all(text, "$1[token]", SCRUBBED_BYTES_MAX);
-        text = changed.ok() ? *changed : "[token]";
+    if (std::optional<std::string> clean = redact_form(text, rules_)) {
+        text = std::move(*clean);
         span_secrets.at({"token"}).add();
     }
     model::SpanBatch batch;  // a span whose only attribute is the body

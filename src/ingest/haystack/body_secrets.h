@@ -3,7 +3,6 @@
 #include "base/result.h"
 #include "ingest/traces/span_rules.h"
 
-#include <optional>
 #include <string>
 
 namespace belfry::ingest::haystack {
@@ -19,7 +18,6 @@ class BodySecrets {
   private:
     bool is_enabled_ = false;
     SpanRules rules_;
-    std::optional<model::Pattern> form_;
 };
 
 }  // namespace belfry::ingest::haystack

@@ -2,7 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/bytes.h"
-#include "ingest/terminal_color.h"
+#include "base/terminal_color.h"
 
 #include <algorithm>
 #include <array>

@@ -148,6 +148,9 @@ Keys<SpanRulesConfig> span_rule_keys() {
         list_key("span.secrets", "card, mail, token", &SpanRulesConfig::secrets,
                  "Kinds of secrets to redact in spans and log lines: card numbers, email addresses, and tokens, "
                  "including the values of attributes such as password or authorization."),
+        list_key("span.secret_names", "name", &SpanRulesConfig::secret_names,
+                 "Additional field names whose values are redacted in spans, log lines and captured data. Each matches "
+                 "the last words of a name, ignoring case and separators."),
         list_key("span.secret_patterns", "regular expression", &SpanRulesConfig::secret_patterns,
                  "Additional patterns to redact, in RE2 syntax."),
         tables_key("span.secrets_kept", "tables {service, operation, attribute}", &SpanRulesConfig::secrets_kept,

@@ -1,9 +1,9 @@
 #include "ingest/traces/span_rules.h"
 
 #include "codec/otlp_value.h"
-#include "ingest/traces/encoded_secrets.h"
 #include "ingest/traces/stats.h"
 #include "model/log_lines.h"
+#include "redact/scanner.h"
 
 #include <unordered_map>
 #include <unordered_set>
@@ -19,65 +19,8 @@ using model::ValueKind;
 
 constexpr std::string_view KINDS[] = {"card", "mail", "token"};
 
-/// Letters include the accented Latin ones, Greek and Cyrillic.
-constexpr const char* MAIL =
-    R"(((?:\x1b|\\u001b)\[[0-9;]*m)?)"
-    R"([A-Za-z0-9\x{C0}-\x{52F}._%+-]+@(?:[A-Za-z0-9\x{C0}-\x{52F}-]+\.)+[A-Za-z\x{C0}-\x{52F}]{2,})";
-/// No top-level domains: logo@2x.png and getty@tty1.service are not email addresses.
-constexpr std::string_view FILE_TYPES[] = {"png", "jpg", "jpeg", "gif",     "webp",   "avif",
-                                           "svg", "js",  "css",  "service", "socket", "timer"};
-/// JSON web tokens; what follows "Bearer" and "Basic"; keys of GitHub, GitLab, Slack, AWS, Google, Stripe and OpenAI;
-/// private keys as files have them. Each alternative needs a keyword in secret_prefilter.cpp.
-constexpr const char* TOKEN =
-    R"((?:((?:\x1b|\\u001b)\[[0-9;]*m)|\b))"  // the group of MAIL and TOKEN is a preceding color sequence, which is kept
-    R"((?:eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*|[Bb]earer +[\w.~+/-]{16,}=*|[Bb]asic +[A-Za-z0-9+/]{12,}={1,2})"
-    R"(|gh[pousr]_[A-Za-z0-9]{36,}|github_pat_\w{22,}|glpat-[\w-]{20,}|xox[abposr]-[A-Za-z0-9-]{10,})"
-    R"(|(?:AKIA|ASIA)[0-9A-Z]{16}\b|AIza[\w-]{35}|[sr]k_(?:live|test)_[A-Za-z0-9]{16,}|sk-[\w-]{20,})"
-    R"(|bf_[ailr]_\w{20,}))"  // Belfry's own keys
-    R"(|-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[^-]|-[^-])*(?:-----END [A-Z ]*PRIVATE KEY-----)?)";
-
-/// A replaced secret is shorter than 16 bytes and may take the place of a single one.
-constexpr size_t SCRUBBED_BYTES_MAX = 256ULL << 20;
-
 bool fits(const std::string& wanted, std::string_view found) {
     return wanted.empty() || wanted == found;
-}
-
-/// The position of the next `@` that belongs to a file name, or the end of the text.
-size_t next_file_name(std::string_view text, size_t from) {
-    const auto ends_name = [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0 && c != '.' && c != '-'; };
-    for (size_t at = text.find('@', from); at != text.npos; at = text.find('@', at + 1)) {
-        std::string_view name = text.substr(at + 1);
-        name = name.substr(0, static_cast<size_t>(std::find_if(name.begin(), name.end(), ends_name) - name.begin()));
-        name = name.substr(0, name.find_last_not_of('.') + 1);
-        const size_t dot = name.rfind('.');
-        const bool is_file =
-            dot != name.npos && std::count(std::begin(FILE_TYPES), std::end(FILE_TYPES), name.substr(dot + 1)) > 0;
-        // ann@example.org.png still contains an address
-        const bool has_domain =
-            is_file && std::isdigit(static_cast<unsigned char>(name[0])) == 0 && name.find('.') < dot;
-        if (is_file && !has_domain) return at;
-    }
-    return text.size();
-}
-
-/// Nothing when there is no match.
-std::optional<std::string> replace_matches(const model::Pattern& pattern,
-                                           std::string_view kind,
-                                           std::string_view text) {
-    if (!pattern.found_in(text)) return std::nullopt;
-    const std::string mark = fmt::format("[{}]", kind);
-    const std::string replacement = kind == "secret" ? mark : "$1" + mark;
-    std::string out;
-    for (size_t begin = 0; begin < text.size();) {
-        const size_t end = kind == "mail" ? next_file_name(text, begin + 1) : text.size();
-        const Result<std::string> changed =
-            pattern.replace_all(text.substr(begin, end - begin), replacement, SCRUBBED_BYTES_MAX);
-        out += changed.ok() ? *changed : mark;
-        begin = end;
-    }
-    if (out == text) return std::nullopt;
-    return out;
 }
 
 }  // namespace
@@ -87,69 +30,30 @@ struct SpanRules::Place {
     std::string_view operation;
 };
 
-Result<SpanRules> SpanRules::make(SpanRulesConfig config, CounterFamily* redactions, std::string_view words) {
-    SpanRules out;
-    out.redactions_ = redactions != nullptr ? redactions : &span_secrets;
-    const auto add = [&](const std::string& regex, std::string_view kind) -> Status {
-        out.finders_.push_back({TRY(model::Pattern::make(regex)), kind});
-        return {};
-    };
-    for (const std::string& kind : config.secrets) {
-        if (std::find(std::begin(KINDS), std::end(KINDS), kind) == std::end(KINDS))
+Result<SpanRules> SpanRules::make(SpanRulesConfig config) {
+    for (const std::string& kind : config.secrets)
+        if (std::ranges::count(KINDS, kind) == 0)
             return make_error(Code::invalid, "span.secrets: expected card, mail or token, got {}", kind);
-        if (kind == "card") out.cards_ = true;
-        if (kind == "mail") TRY(add(MAIL, "mail"));
-        if (kind == "token") {
-            TRY(add(TOKEN, "token"));
-            out.secret_names_ = TRY(model::Pattern::make(fmt::format(
-                R"((?i)(?:^token|^pass|(?:^|[_.])(?-i:[Pp]wd)|\bcookies\.[^.]+|options[_.]auth|{}\]?)(?:[_.][0-9]+)?$)",
-                SECRET_WORDS)));
-            out.named_ = TRY(NamedSecrets::make(words));
-        }
-    }
+    const auto has = [&](std::string_view kind) { return std::ranges::count(config.secrets, kind) != 0; };
+    redact::ScannerOptions options{.cards = has("card"), .mail = has("mail"), .tokens = has("token")};
     for (const std::string& regex : config.secret_patterns)
-        TRY(add(regex, "secret").context("span.secret_patterns"));
+        options.patterns.push_back(TRY(model::Pattern::make(regex).context("span.secret_patterns")));
+    SpanRules out;
+    if (config.redacts()) {
+        redact::Names names =
+            TRY(redact::Names::make(options.tokens, config.secret_names).context("span.secret_names"));
+        out.scanner_ = std::make_shared<const redact::Scanner>(std::move(options), std::move(names), span_secrets);
+    }
     out.config_ = std::move(config);
     return out;
 }
 
 std::optional<std::string> SpanRules::scrub(std::string_view text, std::string_view name) const {
-    if (finders_.empty() && !cards_) return std::nullopt;
-    std::optional<std::string> out = scrub_plain(text, name);
-    const Redact plain = [this, &name](std::string_view decoded) { return scrub_plain(decoded, name); };
-    if (auto clean = redact_encoded(out ? std::string_view(*out) : text, plain)) out = std::move(clean);
-    return out;
+    return scanner_ ? scanner_->redact(text, name) : std::nullopt;
 }
 
-std::optional<std::string> SpanRules::scrub_plain(std::string_view text, std::string_view name) const {
-    std::optional<std::string> out;
-    if (cards_ && find_card(text, 0, name)) out = replace_cards(text, name);
-    for (const Finder& finder : finders_)
-        if (auto clean = replace_matches(finder.pattern, finder.kind, out ? std::string_view(*out) : text)) {
-            out = std::move(clean);
-            count(finder.kind);
-        }
-    if (!named_) return out;
-    if (std::optional<std::string> clean = named_->scrub(out ? std::string_view(*out) : text, name)) {
-        out = std::move(clean);
-        count("token");
-    }
-    return out;
-}
-
-void SpanRules::count(std::string_view kind) const {
-    redactions_->at({std::string(kind)}).add();
-}
-
-std::string SpanRules::replace_cards(std::string_view text, std::string_view name) const {
-    std::string out;
-    size_t at = 0;
-    for (auto card = find_card(text, 0, name); card; card = find_card(text, at, name)) {
-        out.append(text.substr(at, card->begin - at)).append("[card]");
-        at = card->begin + card->size;
-        count("card");
-    }
-    return out.append(text.substr(at));
+bool SpanRules::names_secret(std::string_view name) const {
+    return scanner_ && scanner_->names().is_secret_attribute(name);
 }
 
 bool SpanRules::kept(const Place& place, std::string_view attribute) const {
@@ -179,7 +83,7 @@ class SpanRules::Run {
             drop(batch_.resources[i].attributes, services[i], "service.name");
         for (model::SpanScope& scope : batch_.scopes)
             drop(scope.attributes, services[scope.resource]);
-        if (rules_.finders_.empty() && !rules_.cards_) return changed_;
+        if (!rules_.scanner_) return changed_;
         for (size_t i = 0; i < batch_.resources.size(); ++i)
             scrub(batch_.resources[i].attributes, {.service = services[i], .operation = ""});
         for (const model::SpanScope& scope : batch_.scopes)
@@ -314,7 +218,7 @@ class SpanRules::Run {
             if (value.kind == ValueKind::none || value.kind == ValueKind::boolean) continue;
             if (rules_.kept(place, attribute.key)) continue;
             if (rules_.names_secret(attribute.key)) {
-                rules_.count("token");
+                span_secrets.at({"token"}).add();
                 value = {.kind = ValueKind::text, .text = "[token]"};
                 found(place, attribute.key);
                 continue;

@@ -25,11 +25,13 @@ struct AttributeChange {
 /// What is done to spans before they are stored; see span_rules.h.
 struct SpanRulesConfig {
     std::vector<std::string> secrets;          // "card", "mail", "token"
+    std::vector<std::string> secret_names;     // also for captured data
     std::vector<std::string> secret_patterns;  // regular expressions
     std::vector<SecretException> secrets_kept;
     std::vector<AttributeChange> changes;  // in this order
 
-    [[nodiscard]] bool empty() const { return secrets.empty() && secret_patterns.empty() && changes.empty(); }
+    [[nodiscard]] bool redacts() const { return !secrets.empty() || !secret_names.empty() || !secret_patterns.empty(); }
+    [[nodiscard]] bool empty() const { return !redacts() && changes.empty(); }
 };
 
 }  // namespace belfry::ingest

@@ -2,9 +2,9 @@
 #include "model/span_text.h"
 
 #include "codec/otlp_value.h"
-#include "ingest/traces/secret_prefilter.h"
 #include "ingest/traces/span_builder.h"
 #include "ingest/traces/stats.h"
+#include "redact/card_number.h"
 
 #include <doctest/doctest.h>
 
@@ -54,20 +54,20 @@ TEST_CASE("card numbers are found by network and check digit") {
     for (const std::string_view text :
          {"4111111111111111", "4111 1111 1111 1111", "5500-0055-5555-5559", "378282246310005"}) {
         CAPTURE(text);
-        const auto whole = find_card(text);
+        const auto whole = redact::find_card(text);
         REQUIRE(whole);
         CHECK(whole->begin == 0);
         CHECK(whole->size == text.size());
     }
     const std::string_view within = "pay 12 4111 1111 1111 1111 43, please";
-    const auto card = find_card(within);
+    const auto card = redact::find_card(within);
     REQUIRE(card);
     CHECK(within.substr(card->begin, card->size) == "4111 1111 1111 1111");
     for (const std::string_view text :
          {"4111111111111112", "1798054542644140", "a4111111111111111", "41111111111111110000", "4111111111111111f",
           "4111  1111  1111  1111", "411", ""}) {
         CAPTURE(text);
-        CHECK(!find_card(text));
+        CHECK(!redact::find_card(text));
     }
 }
 
@@ -348,7 +348,6 @@ TEST_CASE("secrets in flat header lists, nested objects and client commands are 
         {"mysqldump -P3306 -pkiwi shop", "mysqldump -P3306 -p[token] shop"},
     };
     for (const auto& [text, clean] : cases) {
-        CHECK(may_contain_secret(text));
         CHECK(rules.scrub(text).value_or("unchanged") == clean);
         CHECK(rules.scrub(clean).value_or(std::string(clean)) == clean);
     }
@@ -371,7 +370,6 @@ TEST_CASE("pass, password_digest and secret_key_base name secrets, but prose and
               R"("{{\"{}\":\"{}\"}}")", "{{'{}': '{}'}}", "auth:\n  {}: {}\n", "{{ user: a, {}: {} }}",
               "{{User:a {}:{} N:1}}", "[{}] => {}", "app --{} {}", "<{0}>{1}</{0}>"}) {
             const std::string text = fmt::format(fmt::runtime(form), name, "kiwi");
-            CHECK(may_contain_secret(text));
             CHECK(rules.scrub(text).value_or(text) == fmt::format(fmt::runtime(form), name, "[token]"));
         }
     }
@@ -396,7 +394,6 @@ TEST_CASE("a secret that follows a color sequence is redacted, and the color is 
     for (const auto& [secret, clean] : cases)
         for (const char* color : {"\x1b[32m", "\x1b[1;38;2;255;128;0m", "\\u001b[33m"}) {
             const std::string text = fmt::format("got {}{} here", color, secret);
-            CHECK(may_contain_secret(text) == (clean != "[mail]"));
             CHECK(rules.scrub(text).value_or(text) == fmt::format("got {}{} here", color, clean));
         }
     CHECK_FALSE(rules.scrub("id 32m4111111111111111"));

@@ -1,4 +1,4 @@
-#include "ingest/traces/byte_classes.h"
+#include "redact/byte_classes.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 #include <immintrin.h>
 #endif
 
-namespace belfry::ingest {
+namespace belfry::redact {
 #if defined(__x86_64__)
 namespace {
 
@@ -75,4 +75,4 @@ ByteClasses ByteClasses::of(std::string_view /*text*/) {
 }
 #endif
 
-}  // namespace belfry::ingest
+}  // namespace belfry::redact

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-namespace belfry::ingest {
+namespace belfry {
 
 /// Whether `text[at]` ends an ANSI color sequence such as `\x1b[1;31m`. That `m` is not part of the word that follows.
 [[nodiscard]] inline bool ends_color(std::string_view text, size_t at) {
@@ -12,4 +12,4 @@ namespace belfry::ingest {
     return text.substr(0, at).ends_with("\x1b[");
 }
 
-}  // namespace belfry::ingest
+}  // namespace belfry

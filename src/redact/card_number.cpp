@@ -1,21 +1,13 @@
-#include "base/ascii.h"
-#include "ingest/terminal_color.h"
-#include "ingest/traces/span_rules.h"
+#include "redact/card_number.h"
 
-namespace belfry::ingest {
+#include "base/terminal_color.h"
+#include "redact/text.h"
+
+namespace belfry::redact {
 namespace {
 
 constexpr size_t DIGITS_MIN = 13;
 constexpr size_t DIGITS_MAX = 19;
-
-bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
-
-/// Ids in hex digits are no card numbers.
-bool is_letter_or_digit(char c) {
-    return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
 
 /// ISO/IEC 7812, annex B.
 bool luhn(std::string_view digits) {
@@ -72,7 +64,7 @@ bool mentions_card(std::string_view text) {
     if (near.find("card") != std::string::npos) return true;
     for (size_t at = near.find("pan"); at != std::string::npos;
          at = near.find("pan", at + 1))  // primary account number
-        if ((at == 0 || !is_letter_or_digit(near[at - 1])) && !is_letter_or_digit(near[at + 3])) return true;
+        if ((at == 0 || !is_alphanumeric(near[at - 1])) && !is_alphanumeric(near[at + 3])) return true;
     return false;
 }
 
@@ -82,7 +74,7 @@ std::optional<CardNumber> find_card(std::string_view text, size_t from, std::str
     constexpr size_t USUAL_DIGITS_MAX = 16;
     for (size_t begin = from; begin + DIGITS_MIN <= text.size(); ++begin) {
         if (!is_digit(text[begin])) continue;
-        if (begin > 0 && is_letter_or_digit(text[begin - 1]) && !ends_color(text, begin - 1)) continue;
+        if (begin > 0 && is_alphanumeric(text[begin - 1]) && !ends_color(text, begin - 1)) continue;
         if (begin > 1 && text[begin - 1] == '.' && is_digit(text[begin - 2])) continue;
         // groups of digits with one blank or hyphen between them; other numbers may follow the card's
         std::string digits;
@@ -93,7 +85,7 @@ std::optional<CardNumber> find_card(std::string_view text, size_t from, std::str
                 continue;
             }
             digits += text[i];
-            const bool ends = i + 1 == text.size() || !is_letter_or_digit(text[i + 1]);
+            const bool ends = i + 1 == text.size() || !is_alphanumeric(text[i + 1]);
             if (!ends || digits.size() < DIGITS_MIN || digits.size() > DIGITS_MAX || !has_network(digits) ||
                 !luhn(digits))
                 continue;
@@ -105,4 +97,23 @@ std::optional<CardNumber> find_card(std::string_view text, size_t from, std::str
     return std::nullopt;
 }
 
-}  // namespace belfry::ingest
+// A card number spans at least 13 bytes, so it is enough to examine the surroundings of every 13th.
+bool may_contain_card(std::string_view text) {
+    const auto in_number = [](char c) { return is_digit(c) | (c == ' ') | (c == '-') | (c == '+'); };
+    constexpr size_t HALF = DIGITS_MIN / 2;
+    for (size_t at = DIGITS_MIN - 1; at < text.size(); at += DIGITS_MIN) {
+        // A long enough run also covers one of two more bytes. Testing all three at once saves branch mispredictions.
+        const char after = text[std::min(at + HALF, text.size() - 1)];
+        if (!(in_number(text[at]) & (in_number(text[at - HALF]) | in_number(after)))) continue;
+        size_t begin = at;
+        while (begin > 0 && in_number(text[begin - 1]))
+            --begin;
+        while (at < text.size() && in_number(text[at]))
+            ++at;
+        const std::string_view run = text.substr(begin, at - begin);
+        if (run.size() >= DIGITS_MIN && (run.find('+') != run.npos || find_card(run, 0, "card"))) return true;
+    }
+    return false;
+}
+
+}  // namespace belfry::redact

@@ -1,10 +1,10 @@
-#include "ingest/traces/byte_classes.h"
+#include "redact/byte_classes.h"
 
 #include <doctest/doctest.h>
 
 #include <random>
 
-using belfry::ingest::ByteClasses;
+using belfry::redact::ByteClasses;
 
 namespace {
 

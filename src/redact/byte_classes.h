@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace belfry::ingest {
+namespace belfry::redact {
 
 /// The kinds of bytes that a text may contain. A redaction rule is skipped if the text lacks those that it looks for.
 /// The classes of a text also hold for any part of it.
@@ -27,4 +27,4 @@ struct ByteClasses {
     [[nodiscard]] bool may_have(uint16_t classes) const { return (bits & classes) != 0; }
 };
 
-}  // namespace belfry::ingest
+}  // namespace belfry::redact

@@ -1,12 +1,13 @@
-#include "ingest/traces/encoded_secrets.h"
+#include "redact/encodings.h"
 
 #include "base/result.h"
+#include "redact/text.h"
 
 #include <algorithm>
 #include <charconv>
 #include <vector>
 
-namespace belfry::ingest {
+namespace belfry::redact {
 namespace {
 
 constexpr std::string_view SEPARATORS = " \t\r\n&\"'<>";
@@ -99,19 +100,15 @@ std::optional<std::string> redact_layers(std::string_view text, const Redact& re
         return part.find('%') != part.npos || part.find('+') != part.npos || part.find(JSON_ESCAPE) != part.npos;
     };
     if (layers == 0 || !is_encoded(text)) return std::nullopt;
-    std::string out;
-    size_t copied = 0;
+    Replacements out(text);
     for (size_t begin = 0; begin < text.size();) {
         const size_t end = std::min(text.find_first_of(SEPARATORS, begin), text.size());
         const std::string_view word = text.substr(begin, end - begin);
-        if (const auto clean = is_encoded(word) ? redact_word(word, redact, layers) : std::nullopt) {
-            out.append(text.substr(copied, begin - copied)).append(*clean);
-            copied = end;
-        }
+        if (const auto clean = is_encoded(word) ? redact_word(word, redact, layers) : std::nullopt)
+            out.add(begin, end, *clean);
         begin = end + 1;
     }
-    if (copied == 0) return std::nullopt;
-    return out.append(text.substr(copied));
+    return out.apply();
 }
 
 }  // namespace
@@ -124,4 +121,4 @@ std::optional<std::string> redact_encoded(std::string_view text, const Redact& r
     return redact_layers(text, redact, ENCODING_LAYERS_MAX);
 }
 
-}  // namespace belfry::ingest
+}  // namespace belfry::redact
