@@ -317,14 +317,14 @@ std::string_view ExchangeWriter::clean_label(std::string_view text) {
 }
 
 std::string_view ExchangeWriter::clean(std::string_view text, Redactor::Extent extent) {
-    ingest::ByteClasses classes = ingest::ByteClasses::of(text);
-    if (classes.may_have(ingest::ByteClasses::NON_ASCII) && !is_utf8(text)) {
+    redact::ByteClasses classes = redact::ByteClasses::of(text);
+    if (classes.may_have(redact::ByteClasses::NON_ASCII) && !is_utf8(text)) {
         if (const size_t valid = utf8_prefix(text); begins_binary_data(text.substr(valid))) {
             const std::string_view kept = redactor_ ? safe_prefix(text, valid) : text.substr(0, valid);
             return texts_.emplace_back(clean(kept, Redactor::Extent::truncated)).append(BINARY_TEXT);
         }
         text = texts_.emplace_back(to_valid_utf8(text));
-        classes = ingest::ByteClasses::of(text);
+        classes = redact::ByteClasses::of(text);
     }
     if (!redactor_) return text;
     std::optional<std::string> redacted = redactor_->find_and_redact(text, extent, classes);

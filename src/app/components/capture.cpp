@@ -53,6 +53,7 @@ Status CaptureComponent::open() {
             return append(std::move(record));
         });
     if (!config_.enabled) return {};
+    TRY(capture::set_secret_names(shared_.config.span_rules.secret_names).context("span.secret_names"));
     capture::Scope scope = TRY(capture::Scope::resolve(config_.scope));
     tracepoints_ = std::make_unique<pxtrace::Registry>(scope, shared_.clock, config_.redact);
     const auto& forwarding = shared_.config.forward;

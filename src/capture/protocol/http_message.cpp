@@ -7,7 +7,9 @@
 #include "capture/protocol/http_grpc_body.h"
 #include "capture/protocol/row_text.h"
 #include "capture/protocol/span_export.h"
+#include "capture/redactor.h"
 #include "codec/decompress_stream.h"
+#include "redact/names.h"
 #include "table/short_text.h"
 
 #include <algorithm>
@@ -59,24 +61,6 @@ constexpr GrpcStatus GRPC_STATUSES[] = {{"OK", false},
 void set_grpc_status(HttpMessage& message, std::string_view text) {
     const uint64_t code = parse_uint(text).value_or(UINT64_MAX);
     if (code < std::size(GRPC_STATUSES)) message.grpc_status = static_cast<uint8_t>(code);
-}
-
-/// Headers whose names end with one of these carry credentials.
-constexpr std::string_view SECRET_HEADER_SUFFIXES[] = {
-    "authorization", "authentication",  "cookie",         "token",     "secret",        "password",
-    "-key",          "apikey",          "-auth",          "signature", "-jwt",          "assertion",
-    "session-id",    "credentials-bin", "honeycomb-team", "macaroon",  "signature-256", "websocket-protocol"};
-/// Keys that identify something and grant no access.
-constexpr std::string_view PLAIN_HEADER_SUFFIXES[] = {"idempotency-key", "websocket-key", "surrogate-key",
-                                                      "cache-key",       "partition-key", "routing-key"};
-
-/// For the five low bits of a byte, the set of suffixes that have it `from_end` bytes before their end.
-constexpr std::array<uint32_t, 32> suffixes_by_byte(size_t from_end) {
-    static_assert(std::size(SECRET_HEADER_SUFFIXES) <= 32);
-    std::array<uint32_t, 32> sets{};
-    for (uint32_t bit = 1; const std::string_view suffix : SECRET_HEADER_SUFFIXES)
-        sets[suffix[suffix.size() - from_end] & 0x1f] |= std::exchange(bit, bit << 1);
-    return sets;
 }
 
 HttpMessage::ContentType content_type_of(std::string_view value) {
@@ -182,18 +166,7 @@ bool is_outcome_message(std::string_view text) {
 }
 
 bool is_secret_header(std::string_view name) {
-    static constexpr std::array<uint32_t, 32> BY_LAST = suffixes_by_byte(1);
-    static constexpr std::array<uint32_t, 32> BY_THIRD_LAST = suffixes_by_byte(3);
-    if (name.ends_with("-bin") && !name.ends_with("credentials-bin")) name.remove_suffix(4);  // binary gRPC metadata
-    if (name.size() < 3) return false;
-    uint32_t candidates = BY_LAST[name.back() & 0x1f] & BY_THIRD_LAST[name[name.size() - 3] & 0x1f];
-    const auto ends_with = [name](std::string_view suffix) {
-        return is_header(name.substr(name.size() - std::min(name.size(), suffix.size())), suffix);
-    };
-    for (; candidates != 0; candidates &= candidates - 1)
-        if (ends_with(SECRET_HEADER_SUFFIXES[std::countr_zero(candidates)]))
-            return std::ranges::none_of(PLAIN_HEADER_SUFFIXES, ends_with);
-    return false;
+    return secret_names().is_secret_header(name);
 }
 
 void append_bounded(std::string& out, std::string_view bytes, size_t bytes_max) {

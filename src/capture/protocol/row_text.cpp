@@ -4,66 +4,14 @@
 #include "base/hex.h"
 #include "base/utf8.h"
 #include "capture/path_secrets.h"
+#include "capture/redactor.h"
+#include "redact/names.h"
 
 #include <algorithm>
 #include <array>
 
 namespace belfry::capture {
 namespace {
-
-// Names are compared in lower case and without separators.
-constexpr std::string_view SECRET_NAME_PARTS[] = {"password", "passwd", "passphrase", "passcode", "secret"};
-constexpr std::string_view SECRET_NAME_ENDINGS[] = {"pwd",
-                                                    "token",
-                                                    "apikey",
-                                                    "privatekey",
-                                                    "accesskey",
-                                                    "encryptionkey",
-                                                    "requirepass",
-                                                    "masterauth",
-                                                    "credential",
-                                                    "cookie",
-                                                    "jwt",
-                                                    "authorization",
-                                                    "authenticationstring",
-                                                    "saltedhash",
-                                                    "sessionkey",
-                                                    "sessionid",
-                                                    "masterkey",
-                                                    "appkey",
-                                                    "samlresponse",
-                                                    "clientassertion",
-                                                    "codeverifier",
-                                                    "sessid",
-                                                    "authpw",
-                                                    "otpattempt",
-                                                    "otpcode",
-                                                    "bindpw",
-                                                    "rootpw",
-                                                    "adminpw",
-                                                    "userpw",
-                                                    "authkey",
-                                                    "signingkey",
-                                                    "authrkey",
-                                                    "authrbkey",
-                                                    "otpkey",
-                                                    "backupcode",
-                                                    "recoverycode",
-                                                    "mfacode",
-                                                    "twofactorcode",
-                                                    "verificationcode"};
-/// Too short to be searched for in binary values.
-constexpr std::string_view SECRET_NAME_ABBREVIATIONS[] = {"cvv", "cvc", "otp"};
-/// Any other name that ends in "pass" is a password, such as "bindpass".
-constexpr std::string_view PLAIN_PASS_ENDINGS[] = {"bypass",   "compass",   "surpass",   "trespass",
-                                                   "overpass", "underpass", "lowpass",   "highpass",
-                                                   "bandpass", "multipass", "renderpass"};
-/// The usage of a language model.
-constexpr std::string_view TOKEN_COUNT_ENDINGS[] = {"inputtokens", "outputtokens", "prompttokens", "completiontokens",
-                                                    "totaltokens", "maxtokens",    "cachedtokens", "reasoningtokens",
-                                                    "numtokens",   "maxnewtokens", "budgettokens"};
-/// Only the end of a longer name is examined.
-constexpr size_t SECRET_NAME_BYTES_MAX = 64;
 
 bool is_binary_value(std::string_view bytes) {
     const auto is_control = [](char c) { return static_cast<uint8_t>(c) < ' ' && c != '\t' && c != '\n' && c != '\r'; };
@@ -105,27 +53,7 @@ bool is_printable(std::string_view text) {
 }
 
 bool is_secret_name(std::string_view name) {
-    std::array<char, SECRET_NAME_BYTES_MAX> letters{};
-    size_t count = 0;
-    bool possible = false;  // every secret name has one of a few letters, which most SQL keywords lack
-    for (const char c : name.substr(name.size() - std::min(name.size(), letters.size()))) {
-        const char letter = static_cast<char>(c | 0x20);
-        if (letter < 'a' || letter > 'z') continue;
-        letters[count++] = letter;
-        possible = possible || letter == 'p' || letter == 'k' || letter == 'r' || letter == 'h' || letter == 'd' ||
-                   letter == 'v' || letter == 'j';
-    }
-    if (!possible) return false;
-    std::string_view plain(letters.data(), count);
-    const auto is_part = [&](std::string_view part) { return plain.find(part) != std::string_view::npos; };
-    const auto is_ending = [&](std::string_view ending) { return plain.ends_with(ending); };
-    if (plain.ends_with('s') && !plain.ends_with("ss") && std::ranges::none_of(TOKEN_COUNT_ENDINGS, is_ending))
-        plain.remove_suffix(1);
-    return std::ranges::any_of(SECRET_NAME_ABBREVIATIONS, is_ending) ||
-           (is_ending("pass") && std::ranges::none_of(PLAIN_PASS_ENDINGS, is_ending)) ||
-           (plain == "sid" && name.find('_') == name.npos) || name.ends_with("_pass") || name.ends_with("-pass") ||
-           name.ends_with("_pw") || name.ends_with("_PW") || std::ranges::any_of(SECRET_NAME_PARTS, is_part) ||
-           std::ranges::any_of(SECRET_NAME_ENDINGS, is_ending);
+    return secret_names().is_secret_column(name);
 }
 
 bool is_secret_path(std::string_view path) {
@@ -137,23 +65,8 @@ bool is_secret_path(std::string_view path) {
     return false;
 }
 
-// In CBOR, the length of a string is a letter, so a name need not end a word.
 bool contains_secret_name(std::string_view bytes) {
-    constexpr size_t NAME_BYTES_MAX = 32;
-    constexpr std::string_view LAST_LETTERS = "deghlnrstwy";
-    constexpr auto is_covered = [=](std::string_view name) { return LAST_LETTERS.find(name.back()) != name.npos; };
-    static_assert(std::ranges::all_of(SECRET_NAME_PARTS, is_covered) &&
-                  std::ranges::all_of(SECRET_NAME_ENDINGS, is_covered));
-    size_t length = 0;
-    for (size_t end = 1; end <= bytes.size(); ++end) {
-        const char c = bytes[end - 1];
-        const auto letter = static_cast<char>(c | 0x20);
-        length = (letter >= 'a' && letter <= 'z') || c == '_' || c == '-' ? std::min(length + 1, NAME_BYTES_MAX) : 0;
-        if (length >= 3 && LAST_LETTERS.find(letter) != LAST_LETTERS.npos &&
-            is_secret_name(bytes.substr(end - length, length)))
-            return true;
-    }
-    return false;
+    return secret_names().occurs_in(bytes);
 }
 
 void redact_session_key(std::string& key) {
