@@ -88,7 +88,7 @@ Keys<CaptureConfig> capture_keys() {
             "Processes to observe: the whole host, Belfry's own network namespace, or the listed cgroups and their "
             "descendants. An empty list matches nothing."),
         list_key("capture.tls_processes", "process names", &CaptureConfig::tls_processes,
-                 "Processes in scope whose OpenSSL plaintext is captured."),
+                 "Processes in scope whose TLS plaintext (OpenSSL or Go) is captured."),
         switch_key("capture.redact", &CaptureConfig::redact,
                    "Replace passwords, tokens and card numbers in captured data before it is stored."),
         switch_key("capture.persist", &CaptureConfig::persist,

@@ -29,13 +29,13 @@ class MarkedTraffic {
   public:
     explicit MarkedTraffic(unsigned seed) : random_(seed) {}
 
-    std::map<TableId, Dialogue> all() {
+    std::multimap<TableId, Dialogue> all() {
         return {
             {TableId::http_events, http1()},  {TableId::http2_messages, http2()}, {TableId::pgsql_events, pgsql()},
             {TableId::mysql_events, mysql()}, {TableId::redis_events, redis()},   {TableId::mongodb_events, mongodb()},
             {TableId::nats_events, nats()},   {TableId::amqp_events, amqp()},     {TableId::cql_events, cql()},
             {TableId::kafka_events, kafka()}, {TableId::dns_events, dns()},       {TableId::mux_events, mux()},
-            {TableId::tls_events, tls()}};
+            {TableId::tls_events, tls()}, {TableId::http_events, fastcgi()}};
     }
 
   private:
@@ -77,6 +77,22 @@ class MarkedTraffic {
                         frame(1, 4, "\x83\x86" + field(":path", "/~/~?a=~") + grpc + field("x-user", "~")) + message()),
             from_server(frame(1, 4, "\x88" + grpc) + message() +
                         frame(1, 5, field("grpc-status", "5") + field("grpc-message", "~")))};
+    }
+
+    Dialogue fastcgi() {
+        const auto record = [](uint64_t type, const std::string& content) {
+            return "\1" + big_endian(type, 1) + big_endian(1, 2) + big_endian(content.size() << 16, 4) + content;
+        };
+        std::string params;
+        for (const std::string_view pair : {"REQUEST_METHOD POST", "REQUEST_URI /~/~.php?q=~&~", "QUERY_STRING q=~",
+                                            "HTTP_COOKIE ~=~", "HTTP_X_~ ~", "REMOTE_USER ~", "~ ~"}) {
+            const std::string name = mark(pair.substr(0, pair.find(' ')));
+            const std::string value = mark(pair.substr(pair.find(' ') + 1));
+            params += big_endian(name.size(), 1) + big_endian(value.size(), 1) + name + value;
+        }
+        return {from_client(record(1, big_endian(1ULL << 48, 8)) + record(4, params) + record(4, "") + record(5, mark())),
+                from_server(record(7, mark()) + record(6, mark("Status: 500 ~\r\nSet-Cookie: ~=~\r\n\r\n~")) +
+                            record(3, big_endian(0, 8)))};
     }
 
     std::string statement() { return mark("SELECT /* ~ */ a FROM t WHERE b = '~''~' AND c IN (0~, X'~') -- ~\n"); }
@@ -306,7 +322,7 @@ TEST_CASE("metadata mode keeps statement shapes, codes and names, whether or not
     for (const auto& rules : {std::vector<ValueRule>(), std::vector<ValueRule>{{.status = "999"}}})
         for (const auto& [table, part] : EXPECTED) {
             const std::string text = stored_text({.detail = Detail::metadata, .value_rules = rules}, table,
-                                                 dialogues.at(table), SIZE_MAX, Sender::client);
+                                                 dialogues.lower_bound(table)->second, SIZE_MAX, Sender::client);
             CHECK_MESSAGE(text.find(part) != text.npos, text);
         }
     CHECK(without_literals("DELETE FROM t WHERE id = abcdef12-3456-7890-abcd-ef1234567890 AND a = ''", false,
