@@ -32,7 +32,8 @@ DeclaredService declared_service(std::string_view variables, std::span<const std
     if (const std::string_view name = setting("OTEL_SERVICE_NAME=", "-Dotel.service.name="); !name.empty())
         attributes["service.name"] = name;
     const model::EntityIdentity identity = model::identify_pairs(attributes);
-    return {attributes["service.name"], std::string(identity.service_namespace()), std::string(identity.environment())};
+    return {attributes["service.name"], std::string(identity.service_namespace()), std::string(identity.environment()),
+            std::string(identity.version())};
 }
 
 }  // namespace belfry::capture

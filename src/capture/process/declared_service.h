@@ -11,6 +11,7 @@ struct DeclaredService {
     std::string name;
     std::string name_space;
     std::string environment;
+    std::string version;
 
     friend bool operator==(const DeclaredService&, const DeclaredService&) = default;
 };

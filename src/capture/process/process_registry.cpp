@@ -45,7 +45,7 @@ void ProcessRegistry::on_event(const ProcessEvent& event) {
 
 std::optional<ProcessIdentity> ProcessRegistry::read_identity(const table::Uint128& upid, uint64_t cgroup_id) {
     std::optional<ProcessIdentity> identity = resolver_.read(upid, cgroup_id);
-    if (identity && !options_.keeps_arguments) identity->command_line = identity->name;
+    if (identity && !options_.keeps_arguments) identity->command_line = identity->summary;
     return identity;
 }
 

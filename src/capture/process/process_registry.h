@@ -30,7 +30,7 @@ struct ProcessRegistryOptions {
     std::function<bool(uint32_t pid)> in_scope;  // for `scan`; if empty, no process is in scope
     CommandLineRedactor redact;                  // called by one thread at a time
     ingest::kubernetes::PodSource pods;
-    bool keeps_arguments = true;  // otherwise, the command line is only the process name
+    bool keeps_arguments = true;  // otherwise, `ProcessIdentity::summary` replaces the command line
 };
 
 /// An in-scope process that a scan found.

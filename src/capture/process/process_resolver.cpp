@@ -125,9 +125,14 @@ std::optional<ProcessIdentity> ProcessResolver::read(const table::Uint128& upid,
     const bool is_named_by_program = owner.unit.empty() && owner.container_id.empty();
     const std::string workload =
         is_named_by_program ? application_name(paths_, pid, words, program) : std::string(program);
+    DeclaredService declared = declared_service(variables, words);
+    std::string summary(name);
+    if (program != name) summary.append(" ").append(program);
+    if (!declared.version.empty()) summary += " " + std::exchange(declared.version, {});  // versions share a workload
     ProcessIdentity out{.name = printable_process_text(name, WORKLOAD_NAME_BYTES_MAX),
                         .command_line = printable_process_text(command_line, COMMAND_LINE_BYTES_MAX),
-                        .workload = workload_of(upid, owner, workload, declared_service(variables, words))};
+                        .workload = workload_of(upid, owner, workload, std::move(declared)),
+                        .summary = printable_process_text(summary, COMMAND_LINE_BYTES_MAX)};
     const uint32_t application = application_pid(pid, arguments, paths_.proc);
     if (application == pid) return out;
     if (auto parent = read(table::make_upid(0, application, start_ticks_of(application, paths_.proc)), cgroup_id))

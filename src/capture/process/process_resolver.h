@@ -23,6 +23,7 @@ struct ProcessIdentity {
     std::string name;
     std::string command_line;
     table::Workload workload;  // `start_ns` is the start of this process; `ip` and `stop_ns` are not set
+    std::string summary = {};  // the name, the script or JAR file, and the declared version
 };
 
 using ServicesByAddress = std::map<std::string, std::shared_ptr<const table::Workload>, std::less<>>;

@@ -91,6 +91,19 @@ TEST_CASE("a process has the service that it declares to OpenTelemetry") {
     CHECK(workload_in(registry, shell).service_name == "docker/cart");
 }
 
+TEST_CASE("without arguments, a command line keeps only the program and its version") {
+    ProcTree host;
+    const table::Uint128 java = host.add({.pid = 10, .name = "java", .arguments = "java|-jar|stock-1.4.jar|--user=ann"});
+    const table::Uint128 cart = host.add({.pid = 11, .name = "cart", .arguments = "cart|ann"});
+    host.write("proc/11/environ", "OTEL_RESOURCE_ATTRIBUTES=service.version=2.1");
+    ProcessRegistryOptions options = host.options();
+    options.keeps_arguments = false;
+    ProcessRegistry registry(host.clock, host.tables, options);
+    registry.scan();
+    CHECK(registry.snapshot()->processes.at(java)->command_line == "java stock-1.4.jar");
+    CHECK(registry.snapshot()->processes.at(cart)->command_line == "cart 2.1");
+}
+
 TEST_CASE("containers get their names from the files of their runtime") {
     const std::string docker(64, 'a');
     const std::string podman(64, 'b');
