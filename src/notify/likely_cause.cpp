@@ -67,8 +67,9 @@ bool is_own_cause(const model::Alarm& alarm) {
 
 std::string_view unstated_cause(const model::Alarm& alarm) {
     const std::string_view cause = likely_cause(alarm);
-    if (!is_own_cause(alarm) || alarm.state != model::AlarmState::alarm) return cause;
-    std::string stated = fmt::format("{} {} {}", FILLER_WORDS, alarm.name, value_of(alarm.annotations, "summary"));
+    if (!is_own_cause(alarm)) return cause;
+    std::string stated = fmt::format("{} {} ", FILLER_WORDS, alarm.name);
+    if (alarm.state == model::AlarmState::alarm) stated += value_of(alarm.annotations, "summary");
     for (const auto& [name, value] : alarm.labels)
         stated += " " + value;
     return std::ranges::includes(word_stems(stated), word_stems(cause)) ? std::string_view() : cause;

@@ -21,7 +21,7 @@ inline constexpr std::string_view LIKELY_CAUSE_FIELD = "likely_cause";
 /// Empty if there is none.
 [[nodiscard]] std::string_view likely_cause(const model::Alarm& alarm);
 [[nodiscard]] std::string_view also_affected(const model::Alarm& alarm);
-/// Empty also if the summary of a firing alarm already says it.
+/// Empty also if the alarm's name and labels, or its summary while it fires, already say it.
 [[nodiscard]] std::string_view unstated_cause(const model::Alarm& alarm);
 /// The cause is in the alarm's own entity.
 [[nodiscard]] bool is_own_cause(const model::Alarm& alarm);

@@ -166,7 +166,7 @@ class MessageWriter {
         if (alarm_.started_ms != 0) add("Fired at", readable_time(alarm_.started_ms));
         if (const int64_t seconds = (alarm_.state_updated_ms - started_ms(alarm_)) / 1000; seconds > 0)
             add("Fired for", templates::humanize_duration(static_cast<double>(seconds)));
-        add(PAST_CAUSE_FACT, likely_cause(alarm_));
+        add(PAST_CAUSE_FACT, unstated_cause(alarm_));
     }
 
     void add_value(std::string_view name) {

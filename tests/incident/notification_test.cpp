@@ -94,6 +94,18 @@ TEST_CASE_FIXTURE(IncidentFixture, "a message omits a cause that its summary sta
     CHECK(cause_beside("5% of requests fail") == SLOW_DB);
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "a resolved alarm does not name itself as its cause") {
+    slow_down_db();
+    fire("db");
+    work();
+    model::Alarm alarm =
+        notify::with_cause(std::make_shared<model::AlarmEvent>(model::AlarmEvent{.alarm = *alarms["db"]}), incidents)->alarm;
+    alarm.state = model::AlarmState::ok;
+    CHECK(notify::unstated_cause(alarm) == SLOW_DB);
+    alarm.name = SLOW_DB;
+    CHECK(notify::unstated_cause(alarm).empty());
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "a route sends one message per incident, and one update for a late cause") {
     route_by_incident("SLACK");
     fire("web");
