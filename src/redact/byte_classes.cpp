@@ -13,7 +13,7 @@ namespace {
 
 /// By bit of ByteClasses, except that the last two are the parts of a number. The bytes of one set share their high nibble.
 constexpr std::string_view BYTE_SETS[] = {
-    "@", "%$", "\\", "=", "/", "[", ByteClasses::NUMBER_BYTES.substr(0, 10), ByteClasses::NUMBER_BYTES.substr(10)};
+    "@", "%$", "\\", "/", "", "", ByteClasses::NUMBER_BYTES.substr(0, 10), ByteClasses::NUMBER_BYTES.substr(10)};
 
 /// For each value of a nibble, the sets that have a byte with it.
 constexpr std::array<uint8_t, 16> sets_by_nibble(int shift) {

@@ -11,9 +11,7 @@ struct ByteClasses {
     static constexpr uint16_t AT_SIGN = 1 << 0;
     static constexpr uint16_t PERCENT_OR_DOLLAR = 1 << 1;
     static constexpr uint16_t BACKSLASH = 1 << 2;
-    static constexpr uint16_t EQUALS_SIGN = 1 << 3;
-    static constexpr uint16_t SLASH = 1 << 4;
-    static constexpr uint16_t OPENING_BRACKET = 1 << 5;
+    static constexpr uint16_t SLASH = 1 << 3;
     static constexpr uint16_t LONG_NUMBER = 1 << 6;  // a run of `NUMBER_BYTES`, as in a card number
     static constexpr uint16_t NON_ASCII = 1 << 7;
 

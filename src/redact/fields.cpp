@@ -47,11 +47,19 @@ class FieldScanner : Lexer {
         : Lexer{whole}, syntax_(syntax), captured_(captured), out_(whole) {}
 
     std::optional<std::string> run(std::span<const FoundName> names) {
+        const std::string_view whole = text;
+        const bool is_json = has(0, "{\"") || has(0, "[\"") || has(0, "[{\"");
+        size_t string_end = 0;
         for (const FoundName& name : names) {
             if (name.begin < resume_) continue;
+            text = whole;
             if (name.is_parameter && syntax_ != Syntax::json_pairs && redact_parameter(name)) continue;
             if (!name.match.has(ANYWHERE | IN_CAPTURE)) continue;
             const SecretField field = delimit(name);
+            // In a JSON log line, an unterminated value must not absorb the members after its string.
+            if (is_json && string_end < field.end) string_end = string(field.end - 1, "\"").end;
+            if (is_json && field.quote != "\"" && string_end > field.end && precedes_json_member(string_end + 1))
+                text = whole.substr(0, string_end);
             if (syntax_ != Syntax::json_pairs && redact_assignment(field)) continue;
             if (needs_list(field) || redact_list_item(field) || redact_pair(field)) continue;
             if (syntax_ != Syntax::json_pairs && !redact_element(field) && !redact_option(field)) redact_php(field);
@@ -64,6 +72,10 @@ class FieldScanner : Lexer {
         out_.add(begin, end, std::string(quotes).append(TOKEN_MARKER).append(quotes));
         resume_ = std::max(resume_, end);
         return true;
+    }
+
+    [[nodiscard]] bool precedes_json_member(size_t at) const {
+        return is_any_of(byte(at), "}]") || has(at, ",\"") || has(at, ", \"");
     }
 
     /// In logs and spans, a plural is a secret only if it has a list of strings, unlike `max_tokens=100`.
@@ -121,7 +133,8 @@ class FieldScanner : Lexer {
 
         if (is_any_of(byte(value), "[{") || (byte(value) == '(' && is_enclosed))
             return redact_brackets(field, value, op);
-        if (needs_list(field)) return true;
+        if (needs_list(field) || is_directory(part(field.name.begin, field.name.end), byte(value + quote(value).size())))
+            return true;
         if (!quote(opening).empty()) return redact_string(field, value, opening, op);
         if (is_quoted) {
             const bool is_number = is_digit(byte(skip_token(value, "-"))) && !field.name.match.keeps_numbers();
@@ -186,14 +199,18 @@ class FieldScanner : Lexer {
         if (is_any_of(byte(value), "/\\") && ends_with_any(part(0, field.end), {"pwd"})) return true;  // a directory
         if (is_sql_placeholder(*this, value)) return true;
         if (!field.is_pair_value) {
-            const bool is_form = field.begin == 0 || is_any_of(byte(field.begin - 1), "?&");
+            const bool is_form = !is_header && (field.begin == 0 || is_any_of(byte(field.begin - 1), "?&"));
             if (match.has(IDENTIFIER) && !is_form) return true;
+            if (match.has(GENERATED) && !captured_ && !looks_like_secret(*this, value, 1) &&
+                !has_credentials(*this, value))
+                return true;
             const bool may_be_code = !match.has(ANYWHERE) || match.is_plural || (match.is_bare && match.has(AMBIGUOUS));
             if (is_spaced && may_be_code && !looks_like_secret(*this, value)) return true;
         }
         size_t end = field.is_pair_value ? word_end(value, " \t\r\n&,}\\") : word_end(value);
         const std::string_view word = part(value, end);
-        if (word.empty()) return true;
+        const bool is_count = match.is_plural && match.has(AMBIGUOUS) && std::ranges::all_of(word, is_digit);
+        if (word.empty() || is_count) return true;
         if (is_spaced && op == field.end && word.find('=') != NOWHERE) return true;  // logfmt's empty value
         const bool has_scheme =
             is_authentication_scheme(word) || (is_header && match.has(HAS_SCHEME) && is_letter(word[0]));
@@ -293,7 +310,10 @@ class FieldScanner : Lexer {
         };
         const bool is_identifier = name.find('_') != NOWHERE || name.ends_with("iKey");
         const bool is_header = is_header_name(name) || (field.name.match.has(IN_HEADER) && !is_identifier);
-        if (!is_header || is_header_name(value) || byte(content.after) == ':') return false;
+        const bool is_random = !is_first && looks_like_secret(*this, content.begin, LONG_SECRET_BYTES_MIN) &&
+                               std::ranges::any_of(value, is_digit);
+        const bool lists_names = is_header_name(value) || ends_with_any(value, {"origin", "accept"});  // for CORS
+        if (!(is_header || is_random) || lists_names || byte(content.after) == ':') return false;
         return (is_first || !field.name.match.has(COOKIES) || value.find('=') != NOWHERE) &&
                replace(content.begin, content.end);
     }
@@ -316,7 +336,7 @@ class FieldScanner : Lexer {
         const size_t label = from + before.skip_name_back(label_end);
         const size_t after = field.end + (field.quote.empty() ? quote(field.end).size() : 0);
         if (separator.starts_with('"') && byte(after - 1) == '"') return redact_json_sibling(field, label - 1, after);
-        if (syntax_ == Syntax::json_pairs) return false;
+        if (syntax_ == Syntax::json_pairs || ends_with_any(before.part(0, label_end), {"path", "type"})) return false;
 
         const size_t next = skip_whitespace(skip(after, ",&"));
         const size_t key = next + quote(next).size();
@@ -444,7 +464,7 @@ FoundName name_around(std::string_view text, size_t at, const Names& names, bool
     const char before = lexer.byte(out.begin - 1);
     const char after = lexer.byte(out.end);
     const bool is_marker = before == '[' && after == ']' && (name == "token" || name == "secret") &&
-                           !is_alphanumeric(lexer.byte(out.begin - 2)) && !lexer.has(out.end, "] =>");
+                           !is_alphanumeric(lexer.byte(out.begin - 2)) && !lexer.has(out.end, "] =");
     if (is_marker || lexer.has(out.end, R"(":"[token]")")) return out;
 
     if (after == '=' || after == ']') {

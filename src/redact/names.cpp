@@ -37,7 +37,7 @@ constexpr BuiltInName BUILT_IN_NAMES[] = {
     {"signing key", ANYWHERE},
     {"subscription key", ANYWHERE},
     {"_csrf", ANYWHERE},
-    {"jwt", ANYWHERE | AMBIGUOUS},
+    {"jwt", ANYWHERE | COMMON_WORD | GENERATED},
     {"cvv", ANYWHERE | NUMERIC},
     {"cvc", ANYWHERE | NUMERIC},
     {"admin pw", ANYWHERE},

@@ -35,6 +35,12 @@ inline constexpr uint32_t IDENTIFIER = 1 << 17;   // often a database key, so an
 inline constexpr uint32_t NUMERIC = 1 << 18;      // a number is a secret even after the plural
 inline constexpr uint32_t COOKIES = 1 << 19;      // as a header, the value is the rest of the line
 inline constexpr uint32_t HAS_SCHEME = 1 << 20;   // as a header, the value begins with a scheme such as `Basic`
+inline constexpr uint32_t GENERATED = 1 << 21;    // in logs and spans, an unquoted word is not its value
+
+/// Whether a value that begins with `first` is the shell's working directory, and not an ODBC password.
+[[nodiscard]] inline bool is_directory(std::string_view name, char first) {
+    return first == '/' && (name == "PWD" || name == "OLDPWD");
+}
 
 struct NameMatch {
     uint32_t flags = 0;      // of the row; 0 if the name is no secret

@@ -4,7 +4,6 @@ namespace belfry::redact {
 namespace {
 
 constexpr size_t LONG_WORD_BYTES = 20;
-constexpr size_t AMBIGUOUS_SECRET_BYTES_MIN = 12;
 
 /// The beginning of the word at `at`, without the punctuation after it.
 std::string_view prose_word(const Lexer& lexer, size_t at) {
@@ -31,10 +30,17 @@ bool is_authentication_scheme(std::string_view word) {
 
 bool looks_like_secret(const Lexer& lexer, size_t at, size_t bytes_min) {
     const std::string_view word = prose_word(lexer, at);
-    if (word.size() < bytes_min || word.starts_with('/')) return false;
+    // Base64 can begin with a slash too, but has more capitals than a path.
+    const bool is_path = word.starts_with('/') && 5 * std::ranges::count_if(word, is_capital) < std::ssize(word);
+    if (word.size() < bytes_min || is_path) return false;
     return word.size() >= LONG_WORD_BYTES || !std::ranges::all_of(word, [](char c) {
                return is_letter(c) || (c & 0x80) != 0 || is_any_of(c, "-_./:()[]");
            });
+}
+
+bool has_credentials(const Lexer& lexer, size_t at) {
+    const std::string_view scheme = prose_word(lexer, at);
+    return is_authentication_scheme(scheme) && looks_like_secret(lexer, at + scheme.size() + 1);
 }
 
 bool is_prose(const Lexer& lexer, const FoundName& name, size_t value, bool is_enclosed) {
@@ -42,14 +48,15 @@ bool is_prose(const Lexer& lexer, const FoundName& name, size_t value, bool is_e
     if (word == "PASS") return true;  // a test result
     const char before = lexer.byte(name.begin - 1);
     const char previous = lexer.byte(lexer.skip_whitespace_back(name.begin) - 1);
-    if (lexer.indentation(name.begin) != lexer.text.npos || previous == '{') return false;
+    if (lexer.indentation(name.begin) != lexer.text.npos || previous == '{' || has_credentials(lexer, value)) return false;
 
     const bool is_ambiguous = name.match.is_bare && name.match.has(AMBIGUOUS);
     const bool is_tight =
         value == name.end + 1;  // as Go prints structs, but not as in /etc/passwd:x or pam_unix(passwd:x)
     if (is_tight && (is_ambiguous ? is_any_of(before, " [,") : !is_any_of(before, "/("))) return false;
-    if (is_ambiguous && previous != ',')
-        return !looks_like_secret(lexer, value + lexer.quote(value).size(), AMBIGUOUS_SECRET_BYTES_MIN);
+    const bool has_members = is_any_of(lexer.byte(value), "[{") && !lexer.quote(lexer.skip(value + 1, " ")).empty();
+    if (is_ambiguous && previous != ',' && !has_members)
+        return !looks_like_secret(lexer, value + lexer.quote(value).size(), LONG_SECRET_BYTES_MIN);
     if (is_enclosed) return false;
 
     const std::string_view first = prose_word(lexer, value);

@@ -15,9 +15,7 @@ uint16_t classes_by_definition(std::string_view text) {
         if (c == '@') bits |= ByteClasses::AT_SIGN;
         if (c == '%' || c == '$') bits |= ByteClasses::PERCENT_OR_DOLLAR;
         if (c == '\\') bits |= ByteClasses::BACKSLASH;
-        if (c == '=') bits |= ByteClasses::EQUALS_SIGN;
         if (c == '/') bits |= ByteClasses::SLASH;
-        if (c == '[') bits |= ByteClasses::OPENING_BRACKET;
         if (static_cast<uint8_t>(c) >= 0x80) bits |= ByteClasses::NON_ASCII;
         run = ByteClasses::NUMBER_BYTES.find(c) == std::string_view::npos ? 0 : run + 1;
         if (run >= ByteClasses::LONG_NUMBER_BYTES_MIN) bits |= ByteClasses::LONG_NUMBER;
