@@ -1,7 +1,7 @@
 """Runs Pixie's script library: pixie_library.py DIRECTORY, where DIRECTORY is src/pxl_scripts of a Pixie checkout.
 
 Each script runs with the functions of its vis.json, and must return the tables and columns that the widgets name. The
-server captures nothing, so the captured tables are empty: this checks compilation and schemas, not values.
+server captures nothing, so this checks compilation and schemas, not values. It runs once for each `capture.detail`.
 """
 import json
 import pathlib
@@ -61,12 +61,12 @@ def problems_of(server, script, vis, stale_columns):
     return problems if tables else ["no tables"]
 
 
-def main(library):
+def run_library(library, detail):
     paths = sorted(library.rglob("*.pxl"))
     if not paths:
         sys.exit(f"{library} has no .pxl files; name the directory src/pxl_scripts of a Pixie checkout")
     counts = {"passed": 0, "failed": 0, "broken in the library": 0, "need pxtrace": 0}
-    with Server() as server:
+    with Server("--set", f"capture.detail={detail}") as server:
         for path in paths:
             name, script, vis = str(path.parent.relative_to(library)), path.read_text(), path.with_name("vis.json")
             layout = json.loads(vis.read_text()) if vis.exists() else {}
@@ -81,8 +81,12 @@ def main(library):
                 outcome = "failed"
                 print(f"{name}: {'; '.join(problems)}")
             counts[outcome] += 1
-    print(f"{len(paths)} scripts: " + ", ".join(f"{count} {outcome}" for outcome, count in counts.items()))
-    return 1 if counts["failed"] else 0
+    print(f"{detail}, {len(paths)} scripts: " + ", ".join(f"{count} {outcome}" for outcome, count in counts.items()))
+    return counts["failed"]
+
+
+def main(library):
+    return 1 if sum(run_library(library, detail) for detail in ("values", "metadata")) else 0
 
 
 if __name__ == "__main__":
