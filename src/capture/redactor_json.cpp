@@ -110,7 +110,8 @@ class JsonPass {
         const bool is_key = json_.byte(json_.skip(string.after, redact::WHITESPACE)) == ':';
         if (is_key) read_key(content);
         if (!is_key && (secret_depth_ || (key_match_.has(redact::IN_JSON_IF_RANDOM) && is_key_material(content)))) {
-            if (!content.empty() && token != REDACTED_JSON && !redact::is_directory(key_, content[0])) replace_secret(token);
+            if (!content.empty() && token != REDACTED_JSON && !redact::is_directory(key_, content[0]))
+                replace_secret(token);
         } else if (has_truncation_marker(content) || scanner_.may_contain_secret(content, classes_)) {
             has_name_as_value_ |= !is_key;
             redact_content(token, content, !string.is_closed());

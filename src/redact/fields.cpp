@@ -133,7 +133,8 @@ class FieldScanner : Lexer {
 
         if (is_any_of(byte(value), "[{") || (byte(value) == '(' && is_enclosed))
             return redact_brackets(field, value, op);
-        if (needs_list(field) || is_directory(part(field.name.begin, field.name.end), byte(value + quote(value).size())))
+        if (needs_list(field) ||
+            is_directory(part(field.name.begin, field.name.end), byte(value + quote(value).size())))
             return true;
         if (!quote(opening).empty()) return redact_string(field, value, opening, op);
         if (is_quoted) {

@@ -48,7 +48,8 @@ bool is_prose(const Lexer& lexer, const FoundName& name, size_t value, bool is_e
     if (word == "PASS") return true;  // a test result
     const char before = lexer.byte(name.begin - 1);
     const char previous = lexer.byte(lexer.skip_whitespace_back(name.begin) - 1);
-    if (lexer.indentation(name.begin) != lexer.text.npos || previous == '{' || has_credentials(lexer, value)) return false;
+    if (lexer.indentation(name.begin) != lexer.text.npos || previous == '{' || has_credentials(lexer, value))
+        return false;
 
     const bool is_ambiguous = name.match.is_bare && name.match.has(AMBIGUOUS);
     const bool is_tight =

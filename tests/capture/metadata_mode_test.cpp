@@ -35,7 +35,7 @@ class MarkedTraffic {
             {TableId::mysql_events, mysql()}, {TableId::redis_events, redis()},   {TableId::mongodb_events, mongodb()},
             {TableId::nats_events, nats()},   {TableId::amqp_events, amqp()},     {TableId::cql_events, cql()},
             {TableId::kafka_events, kafka()}, {TableId::dns_events, dns()},       {TableId::mux_events, mux()},
-            {TableId::tls_events, tls()}, {TableId::http_events, fastcgi()}};
+            {TableId::tls_events, tls()},     {TableId::http_events, fastcgi()}};
     }
 
   private:
@@ -90,9 +90,10 @@ class MarkedTraffic {
             const std::string value = mark(pair.substr(pair.find(' ') + 1));
             params += big_endian(name.size(), 1) + big_endian(value.size(), 1) + name + value;
         }
-        return {from_client(record(1, big_endian(1ULL << 48, 8)) + record(4, params) + record(4, "") + record(5, mark())),
-                from_server(record(7, mark()) + record(6, mark("Status: 500 ~\r\nSet-Cookie: ~=~\r\n\r\n~")) +
-                            record(3, big_endian(0, 8)))};
+        return {
+            from_client(record(1, big_endian(1ULL << 48, 8)) + record(4, params) + record(4, "") + record(5, mark())),
+            from_server(record(7, mark()) + record(6, mark("Status: 500 ~\r\nSet-Cookie: ~=~\r\n\r\n~")) +
+                        record(3, big_endian(0, 8)))};
     }
 
     std::string statement() { return mark("SELECT /* ~ */ a FROM t WHERE b = '~''~' AND c IN (0~, X'~') -- ~\n"); }

@@ -99,7 +99,8 @@ TEST_CASE_FIXTURE(IncidentFixture, "a resolved alarm does not name itself as its
     fire("db");
     work();
     model::Alarm alarm =
-        notify::with_cause(std::make_shared<model::AlarmEvent>(model::AlarmEvent{.alarm = *alarms["db"]}), incidents)->alarm;
+        notify::with_cause(std::make_shared<model::AlarmEvent>(model::AlarmEvent{.alarm = *alarms["db"]}), incidents)
+            ->alarm;
     alarm.state = model::AlarmState::ok;
     CHECK(notify::unstated_cause(alarm) == SLOW_DB);
     alarm.name = SLOW_DB;

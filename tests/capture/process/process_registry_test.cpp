@@ -93,7 +93,8 @@ TEST_CASE("a process has the service that it declares to OpenTelemetry") {
 
 TEST_CASE("without arguments, a command line keeps only the program and its version") {
     ProcTree host;
-    const table::Uint128 java = host.add({.pid = 10, .name = "java", .arguments = "java|-jar|stock-1.4.jar|--user=ann"});
+    const table::Uint128 java =
+        host.add({.pid = 10, .name = "java", .arguments = "java|-jar|stock-1.4.jar|--user=ann"});
     const table::Uint128 cart = host.add({.pid = 11, .name = "cart", .arguments = "cart|ann"});
     host.write("proc/11/environ", "OTEL_RESOURCE_ATTRIBUTES=service.version=2.1");
     ProcessRegistryOptions options = host.options();
