@@ -5,6 +5,8 @@
 
 #include <arpa/inet.h>
 
+#include <cctype>
+
 namespace belfry::query {
 namespace {
 
@@ -59,21 +61,49 @@ Result<AddressRange> AddressRange::parse(const std::string& text) {
     return out;
 }
 
+bool AddressRange::includes(std::string_view address) const {
+    Bytes bytes;
+    return read(address, bytes) && first_ <= bytes && bytes <= last_;
+}
+
+bool AddressRange::has_ipv4(std::string_view run) const {
+    for (size_t at = 0; at < run.size(); ++at) {
+        const size_t begin = at;
+        size_t groups = 0;
+        size_t end = at;
+        while (at < run.size() && is_digit(run[at])) {
+            while (at < run.size() && is_digit(run[at]))
+                ++at;
+            if (++groups == 4) end = at;
+            if (at + 1 < run.size() && run[at] == '.' && is_digit(run[at + 1])) ++at;
+        }
+        // tcpdump writes the port as a fifth group.
+        if ((groups == 4 || groups == 5) && includes(run.substr(begin, end - begin))) return true;
+    }
+    return false;
+}
+
+bool AddressRange::has_ipv6(std::string_view run) const {
+    if (std::ranges::count(run, ':') < 2) return false;
+    run.remove_prefix(run.find_first_not_of('.'));
+    run = run.substr(0, run.find_last_not_of('.') + 1);
+    Bytes bytes;
+    // What is not an address may be one with a port or a colon after it.
+    return includes(read(run, bytes) ? run : run.substr(0, run.find_last_of(":.")));
+}
+
 bool AddressRange::found_in(std::string_view text) const {
     if (text.find(prefix_) == std::string_view::npos) return false;
     for (size_t at = 0; at < text.size();) {
         size_t end = at;
         while (end < text.size() && is_part(text[end]))
             ++end;
-        std::string_view run = text.substr(at, end - at);
+        const std::string_view run = text.substr(at, end - at);
+        // In `src:2001:db8::7`, the run begins within the key.
+        const bool has_key =
+            (at > 0 && std::isalpha(static_cast<unsigned char>(text[at - 1])) != 0) || run.starts_with(':');
+        if (has_ipv4(run) || has_ipv6(run) || (has_key && has_ipv6(run.substr(run.find(':') + 1)))) return true;
         at = end + 1;
-        if (run.find_first_of(".:") == std::string_view::npos) continue;
-        const size_t digits = std::min(run.find_first_not_of("0123456789."), run.size());  // 10.0.0.1:8080
-        while (run.ends_with('.'))
-            run.remove_suffix(1);
-        Bytes address;
-        if ((read(run, address) || read(run.substr(0, digits), address)) && first_ <= address && address <= last_)
-            return true;
     }
     return false;
 }

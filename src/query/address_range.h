@@ -21,6 +21,10 @@ class AddressRange {
     using Bytes = std::array<unsigned char, 16>;  // of IPv4 the last four, behind ::ffff:
     [[nodiscard]] static bool read(std::string_view text, Bytes& out);
     [[nodiscard]] static Result<AddressRange> parse(const std::string& text);
+    [[nodiscard]] bool includes(std::string_view address) const;
+    /// `run` has only hexadecimal digits, colons and dots.
+    [[nodiscard]] bool has_ipv4(std::string_view run) const;
+    [[nodiscard]] bool has_ipv6(std::string_view run) const;
     std::string prefix_;
     Bytes first_{};
     Bytes last_{};
