@@ -41,6 +41,7 @@ import { journeys as resources } from './resources.mjs';
 import { journeys as targets } from './targets.mjs';
 import { journeys as team } from './team.mjs';
 import { journeys as traceTools } from './trace_tools.mjs';
+import { journeys as longRanges } from './long_ranges.mjs';
 import { journeys as traceTotal } from './trace_total.mjs';
 import { journeys as traces } from './traces.mjs';
 
@@ -66,6 +67,7 @@ const all = [
   ...traces,
   ...traceTools,
   ...traceTotal,
+  ...longRanges,
   ...logSearch,
   ...slowSearch,
   ...alarmForms,

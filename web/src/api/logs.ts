@@ -111,30 +111,42 @@ export interface Volume {
   total: number;
 }
 
-/** How many lines a query finds in each column, by level. The range begins and ends at multiples of the step. */
+/** How many lines a query finds in each column, by level. The range is whole steps; lines before `sinceMs` do not count. */
 export async function volumeOf(
   query: string,
   r: Range,
   stepMs: number,
   signal?: AbortSignal,
+  sinceMs = r.fromMs,
 ): Promise<Volume> {
   const columns = Math.max(1, Math.round((r.toMs - r.fromMs) / stepMs)),
-    { data } = await get<Series>(
-      LOKI +
-        'query_range' +
-        qs({
-          query: `sum by (detected_level) (${countOver(query, `${stepMs}ms`)})`,
-          start: ns(r.fromMs + stepMs),
-          end: ns(r.fromMs + columns * stepMs),
-          step: stepMs / 1000,
-        }),
-      signal,
-    ),
+    firstEndMs = r.fromMs + stepMs,
+    count = async (windowMs: number, startMs: number, endMs: number) =>
+      startMs > endMs
+        ? []
+        : (
+            await get<Series>(
+              LOKI +
+                'query_range' +
+                qs({
+                  query: `sum by (detected_level) (${countOver(query, `${windowMs}ms`)})`,
+                  start: ns(startMs),
+                  end: ns(endMs),
+                  step: stepMs / 1000,
+                }),
+              signal,
+            )
+          ).data.result,
+    isTrimmed = sinceMs > r.fromMs,
+    parts = await Promise.all([
+      isTrimmed ? count(firstEndMs - sinceMs, firstEndMs, firstEndMs) : [],
+      count(stepMs, firstEndMs + (isTrimmed ? stepMs : 0), r.fromMs + columns * stepMs),
+    ]),
     levels = Object.fromEntries(
       LEVELS.map((l) => [l, new Array<number>(columns).fill(0)]),
     ) as Record<Level, number[]>;
   let total = 0;
-  for (const s of data.result) {
+  for (const s of parts.flat()) {
     const counts = levels[levelGroup(s.metric.detected_level ?? '')];
     for (const [t, v] of s.values ?? []) {
       // A count stands at the end of its column.
@@ -188,7 +200,7 @@ export const lineCounts = async (
   );
 
 /** A query for numbers over time. */
-export const curvesOf = async (
+const curvesOf = async (
   query: string,
   r: Range,
   stepMs: number,

@@ -37,7 +37,8 @@ export async function traceCurves(
     '/tempo/api/metrics/query_range' +
       qs({
         q: asksNumbers(q) ? q : `${q} | rate()`,
-        start: (startMs / 1000).toFixed(3),
+        // A single point counts the step that ends there.
+        start: ((startMs < endMs ? startMs : endMs - stepMs) / 1000).toFixed(3),
         end: (endMs / 1000).toFixed(3),
         step: `${stepMs}ms`,
       }),

@@ -1,5 +1,5 @@
 // Matrices for heatmaps. Pure.
-import { parseValue, type Matrix } from './series.ts';
+import { gridIndex, parseValue, type Matrix } from './series.ts';
 import { yScale } from './ticks.ts';
 import type { Unit } from './units.ts';
 
@@ -27,7 +27,7 @@ export function heatOfNative(
   const samples = result
     .flatMap((r) => (r.histograms ?? []) as NativeSample[])
     .map(([t, h]) => ({
-      i: Math.round((t * 1000 - (timesMs[0] ?? 0)) / stepMs),
+      i: gridIndex(timesMs, stepMs, t * 1000),
       buckets: (h.buckets ?? []).map((b) => ({
         low: parseValue(b[1]),
         high: parseValue(b[2]),

@@ -5,6 +5,8 @@ export interface Shape {
   title: string;
   colour: number;
   stored?: string;
+  /** For a gauge: its highest value within `%w`. */
+  peak?: string;
 }
 /** By id: short title, colour, and the PromQL of the same thing from the store; `%w` is the rate window, `%h` this host. */
 export const SHAPE: Record<string, Shape> = {
@@ -14,16 +16,23 @@ export const SHAPE: Record<string, Shape> = {
     stored:
       '1 - sum(rate(node_cpu_seconds_total{mode="idle", %h}[%w])) / sum(rate(node_cpu_seconds_total{%h}[%w]))',
   },
-  load: { title: 'Load', colour: 1, stored: 'node_load1{%h}' },
+  load: {
+    title: 'Load',
+    colour: 1,
+    stored: 'node_load1{%h}',
+    peak: 'max_over_time(node_load1{%h}[%w])',
+  },
   memory: {
     title: 'Memory',
     colour: 5,
     stored: 'node_memory_MemTotal_bytes{%h} - node_memory_MemAvailable_bytes{%h}',
+    peak: 'max_over_time(node_memory_MemTotal_bytes{%h}[%w]) - min_over_time(node_memory_MemAvailable_bytes{%h}[%w])',
   },
   swap: {
     title: 'Swap',
     colour: 5,
     stored: 'node_memory_SwapTotal_bytes{%h} - node_memory_SwapFree_bytes{%h}',
+    peak: 'max_over_time(node_memory_SwapTotal_bytes{%h}[%w]) - min_over_time(node_memory_SwapFree_bytes{%h}[%w])',
   },
   disk_busy: {
     title: 'Disk busy',
@@ -45,6 +54,7 @@ export const SHAPE: Record<string, Shape> = {
     colour: 2,
     stored:
       'max(1 - node_filesystem_avail_bytes{fstype!~"tmpfs|ramfs|squashfs|overlay", %h} / node_filesystem_size_bytes)',
+    peak: '1 - min_over_time(node_filesystem_avail_bytes{fstype!~"tmpfs|ramfs|squashfs|overlay", %h}[%w]) / min_over_time(node_filesystem_size_bytes{%h}[%w])',
   },
   network_in: {
     title: 'Network in',
@@ -56,7 +66,12 @@ export const SHAPE: Record<string, Shape> = {
     colour: 7,
     stored: 'sum(rate(node_network_transmit_bytes_total{device!="lo", %h}[%w]))',
   },
-  connections: { title: 'Connections', colour: 7, stored: 'node_netstat_Tcp_CurrEstab{%h}' },
+  connections: {
+    title: 'Connections',
+    colour: 7,
+    stored: 'node_netstat_Tcp_CurrEstab{%h}',
+    peak: 'max_over_time(node_netstat_Tcp_CurrEstab{%h}[%w])',
+  },
   switches: {
     title: 'Context switches',
     colour: 8,
@@ -77,11 +92,17 @@ export const SHAPE: Record<string, Shape> = {
     colour: 8,
     stored: 'rate(node_pressure_memory_waiting_seconds_total{%h}[%w])',
   },
-  processes: { title: 'Processes', colour: 8, stored: 'node_processes_pids{%h}' },
+  processes: {
+    title: 'Processes',
+    colour: 8,
+    stored: 'node_processes_pids{%h}',
+    peak: 'max_over_time(node_processes_pids{%h}[%w])',
+  },
   belfry_memory: {
     title: 'Belfry memory',
     colour: 3,
     stored: 'process_resident_memory_bytes{job="belfry"}',
+    peak: 'max_over_time(process_resident_memory_bytes{job="belfry"}[%w])',
   },
   belfry_cpu: {
     title: 'Belfry CPU',

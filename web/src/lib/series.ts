@@ -158,6 +158,30 @@ export function seriesNames(
   return names;
 }
 
+export interface Grid {
+  fromMs: number;
+  toMs: number;
+  stepMs: number;
+}
+const END_AGE_MS_MAX = 60_000;
+/** Points lie on multiples of the step, which the server caches. If a step exceeds a minute, a last point follows them. */
+export function alignedGrid(r: { fromMs: number; toMs: number }, stepMs: number): Grid {
+  const floor = (ms: number, unitMs: number): number => Math.floor(ms / unitMs) * unitMs;
+  return {
+    fromMs: floor(r.fromMs, stepMs),
+    toMs: Math.max(floor(r.toMs, stepMs), floor(r.toMs, END_AGE_MS_MAX)),
+    stepMs,
+  };
+}
+/** The window of a rate that leaves no gaps between steps. */
+export const rateWindow = (stepMs: number, leastS = 60): string =>
+  `${Math.max(leastS, Math.ceil((stepMs * 2) / 1000))}s`;
+export const CURRENT_WINDOW = '120s';
+
+/** The position of a time on a grid, whose last step can be incomplete. */
+export const gridIndex = (timesMs: readonly number[], stepMs: number, atMs: number): number =>
+  atMs === timesMs.at(-1) ? timesMs.length - 1 : Math.round((atMs - (timesMs[0] ?? 0)) / stepMs);
+
 /** A Prometheus matrix on its own grid: every series gets a value or null at each step, so gaps stay gaps. */
 export function toGrid(
   result: readonly { metric: Labels; values: readonly (readonly [number, string])[] }[],
@@ -165,12 +189,12 @@ export function toGrid(
   endMs: number,
   stepMs: number,
 ): Matrix {
-  const n = Math.max(0, Math.floor((endMs - startMs) / stepMs + 1e-6)) + 1;
-  const timesMs = Array.from({ length: n }, (_, i) => startMs + i * stepMs);
+  const n = Math.max(0, Math.ceil((endMs - startMs) / stepMs - 1e-6)) + 1;
+  const timesMs = Array.from({ length: n }, (_, i) => Math.min(endMs, startMs + i * stepMs));
   const series = result.map((r) => {
     const values: (number | null)[] = new Array<number | null>(n).fill(null);
     for (const [t, v] of r.values) {
-      const i = Math.round((t * 1000 - startMs) / stepMs);
+      const i = gridIndex(timesMs, stepMs, t * 1000);
       if (i >= 0 && i < n) values[i] = parseValue(v);
     }
     return { labels: r.metric, values };

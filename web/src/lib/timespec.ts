@@ -335,10 +335,11 @@ export function rangeTitle(spec: RangeSpec): string | null {
   return rel && spec.to === 'now' ? `Last ${rel[1]}` : null;
 }
 /** Both ends, the day once: `Thu 14:00 – 16:00`, `2026-11-02 09:00 – 2026-11-04 12:00`. */
-export const rangeClock = (r: Range, nowMs: number): string =>
-  `${clock(r.fromMs, nowMs)} – ${
-    sameDate(wall(r.fromMs), wall(r.toMs)) ? clock(r.toMs, r.toMs) : clock(r.toMs, nowMs)
-  }`;
+export function rangeClock(r: Range, nowMs: number): string {
+  const from = clock(r.fromMs, nowMs);
+  if (sameDate(wall(r.fromMs), wall(r.toMs))) return `${from} – ${clock(r.toMs, r.toMs)}`;
+  return `${from} – ${sameDate(wall(r.toMs), wall(nowMs)) ? 'today ' : ''}${clock(r.toMs, nowMs)}`;
+}
 
 /** `3 s ago`, `12 min ago`, absolute past a day. */
 export function ago(ms: number, nowMs: number): string {

@@ -1,7 +1,8 @@
 // The answer to a query over the time in the URL (or the end of it, `lastMs` long), asked again as the range moves.
 import { useState } from 'preact/hooks';
+import { throughEnd } from '../api/grid.ts';
 import { queryRange, type Cost, type RangeResult } from '../api/prom.ts';
-import { toGrid, type Matrix } from '../lib/series.ts';
+import { alignedGrid, toGrid, type Matrix } from '../lib/series.ts';
 import { queryStep } from '../lib/ticks.ts';
 import { useAsk, type Loaded } from './live.ts';
 import { range } from './time.ts';
@@ -37,12 +38,11 @@ export function useRange(
   // Widths are taken in steps of 120 px, so that dragging a window edge does not ask at every pixel.
   const width = Math.max(240, Math.floor(widthPx / 120) * 120),
     stepMs = queryStep(toMs - fromMs, width, LEAST_STEP_MS);
-  const start = Math.floor(fromMs / stepMs) * stepMs,
-    end = Math.floor(toMs / stepMs) * stepMs;
+  const { fromMs: start, toMs: end } = alignedGrid({ fromMs, toMs }, stepMs);
   const l = useAsk(
     query && stopped !== turn
       ? async (s): Promise<RangeAnswer> => {
-          const r = await ask(query, start, end, stepMs, s);
+          const r = await throughEnd(ask)(query, start, end, stepMs, s);
           const histograms = r.data.result.filter((x) => x.histograms?.length);
           const grid = toGrid(
             r.data.result

@@ -175,3 +175,9 @@ test('a completed value is literal text, also in a regular expression', () => {
   assert.equal(quotedValue('{a=~"', 'a.b'), 'a\\\\.b"');
   assert.equal(quotedValue('{a !~ `', 'a.b'), 'a\\.b`');
 });
+
+test('a subnet finds its addresses, and an address with a port is text', () => {
+  assert.equal(logqlOf(readWords('10.4.0.0/16'), new Map()), '{} |= ip("10.4.0.0/16")');
+  assert.equal(logqlOf(readWords('-10.4.0.0/16'), new Map(), true), '{} != ip("10.4.0.0/16")');
+  assert.ok(!logqlOf(readWords('10.4.0.7/22'), new Map()).includes('ip('));
+});

@@ -129,6 +129,7 @@ test('a fixed range is called by its times, one that moves by its length', () =>
     };
   assert.equal(rangeTitle({ from: String(r.fromMs), to: String(r.toMs) }), null);
   assert.equal(rangeClock(r, now), 'Thu 14:00 – 16:00');
+  assert.match(rangeClock({ fromMs: r.fromMs, toMs: now }, now), /^Thu 14:00 – today \d/);
   assert.equal(rangeTitle({ from: 'now-6M', to: 'now' }), 'Last 6M');
 });
 test('times follow the chosen zone, over the change of the clocks, too', () => {

@@ -81,6 +81,10 @@ const textRegex = (text: string): string =>
   /^\*+$/.test(text)
     ? escapeRegex(text)
     : text.split('*').filter(Boolean).map(escapeRegex).join('\\S*');
+const OCTET = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)',
+  // With a port, as in Cisco's 10.0.0.7/22, the last octet is not 0.
+  SUBNET = new RegExp(`^(${OCTET}\\.){3}0/(3[0-2]|[12]?\\d)$`);
+const isSubnet = (text: string): boolean => SUBNET.test(text);
 /** A quoted search loses the backslashes that the line may have. */
 const looseRegex = (text: string): string =>
   textRegex(text).replace(/\\\\|"/g, (c) => (c === '"' ? '\\\\*"' : '\\\\+'));
@@ -141,7 +145,9 @@ export function logqlOf(words: readonly Word[], places: Places, everywhere = fal
     read: string[] = [],
     parsers = new Set<string>();
   const lineFilter = (w: Word): string =>
-    `${w.not ? '!~' : '|~'} ${quote('(?i)' + w.any.map(textRegex).join('|'))}`;
+    !w.field && w.any.every(isSubnet)
+      ? `${w.not ? '!=' : '|='} ${w.any.map((subnet) => `ip(${quote(subnet)})`).join(' or ')}`
+      : `${w.not ? '!~' : '|~'} ${quote('(?i)' + w.any.map(textRegex).join('|'))}`;
   const condition = (w: Word): string => {
     if (!w.field) return textAnywhere(w);
     const labels = labelsOf(w.field, places),
@@ -157,7 +163,7 @@ export function logqlOf(words: readonly Word[], places: Places, everywhere = fal
       alone = group.length === 1,
       where = group.filter((x) => x.field).map((x) => resolve(x.field, places).place),
       parsed = where.filter((p) => p !== 'stream' && p !== 'sent');
-    if (alone && !w.field && !everywhere) {
+    if (alone && !w.field && (!everywhere || w.any.every(isSubnet))) {
       texts.push(lineFilter(w));
       continue;
     }

@@ -1,13 +1,15 @@
 // One host: its status, its metrics on one time axis, and its processes.
 import { getAgents } from '../../api/agents.ts';
+import { queryGrid } from '../../api/grid.ts';
+import { hostCurves } from '../../api/host_curves.ts';
 import { listHosts } from '../../api/hosts.ts';
-import { query, queryRange } from '../../api/prom.ts';
+import { query } from '../../api/prom.ts';
 import { Mini } from '../../draw/mini.tsx';
 import { ofHost } from '../../lib/hosts.ts';
 import { HOST_CHARTS, SHAPE } from '../../lib/host_shape.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { quote } from '../../lib/parse/promql.ts';
-import { parseValue, toGrid } from '../../lib/series.ts';
+import { alignedGrid, parseValue, rateWindow } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import { ago, clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { fmt, plural } from '../../lib/units.ts';
@@ -25,7 +27,6 @@ import type { TabProps } from './tab.ts';
 const STEP_MS = 10_000,
   DUE_MS = 10_000,
   AGENTS_DUE_MS = 30_000,
-  AT_ONCE = 4,
   WIDTH_PX = 260,
   PROCESSES = 15,
   SPARK_POINTS = 60;
@@ -97,47 +98,20 @@ export function HostCharts({ entity }: TabProps) {
   const m = ofHost(entity),
     r = range.value,
     span = r.toMs - r.fromMs,
-    stepMs = queryStep(span, WIDTH_PX, STEP_MS),
-    fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
-    toMs = Math.floor(r.toMs / stepMs) * stepMs,
-    window = `${Math.max(60, Math.ceil((stepMs * 2) / 1000))}s`;
+    grid = alignedGrid(r, queryStep(span, WIDTH_PX, STEP_MS)),
+    { fromMs, toMs, stepMs } = grid,
+    window = rateWindow(stepMs);
   const text = (id: string, w = window): string =>
       filtered(SHAPE[id]!.stored!.replaceAll('%h', m).replaceAll('%w', w)),
     said = filtersSaid();
   const l = useAsk(
     async (s) => {
-      const out = new Map<
-          string,
-          { values: (number | null)[]; timesMs: number[]; error: string }
-        >(),
-        todo = HOST_CHARTS.map((c) => c.id);
-      await Promise.all(
-        Array.from({ length: AT_ONCE }, async () => {
-          for (let id = todo.shift(); id; id = todo.shift())
-            try {
-              const a = await queryRange(text(id), fromMs, toMs, stepMs, s),
-                grid = toGrid(
-                  a.data.result
-                    .slice(0, 1)
-                    .map((x) => ({ metric: x.metric, values: x.values ?? [] })),
-                  fromMs,
-                  toMs,
-                  stepMs,
-                );
-              out.set(id, {
-                values: grid.series[0]?.values ?? [],
-                timesMs: grid.timesMs,
-                error: '',
-              });
-            } catch (e) {
-              if (s.aborted) throw e;
-              out.set(id, {
-                values: [],
-                timesMs: [],
-                error: e instanceof Error ? e.message : String(e),
-              });
-            }
-        }),
+      const out = await hostCurves(
+        HOST_CHARTS.map((c) => c.id),
+        m,
+        grid,
+        s,
+        filtered,
       );
       const total = await query(`max(node_memory_MemTotal_bytes{${m}})`, toMs, s).catch(() => null),
         memoryBytes =
@@ -223,27 +197,12 @@ const meanOf = (v: readonly (number | null)[]): number =>
 
 export function Processes({ entity }: TabProps) {
   const r = range.value,
-    stepMs = queryStep(r.toMs - r.fromMs, SPARK_POINTS, STEP_MS),
-    fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
-    toMs = Math.floor(r.toMs / stepMs) * stepMs,
+    grid = alignedGrid(r, queryStep(r.toMs - r.fromMs, SPARK_POINTS, STEP_MS)),
     m = ofHost(entity);
   const l = useAsk(
     async (s): Promise<ProcessRow[]> => {
-      const read = async (metric: string) => {
-        const a = await queryRange(
-          filtered(`sum by (name) (${metric}{${m}})`),
-          fromMs,
-          toMs,
-          stepMs,
-          s,
-        );
-        return toGrid(
-          a.data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
-          fromMs,
-          toMs,
-          stepMs,
-        ).series;
-      };
+      const read = async (metric: string) =>
+        (await queryGrid(filtered(`sum by (name) (${metric}{${m}})`), grid, s)).series;
       const [cpu, memory] = await Promise.all([
         read('belfry_process_cpu_ratio'),
         read('belfry_process_memory_bytes'),
@@ -260,7 +219,7 @@ export function Processes({ entity }: TabProps) {
             meanOf(b.cpu) - meanOf(a.cpu) || (lastOf(b.memory) ?? 0) - (lastOf(a.memory) ?? 0),
         );
     },
-    [m, fromMs, toMs, stepMs, filtersSaid()],
+    [m, grid.fromMs, grid.toMs, grid.stepMs, filtersSaid()],
   ).value;
   return (
     <section class="panel oh" aria-labelledby="hp">

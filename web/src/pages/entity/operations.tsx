@@ -1,8 +1,8 @@
 // The operations of a service, and its exemplar traces.
 import { listExamples, type Example, type Operation } from '../../api/services.ts';
-import { queryRange } from '../../api/prom.ts';
+import { queryGrid } from '../../api/grid.ts';
 import type { EntityRef } from '../../lib/entity.ts';
-import { label, toGrid } from '../../lib/series.ts';
+import { alignedGrid, label, rateWindow } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt } from '../../lib/units.ts';
@@ -26,28 +26,19 @@ const DUE_MS = 10_000,
 /** The rates of all operations over the range, by name and kind. */
 function useCurves(entity: EntityRef): ReadonlyMap<string, (number | null)[]> {
   const r = range.value,
-    stepMs = queryStep(r.toMs - r.fromMs, POINTS, DUE_MS),
-    fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
-    toMs = Math.floor(r.toMs / stepMs) * stepMs;
+    grid = alignedGrid(r, queryStep(r.toMs - r.fromMs, POINTS, DUE_MS));
   const l = useAsk(
     async (s) => {
-      const window = `${Math.max(60, Math.ceil((stepMs * 2) / 1000))}s`,
-        a = await queryRange(operationsQuery(entity, window), fromMs, toMs, stepMs, s),
-        grid = toGrid(
-          a.data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
-          fromMs,
-          toMs,
-          stepMs,
-        );
+      const { series } = await queryGrid(operationsQuery(entity, rateWindow(grid.stepMs)), grid, s);
       return new Map(
-        grid.series.map((x) => [
+        series.map((x) => [
           label(x.labels, 'span_name') +
             label(x.labels, 'span_kind').replace('SPAN_KIND_', ' ').toLowerCase(),
           x.values,
         ]),
       );
     },
-    [fromMs, toMs, stepMs],
+    [grid.fromMs, grid.toMs, grid.stepMs],
   ).value;
   return l.data ?? new Map();
 }

@@ -16,6 +16,8 @@ const HEIGHT = 168,
   LEAST_PART_MS = 5000,
   /** An older value is not reported as the latest. */
   LATEST_STEPS = 5,
+  /** Over long ranges, an unlabeled value would be taken for their average. */
+  LABELED_STEP_MS = 300_000,
   OVER_LIMITS = 422,
   APPROXIMATE = 'Approximate: this time range exceeds the query limits for precise values.';
 
@@ -106,6 +108,7 @@ export function TrendChart({
         </span>
       </header>
       <div class="trend-l" title="Latest value">
+        {d && d.m.stepMs >= LABELED_STEP_MS && <span class="faint">latest</span>}
         {names.map((n, i) => (
           <span key={n} class={references?.has(n) ? 'reference' : undefined}>
             {(names.length > 1 || references?.has(n)) && (

@@ -1,7 +1,7 @@
 // What the table of hosts asks: one query a column, each for all hosts at once.
-import { queryRange } from '../../api/prom.ts';
+import { queryGrid } from '../../api/grid.ts';
 import { hostOf } from '../../lib/hosts.ts';
-import { toGrid } from '../../lib/series.ts';
+import { alignedGrid, CURRENT_WINDOW, rateWindow } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import type { Unit } from '../../lib/units.ts';
 
@@ -72,15 +72,11 @@ export async function curvesOf(
   signal: AbortSignal,
 ): Promise<Curves> {
   const stepMs = queryStep(toMs - fromMs, POINTS, STEP_MS),
-    start = Math.floor(fromMs / stepMs) * stepMs,
-    end = Math.floor(toMs / stepMs) * stepMs,
-    window = `${Math.max(120, Math.ceil((stepMs * 2) / 1000))}s`;
-  const r = await queryRange(columnQuery(c, more, window), start, end, stepMs, signal),
-    grid = toGrid(
-      r.data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
-      start,
-      end,
-      stepMs,
+    grid = await queryGrid(
+      columnQuery(c, more, rateWindow(stepMs, 120)),
+      alignedGrid({ fromMs, toMs }, stepMs),
+      signal,
+      { endQuery: columnQuery(c, more, CURRENT_WINDOW) },
     );
   return new Map(grid.series.map((s) => [hostOf(s.labels['instance'] ?? ''), s.values]));
 }

@@ -66,14 +66,13 @@ export default function HostList() {
     ]).value,
     r = range.value,
     due = Math.floor(r.toMs / CURVES_MS);
-  const curves =
+  const settled =
       useAsk(
-        (s) =>
-          Promise.all(
-            COLUMNS.map((c) => curvesOf(c, m, r.fromMs, r.toMs, s).catch((): Curves => new Map())),
-          ),
+        (s) => Promise.allSettled(COLUMNS.map((c) => curvesOf(c, m, r.fromMs, r.toMs, s))),
         [m, due, r.toMs - r.fromMs],
       ).value.data ?? [],
+    curves = settled.map((x): Curves => (x.status === 'fulfilled' ? x.value : new Map())),
+    failure = settled.find((x) => x.status === 'rejected')?.reason as Error | undefined,
     firing =
       usePoll((s) => listAlarms({ state: 'ALARM', limit: ALARMS_MOST }, s), 10_000).value.data
         ?.alarms ?? [];
@@ -124,6 +123,11 @@ export default function HostList() {
           />
         </label>
       </div>
+      {failure && (
+        <p class="small c-warn break" role="alert">
+          Some metrics could not be loaded: {failure.message}
+        </p>
+      )}
       <section class="panel oh" aria-label="Hosts">
         <Panel l={l} what="the hosts" rows={6}>
           {(hosts) =>

@@ -48,6 +48,7 @@ function LogSearch() {
               { fromMs: grid.range.fromMs, toMs: grid.range.toMs + 1 },
               stepMs,
               s,
+              grid.sinceMs,
             ),
           HISTOGRAM_PRIORITY,
         ),
@@ -92,7 +93,7 @@ function LogSearch() {
         <Fields
           places={found.data ?? places.value ?? new Map()}
           query={lineQuery}
-          range={grid.range}
+          range={{ fromMs: grid.sinceMs, toMs: grid.range.toMs }}
         />
       )}
       <div class="col">

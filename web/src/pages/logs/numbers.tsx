@@ -1,7 +1,8 @@
 // LogQL that counts lines is drawn as curves. Loaded when there is such a query.
-import { curvesOf } from '../../api/logs.ts';
+import { queryGrid } from '../../api/grid.ts';
+import { lineCurves } from '../../api/logs.ts';
 import { Curves } from '../../draw/curves.tsx';
-import { toGrid } from '../../lib/series.ts';
+import { alignedGrid } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import MatchingLines from '../../parts/matching_lines.tsx';
 import { useAsk } from '../../state/live.ts';
@@ -11,11 +12,10 @@ const POINTS = 240;
 
 export default function Numbers({ q }: { q: string }) {
   const r = pastRange.value,
-    stepMs = queryStep(r.toMs - r.fromMs, POINTS),
-    fromMs = Math.floor(r.fromMs / stepMs) * stepMs,
-    toMs = Math.floor(r.toMs / stepMs) * stepMs,
+    grid = alignedGrid(r, queryStep(r.toMs - r.fromMs, POINTS)),
+    { fromMs, toMs, stepMs } = grid,
     l = useAsk(
-      async (s) => toGrid(await curvesOf(q, { fromMs, toMs }, stepMs, s), fromMs, toMs, stepMs),
+      (s) => queryGrid(q, grid, s, { ask: lineCurves }),
       [q, fromMs, toMs, stepMs],
       q,
     ).value;

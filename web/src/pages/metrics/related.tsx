@@ -1,9 +1,9 @@
 // What moves with the brushed part of a series: a bounded set of metrics, compared here in the browser.
 import { useEffect, useState } from 'preact/hooks';
-import { queryRange } from '../../api/prom.ts';
+import { queryGrid } from '../../api/grid.ts';
 import { candidates } from '../../lib/candidates.ts';
 import { oneCurve } from '../../lib/families.ts';
-import { likeness, toGrid, type Matrix } from '../../lib/series.ts';
+import { likeness, rateWindow, type Matrix } from '../../lib/series.ts';
 import { clock } from '../../lib/timespec.ts';
 import { hash32 } from '../../lib/color.ts';
 import { plural, whole } from '../../lib/units.ts';
@@ -71,7 +71,7 @@ async function compare(
     hits: Hit[] = [];
   let done = 0,
     failed = 0;
-  const window = `${Math.max(60, Math.ceil((stepMs * 2) / 1000))}s`;
+  const window = rateWindow(stepMs);
   const report = (over: boolean): void =>
     tell({
       done,
@@ -86,13 +86,7 @@ async function compare(
       for (let m = todo.shift(); m; m = todo.shift()) {
         const { query: q, what } = oneCurve(m, window);
         try {
-          const r = await queryRange(q, start, end, stepMs, signal),
-            grid = toGrid(
-              r.data.result.slice(0, 1).map((x) => ({ metric: {}, values: x.values ?? [] })),
-              start,
-              end,
-              stepMs,
-            ),
+          const grid = await queryGrid(q, { fromMs: start, toMs: end, stepMs }, signal),
             values = grid.series[0]?.values;
           if (values) {
             const k = likeness(resample(ref, grid.timesMs), values);

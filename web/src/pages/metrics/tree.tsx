@@ -1,12 +1,12 @@
 // Names by prefix, each with a small curve; a tree in the sense of ARIA, virtual, moved through with the arrows.
 import { signal } from '@preact/signals';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { labelValues, queryRange } from '../../api/prom.ts';
+import { queryGrid } from '../../api/grid.ts';
+import { labelValues } from '../../api/prom.ts';
 import { METRICS_LIMIT } from '../../api/metrics.ts';
 import { oneCurve } from '../../lib/families.ts';
 import { best } from '../../lib/rank.ts';
 import { branches, rowsOf } from '../../lib/tree.ts';
-import { toGrid } from '../../lib/series.ts';
 import { hash32 } from '../../lib/color.ts';
 import { plural, whole } from '../../lib/units.ts';
 import { Empty } from '../../parts/empty.tsx';
@@ -51,15 +51,9 @@ function next(): void {
       start = end - step * CURVE_POINTS;
     const window = `${Math.max(60, (2 * step) / 1000)}s`;
     const q = oneCurve(m, window).query;
-    queryRange(q, start, end, step)
+    queryGrid(q, { fromMs: start, toMs: end, stepMs: step })
       .then(
-        (r) =>
-          toGrid(
-            r.data.result.slice(0, 1).map((x) => ({ metric: {}, values: x.values ?? [] })),
-            start,
-            end,
-            step,
-          ).series[0]?.values ?? [],
+        (grid) => grid.series[0]?.values ?? [],
         () => [],
       )
       .then((values) => {

@@ -21,21 +21,22 @@ import { addCondition } from './query_bar.tsx';
 const SHOWN = 8,
   ATTRIBUTES_MOST = 200;
 
-/** The index counts spans per file, not per filter or minute. It serves only long ranges without a filter. */
-const INDEXED_RANGE_MS = 6 * 3_600_000,
+/** The index counts whole days of spans, so it serves only long ranges without a filter, and its counts are approximate. */
+const INDEXED_RANGE_MS = 8 * 86_400_000,
   REFRESH_MS = 30_000;
+type Count = Seen & { isApproximate?: boolean };
 function useCounts(
   key: string | null,
   q: string,
   range: Range,
   fromIndex: (signal: AbortSignal) => Promise<readonly Seen[]>,
-): Loaded<readonly Seen[]> {
+): Loaded<readonly Count[]> {
   const width = range.toMs - range.fromMs;
   return useScan(
     key === null
       ? null
       : !q && width >= INDEXED_RANGE_MS
-        ? fromIndex
+        ? async (s) => (await fromIndex(s)).map((row) => ({ ...row, isApproximate: true }))
         : queued((s) => spanCountsBy(q, fieldOf(key), range, s)),
     [key, q, width, Math.floor(range.toMs / REFRESH_MS)],
     q,
@@ -47,7 +48,7 @@ function Values({
   keyOf,
   colours,
 }: {
-  rows: readonly Seen[];
+  rows: readonly Count[];
   keyOf: string;
   colours?: ReadonlyMap<string, number>;
 }) {
@@ -65,7 +66,7 @@ function Values({
           >
             <span class="fv-t">
               <Mid text={r.name || '(empty)'} />
-              <span class="n">{fmt(r.spans)}</span>
+              <span class="n">{(r.isApproximate ? '≈' : '') + fmt(r.spans)}</span>
             </span>
             <Bar
               ratio={r.spans / most}

@@ -1,9 +1,8 @@
 // The host of a span while it ran, when its metrics are here: was it the machine?
 import { getEntity } from '../../api/entities.ts';
-import { queryRange } from '../../api/prom.ts';
+import { queryGrid } from '../../api/grid.ts';
 import { HOST_CHARTS, SHAPE } from '../../lib/host_shape.ts';
 import { ofHost } from '../../lib/hosts.ts';
-import { toGrid } from '../../lib/series.ts';
 import { fmt } from '../../lib/units.ts';
 import { Spark } from '../../parts/spark.tsx';
 import { UnusualButton } from '../../parts/unusual_button.tsx';
@@ -36,13 +35,11 @@ export function HostMoment({ host, atMs }: { host: string; atMs: number }) {
         : (s) =>
             Promise.all(
               CHARTS.map(async ({ id }): Promise<Curve> => {
-                const { data } = await queryRange(queryOf(id, '2m'), fromMs, toMs, STEP_MS, s),
-                  grid = toGrid(
-                    data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] })),
-                    fromMs,
-                    toMs,
-                    STEP_MS,
-                  );
+                const grid = await queryGrid(
+                  queryOf(id, '2m'),
+                  { fromMs, toMs, stepMs: STEP_MS },
+                  s,
+                );
                 return { id, values: grid.series[0]?.values ?? [] };
               }),
             ),
