@@ -75,7 +75,7 @@ report = 2>&1 | { mkdir -p build/test; tee build/test/$(1).txt; }
 web-test: web
 	@(cd web && npm run -s unit && node test/budget.mjs) $(call report,2-web)
 CRASH_ROUNDS ?= 10
-e2e: release test-deps $(PROXIES)
+e2e: release test-deps $(PROXIES) $(NODE_CLIENTS)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(E2E_LOAD:%=--load %) \
 	  $(call report,3-e2e$(E2E_LOAD:%=-load-%))
 OIDC_PROVIDER := tests/oidc/node_modules/.package-lock.json

@@ -54,6 +54,15 @@ std::string deleted_range(const http::Request& request) {
     return out;
 }
 
+/// The parameters that narrow a change to one service, as for a recording.
+std::string service_scope(const http::Request& request) {
+    std::string out;
+    for (const char* name : {"service_namespace", "environment"})
+        if (const std::optional<std::string> value = request.param(name))
+            out += fmt::format("{}{}={}", out.empty() ? "" : " ", name, value->substr(0, PATH_BYTES_MAX));
+    return out;
+}
+
 http::Handler capture_audited_handler(const http::Route& route, Log& log) {
     return [&log, &action = route.access.action(), inner = route.handler](const http::Request& request) {
         RequestContext context{.actor = actor_of(request)};
@@ -88,8 +97,8 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
         const bool may_have_effect = response.status < 300 || (deletes && response.status >= 500);
         const bool is_empty_apply = action.auditing == http::Auditing::catalog_changes && context.changes == 0;
         if (is_recorded && may_have_effect && context.entry_bytes == 0 && !is_empty_apply) {
-            const std::string detail =
-                deletes ? fmt::format("status {}: {}", response.status, deleted_range(request)) : "";
+            const std::string detail = deletes ? fmt::format("status {}: {}", response.status, deleted_range(request))
+                                               : service_scope(request);
             record_changes(log, request, action, {detail});
         }
         return response;

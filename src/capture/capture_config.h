@@ -13,6 +13,7 @@ struct ValueRule {
     std::string service;
     std::string route;   // a pattern for `model::matches_pattern`
     std::string status;  // "503", "5xx", or "error" for a failed request of any protocol
+    std::string environment;
 };
 
 struct CaptureConfig {

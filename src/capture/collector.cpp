@@ -56,10 +56,11 @@ TrackerCallbacks Collector::tracker_callbacks() {
         processes_.on_dns_answer(address, name);
     };
     callbacks.last_drop_ns = [this] { return last_drop_ns(); };
-    callbacks.service_of = [this](const table::Uint128& upid) {
-        return std::string(service_name_of(processes_.find(upid).get()));
+    callbacks.workload_of = [this](const table::Uint128& upid) {
+        const auto process = processes_.find(upid);
+        return process ? process->workload : nullptr;
     };
-    callbacks.is_recorded = [this](std::string_view service) { return recordings_.remaining_ms(service) > 0; };
+    callbacks.is_recorded = std::bind_front(&Recordings::includes, &recordings_);
     if (!parts_.config.service_metrics) return callbacks;
     callbacks.on_unseen_traffic = std::bind_front(&ServiceMetrics::observe_unseen, &service_metrics_);
     callbacks.on_connect_failed = std::bind_front(&ServiceMetrics::observe_failed_connect, &service_metrics_);

@@ -40,7 +40,10 @@ Key<CaptureConfig> detail_key() {
 }
 
 constexpr std::pair<std::string_view, std::string ValueRule::*> VALUE_RULE_FIELDS[] = {
-    {"service", &ValueRule::service}, {"route", &ValueRule::route}, {"status", &ValueRule::status}};
+    {"service", &ValueRule::service},
+    {"route", &ValueRule::route},
+    {"status", &ValueRule::status},
+    {"environment", &ValueRule::environment}};
 
 Result<ValueRule> read_value_rule(const RawTable& table) {
     ValueRule rule;
@@ -75,7 +78,7 @@ Keys<CaptureConfig> capture_keys() {
         switch_key("capture.enabled", &CaptureConfig::enabled,
                    "Capture the requests, connections and CPU profiles of other processes with eBPF."),
         detail_key(),
-        tables_key("capture.value_rules", "rules {service, route, status}", &CaptureConfig::value_rules,
+        tables_key("capture.value_rules", "rules {service, environment, route, status}", &CaptureConfig::value_rules,
                    read_value_rule, write_value_rule, "Requests whose values are stored in metadata mode."),
         switch_key("capture.recordings", &CaptureConfig::recordings,
                    "Let users with pxl-payloads record a service's values for 15 minutes in metadata mode."),

@@ -2,6 +2,7 @@
 
 #include "capture/metadata_columns.h"
 #include "capture/protocol/http_message.h"
+#include "table/service_selector.h"
 
 namespace belfry::capture {
 namespace {
@@ -41,15 +42,20 @@ void DetailPolicy::select(const table::Uint128& upid, int64_t now_ns) {
 
 void DetailPolicy::refresh(const table::Uint128& upid, Process& process) {
     process.checked_ns = now_ns_;
-    process.service_name = callbacks_.service_of ? callbacks_.service_of(upid) : "";
-    std::shared_ptr<Service>& service = services_[process.service_name];
+    static const table::Workload unknown;
+    const auto found = callbacks_.workload_of ? callbacks_.workload_of(upid) : nullptr;
+    const table::Workload& workload = found ? *found : unknown;
+    std::shared_ptr<Service>& service = services_[workload.service_name];
     if (!service) service = std::make_shared<Service>();
     process.service = service;
-    process.is_recorded = callbacks_.is_recorded && callbacks_.is_recorded(process.service_name);
-    const auto applies = [&](const ValueRule& rule) {
-        return rule.service.empty() || rule.service == process.service_name;
-    };
-    if (!process.is_recorded && std::ranges::none_of(rules_, applies))
+    process.is_recorded = callbacks_.is_recorded && callbacks_.is_recorded(workload);
+    process.rules.clear();
+    for (const ValueRule& rule : rules_) {
+        table::ServiceSelector selector{.name = rule.service};
+        if (!rule.environment.empty()) selector.environment = rule.environment;
+        if (selector.matches(workload)) process.rules.push_back(&rule);
+    }
+    if (!process.is_recorded && process.rules.empty())
         process.values_since_ns.reset();
     else if (!process.values_since_ns)
         process.values_since_ns = now_ns_;
@@ -77,11 +83,10 @@ bool DetailPolicy::is_ignored(const Exchange& exchange) const {
 
 bool DetailPolicy::is_requested(const Exchange& exchange) const {
     if (exchange.start_ns < process_->values_since_ns.value_or(INT64_MAX)) return false;
-    return process_->is_recorded || std::ranges::any_of(rules_, [&](const ValueRule& rule) {
-               return (rule.service.empty() || rule.service == process_->service_name) &&
-                      has_status(exchange, rule.status) &&
-                      (rule.route.empty() ||
-                       (!exchange.path.empty() && model::matches_pattern(exchange.path, rule.route)));
+    return process_->is_recorded || std::ranges::any_of(process_->rules, [&](const ValueRule* rule) {
+               return has_status(exchange, rule->status) &&
+                      (rule->route.empty() ||
+                       (!exchange.path.empty() && model::matches_pattern(exchange.path, rule->route)));
            });
 }
 

@@ -36,7 +36,7 @@ class DetailPolicy {
         model::RouteSet subjects{model::RouteSet::Literals::frequent};
     };
     struct Process {
-        std::string service_name;
+        std::vector<const ValueRule*> rules;  // those for its service
         std::shared_ptr<Service> service;
         int64_t checked_ns = 0;
         bool is_recorded = false;

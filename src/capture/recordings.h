@@ -2,11 +2,11 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "table/service_selector.h"
 
-#include <map>
+#include <algorithm>
 #include <mutex>
-#include <string>
-#include <string_view>
+#include <vector>
 
 namespace belfry::capture {
 
@@ -19,27 +19,39 @@ class Recordings {
     explicit Recordings(const Clock& clock) : clock_(clock) {}
 
     /// Starts or extends a recording. A duration of 0 stops it.
-    [[nodiscard]] Status set(std::string_view service, int64_t duration_ms) {
+    [[nodiscard]] Status set(const table::ServiceSelector& service, int64_t duration_ms) {
         const int64_t now_ms = clock_.monotonic_ms();
         const std::lock_guard lock(mutex_);
-        std::erase_if(ends_ms_, [&](const auto& entry) { return entry.second <= now_ms || entry.first == service; });
-        if (ends_ms_.size() >= SERVICES_MAX)
+        std::erase_if(entries_, [&](const Entry& entry) { return entry.end_ms <= now_ms || entry.service == service; });
+        if (entries_.size() >= SERVICES_MAX)
             return make_error(Code::exhausted, "{} services are already being recorded", SERVICES_MAX);
-        ends_ms_.emplace(service, now_ms + duration_ms);
+        entries_.push_back({service, now_ms + duration_ms});
         return {};
     }
 
-    [[nodiscard]] int64_t remaining_ms(std::string_view service) const {
+    [[nodiscard]] int64_t remaining_ms(const table::ServiceSelector& service) const {
         const int64_t now_ms = clock_.monotonic_ms();
         const std::lock_guard lock(mutex_);
-        const auto found = ends_ms_.find(service);
-        return found == ends_ms_.end() ? 0 : std::max<int64_t>(found->second - now_ms, 0);
+        const auto found = std::ranges::find(entries_, service, &Entry::service);
+        return found == entries_.end() ? 0 : std::max<int64_t>(found->end_ms - now_ms, 0);
+    }
+
+    [[nodiscard]] bool includes(const table::Workload& workload) const {
+        const int64_t now_ms = clock_.monotonic_ms();
+        const std::lock_guard lock(mutex_);
+        return std::ranges::any_of(
+            entries_, [&](const Entry& entry) { return entry.end_ms > now_ms && entry.service.matches(workload); });
     }
 
   private:
+    struct Entry {
+        table::ServiceSelector service;
+        int64_t end_ms = 0;  // monotonic
+    };
+
     const Clock& clock_;
-    mutable std::mutex mutex_;                             // guards ends_ms_
-    std::map<std::string, int64_t, std::less<>> ends_ms_;  // monotonic
+    mutable std::mutex mutex_;  // guards entries_
+    std::vector<Entry> entries_;
 };
 
 }  // namespace belfry::capture

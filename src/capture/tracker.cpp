@@ -164,6 +164,7 @@ class Tracker::State {
         if (event.decrypted && !connection.plaintext) {
             connection.plaintext = std::make_unique<Connection::Layer>();
             connection.plaintext->conversation.fix_role(connection.wire.conversation.role());
+            traffic_.note_plaintext(event.upid, event.time_ns);
         }
         Connection::Layer& layer = event.decrypted ? *connection.plaintext : connection.wire;
         if (layer.first_ns == 0) layer.first_ns = event.time_ns;
@@ -321,6 +322,7 @@ class Tracker::State {
     ConversationContext context_for(const Connection& connection, const Connection::Layer& layer) {
         exchanges_.select(connection, layer);
         options_.transport = connection.transport;
+        options_.may_miss_first_read = &layer != &connection.wire;
         // Both sides of a TCP connection know the client's port, and so does the server's list of sessions.
         const Endpoint& client = (connection.role() == Role::server ? connection.remote : connection.local).endpoint;
         options_.connection_number = client.port != 0 ? client.port : connection.socket_id;

@@ -4,6 +4,7 @@
 #include "capture/events.h"
 #include "capture/protocol/parser.h"
 #include "capture/tracker_stats.h"
+#include "table/metadata.h"
 #include "table/schemas.h"
 
 #include <functional>
@@ -43,9 +44,10 @@ struct TrackerCallbacks {
     std::function<int64_t()> last_drop_ns;
     std::function<void(const ExchangeSide& side, int error)> on_connect_failed;
     std::function<void(const ExchangeSide& side, const UnseenTraffic& traffic)> on_unseen_traffic;
-    std::function<std::string(const table::Uint128& upid)> service_of;
+    /// Null if the process is unknown.
+    std::function<std::shared_ptr<const table::Workload>(const table::Uint128& upid)> workload_of;
     /// Whether a user has asked for the service's values.
-    std::function<bool(std::string_view service)> is_recorded;
+    std::function<bool(const table::Workload& workload)> is_recorded;
 };
 
 /// Turns socket events into redacted rows of the protocol and connection tables. Its connections stay within

@@ -49,6 +49,7 @@ TrafficWriter::TrafficWriter(table::RowSink& sink,
 
 void TrafficWriter::report(Connection& connection, int64_t now_ns) {
     const Traffic traffic = std::exchange(connection.traffic, {});
+    if (connection.plaintext) note_plaintext(connection.upid, now_ns);
     if (traffic.empty() && connection.counted_as) return;
     const bool is_tcp = connection.transport == Transport::stream && connection.remote.endpoint.family != AF_UNIX;
     if (is_tcp && !traffic.empty()) write_tcp_row(connection, traffic, now_ns);
@@ -74,12 +75,19 @@ void TrafficWriter::report(Connection& connection, int64_t now_ns) {
     peer.changed = true;
 }
 
+void TrafficWriter::note_plaintext(const table::Uint128& upid, int64_t now_ns) {
+    if (plaintext_ns_.size() < peers_max_ || plaintext_ns_.contains(upid)) plaintext_ns_[upid] = now_ns;
+}
+
 void TrafficWriter::report_unseen(const Connection& connection, const Traffic& traffic) {
     const Protocol protocol = connection.protocol();
+    const table::Uint128 remote_upid = connection.end ? connection.end->other.upid : table::Uint128{};
+    const bool is_traced = protocol == Protocol::tls && !connection.plaintext &&
+                           (plaintext_ns_.contains(connection.upid) || plaintext_ns_.contains(remote_upid));
     const Role role = likely_role(connection);
     // Until both sides have sent something, the protocol may just not be inferred yet.
     const bool is_unparsed =
-        role != Role::unknown && (protocol == Protocol::unknown || protocol == Protocol::tls) &&
+        !is_traced && role != Role::unknown && (protocol == Protocol::unknown || protocol == Protocol::tls) &&
         (connection.wire.conversation.finished() || (traffic.sent_bytes > 0 && traffic.received_bytes > 0));
     const UnseenTraffic unseen{.unparsed_bytes = is_unparsed ? traffic.sent_bytes + traffic.received_bytes : 0,
                                .is_encrypted = protocol == Protocol::tls && !connection.plaintext,
@@ -90,7 +98,7 @@ void TrafficWriter::report_unseen(const Connection& connection, const Traffic& t
                                   .protocol = protocol,
                                   .remote = connection.remote.endpoint,
                                   .netns_inode = connection.netns_inode,
-                                  .remote_upid = connection.end ? connection.end->other.upid : table::Uint128{}},
+                                  .remote_upid = remote_upid},
                                  unseen);
 }
 
@@ -110,6 +118,7 @@ void TrafficWriter::deactivate(const Connection& connection) {
 }
 
 void TrafficWriter::flush(int64_t now_ns) {
+    std::erase_if(plaintext_ns_, [&](const auto& entry) { return now_ns - entry.second >= PEER_RETENTION_NS; });
     const bool is_crowded = peers_.size() > peers_max_ / 2;
     for (auto at = peers_.begin(); at != peers_.end();) {
         Peer& peer = at->second;

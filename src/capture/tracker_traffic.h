@@ -20,6 +20,8 @@ class TrafficWriter {
     /// Takes the connection's traffic, and counts the connection as open the first time.
     void report(Connection& connection, int64_t now_ns);
     void report_closed(Connection& connection, int64_t now_ns);
+    /// The TLS traffic of this process is traced, so its connections without plaintext have had no request.
+    void note_plaintext(const table::Uint128& upid, int64_t now_ns);
     /// Writes the counters that have changed, and expires those of peers without connections.
     void flush(int64_t now_ns);
     /// Writes that no connection is active any more, as far as these counters go.
@@ -53,6 +55,7 @@ class TrafficWriter {
     TrackerStats& stats_;
     const size_t peers_max_;
     std::unordered_map<PeerKey, Peer, KeyHash> peers_;
+    std::unordered_map<table::Uint128, int64_t, table::Uint128Hash> plaintext_ns_;  // the latest, by process
 };
 
 }  // namespace belfry::capture

@@ -18,6 +18,9 @@ constexpr size_t SEGMENT_VALUES_MAX = 24;
 // A scanner's paths are not repeated, and a busy variable segment reaches its limit sooner than this.
 constexpr uint64_t ESTABLISHED_REQUESTS_MIN = 10;
 constexpr int64_t ESTABLISHED_AGE_MS_MIN = 10'000;
+// A segment after a resource name is often a user's or a file's name, which one session must not make frequent.
+constexpr uint64_t NESTED_REQUESTS_MIN = 100;
+constexpr int64_t NESTED_AGE_MS_MIN = 600'000;
 constexpr int64_t FREQUENCY_WINDOW_MS = 3'600'000;
 constexpr size_t CANDIDATES = 512;
 constexpr size_t CANDIDATE_WAYS = 4;
@@ -148,7 +151,7 @@ size_t RouteSet::values_max(const Node& parent) const {
 }
 
 /// A new segment takes the place of the rarest one of its set, and wears it down first if it has been repeated.
-const RouteSet::Candidate& RouteSet::count(std::string_view segment, size_t depth) {
+const RouteSet::Candidate& RouteSet::count(std::string_view segment, size_t depth, uint64_t requests_min) {
     static constexpr Candidate UNCOUNTED{.requests = 1};
     candidates_.resize(CANDIDATES);
     const uint64_t hash = hash64(segment, depth);
@@ -165,16 +168,19 @@ const RouteSet::Candidate& RouteSet::count(std::string_view segment, size_t dept
         }
         *found = {.hash = hash, .first_ms = now_ms_};
     }
-    found->requests = std::min(found->requests + 1, 2 * ESTABLISHED_REQUESTS_MIN);
+    found->requests = std::min(found->requests + 1, 2 * requests_min);
     return *found;
 }
 
 /// `child_of` for a live request, which can make the segment frequent.
-RouteSet::Node& RouteSet::observe(Node& parent, std::string_view segment, size_t depth) {
+RouteSet::Node& RouteSet::observe(Node& parent, std::string_view segment, size_t depth, bool follows_id) {
     const auto known = parent.children.find(segment);
     if (known != parent.children.end() && known->second.is_frequent) return known->second;
     if (segment == "*" || !is_word_like(segment)) return child_of(parent, segment);
-    const Candidate& candidate = count(segment, depth);
+    const bool is_nested = literals_ == Literals::frequent && !follows_id && values_max(parent) != RESOURCE_VALUES_MAX;
+    const uint64_t requests_min = is_nested ? NESTED_REQUESTS_MIN : ESTABLISHED_REQUESTS_MIN;
+    const int64_t age_ms_min = is_nested ? NESTED_AGE_MS_MIN : ESTABLISHED_AGE_MS_MIN;
+    const Candidate& candidate = count(segment, depth, requests_min);
     if (parent.variable && candidate.requests == 1) {
         if (now_ms_ - parent.counted_ms > FREQUENCY_WINDOW_MS) {
             parent.counted_ms = now_ms_;
@@ -182,7 +188,7 @@ RouteSet::Node& RouteSet::observe(Node& parent, std::string_view segment, size_t
         }
         if (++parent.new_values >= SEGMENT_VALUES_MAX) parent.varied_ms = now_ms_;
     }
-    if (candidate.requests < ESTABLISHED_REQUESTS_MIN || now_ms_ - candidate.first_ms < ESTABLISHED_AGE_MS_MIN)
+    if (candidate.requests < requests_min || now_ms_ - candidate.first_ms < age_ms_min)
         return child_of(parent, segment);
     // Scans of the resource names never end. Elsewhere, a stream of new values means user names or the like.
     const bool recovers = values_max(parent) == RESOURCE_VALUES_MAX || now_ms_ - parent.varied_ms > FREQUENCY_WINDOW_MS;
@@ -246,8 +252,10 @@ void RouteSet::add_and_append_route(std::string_view path, int64_t now_ms, std::
     now_ms_ = now_ms;
     Segments segments = template_segments(path);
     Node* node = &root_;
+    bool follows_id = false;
     for (std::string_view& segment : segments) {
-        node = &observe(*node, segment, static_cast<size_t>(&segment - segments.begin()));
+        node = &observe(*node, segment, static_cast<size_t>(&segment - segments.begin()), follows_id);
+        follows_id = segment == "*" || node->is_wildcard;
         ++node->requests;
         if (node->is_wildcard || (literals_ == Literals::frequent && !node->is_frequent && segment != "**"))
             segment = "*";

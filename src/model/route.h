@@ -24,6 +24,7 @@ namespace belfry::model {
 class RouteSet {
   public:
     /// Which segments a route shows. A segment is frequent after ten requests that span at least ten seconds, within an hour.
+    /// With `frequent`, one that follows a resource name needs 100 requests that span ten minutes.
     enum class Literals : uint8_t { all, frequent };
 
     RouteSet() = default;
@@ -64,8 +65,8 @@ class RouteSet {
     };
     Node& child_of(Node& parent, std::string_view segment);
     Node& add_child(Node& parent, std::string_view segment);
-    Node& observe(Node& parent, std::string_view segment, size_t depth);
-    const Candidate& count(std::string_view segment, size_t depth);
+    Node& observe(Node& parent, std::string_view segment, size_t depth, bool follows_id);
+    const Candidate& count(std::string_view segment, size_t depth, uint64_t requests_min);
     [[nodiscard]] size_t values_max(const Node& parent) const;
     Node& make_variable(Node& parent);
     void merge(Node& into, const Node& from);

@@ -52,8 +52,8 @@ constexpr BuiltInName BUILT_IN_NAMES[] = {
     {"saml response", ANYWHERE},
     {"sig", IN_SIGNED_URL | WHOLE_NAME},
     {"signature", IN_SIGNED_URL | WHOLE_NAME},
-    {"x-amz-signature", IN_SIGNED_URL},
-    {"x-goog-signature", IN_SIGNED_URL},
+    {"x-amz-signature", IN_SIGNED_URL | ANYWHERE},
+    {"x-goog-signature", IN_SIGNED_URL | ANYWHERE},
 
     // In logs and spans, these are more often IDs, versions or settings.
     {"sess id", IN_CAPTURE | IN_FORM | IDENTIFIER},

@@ -61,6 +61,7 @@ bool is_prose(const Lexer& lexer, const FoundName& name, size_t value, bool is_e
     if (is_enclosed) return false;
 
     const std::string_view first = prose_word(lexer, value);
+    if (first == "YES" || first == "NO") return true;  // MySQL's "using password: YES"
     const bool is_header = name.match.has(HAS_SCHEME | COOKIES);
     if (is_header && (is_capital(word[0]) || first.find('=') != first.npos)) return false;
     if (name.match.has(HAS_SCHEME) &&

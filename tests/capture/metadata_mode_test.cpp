@@ -332,9 +332,35 @@ TEST_CASE("metadata mode keeps statement shapes, codes and names, whether or not
     CHECK((metadata_reducer(TableId::http_events, "a_new_column") == nullptr));
 }
 
+TEST_CASE("a value in the quotes of a name is a literal, and a column named password is not") {
+    const auto shape = [](std::string_view sql) { return without_literals(sql, false, model::SqlDialect::pgsql).text; };
+    CHECK(shape(R"(SELECT "a" FROM t WHERE b="Ann" OR c <> "x" OR d IN ("a@b.org") OR "t"."e" = "u"."e")") ==
+          R"(SELECT "a" FROM t WHERE b='?' OR c <> '?' OR d IN ('?') OR "t"."e" = "u"."e")");
+    CHECK(shape("CREATE TABLE t (password text, n int)") == "CREATE TABLE t (password text, n int)");
+    CHECK(shape("CREATE TABLE t (n int); ALTER ROLE a PASSWORD kiwi").ends_with("PASSWORD"));
+}
+
+TEST_CASE("a missed TLS read does not pair later responses with earlier requests") {
+    TrackerRig rig;
+    rig.socket.decrypted = true;
+    rig.play(from_client("GET /missed HTTP/1.1\r\n\r\n"));
+    rig.play_all({from_client("GET /fail HTTP/1.1\r\n\r\n"),
+                  from_server("HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n"), from_client("GET /ok HTTP/1.1\r\n\r\n"),
+                  from_server("HTTP/1.1 204 OK\r\n\r\n")});
+    CHECK(rig.take_text({"req_path", "resp_status"}) == "/fail 500; /ok 204");
+
+    rig.next_socket();
+    rig.play(from_client("GET /a HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n"));
+    rig.play(from_server("HTTP/1.1 204 OK\r\n\r\nHTTP/1.1 304 OK\r\n\r\n"));
+    CHECK(rig.take_text({"req_path", "resp_status"}) == "/a 204; /b 304");
+}
+
 TEST_CASE("value rules select by service, route and status, and keep the path out of req_path") {
     TrackerRig rig({.detail = Detail::metadata,
-                    .value_rules = {{.service = "other"}, {.service = "shop", .route = "/pay/*"}, {.status = "5xx"}},
+                    .value_rules = {{.service = "other"},
+                                    {.service = "shop", .environment = "staging"},
+                                    {.service = "shop", .route = "/pay/*"},
+                                    {.status = "5xx"}},
                     .routes = {"/users/{name}"},
                     .ignored_paths = {"/healthz"}});
     http_call(rig, "/users/ann");
@@ -420,4 +446,15 @@ TEST_CASE("an encrypted connection that predates capture is reported as unparsed
     CHECK(rig.unseen[0].is_encrypted);
     CHECK(rig.unseen[0].unparsed_bytes == 400);
     CHECK(rig.take_text({"trace_role", "remote_port"}, TableId::conn_stats) == "1 80");
+}
+
+TEST_CASE("a connection without requests is not a blind spot of a process whose TLS is traced") {
+    TrackerRig rig;
+    const std::string record = "\x17\3\3" + big_endian(95, 2) + std::string(95, 'x');
+    rig.play_all({from_client(record), from_server(record), from_client(record), from_server(record)});
+    rig.next_socket();
+    rig.socket.decrypted = true;
+    http_call(rig, "/a");
+    rig.tracker.flush(rig.now_ns);
+    CHECK(rig.unseen.empty());
 }

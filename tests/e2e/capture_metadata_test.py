@@ -49,6 +49,10 @@ def test_metadata_mode_stores_values_only_during_a_recording():
             check(MARKER not in str([labels, tables]), [labels, tables])
 
             check(server.request("PUT", RECORDING, headers=reader)[0] == 403, "a read key can record")
+            check(server.request("PUT", RECORDING + "?environment=staging", headers=recorder)[0] == 200, "staging")
+            check(
+                json.loads(server.request("GET", RECORDING, headers=recorder)[1])["remaining_ms"] == 0, "only staging"
+            )
             state = json.loads(server.request("PUT", RECORDING, headers=recorder)[1])
             check(state["nodes"] == 1 and 890_000 < state["remaining_ms"] <= 900_000, state)
             recorded = f"{SERVED} and df.req_body == 'recorded'"
@@ -58,5 +62,6 @@ def test_metadata_mode_stores_values_only_during_a_recording():
             audit = server.request("GET", "/api/v1/belfry/audit", headers=server.admin())[1]
             entries = [entry for entry in json.loads(audit)["entries"] if entry["category"] == "change"]
             check(any(entry["target"] == f"PUT {RECORDING}" for entry in entries), entries)
+            check("environment=staging" in str(entries), entries)
         for path in pathlib.Path(data).rglob("*"):
             check(not path.is_file() or MARKER.encode() not in path.read_bytes(), f"{path} holds a value")

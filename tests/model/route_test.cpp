@@ -132,12 +132,25 @@ TEST_CASE("a set of frequent literals shows a segment only after ten requests in
     RouteSet routes(RouteSet::Literals::frequent);
     std::string route;
     for (int64_t second = 0; second <= 10; ++second) {
-        for (const char* path : {"/s/qTzKwRbXmLpVdHn", "/s/list"})
+        for (const char* path : {"/s/qTzKwRbXmLpVdHn", "/s/7/list"})
             routes.add_and_append_route(path, second * 1000, route = "");
-        CHECK(route == (second < 10 ? "/*/*" : "/s/list"));
+        CHECK(route == (second < 10 ? "/*/*/*" : "/s/*/list"));
     }
     CHECK(routes.route_of("/s/qTzKwRbXmLpVdHn") == "/s/*");
     CHECK(routes.route_of("/s/rare/list") == "/s/*/*");
+}
+
+TEST_CASE("one session does not make a segment after a resource name frequent") {
+    RouteSet routes(RouteSet::Literals::frequent);
+    std::string route;
+    for (int64_t second = 0; second <= 1200; ++second) {
+        if (second < 500) routes.add_and_append_route("/users/ann", second * 1000, route);
+        if (second % 15 == 0) routes.add_and_append_route("/users/bob", second * 1000, route);
+        routes.add_and_append_route("/users/me", second * 1000, route);
+    }
+    CHECK(routes.route_of("/users/ann") == "/users/*");
+    CHECK(routes.route_of("/users/bob") == "/users/*");
+    CHECK(routes.route_of("/users/me") == "/users/me");
 }
 
 TEST_CASE("a path pattern has placeholders for one segment or for the rest") {

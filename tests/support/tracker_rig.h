@@ -124,8 +124,12 @@ class TrackerRig : private table::RowSink {
                 .on_dns_answer = [this](auto address, auto name) { host_names[std::string(address)] = name; },
                 .last_drop_ns = [this] { return last_drop_ns; },
                 .on_unseen_traffic = [this](const auto&, const auto& traffic) { unseen.push_back(traffic); },
-                .service_of = [](const auto&) { return "shop"; },
-                .is_recorded = [this](auto service) { return service == recorded_service; }};
+                .workload_of =
+                    [](const auto&) {
+                        return std::make_shared<table::Workload>(table::Workload{.service_name = "host/shop"});
+                    },
+                .is_recorded =
+                    [this](const auto& workload) { return workload.service_name == "host/" + recorded_service; }};
     }
 
     void note_loss(table::TableId table, int64_t time_ns) override { losses[table] = time_ns; }

@@ -20,7 +20,7 @@ constexpr ReadyMade TABLE[] = {
      .watches = Watches::services,
      .name = "Service error rate jumped",
      .severity = Severity::critical,
-     .what_to_do = "Check the service's exceptions and failed traces. If a deployment caused this, roll it back.",
+     .what_to_do = "Check the service's failed requests and exceptions. If a deployment caused this, roll it back.",
      .interval_ms = FAST,
      .keep_firing_for_ms = MINUTE,
      .indicator = "error_jump"},
@@ -37,8 +37,9 @@ constexpr ReadyMade TABLE[] = {
      .watches = Watches::services,
      .name = "Service has disappeared",
      .severity = Severity::critical,
-     .what_to_do = "Check that the service is running, receives traffic and can export its spans. If it was shut down "
-                   "on purpose, dismiss this alarm.",
+     .what_to_do =
+         "Check that the service is running and receives traffic, and that its telemetry arrives. If it was shut down "
+         "on purpose, dismiss this alarm.",
      .interval_ms = FAST,
      .covered_by = "service_errors host_down *belfry_refused *belfry_disk",
      .indicator = "service_silent"},

@@ -8,6 +8,7 @@
 #include "http/router.h"
 #include "query/budget.h"
 #include "query/pxl/environment.h"
+#include "table/service_selector.h"
 
 #include <atomic>
 #include <functional>
@@ -47,8 +48,9 @@ struct PxlParts {
     FleetAccess fleet;
     /// Sets how long this node records a service's values, if a duration is given. Returns the remaining time, or nothing
     /// if the node is not in metadata mode.
-    std::function<Result<std::optional<int64_t>>(std::string_view service, std::optional<int64_t> duration_ms)> record =
-        {};
+    std::function<Result<std::optional<int64_t>>(const table::ServiceSelector& service,
+                                                 std::optional<int64_t> duration_ms)>
+        record = {};
     std::shared_ptr<OpenStreams> open_streams = std::make_shared<OpenStreams>();
 };
 

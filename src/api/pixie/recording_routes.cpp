@@ -9,15 +9,22 @@ namespace belfry::pixie {
 namespace {
 
 constexpr int64_t RECORDING_MS = 900'000;
-/// A task is this, an HTTP method, a space and the service. A script's task begins with its protocol version instead.
+/// A task is this prefix and a JSON object. A script's task begins with its protocol version instead.
 constexpr std::string_view RECORDING_TASK = "record ";
 
+std::string recording_task_body(const http::Request& request) {
+    JsonWriter json;
+    json.begin_object().field("method", request.method).field("service", request.path_params.at("service"));
+    for (const char* name : {"service_namespace", "environment"})
+        if (const std::optional<std::string> value = request.param(name)) json.field(name, *value);
+    return std::string(RECORDING_TASK) + json.end_object().take();
+}
+
 Result<http::Response> serve_recording(const PxlParts& parts, const http::Request& request) {
-    const fleet::Task task{
-        .tenant = request.identity.tenant,
-        .body = fmt::format("{}{} {}", RECORDING_TASK, request.method, request.path_params.at("service")),
-        .timeout_ms = parts.fleet.timeout_ms,
-        .includes_servers = http::sees_capture(request.identity)};
+    const fleet::Task task{.tenant = request.identity.tenant,
+                           .body = recording_task_body(request),
+                           .timeout_ms = parts.fleet.timeout_ms,
+                           .includes_servers = http::sees_capture(request.identity)};
     std::vector<fleet::NodeResponse> nodes;
     if (parts.fleet.reaches_other_nodes && parts.fleet.reaches_other_nodes(request.identity)) {
         query::Budget budget(parts.limits, parts.clock);
@@ -52,9 +59,12 @@ bool is_recording_task(std::string_view body) {
 }
 
 Result<std::string> run_recording_task(const PxlParts& parts, bool allows_payloads, std::string_view body) {
-    body.remove_prefix(RECORDING_TASK.size());
-    const std::string_view method = body.substr(0, body.find(' '));
-    const std::string_view service = body.substr(std::min(method.size() + 1, body.size()));
+    const JsonView task = TRY(JsonView::parse(body.substr(RECORDING_TASK.size())));
+    const std::string method = task.string_or("method", "");
+    const table::ServiceSelector service{.name = task.string_or("service", ""),
+                                         .name_space = task.get("service_namespace").as_string(),
+                                         .environment = task.get("environment").as_string()};
+    if (service.name.empty()) return make_error(Code::invalid, "a recording needs a service");
     if (!allows_payloads) return make_error(Code::invalid, "agent.payloads is off");
     if (!parts.record) return std::string();
     std::optional<int64_t> duration_ms;

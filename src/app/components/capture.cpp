@@ -167,12 +167,14 @@ pxl::Tracer* CaptureComponent::tracer() const {
     return tracepoints_.get();
 }
 
-Result<std::optional<int64_t>> CaptureComponent::record(std::string_view service, std::optional<int64_t> duration_ms) {
+Result<std::optional<int64_t>> CaptureComponent::record(const table::ServiceSelector& service,
+                                                        std::optional<int64_t> duration_ms) {
     if (!collector_ || config_.detail != capture::Detail::metadata) return std::optional<int64_t>();
     if (!config_.recordings) return make_error(Code::invalid, "capture.recordings is off");
     if (duration_ms) {
         TRY(collector_->recordings().set(service, *duration_ms));
-        log_info("capture", *duration_ms > 0 ? "recording values" : "stopped recording values", {{"service", service}});
+        log_info("capture", *duration_ms > 0 ? "recording values" : "stopped recording values",
+                 {{"service", service.name}, {"environment", service.environment.value_or("*")}});
     }
     return std::optional(collector_->recordings().remaining_ms(service));
 }

@@ -9,7 +9,7 @@
 #include "query/pxl/tracer.h"
 #include "store/table/table_persistence.h"
 #include "store/table/table_store.h"
-#include "table/metadata.h"
+#include "table/service_selector.h"
 
 #include <memory>
 #include <optional>
@@ -39,7 +39,8 @@ class CaptureComponent final : public Component {
     /// Null while capture is off.
     [[nodiscard]] pxl::Tracer* tracer() const;
     /// See `pixie::PxlParts::record`.
-    [[nodiscard]] Result<std::optional<int64_t>> record(std::string_view service, std::optional<int64_t> duration_ms);
+    [[nodiscard]] Result<std::optional<int64_t>> record(const table::ServiceSelector& service,
+                                                        std::optional<int64_t> duration_ms);
 
     [[nodiscard]] Status open() override;
     void add_routes(http::Router& router) override;

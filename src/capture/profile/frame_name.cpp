@@ -67,6 +67,8 @@ std::string demangle_symbol(std::string_view symbol) {
 }  // namespace
 
 std::string frame_name(std::string_view symbol) {
+    // V8 names compiled regular expressions by their source, which can be user input.
+    if (symbol.starts_with("RegExp:") || symbol.starts_with("RegExp.")) return "RegExp";
     constexpr std::string_view ellipsis = "...";
     const std::string demangled = demangle_symbol(symbol);
     const bool too_long = demangled.size() > FRAME_NAME_BYTES_MAX;

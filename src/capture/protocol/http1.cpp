@@ -33,7 +33,7 @@ class Http1Parser final : public Parser {
             if (event == Event::need_more) return State::parsing;
             if (event == Event::invalid) return on_invalid_bytes(sender, sink);
             if (sender == Sender::client) {
-                on_request_event(event, sink);
+                on_request_event(event, chunk.time_ns, sink);
             } else if (const State state = on_response_event(event, sink); state != State::parsing) {
                 return state;
             }
@@ -102,12 +102,19 @@ class Http1Parser final : public Parser {
         return State::lost;
     }
 
-    void on_request_event(Event event, ExchangeSink& sink) {
+    /// Otherwise, every later response would be paired with the request before its own.
+    [[nodiscard]] bool has_missed_response(int64_t next_request_ns) {
+        return options_.may_miss_first_read && last_response_ns_ == 0 && !responses_.in_head() &&
+               !responses_.in_body() && has_request_ && requests_.message().end_ns < next_request_ns;
+    }
+
+    void on_request_event(Event event, int64_t time_ns, ExchangeSink& sink) {
         if (event == Event::start || event == Event::gap) {
             if (responses_.unframed()) {  // a client that does not pipeline has seen the end of the response
                 finish_response(sink);
                 responses_.abandon();
             }
+            if (has_missed_response(time_ns)) discard_requests(sink, &ExchangeSink::count_lost);
             if (std::exchange(has_request_, false)) queue_request();
         }
         if (event == Event::head) has_request_ = true;

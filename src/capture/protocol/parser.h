@@ -99,6 +99,7 @@ struct ParserOptions {
     bool is_midstream = false;       // the connection has had messages that this parser has not seen
     uint64_t connection_number = 0;  // identifies the connection to users; 0 if unknown
     const bool* wants_values = nullptr;
+    bool may_miss_first_read = false;  // TLS uprobes miss a call that was pending when they attached
 
     /// False while no values of this connection can be stored, so that parsers need not copy or redact them. It can change
     /// between calls. It only saves work: `ExchangeWriter` enforces metadata mode, whatever a parser emits.

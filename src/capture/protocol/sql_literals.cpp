@@ -27,6 +27,13 @@ bool is_misquoted(std::string_view string, std::string_view rest, bool truncated
     return !truncated && (open + 1 == string.size() || string[open] != string.back());
 }
 
+/// As in `email = "ann@example.org"`. Generated statements qualify the columns that they compare.
+bool is_value_in_name_quotes(const model::SqlToken& previous, const model::SqlToken& token, std::string_view rest) {
+    return token.kind == model::SqlToken::Kind::quoted_name && !rest.starts_with('.') && !rest.starts_with('(') &&
+           (previous.is('=') || previous.is('>') || is_any_keyword(previous, {"LIKE", "ILIKE"}) ||
+            token.text.find('@') != std::string_view::npos);
+}
+
 }  // namespace
 
 StatementShape without_literals(std::string_view sql, bool truncated, model::SqlDialect dialect) {
@@ -34,7 +41,9 @@ StatementShape without_literals(std::string_view sql, bool truncated, model::Sql
     StatementShape out{.is_truncated = truncated};
     size_t first_string_end = 0;  // in the output
     model::SqlToken command;
+    model::SqlToken previous;
     bool is_setting_value = false;
+    bool defines_table = false;
     const char* previous_end = sql.data();
     for (model::SqlToken token; (token = next_sql_token(sql, dialect)).kind != Kind::end;) {
         if (token.kind == Kind::comment) {
@@ -52,21 +61,24 @@ StatementShape without_literals(std::string_view sql, bool truncated, model::Sql
 
         const bool is_name = token.kind == Kind::word || token.kind == Kind::quoted_name;
         const bool is_literal = token.kind == Kind::string || token.kind == Kind::number || is_uuid ||
+                                is_value_in_name_quotes(previous, token, sql) ||
                                 (is_name && (is_setting_value || is_any_keyword(token, {"TRUE", "FALSE"})));
+        previous = token;
         out.text += is_literal ? "'?'" : token.text;
         if (token.kind == Kind::string && !std::exchange(out.had_strings, true)) first_string_end = out.text.size();
         const bool is_broken = token.kind == Kind::string && is_misquoted(token.text, sql, truncated);
         if (is_broken) out.text.resize(first_string_end);
         // These commands accept, or are mistakenly given, a password without single quotes.
-        if (is_broken || (is_any_keyword(token, {"PASSWORD", "IDENTIFIED"}) &&
+        if (is_broken || (!defines_table && is_any_keyword(token, {"PASSWORD", "IDENTIFIED"}) &&
                           is_any_keyword(command, {"CREATE", "ALTER", "GRANT"}))) {
             out.is_truncated = true;
             break;
         }
         is_setting_value |= is_any_keyword(command, {"SET"}) && is_any_keyword(token, {"=", "TO"});
+        defines_table |= is_any_keyword(command, {"CREATE", "ALTER"}) && is_any_keyword(token, {"TABLE"});
         if (token.is(';')) {
             command = {};
-            is_setting_value = false;
+            is_setting_value = defines_table = false;
         }
     }
     return out;

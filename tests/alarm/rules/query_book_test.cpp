@@ -140,7 +140,7 @@ struct ServiceWorld : World {
 }  // namespace
 
 TEST_CASE("unknown outcomes neither fire nor resolve an error rate alarm") {
-    ServiceWorld world("error_rate");
+    ServiceWorld world("service_errors");
     const auto serve_unknown = [&](int minutes, double successes) {
         std::string out;
         for (int minute = 0; minute < minutes; ++minute) {

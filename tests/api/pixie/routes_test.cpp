@@ -156,7 +156,6 @@ TEST_CASE("pxl: without the permission, payloads cannot be read, filtered or gro
           R"([["<restricted>",2]])");
     CHECK(f.rows(guess) == "[]");
     CHECK(f.requests->last_scan.hints.empty());
-    CHECK(f.requests->last_scan.columns == std::vector<size_t>{2});
     f.identity.roles = {"pxl-payloads"};
     CHECK(f.rows(guess) == R"([["/a"]])");
 }

@@ -173,6 +173,12 @@ TEST_CASE("a Python frame names its function and its file without directories") 
     CHECK(python_frame_name({text("abc", 3), text("a.py")}) == "[unknown] (a.py)");
 }
 
+TEST_CASE("the source of a JavaScript regular expression is not a frame name") {
+    CHECK(frame_name("RegExp:ann@example.org") == "RegExp");
+    CHECK(frame_name("RegExp.> src: 'ann' flags: ''") == "RegExp");
+    CHECK(frame_name("Builtin:RegExpExec") == "Builtin:RegExpExec");
+}
+
 TEST_CASE("a FIFO or a symbolic link is not read as a perf map") {
     SymbolizedHost host;
     host.write("7/root/tmp/other", "9000 10 other\n");

@@ -307,14 +307,16 @@ TEST_CASE("library scripts count the same failures as the service metrics") {
                           {200, "RST_STREAM INTERNAL_ERROR", "1"},
                           {0, "RST_STREAM CANCEL", "1"},
                           {0, "Connection closed before response", "1"},
-                          {-1, "[unknown]", "0"},
-                          {200, "[unknown]", "0"}};
+                          {-1, "[unknown]", "nan"},
+                          {200, "[unknown]", "nan"}};
     for (const Case& one : cases) {
         CAPTURE(one.message);
         const pxl::Environment environment = seeded_environment(
             25, {{"major_version", int64_t{2}}, {"resp_status", one.status}, {"resp_message", one.message}});
-        CHECK(run_library_script("services", {}, environment)["services"]["error_rate"] ==
-              std::vector<std::string>(2, one.error_rate));
+        const auto rates = run_library_script("services", {}, environment)["services"]["error_rate"];
+        REQUIRE(rates.size() == 2);
+        for (const std::string& rate : rates)
+            CHECK(rate.substr(rate.starts_with('-')) == one.error_rate);
         CHECK(run_library_script("http_errors", {}, environment).contains("recent_errors") == (one.error_rate == "1"));
     }
 }

@@ -56,14 +56,18 @@ export const getCaptureStatus = (signal?: AbortSignal): Promise<CaptureStatus> =
   get('/api/v1/capture/status', signal);
 export const changeRecording = async (
   service: string,
+  scope: { service_namespace?: string; environment?: string },
   method: 'GET' | 'PUT' | 'DELETE',
   signal?: AbortSignal,
 ): Promise<Recording> =>
   (
-    await ask<Recording>(`/api/v1/capture/recordings/${encodeURIComponent(service)}`, {
-      method,
-      signal,
-    })
+    await ask<Recording>(
+      `/api/v1/capture/recordings/${encodeURIComponent(service)}?${new URLSearchParams(scope)}`,
+      {
+        method,
+        signal,
+      },
+    )
   ).body;
 /** The path of a CPU profile in pprof format. */
 export const profilePath = (start: string, end: string, filter: Arguments): string =>

@@ -15,6 +15,8 @@ export interface GraphNode {
   /** Its size, and who stays when there are too many. */
   weight: number;
   failed: number | null;
+  /** Too many outcomes are unknown to call it healthy. */
+  isUncertain?: boolean;
   /** Below its name. */
   below: string;
   /** For a screen reader. */
@@ -291,7 +293,7 @@ const Disc = ({
       <title>{n.says}</title>
       <circle class="halo" cx={p.x} cy={p.y} r={p.r + 7} />
       <circle class="disc" cx={p.x} cy={p.y} r={p.r + 2} />
-      <circle class={'ring ' + n.kind} cx={p.x} cy={p.y} r={p.r} />
+      <circle class={'ring ' + (n.isUncertain ? 'uncertain' : n.kind)} cx={p.x} cy={p.y} r={p.r} />
       {telling && (
         <circle
           class="ringbad"
@@ -305,6 +307,10 @@ const Disc = ({
       {telling ? (
         <text class="in" x={p.x} y={p.y + 4} style={{ fontSize: `${Math.min(11, p.r * 0.55)}px` }}>
           {fmt(Number(share.toFixed(share < 0.1 ? 3 : 2)), 'ratio')}
+        </text>
+      ) : n.isUncertain ? (
+        <text class="sub" x={p.x} y={p.y + 4}>
+          ?
         </text>
       ) : n.kind === 'service' ? (
         <path class="tick" d="M-5 .5 -1.5 4 5 -3.5" transform={`translate(${p.x} ${p.y})`} />

@@ -1,6 +1,6 @@
 // What capture cannot see of a service, and why. Pure.
 import type { EntityRef } from '../../lib/entity.ts';
-import { quote } from '../../lib/parse/promql.ts';
+import { escapeRegex, quote } from '../../lib/parse/promql.ts';
 import { fmt, plural } from '../../lib/units.ts';
 
 export interface Finding {
@@ -15,10 +15,13 @@ const PEERS_SHOWN = 5,
   ];
 
 /** Each series has the label `finding`. */
-export function blindSpotQuery(e: EntityRef, rangeMs: number): string {
+export function blindSpotQuery(
+  e: EntityRef & { aliases: readonly string[] },
+  rangeMs: number,
+): string {
   const scope = (label: string, prefix: string): string =>
       [
-        `${label}=${quote(e.name)}`,
+        `${label}=~${quote([e.name, ...e.aliases].map(escapeRegex).join('|'))}`,
         e.namespace && `${prefix}service_namespace=${quote(e.namespace)}`,
         e.environment && `${prefix}environment=${quote(e.environment)}`,
       ]

@@ -1,14 +1,14 @@
 // Says what capture cannot see of a service. Shows nothing if no such gap is known.
+import type { EntityDetail } from '../../api/entities.ts';
 import { query } from '../../api/prom.ts';
 import { useAsk } from '../../state/live.ts';
 import { range } from '../../state/time.ts';
 import { param } from '../../state/url.ts';
 import { blindSpotQuery, blindSpots, type Finding } from './blind_spot_text.ts';
-import type { TabProps } from './tab.ts';
 
 const REFRESH_MS = 30_000;
 
-export default function BlindSpots({ entity }: TabProps) {
+export default function BlindSpots({ entity }: { entity: EntityDetail }) {
   const sentences = useAsk(
     async (s) => {
       const { fromMs, toMs } = range.peek(),

@@ -1,27 +1,33 @@
 // Starts and stops the recording of a service's headers, bodies and SQL values in metadata mode.
 import { useState } from 'preact/hooks';
+import type { EntityDetail } from '../../api/entities.ts';
 import { changeRecording } from '../../api/pxl.ts';
 import { can, deniedHint } from '../../api/session.ts';
 import { plural } from '../../lib/units.ts';
 import { usePoll } from '../../state/live.ts';
-import type { TabProps } from './tab.ts';
 
-const REFRESH_MS = 15_000;
+const REFRESH_MS = 15_000,
+  SCOPE_KEYS = ['service_namespace', 'environment'];
 
-export default function RecordValues(props: TabProps) {
+export default function RecordValues(props: { entity: EntityDetail }) {
   return can('pxl.read') ? <Control {...props} /> : null;
 }
 
-function Control({ entity }: TabProps) {
+function Control({ entity }: { entity: EntityDetail }) {
   const [changes, setChanges] = useState(0),
     [error, setError] = useState(''),
-    state = usePoll((s) => changeRecording(entity.name, 'GET', s), REFRESH_MS, true, [changes])
-      .value.data;
+    // The selector has these only if another service has the same name.
+    scope = Object.fromEntries(
+      Object.entries(entity.selectors.capture).filter(([key]) => SCOPE_KEYS.includes(key)),
+    ),
+    state = usePoll((s) => changeRecording(entity.name, scope, 'GET', s), REFRESH_MS, true, [
+      changes,
+    ]).value.data;
   if (!state?.nodes) return null;
   const recording = state.remaining_ms > 0,
     allowed = can('pxl.record'),
     toggle = (): void =>
-      void changeRecording(entity.name, recording ? 'DELETE' : 'PUT')
+      void changeRecording(entity.name, scope, recording ? 'DELETE' : 'PUT')
         .then(
           () => setError(''),
           (e: unknown) => setError(e instanceof Error ? e.message : String(e)),

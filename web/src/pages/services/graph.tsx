@@ -7,6 +7,7 @@ import {
   type GraphNode,
 } from '../../draw/call_graph.tsx';
 import { displayName, type EntityRef } from '../../lib/entity.ts';
+import { fmt } from '../../lib/units.ts';
 import { scopeText } from '../../parts/entity_table.tsx';
 import { entityRoute } from '../../state/entity_links.ts';
 import { go, setParams } from '../../state/url.ts';
@@ -19,23 +20,35 @@ export const entityOf = ({ kind, name, namespace, environment }: Node): EntityRe
   environment,
 });
 
-const nodeOf = (n: Node, ambiguous: boolean): GraphNode => ({
+const isUncertain = (n: Node): boolean => (n.unknown_ratio ?? 0) >= TELLING_RATIO;
+const caption = (n: Node, isCalled: boolean): string =>
+  isUncertain(n)
+    ? `${fmt(n.unknown_ratio, 'ratio')} unknown`
+    : n.calls || n.kind === 'service'
+      ? rate(n)
+      : isCalled
+        ? 'no request data'
+        : '';
+
+const nodeOf = (n: Node, ambiguous: boolean, isCalled: boolean): GraphNode => ({
   name: n.id,
   title: n.name,
   kind: n.kind,
   weight: n.per_s,
   failed: n.failed_ratio,
+  isUncertain: isUncertain(n),
   below:
     n.kind === 'user'
       ? ''
-      : [ambiguous && scopeText(n), n.calls || n.kind === 'service' ? rate(n) : 'no request data']
-          .filter(Boolean)
-          .join(' · '),
+      : [ambiguous && scopeText(n), caption(n, isCalled)].filter(Boolean).join(' · '),
   says:
     n.kind === 'user'
       ? 'Users'
       : `${displayName(entityOf(n))}: ${rate(n)}, ${failed(n)} errors, p95 ${lasting(n.p95_ms)}`,
 });
+/** An edge counts only known failures, so it has no error rate if its server's outcomes are unknown. */
+const withoutUnknownRate = (e: Edge, uncertain: ReadonlySet<string>): Edge =>
+  uncertain.has(e.server_id) && !e.failed_ratio ? { ...e, failed_ratio: null } : e;
 const edgeOf = (e: Edge): GraphEdge => ({
   from: e.client_id,
   to: e.server_id,
@@ -54,13 +67,15 @@ const edgeOf = (e: Edge): GraphEdge => ({
 });
 
 export function GraphView({ g, found, chosen }: { g: Graph; found: string; chosen: string }) {
-  const named = new Map<string, number>();
+  const named = new Map<string, number>(),
+    called = new Set(g.edges.map((e) => e.server_id)),
+    uncertain = new Set(g.nodes.filter(isUncertain).map((n) => n.id));
   for (const { name } of g.nodes) named.set(name, (named.get(name) ?? 0) + 1);
   return (
     <CallGraph
       g={{
-        nodes: g.nodes.map((n) => nodeOf(n, named.get(n.name)! > 1)),
-        edges: g.edges.map(edgeOf),
+        nodes: g.nodes.map((n) => nodeOf(n, named.get(n.name)! > 1, called.has(n.id))),
+        edges: g.edges.map((e) => edgeOf(withoutUnknownRate(e, uncertain))),
       }}
       found={found}
       chosen={chosen}
