@@ -65,7 +65,9 @@ def test_an_incident_is_notified_exported_and_archived():
         check("cause" not in wait("the unrelated alarm", lambda: messages(hook, "mail"))[0], hook.seen)
         server.kill()
         server.start()
-        check(explained_incident(server)["id"] == incident["id"], "the ID survives a crash")
+        # A merge that the crash undid is repeated, and either ID of alarms from one millisecond can then be kept.
+        incident = explained_incident(server)
+        check(read(server, path)["id"] == incident["id"], "the link in the message survives a crash")
 
         call(server, "POST", f"{API}{alarm}/ack", {"reason": "investigating"})
         resolve_alerts(server, SERVICES)
