@@ -16,12 +16,12 @@ async function post(server, path, body, type = 'text/plain') {
   assert.ok(sent.ok, await sent.text());
 }
 
-/** Memory is full since half an hour, and the load had a spike a day ago. */
+/** Memory is full since half an hour, and the load had a spike twenty minutes ago. */
 function hostSamples(nowMs) {
   const lines = [];
   for (let ms = nowMs - 2 * DAY_MS; ms <= nowMs; ms += MINUTE_MS) {
     const values = {
-      node_load1: ms === nowMs - DAY_MS ? 50 : 1,
+      node_load1: ms === nowMs - 20 * MINUTE_MS ? 50 : 1,
       node_memory_MemTotal_bytes: 1000,
       node_memory_MemAvailable_bytes: nowMs - ms < 30 * MINUTE_MS ? 20 : 800,
     };

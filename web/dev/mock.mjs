@@ -875,9 +875,10 @@ export function startMock(o = {}) {
       if (/traces_s|belfry_service_/.test(q))
         return success({
           resultType: 'matrix',
-          result: o.empty
-            ? []
-            : mockTrends(q, ...['start', 'end', 'step'].map((k) => Number(p.get(k)))),
+          result:
+            o.empty || !p.has('step')
+              ? []
+              : mockTrends(q, ...['start', 'end', 'step'].map((k) => Number(p.get(k)))),
         });
       const r = fleet.evaluate(q) ?? evaluate(q, catalog);
       if (r.error) return fail(400, r.error);

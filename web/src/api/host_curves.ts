@@ -1,7 +1,7 @@
 // The small charts of a host, from the metric store.
 import { SHAPE } from '../lib/host_shape.ts';
-import { CURRENT_WINDOW, rateWindow, type Grid } from '../lib/series.ts';
-import { queryGrid } from './grid.ts';
+import { rateWindow, type Grid } from '../lib/series.ts';
+import { CURRENT_WINDOW, currentValues, queryGrid } from './grid.ts';
 
 /** From this step on, single samples of a gauge would miss its spikes. */
 const PEAK_STEP_MS = 300_000;
@@ -10,6 +10,7 @@ const CONCURRENT_QUERIES = 4;
 interface HostCurve {
   values: (number | null)[];
   timesMs: number[];
+  current?: number | null;
   error: string;
 }
 
@@ -21,16 +22,22 @@ async function hostCurve(
   narrow: (query: string) => string,
 ): Promise<HostCurve> {
   const { stored, peak } = SHAPE[id] ?? {},
-    // `max` drops the labels, so that the last point belongs to the same series.
+    // `max` drops the labels, so that a changed label does not split the series.
     text = (query: string, window: string): string =>
       `max(${narrow(query.replaceAll('%h', host).replaceAll('%w', window))})`;
   if (!stored) return { values: [], timesMs: [], error: 'retained for only 10 minutes' };
   try {
     const query = text((grid.stepMs >= PEAK_STEP_MS && peak) || stored, rateWindow(grid.stepMs)),
-      { series, timesMs } = await queryGrid(query, grid, signal, {
-        endQuery: text(stored, CURRENT_WINDOW),
-      });
-    return { values: series[0]?.values ?? [], timesMs, error: '' };
+      [{ series, timesMs }, current] = await Promise.all([
+        queryGrid(query, grid, signal),
+        currentValues(text(stored, CURRENT_WINDOW), grid, signal),
+      ]);
+    return {
+      values: series[0]?.values ?? [],
+      timesMs,
+      current: current ? (current[0]?.value ?? null) : undefined,
+      error: '',
+    };
   } catch (e) {
     if (signal.aborted) throw e;
     return { values: [], timesMs: [], error: e instanceof Error ? e.message : String(e) };

@@ -21,6 +21,8 @@ export interface MiniProps extends Line {
   fromMs: number;
   toMs: number;
   max?: number;
+  /** Replaces the last point as the headline. */
+  current?: number | null;
   note?: string;
   /** PromQL for "Alert when unusual". */
   query?: string;
@@ -44,6 +46,9 @@ export function nearest(times: readonly number[], at: number, stepMs: number): n
   return Math.abs(times[i]! - at) <= 1.5 * stepMs ? i : -1;
 }
 
+const headlineOf = (p: MiniProps): number | null =>
+  p.current === undefined ? lastOf(p.values) : p.current;
+
 export function Mini(p: MiniProps) {
   const canvas = useRef<HTMLCanvasElement>(null),
     markers = useContext(PageMarkers),
@@ -54,7 +59,7 @@ export function Mini(p: MiniProps) {
     mine = useRef(false);
   latest.current = { ...p, markers };
   const sum = summarize(p.values);
-  const now = show(lastOf(p.values), p.unit);
+  const now = show(headlineOf(p), p.unit);
 
   const draw = (): void => {
     const q = latest.current,
@@ -62,7 +67,7 @@ export function Mini(p: MiniProps) {
       box = canvas.current && fit(canvas.current);
     const hit = at == null ? -1 : nearest(q.timesMs, at, q.stepMs);
     const shown =
-      at == null ? show(lastOf(q.values), q.unit) : show(hit < 0 ? null : q.values[hit], q.unit);
+      at == null ? show(headlineOf(q), q.unit) : show(hit < 0 ? null : q.values[hit], q.unit);
     if (value.current) value.current.textContent = shown.text;
     if (unit.current) unit.current.textContent = shown.unit;
     if (!box) return;
@@ -112,7 +117,7 @@ export function Mini(p: MiniProps) {
       }
     }
   };
-  useEffect(draw, [p.values, p.fromMs, p.toMs, p.unit, p.max, markers]);
+  useEffect(draw, [p.values, p.current, p.fromMs, p.toMs, p.unit, p.max, markers]);
   useEffect(() => {
     const off = effect(() => {
       void crossMs.value;

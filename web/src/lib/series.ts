@@ -176,7 +176,6 @@ export function alignedGrid(r: { fromMs: number; toMs: number }, stepMs: number)
 /** The window of a rate that leaves no gaps between steps. */
 export const rateWindow = (stepMs: number, leastS = 60): string =>
   `${Math.max(leastS, Math.ceil((stepMs * 2) / 1000))}s`;
-export const CURRENT_WINDOW = '120s';
 
 /** The position of a time on a grid, whose last step can be incomplete. */
 export const gridIndex = (timesMs: readonly number[], stepMs: number, atMs: number): number =>

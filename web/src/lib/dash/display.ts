@@ -11,7 +11,7 @@ import {
   type Field,
   type Frame,
 } from '../frames/frame.ts';
-import { gridIndex, label } from '../series.ts';
+import { label } from '../series.ts';
 import { THIN, type Shown, type Unit } from '../units.ts';
 import { toParam } from './vars.ts';
 import { lookOf, regex, wordsFor, written, type Link, type Look, type Tone } from './looks.ts';
@@ -238,7 +238,7 @@ export interface Grid {
 export function onGrid(c: Column, { timesMs, stepMs }: Grid): Cell[] {
   const cells = timesMs.map((): Cell => null);
   for (const [row, ms] of timeOf(c.frame)!.values.entries()) {
-    const i = gridIndex(timesMs, stepMs, Number(ms));
+    const i = Math.round((Number(ms) - timesMs[0]!) / stepMs);
     if (i >= 0 && i < cells.length) cells[i] = c.field.values[row] ?? null;
   }
   return cells;

@@ -82,9 +82,13 @@ const textRegex = (text: string): string =>
     ? escapeRegex(text)
     : text.split('*').filter(Boolean).map(escapeRegex).join('\\S*');
 const OCTET = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)',
-  // With a port, as in Cisco's 10.0.0.7/22, the last octet is not 0.
-  SUBNET = new RegExp(`^(${OCTET}\\.){3}0/(3[0-2]|[12]?\\d)$`);
-const isSubnet = (text: string): boolean => SUBNET.test(text);
+  SUBNET = new RegExp(`^${OCTET}\\.${OCTET}\\.${OCTET}\\.${OCTET}/(3[0-2]|[12]?\\d)$`);
+/** With host bits, as in Cisco's 10.0.0.7/22, the number is more likely a port. */
+function isSubnet(text: string): boolean {
+  const parts = SUBNET.exec(text)?.slice(1).map(Number),
+    address = parts?.slice(0, 4).reduce((sum, octet) => sum * 256 + octet);
+  return !!parts && address! % 2 ** (32 - parts[4]!) === 0;
+}
 /** A quoted search loses the backslashes that the line may have. */
 const looseRegex = (text: string): string =>
   textRegex(text).replace(/\\\\|"/g, (c) => (c === '"' ? '\\\\*"' : '\\\\+'));

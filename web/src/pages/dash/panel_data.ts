@@ -1,6 +1,5 @@
 // What a panel shows: its queries with the variables written out, over the page's time, in steps that fit its width.
 import { useRef, useState } from 'preact/hooks';
-import { throughEnd } from '../../api/grid.ts';
 import { RANGE_QUERY } from '../../api/languages.ts';
 import { query, type RangeResult } from '../../api/prom.ts';
 import { lineCounts, linesIn } from '../../api/logs.ts';
@@ -8,7 +7,7 @@ import { traceRows } from '../../api/traceql.ts';
 import { heatOfNative, type Heat } from '../../lib/heat.ts';
 import { panelRange } from '../../lib/dash/resolve.ts';
 import { refOf, requestOf, type QueryResult } from '../../lib/frames/results.ts';
-import { alignedGrid, toGrid, type Labels, type Matrix } from '../../lib/series.ts';
+import { toGrid, type Labels, type Matrix } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import { unitFromQuery } from '../../lib/query_unit.ts';
 import { unitOfTraceql } from '../../lib/traceql.ts';
@@ -101,10 +100,7 @@ export function momentOf(
     );
   // Curves lie on multiples of their step; a single value is as new as it can be, whatever the step.
   const grain = curve ? stepMs : Math.min(stepMs, VALUE_GRAIN_MS),
-    end =
-      p.type === 'timeseries'
-        ? alignedGrid({ fromMs, toMs }, stepMs).toMs
-        : Math.floor(toMs / grain) * grain,
+    end = Math.floor(toMs / grain) * grain,
     start = curve
       ? Math.floor(fromMs / stepMs) * stepMs
       : end - Math.max(1, Math.floor((toMs - fromMs) / stepMs)) * stepMs;
@@ -188,7 +184,7 @@ const REQUESTS: Record<
   (q: Query, m: Moment, signal: AbortSignal) => Promise<Reply>
 > = {
   async range(q, m, signal) {
-    const { data, notes } = await throughEnd(RANGE_QUERY[languageOf(q)])(
+    const { data, notes } = await RANGE_QUERY[languageOf(q)](
       q.expr,
       m.fromMs,
       m.toMs,

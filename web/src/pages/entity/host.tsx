@@ -154,6 +154,7 @@ export function HostCharts({ entity }: TabProps) {
                     scale
                     timesMs={row.timesMs}
                     values={row.values}
+                    current={row.current}
                     stepMs={d.stepMs}
                     fromMs={d.fromMs}
                     toMs={d.toMs}

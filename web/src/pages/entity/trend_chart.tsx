@@ -2,6 +2,7 @@
 import { ApiError } from '../../api/http.ts';
 import { queryRange } from '../../api/prom.ts';
 import { Chart } from '../../draw/chart.tsx';
+import { lasted } from '../../lib/timespec.ts';
 import { fmt, type Unit } from '../../lib/units.ts';
 import { label } from '../../lib/series.ts';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -9,15 +10,16 @@ import { Ico } from '../../parts/icon.tsx';
 import { useWidth } from '../../parts/strip.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useRange } from '../../state/query.ts';
-import { now, setAbsolute, setRange } from '../../state/time.ts';
+import { now, range, setAbsolute, setRange } from '../../state/time.ts';
 import { href, page } from '../../state/url.ts';
+import { windowSeconds } from './queries.ts';
 
 const HEIGHT = 168,
   LEAST_PART_MS = 5000,
   /** An older value is not reported as the latest. */
   LATEST_STEPS = 5,
-  /** Over long ranges, an unlabeled value would be taken for their average. */
-  LABELED_STEP_MS = 300_000,
+  /** Over long ranges, the latest value is an average of hours. */
+  LABELED_WINDOW_S = 300,
   OVER_LIMITS = 422,
   APPROXIMATE = 'Approximate: this time range exceeds the query limits for precise values.';
 
@@ -72,6 +74,7 @@ export function TrendChart({
   const [box, width] = useWidth<HTMLDivElement>(),
     { l, again } = useRange(query, width || 400, 0, withHistory(older)),
     d = l.data,
+    windowS = windowSeconds(range.value.toMs - range.value.fromMs),
     names = (d?.m.series ?? []).map((s) => {
       const value = name ? label(s.labels, name) : '';
       return value && name === 'quantile'
@@ -108,7 +111,9 @@ export function TrendChart({
         </span>
       </header>
       <div class="trend-l" title="Latest value">
-        {d && d.m.stepMs >= LABELED_STEP_MS && <span class="faint">latest</span>}
+        {windowS > LABELED_WINDOW_S && query.includes(`[${windowS}s]`) && (
+          <span class="faint">last {lasted(windowS * 1000)}</span>
+        )}
         {names.map((n, i) => (
           <span key={n} class={references?.has(n) ? 'reference' : undefined}>
             {(names.length > 1 || references?.has(n)) && (

@@ -124,6 +124,7 @@ export function HostPanel({ l }: { l: Loaded<HostLive> }) {
                 {...common}
                 timesMs={row?.timesMs ?? []}
                 values={row?.values ?? []}
+                current={row?.current}
                 stepMs={stored.data?.stepMs ?? 10_000}
                 fromMs={stored.data?.fromMs ?? r.fromMs}
                 toMs={stored.data?.toMs ?? r.toMs}

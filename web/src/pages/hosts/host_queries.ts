@@ -1,7 +1,7 @@
 // What the table of hosts asks: one query a column, each for all hosts at once.
-import { queryGrid } from '../../api/grid.ts';
+import { CURRENT_WINDOW, currentValues, queryGrid } from '../../api/grid.ts';
 import { hostOf } from '../../lib/hosts.ts';
-import { alignedGrid, CURRENT_WINDOW, rateWindow } from '../../lib/series.ts';
+import { alignedGrid, rateWindow, type Labels } from '../../lib/series.ts';
 import { queryStep } from '../../lib/ticks.ts';
 import type { Unit } from '../../lib/units.ts';
 
@@ -62,7 +62,7 @@ export const columnQuery = (c: Column, more: string, window: string): string =>
     .replaceAll('{%m}', more ? `{${more}}` : '')
     .replaceAll('%m', more ? `, ${more}` : '');
 
-export type Curves = Map<string, (number | null)[]>; // by host
+export type Curves = Map<string, { values: (number | null)[]; current: number | null }>; // by host
 /** One column for every host over the range. */
 export async function curvesOf(
   c: Column,
@@ -72,11 +72,20 @@ export async function curvesOf(
   signal: AbortSignal,
 ): Promise<Curves> {
   const stepMs = queryStep(toMs - fromMs, POINTS, STEP_MS),
-    grid = await queryGrid(
-      columnQuery(c, more, rateWindow(stepMs, 120)),
-      alignedGrid({ fromMs, toMs }, stepMs),
-      signal,
-      { endQuery: columnQuery(c, more, CURRENT_WINDOW) },
-    );
-  return new Map(grid.series.map((s) => [hostOf(s.labels['instance'] ?? ''), s.values]));
+    grid = alignedGrid({ fromMs, toMs }, stepMs),
+    [{ series }, current] = await Promise.all([
+      queryGrid(columnQuery(c, more, rateWindow(stepMs, 120)), grid, signal),
+      currentValues(columnQuery(c, more, CURRENT_WINDOW), grid, signal),
+    ]),
+    hostIn = (s: { labels: Labels }): string => hostOf(s.labels['instance'] ?? ''),
+    byHost = new Map(current?.map((s) => [hostIn(s), s.value]));
+  return new Map(
+    series.map((s) => [
+      hostIn(s),
+      {
+        values: s.values,
+        current: (current ? byHost.get(hostIn(s)) : s.values.findLast((x) => x != null)) ?? null,
+      },
+    ]),
+  );
 }

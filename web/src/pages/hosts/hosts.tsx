@@ -25,8 +25,6 @@ import { COLUMNS, columnQuery, curvesOf, type Column, type Curves } from './host
 const CURVES_MS = 15_000,
   ALARMS_MOST = 1000,
   ROWS_MOST = 200;
-const last = (v: readonly (number | null)[] | undefined): number | null =>
-  v?.findLast((x) => x != null) ?? null;
 
 const ofInstances = (h: HostRow): string =>
   `instance=~${quote(h.instances.map(escapeRegex).join('|'))}`;
@@ -87,7 +85,8 @@ export default function HostList() {
         ? found
         : [...found].sort(
             (a, b) =>
-              (last(curves[column]?.get(b.host)) ?? -1) - (last(curves[column]?.get(a.host)) ?? -1),
+              (curves[column]?.get(b.host)?.current ?? -1) -
+              (curves[column]?.get(a.host)?.current ?? -1),
           ),
     silent = l.data?.filter((h) => !h.up).length ?? 0;
   return (
@@ -253,9 +252,9 @@ const Table = ({
                 return (
                   <td key={c.id} class="num hc" data-head={c.title}>
                     <span class="hc-i">
-                      {v && <Spark v={v} w={76} h={18} c={c.colour} max={c.max} />}
+                      {v && <Spark v={v.values} w={76} h={18} c={c.colour} max={c.max} />}
                       <span class={'hc-v' + (h.up ? '' : ' faint')}>
-                        {v && h.up ? fmt(last(v), c.unit) : '–'}
+                        {v && h.up ? fmt(v.current, c.unit) : '–'}
                       </span>
                     </span>
                     {v && (

@@ -14,11 +14,7 @@ export default function Numbers({ q }: { q: string }) {
   const r = pastRange.value,
     grid = alignedGrid(r, queryStep(r.toMs - r.fromMs, POINTS)),
     { fromMs, toMs, stepMs } = grid,
-    l = useAsk(
-      (s) => queryGrid(q, grid, s, { ask: lineCurves }),
-      [q, fromMs, toMs, stepMs],
-      q,
-    ).value;
+    l = useAsk((s) => queryGrid(q, grid, s, lineCurves), [q, fromMs, toMs, stepMs], q).value;
   return (
     <div class="lg-num">
       <Curves

@@ -1,13 +1,7 @@
 // What there is to filter by, with how many spans have it: services, the operations of the chosen one, attributes.
 import { useState } from 'preact/hooks';
 import { spanCountsBy } from '../../api/traceql.ts';
-import {
-  attributesSeen,
-  operationsSeen,
-  servicesSeen,
-  valuesSeen,
-  type Seen,
-} from '../../api/traces.ts';
+import { attributesSeen, type Seen } from '../../api/traces.ts';
 import { fieldOf, type Condition } from '../../lib/trace/chips.ts';
 import type { Range } from '../../lib/timespec.ts';
 import { fmt } from '../../lib/units.ts';
@@ -21,24 +15,15 @@ import { addCondition } from './query_bar.tsx';
 const SHOWN = 8,
   ATTRIBUTES_MOST = 200;
 
-/** The index counts whole days of spans, so it serves only long ranges without a filter, and its counts are approximate. */
-const INDEXED_RANGE_MS = 8 * 86_400_000,
-  REFRESH_MS = 30_000;
-type Count = Seen & { isApproximate?: boolean };
-function useCounts(
-  key: string | null,
-  q: string,
-  range: Range,
-  fromIndex: (signal: AbortSignal) => Promise<readonly Seen[]>,
-): Loaded<readonly Count[]> {
-  const width = range.toMs - range.fromMs;
+const REFRESH_MS_MIN = 30_000,
+  REFRESHES_PER_RANGE = 200;
+
+function useCounts(key: string | null, q: string, range: Range): Loaded<readonly Seen[]> {
+  const width = range.toMs - range.fromMs,
+    due = Math.floor(range.toMs / Math.max(REFRESH_MS_MIN, width / REFRESHES_PER_RANGE));
   return useScan(
-    key === null
-      ? null
-      : !q && width >= INDEXED_RANGE_MS
-        ? async (s) => (await fromIndex(s)).map((row) => ({ ...row, isApproximate: true }))
-        : queued((s) => spanCountsBy(q, fieldOf(key), range, s)),
-    [key, q, width, Math.floor(range.toMs / REFRESH_MS)],
+    key === null ? null : queued((s) => spanCountsBy(q, fieldOf(key), range, s)),
+    [key, q, width, due],
     q,
   ).value;
 }
@@ -48,7 +33,7 @@ function Values({
   keyOf,
   colours,
 }: {
-  rows: readonly Count[];
+  rows: readonly Seen[];
   keyOf: string;
   colours?: ReadonlyMap<string, number>;
 }) {
@@ -66,7 +51,7 @@ function Values({
           >
             <span class="fv-t">
               <Mid text={r.name || '(empty)'} />
-              <span class="n">{(r.isApproximate ? '≈' : '') + fmt(r.spans)}</span>
+              <span class="n">{fmt(r.spans)}</span>
             </span>
             <Bar
               ratio={r.spans / most}
@@ -88,7 +73,7 @@ function Values({
 
 function Group({ name, q, range }: { name: string; q: string; range: Range }) {
   const [open, setOpen] = useState(false),
-    rows = useCounts(open ? '.' + name : null, q, range, (s) => valuesSeen(name, range, s));
+    rows = useCounts(open ? '.' + name : null, q, range);
   return (
     <div class="fg">
       <button type="button" class="fg-h" aria-expanded={open} onClick={() => setOpen(!open)}>
@@ -118,11 +103,9 @@ export function Fields({
     service = conditions.find((c) => c.key === 'service' && c.op === '=')?.value,
     due = Math.floor(range.toMs / 60_000),
     width = range.toMs - range.fromMs;
-  const counted = useCounts('service', q, range, (s) => servicesSeen(range, s)),
+  const counted = useCounts('service', q, range),
     services = counted.data ?? [],
-    operations =
-      useCounts(service ? 'name' : null, q, range, (s) => operationsSeen(service!, range, s))
-        .data ?? [],
+    operations = useCounts(service ? 'name' : null, q, range).data ?? [],
     attributes = useAsk((s) => attributesSeen(range, s), [due, width]).value.data ?? [],
     fits = (r: Seen): boolean => r.name.toLowerCase().includes(find.toLowerCase());
   return (
@@ -140,9 +123,7 @@ export function Fields({
       </label>
       <div class="tr-fields">
         <div class="fg">
-          <h2 class="fg-h">
-            service <span class="n">{services.length}</span>
-          </h2>
+          <h2 class="fg-h">service {counted.data && <span class="n">{services.length}</span>}</h2>
           <Values rows={services.filter(fits)} keyOf="service" colours={colours} />
           {counted.error && counted.status !== 400 && <p class="small c-undet">{counted.error}</p>}
         </div>

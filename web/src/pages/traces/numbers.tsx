@@ -14,7 +14,7 @@ export default function Numbers({ q }: { q: string }) {
   const r = pastRange.value,
     grid = alignedGrid(r, queryStep(r.toMs - r.fromMs, POINTS)),
     { fromMs, toMs, stepMs } = grid,
-    l = useAsk((s) => queryGrid(q, grid, s, { ask: traceCurves }), [q, fromMs, toMs, stepMs]).value;
+    l = useAsk((s) => queryGrid(q, grid, s, traceCurves), [q, fromMs, toMs, stepMs]).value;
   return (
     <Curves
       l={l}
