@@ -36,6 +36,7 @@ struct Process {
     std::string name;
     std::string command_line;                  // redacted
     std::shared_ptr<const Workload> workload;  // never null
+    bool is_metadata_only = false;             // the command line has no values, so it is not restricted
 };
 
 /// An immutable snapshot of the processes that captured rows refer to, including those that have exited.

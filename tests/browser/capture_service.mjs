@@ -53,6 +53,7 @@ async function run({ browser }) {
     await page.goto(`${server.base}/services/shop?tab=requests`);
     await shows(/HTTP responses by status class/);
     await page.getByRole('button', { name: 'Record values for 15 minutes' }).click();
+    await shows(/No captured requests in this time range/); // the scripts of all protocols compile
     await shows(/for 15 more minutes/);
     await picture(page, 'service-recording');
     await page.getByRole('button', { name: 'Stop recording' }).click();

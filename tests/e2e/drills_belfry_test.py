@@ -13,6 +13,7 @@ from cluster_test import wait
 from drill_clock import preload_library
 from drill_rig import Endpoint, drill
 from harness import check
+from relay_test import push_lines
 from shards_rig import own_backends, wait_for_shards
 from support_test import crash
 
@@ -262,6 +263,20 @@ def test_an_agent_crashes(site):
     crash(site.agent, signal.SIGSEGV)
     site.agent.start(60)
     site.expect({"Belfry: it has crashed": "web-1 has restarted after a crash"})
+
+
+@drill()
+def test_the_backlog_of_an_agent_overflows(site):
+    site.install(agent=False, warm_up_s=5)
+    agent = site.add_agent("web-1", 2360, "forward.keep_bytes=4MiB")
+    site.stay_silent(60)
+    site.server.stop()
+    for _ in range(60):
+        now_ns = int(site.clock.now() * 1e9)
+        push_lines(agent, [(now_ns + line, os.urandom(1000).hex()) for line in range(100)])
+    site.run(60, lambda: any("records were dropped" in line for line in agent.output))
+    site.server.start(60)
+    site.expect({"Belfry: an agent's backlog has overflowed": "web-1 has dropped its oldest unsent data"})
 
 
 def install_cluster(site):

@@ -21,8 +21,9 @@ std::string error_count(std::string_view range) {
     return over_requests("increase", range, ", outcome=\"error\"");
 }
 
+/// A lower bound. Timeouts stay visible on a connection whose statuses are hidden, so known outcomes are not a fair sample.
 std::string error_ratio(std::string_view range) {
-    return fmt::format("{} / ({} > 0)", error_count(range), over_requests("increase", range, ", outcome!=\"unknown\""));
+    return fmt::format("{} / ({} > 0)", error_count(range), request_count(range));
 }
 
 std::string worst_error_ratio(std::string_view range) {

@@ -143,7 +143,7 @@ double CallCount::quantile(double q) const {
 void CallCount::write(JsonWriter& json, model::TimeRange range) const {
     const double seconds = static_cast<double>(range.to_ms - range.from_ms) / 1e3;
     json.field("calls", std::round(calls)).field("per_s", calls / seconds);
-    json.field("failed_ratio", calls > unknown ? failed / (calls - unknown) : std::nan(""));
+    json.field("failed_ratio", calls > 0 && calls >= 2 * unknown ? failed / (calls - unknown) : std::nan(""));
     if (unknown > 0) json.field("unknown_ratio", unknown / calls);
     json.field("p50_ms", quantile(0.5) * 1e3);
     json.field("p95_ms", quantile(0.95) * 1e3).field("p99_ms", quantile(0.99) * 1e3);

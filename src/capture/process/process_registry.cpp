@@ -45,7 +45,10 @@ void ProcessRegistry::on_event(const ProcessEvent& event) {
 
 std::optional<ProcessIdentity> ProcessRegistry::read_identity(const table::Uint128& upid, uint64_t cgroup_id) {
     std::optional<ProcessIdentity> identity = resolver_.read(upid, cgroup_id);
-    if (identity && !options_.keeps_arguments) identity->command_line = identity->summary;
+    if (identity && !options_.keeps_arguments) {
+        identity->command_line = identity->summary;
+        identity->is_metadata_only = true;
+    }
     return identity;
 }
 
@@ -60,8 +63,10 @@ void ProcessRegistry::add_seen(const ProcessEvent& event) {
         // A scan that meets an exiting process learns only its name.
         if (known && known->name == without_arguments(event.name) && !(is_fork && known->command_line == known->name))
             return;
-        identity = is_fork ? ProcessIdentity{parent->name, parent->command_line, *parent->workload}
-                           : resolver_.infer(event.upid, event.cgroup_id, event.name);
+        identity =
+            is_fork
+                ? ProcessIdentity{parent->name, parent->command_line, *parent->workload, {}, parent->is_metadata_only}
+                : resolver_.infer(event.upid, event.cgroup_id, event.name);
     }
     const std::lock_guard lock(mutex_);
     processes_.put(event.upid, std::move(*identity), event.time_ns);

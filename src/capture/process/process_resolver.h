@@ -22,8 +22,9 @@ using CommandLineRedactor = std::function<std::string(std::string_view)>;
 struct ProcessIdentity {
     std::string name;
     std::string command_line;
-    table::Workload workload;  // `start_ns` is the start of this process; `ip` and `stop_ns` are not set
-    std::string summary = {};  // the name, the script or JAR file, and the declared version
+    table::Workload workload;       // `start_ns` is the start of this process; `ip` and `stop_ns` are not set
+    std::string summary = {};       // the name, the script or JAR file, and the declared version
+    bool is_metadata_only = false;  // the command line is the summary
 };
 
 using ServicesByAddress = std::map<std::string, std::shared_ptr<const table::Workload>, std::less<>>;

@@ -29,8 +29,8 @@ void ProcessTable::put(const table::Uint128& upid, ProcessIdentity identity, int
         if (previous->second.running) previous->second.group->last_exit_ns = now_ns;
         remove(upid);
     }
-    auto process = std::make_shared<const table::Process>(
-        table::Process{std::move(identity.name), std::move(identity.command_line), group.workload});
+    auto process = std::make_shared<const table::Process>(table::Process{
+        std::move(identity.name), std::move(identity.command_line), group.workload, identity.is_metadata_only});
     bytes_ += estimated_bytes(*process);
     entries_[upid] = {.process = std::move(process), .group = &group, .added_ns = added_ns};
     ++version_;
@@ -139,8 +139,8 @@ void ProcessTable::refresh(Group& group) {
 void ProcessTable::refresh(Entry& entry) {
     refresh(*entry.group);
     if (entry.process->workload == entry.group->workload) return;
-    entry.process = std::make_shared<const table::Process>(
-        table::Process{entry.process->name, entry.process->command_line, entry.group->workload});
+    entry.process = std::make_shared<const table::Process>(table::Process{
+        entry.process->name, entry.process->command_line, entry.group->workload, entry.process->is_metadata_only});
 }
 
 std::shared_ptr<const table::Process> ProcessTable::find(const table::Uint128& upid) {

@@ -182,7 +182,7 @@ std::string_view upid_to_process_name(const Environment& environment, table::Uin
 std::string_view upid_to_cmdline(const Environment& environment, table::Uint128 upid) {
     const table::Process* process = find_process(environment, upid);
     if (process == nullptr) return {};
-    return environment.arguments_restricted ? process->name : process->command_line;
+    return environment.arguments_restricted && !process->is_metadata_only ? process->name : process->command_line;
 }
 
 int64_t upid_to_pid(table::Uint128 upid) {

@@ -150,6 +150,10 @@ TEST_CASE("unknown outcomes neither fire nor resolve an error rate alarm") {
         return out;
     };
     CHECK(serve_unknown(10, 60).empty());
+    for (int minute = 0; minute < 10; ++minute) {  // only timeouts are visible
+        world.totals["unknown"] += 600;
+        CHECK(world.serve(1, 6, 6).empty());
+    }
     CHECK(world.serve(10, 600, 600) == "F");
     CHECK(serve_unknown(15, 0).empty());
     CHECK(serve_unknown(15, 60).empty());

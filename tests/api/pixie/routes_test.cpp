@@ -172,6 +172,11 @@ TEST_CASE("pxl: query strings and command-line arguments need the payload permis
     CHECK(f.requests->last_scan.hints.empty());
     f.identity.roles = {"pxl-payloads"};
     CHECK(f.rows(all) == R"([["/a?p=x","tool -x secret"],["/b","tool -x secret"]])");
+
+    f.identity.roles = {};
+    f.metadata->processes[table::make_upid(1, 2, 3)] =
+        std::make_shared<table::Process>(table::Process{"tool", "tool 1.2", std::make_shared<table::Workload>(), true});
+    CHECK(f.rows(all) == R"([["/a?<restricted>","tool 1.2"],["/b","tool 1.2"]])");
 }
 
 TEST_CASE("pxl: another tenant has empty captured tables and no metadata") {

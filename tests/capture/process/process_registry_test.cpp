@@ -103,6 +103,7 @@ TEST_CASE("without arguments, a command line keeps only the program and its vers
     registry.scan();
     CHECK(registry.snapshot()->processes.at(java)->command_line == "java stock-1.4.jar");
     CHECK(registry.snapshot()->processes.at(cart)->command_line == "cart 2.1");
+    CHECK(registry.snapshot()->processes.at(cart)->is_metadata_only);
 }
 
 TEST_CASE("containers get their names from the files of their runtime") {

@@ -62,7 +62,7 @@ export const changeRecording = async (
 ): Promise<Recording> =>
   (
     await ask<Recording>(
-      `/api/v1/capture/recordings/${encodeURIComponent(service)}?${new URLSearchParams(scope)}`,
+      `/api/v1/capture/recordings/${encodeURIComponent(service)}${Object.keys(scope).length ? '?' : ''}${new URLSearchParams(scope)}`,
       {
         method,
         signal,

@@ -1,7 +1,7 @@
 // The PxL scripts for an entity's captured data. Names are passed as arguments and never become code. Pure.
 import type { Source } from '../../lib/pxl/vis.ts';
 
-export type CaptureView = 'requests' | 'profile' | 'processes';
+export type CaptureView = 'requests' | 'messages' | 'profile' | 'processes';
 
 /** By the name of a dependency: the table of its protocol, and the columns that describe a request. */
 const PROTOCOLS = new Map([
@@ -19,13 +19,57 @@ const PROTOCOLS = new Map([
     'req_method',
     'req_path',
     'resp_status',
+    'resp_message',
     'latency',
     'req_headers',
     'req_body',
     'resp_headers',
     'resp_body',
   ],
-  ROWS = 200;
+  /** For an entity whose name does not tell its protocol: a table, its request and its response. */
+  MESSAGES = [
+    ['pgsql_events', 'df.req', 'df.resp'],
+    ['mysql_events', 'df.req_body', 'df.resp_body'],
+    ['redis_events', "df.req_cmd + ' ' + df.req_args", 'df.resp'],
+    ['mongodb_events', "df.req_cmd + ' ' + df.req_body", 'df.resp_status'],
+    ['cql_events', 'df.req_body', 'df.resp_body'],
+    ['kafka_events.beta', 'df.req_body', 'df.resp'],
+    ['amqp_events', 'df.req_msg', 'df.resp_msg'],
+    ['nats_events.beta', "df.cmd + ' ' + df.body", 'df.resp'],
+    ['dns_events', 'df.req_body', 'df.resp_body'],
+  ] as const,
+  DIRECTION = "df.direction = px.select(df.trace_role == 2, 'inbound', 'outbound')",
+  NEWEST = `.sort('time_', ascending=False).head(200)`;
+
+export const hasKnownProtocol = (name: string): boolean => PROTOCOLS.has(name);
+
+/** The lines that load an entity's rows. A dependency that is not captured is named after its address. */
+const rowsOf = (table: string, keys: readonly string[], hasPeers: boolean): string[] => [
+  `df = px.DataFrame('${table}', start_time=start_time, end_time=end_time)`,
+  "df.service = df.ctx['service']",
+  ...keys.map((k) => {
+    // Capture puts a namespace before the names of services and pods.
+    const names = [`df.ctx['${k}']`, `px.replace('^[^/]*/', df.ctx['${k}'], '')`];
+    if (hasPeers && k === 'dependency')
+      for (const host of ['df.remote_addr', 'px.nslookup(df.remote_addr)'])
+        names.push(`${host} + ':' + px.itoa(df.remote_port)`);
+    return `df = df[${names.map((name) => `${name} == ${k}`).join(' or ')}]`;
+  }),
+];
+
+const messageSteps = (keys: readonly string[]): string[] => [
+  ...MESSAGES.flatMap(([table, request, response], i) => [
+    ...rowsOf(table, keys, true),
+    `df = df${NEWEST}`,
+    DIRECTION,
+    `df.protocol = '${table.split('_')[0]}'`,
+    `df.request = ${request}`,
+    `df.response = ${response}`,
+    "df = df[['time_', 'protocol', 'direction', 'remote_addr', 'request', 'response']]",
+    i ? 'found = found.append(df)' : 'found = df',
+  ]),
+  `return found${NEWEST}`,
+];
 
 function viewOf(view: CaptureView, name: string) {
   if (view === 'profile')
@@ -58,6 +102,8 @@ function viewOf(view: CaptureView, name: string) {
         "return df.groupby(['host', 'pid', 'command']).agg(cpu_time=('cpu_time', px.max), peak_rss=('rss_bytes', px.max), threads=('num_threads', px.max))",
       ],
     };
+  if (view === 'messages')
+    return { title: 'Latest database, broker and DNS requests', height: 3, display, steps: [] };
   const [table, ...columns] = PROTOCOLS.get(name) ?? HTTP;
   return {
     title: 'Latest captured requests',
@@ -65,8 +111,8 @@ function viewOf(view: CaptureView, name: string) {
     height: 3,
     display,
     steps: [
-      "df.direction = px.select(df.trace_role == 2, 'inbound', 'outbound')",
-      `return df[${JSON.stringify(['time_', 'direction', 'remote_addr', ...columns])}].sort('time_', ascending=False).head(${ROWS})`,
+      DIRECTION,
+      `return df[${JSON.stringify(['time_', 'direction', 'remote_addr', ...columns])}]${NEWEST}`,
     ],
   };
 }
@@ -75,16 +121,7 @@ function viewOf(view: CaptureView, name: string) {
 export function captureScript(view: CaptureView, name: string, keys: readonly string[]): Source {
   const { title, table, height, steps, display } = viewOf(view, name),
     variables = ['start_time', 'end_time', ...keys],
-    body = [
-      `df = px.DataFrame('${table}', start_time=start_time, end_time=end_time)`,
-      "df.service = df.ctx['service']",
-      // Capture puts a namespace before the names of services and pods.
-      ...keys.map(
-        (k) =>
-          `df = df[df.ctx['${k}'] == ${k} or px.replace('^[^/]*/', df.ctx['${k}'], '') == ${k}]`,
-      ),
-      ...steps,
-    ];
+    body = table ? [...rowsOf(table, keys, view === 'requests'), ...steps] : messageSteps(keys);
   return {
     script: `import px\ndef rows(${variables.map((v) => `${v}: str`).join(', ')}):\n    ${body.join('\n    ')}\n`,
     vis: {

@@ -12,9 +12,16 @@ import { RowDetails } from '../../widgets/row_details.tsx';
 import { isPartial, useRun } from '../../widgets/run.ts';
 import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
 import type { OpenRow } from '../../widgets/table.tsx';
-import { captureScript, type CaptureView } from './capture_script.ts';
+import { captureScript, hasKnownProtocol, type CaptureView } from './capture_script.ts';
 
-export default function Captured({ entity, view }: { entity: EntityDetail; view: CaptureView }) {
+interface Props {
+  entity: EntityDetail;
+  view: CaptureView;
+  /** Shows nothing if there are no rows. */
+  isOptional?: boolean;
+}
+
+export default function Captured({ entity, view, isOptional }: Props) {
   const args = entity.selectors.capture,
     keys = Object.keys(args),
     allowed = mayRunScripts(),
@@ -25,7 +32,8 @@ export default function Captured({ entity, view }: { entity: EntityDetail; view:
     status = useAsk(allowed && view === 'profile' ? getCaptureStatus : null, [allowed]).value.data,
     [openRow, setOpenRow] = useState<OpenRow | null>(null),
     close = (): void => setOpenRow(null),
-    partial = l.data && isPartial(l.data) && <PartialNotice result={l.data} />;
+    partial = l.data && isPartial(l.data) && <PartialNotice result={l.data} />,
+    hasOthers = view === 'requests' && !hasKnownProtocol(entity.name);
   if (l.data?.tables.some((t) => t.rows.length))
     return (
       <>
@@ -35,6 +43,7 @@ export default function Captured({ entity, view }: { entity: EntityDetail; view:
             <Grid run={run} stale={false} stored={null} openRow={openRow} onRow={setOpenRow} />
           )}
         </Panel>
+        {hasOthers && <Captured entity={entity} view="messages" isOptional />}
         {openRow && (
           <Modal label="Row details" onClose={close}>
             <RowDetails {...openRow} onClose={close} />
@@ -42,12 +51,14 @@ export default function Captured({ entity, view }: { entity: EntityDetail; view:
         )}
       </>
     );
+  if (isOptional) return null;
+  if (hasOthers && l.data) return <Captured entity={entity} view="messages" />;
   // The other tabs have content without capture.
   if (view !== 'profile' && !entity.signals.includes('capture')) return null;
   const empty = (
     <Empty
       icon={view === 'profile' ? 'flame' : 'live'}
-      title={`No ${view === 'profile' ? 'CPU profile' : `captured ${view}`} in this time range`}
+      title={`No ${view === 'profile' ? 'CPU profile' : `captured ${view === 'processes' ? view : 'requests'}`} in this time range`}
     >
       This data comes from eBPF capture, which keeps only recent rows.
     </Empty>

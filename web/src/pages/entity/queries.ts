@@ -72,7 +72,7 @@ export function serviceQueries(
   return {
     rate: [rate(REQUESTS), ...older(spans.rate)],
     errors: [
-      `${rate(REQUESTS, ', outcome="error"')} / ${rate(REQUESTS, ', outcome!="unknown"')}`,
+      `${rate(REQUESTS, ', outcome="error"')} / (${rate(REQUESTS, ', outcome!="unknown"')} >= ${rate(REQUESTS, '')} / 2)`,
       ...older(spans.errors),
     ],
     latency: [

@@ -23,7 +23,7 @@ function Control({ entity }: { entity: EntityDetail }) {
     state = usePoll((s) => changeRecording(entity.name, scope, 'GET', s), REFRESH_MS, true, [
       changes,
     ]).value.data;
-  if (!state?.nodes) return null;
+  if (!state?.nodes && !state?.warnings.length) return null;
   const recording = state.remaining_ms > 0,
     allowed = can('pxl.record'),
     toggle = (): void =>
@@ -38,7 +38,7 @@ function Control({ entity }: { entity: EntityDetail }) {
       <button
         type="button"
         class="ctl sm"
-        disabled={!allowed}
+        disabled={!allowed || !state.nodes}
         title={allowed ? undefined : deniedHint('record values')}
         onClick={toggle}
       >
@@ -48,6 +48,7 @@ function Control({ entity }: { entity: EntityDetail }) {
         {recording
           ? `Storing headers, bodies and SQL values for ${plural(Math.ceil(state.remaining_ms / 60_000), 'more minute')}.`
           : 'Capture stores only metadata. A recording adds headers, bodies and SQL values, and is audited.'}
+        {entity.type === 'dependency' && ' It covers every captured instance, in all environments.'}
       </span>
       {[error, ...state.warnings].filter(Boolean).map((text) => (
         <span key={text} class="small c-alarm">
