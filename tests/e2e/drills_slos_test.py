@@ -57,3 +57,33 @@ def test_burning_an_error_budget_sends_one_message_and_single_failures_none(site
     )
     send(3000)
     site.expect_resolved(AVAILABILITY, LATENCY)
+
+
+@drill(step_s=10)
+def test_unknown_outcomes_neither_burn_a_budget_nor_resolve_its_alarm(site):
+    site.install("host.enabled=false", "self.enabled=false", agent=False, warm_up_s=0)
+    site.call("PUT", "routing", ONLY_SLOS)
+    site.call("PUT", "resources/slo/availability", {"service": "pay", "objective": 95})
+    totals = {"success": 0, "error": 0, "unknown": 0}
+
+    def serve(**counts):
+        def send():
+            for outcome, count in counts.items():
+                totals[outcome] += count
+            now_ms = int(site.clock.now() * 1000)
+            lines = [
+                f'belfry_service_requests_total{{service="pay",outcome="{outcome}"}} {total} {now_ms}'
+                for outcome, total in totals.items()
+            ]
+            site.call("POST", "/api/v1/import/prometheus", "\n".join(lines))
+
+        site.routines["requests"] = send
+
+    serve(unknown=99, error=1)  # only timeouts are visible
+    site.stay_silent(300)
+    serve(error=2000)
+    site.expect({AVAILABILITY: "pay is burning its error budget fast"}, within_s=400)
+    serve(unknown=1_000_000, success=10)
+    site.stay_silent(600)
+    serve(success=100_000_000)
+    site.expect_resolved(AVAILABILITY, within_s=600)

@@ -87,7 +87,9 @@ catalog::AlarmDefinition burn_alarm(const Slo& slo,
     out.tenant = document.tenant;
     out.name = fmt::format("SLO {}: {} burn", slo.name, speed);
     out.language = catalog::AlarmLanguage::promql;
-    out.expression = fmt::format("({} or 0 * ({} > 0)) > 0", condition, slo.recent_events(quiet_ms).total);
+    const SloEvents quiet = slo.recent_events(quiet_ms);
+    out.expression =
+        fmt::format("({} or 0 * ({} > 0)) > 0", condition, quiet.conclusive.empty() ? quiet.total : quiet.conclusive);
     out.no_data = catalog::NoData::keep;
     const model::Dimensions labels = {{"environment", slo.environment},
                                       {"monitor", slo.monitor},

@@ -67,7 +67,11 @@ SloEvents Slo::recent_events(int64_t window_ms) const {
         return fmt::format("sum(increase({}{{{},{}}}[{}] anchored))", model::SERVICE_REQUESTS_METRIC,
                            slo_matchers(*this), outcome, window);
     };
-    return {requests(R"(outcome="error")"), requests(R"(outcome!="unknown")")};
+    // Timeouts stay visible on a connection whose statuses are hidden, so the known outcomes are not a fair sample.
+    const std::string all = requests(R"(outcome!="")");
+    const std::string known = requests(R"(outcome!="unknown")");
+    return {requests(R"(outcome="error")"), fmt::format("({} * ({} > bool 0))", all, known),
+            fmt::format("({} >= {} / 2)", known, all)};
 }
 
 SloEvents Slo::events_in(model::TimeRange range) const {

@@ -16,6 +16,8 @@ inline constexpr int64_t SLO_DAY_MS = 86'400'000;
 struct SloEvents {
     std::string bad;
     std::string total;
+    /// If set, it replaces `total` as the evidence that lets an alarm resolve.
+    std::string conclusive = {};
 };
 
 /// A service level objective of a service or an uptime monitor.

@@ -13,6 +13,7 @@ import { isPartial, useRun } from '../../widgets/run.ts';
 import { mayRunScripts, SignInPrompt } from '../../widgets/sign_in.tsx';
 import type { OpenRow } from '../../widgets/table.tsx';
 import { captureScript, hasKnownProtocol, type CaptureView } from './capture_script.ts';
+import RecordValues from './record_values.tsx';
 
 interface Props {
   entity: EntityDetail;
@@ -33,11 +34,18 @@ export default function Captured({ entity, view, isOptional }: Props) {
     [openRow, setOpenRow] = useState<OpenRow | null>(null),
     close = (): void => setOpenRow(null),
     partial = l.data && isPartial(l.data) && <PartialNotice result={l.data} />,
+    // It has no service metrics, so its tab does not know that it is captured.
+    isClientOnly =
+      (view === 'requests' || view === 'messages') &&
+      !isOptional &&
+      entity.type === 'service' &&
+      !entity.signals.includes('capture'),
     hasOthers = view === 'requests' && !hasKnownProtocol(entity.name);
   if (l.data?.tables.some((t) => t.rows.length))
     return (
       <>
         {partial}
+        {isClientOnly && <RecordValues entity={entity} />}
         <Panel l={l} what="captured data">
           {(run) => (
             <Grid run={run} stale={false} stored={null} openRow={openRow} onRow={setOpenRow} />

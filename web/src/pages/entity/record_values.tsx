@@ -10,6 +10,11 @@ const REFRESH_MS = 15_000,
   SCOPE_KEYS = ['service_namespace', 'environment'];
 
 export default function RecordValues(props: { entity: EntityDetail }) {
+  // A recording selects processes, and a dependency that is named after its address has none.
+  if (props.entity.type === 'dependency' && /[.:]/.test(props.entity.name))
+    return (
+      <p class="small faint">To see values in metadata mode, record a service that calls it.</p>
+    );
   return can('pxl.read') ? <Control {...props} /> : null;
 }
 
