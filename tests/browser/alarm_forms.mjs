@@ -183,6 +183,10 @@ px.display(df[df.message == 'panic'])`;
   await p.getByLabel('Preset').selectOption('http_error_alarm');
   await backtest('capture is off');
   await p.getByRole('textbox', { name: 'Interval' }).fill('1h');
+  // The browser reports a selection asynchronously, so input can arrive before the report.
+  await p.evaluate(() =>
+    addEventListener('selectionchange', (e) => e.isTrusted && e.stopPropagation(), true),
+  );
   await p.locator('.px-code .cm-content').fill(script);
   await backtest(/fired 1 time, 1\sh/);
   await p.getByRole('textbox', { name: 'Interval' }).fill('1s');

@@ -77,6 +77,8 @@ const look = EditorView.theme({
 // forbids; so the replacement is made here, through the same handlers as any input.
 const replaceHere = EditorView.domEventHandlers({
   beforeinput(e, view) {
+    // The browser reports a new selection asynchronously, so the editor may not know it yet.
+    document.dispatchEvent(new Event('selectionchange'));
     const { from, to, empty } = view.state.selection.main,
       text = e.data;
     if (
