@@ -59,7 +59,8 @@ INCLUDES := -iquote . -Isrc -Itests -isystem $(TP) $(CROSS_INCLUDES)
 COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off $(ASSERTIONS) \
   $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
 
-# Sorting by name puts each namespace's functions together, so an idle server maps fewer pages of code.
+# The linker script puts each namespace's code together, so an idle server maps fewer pages of it.
+TEXT_LAYOUT := $(OUT)/text_layout.ld
 RELEASE_LAYOUT := $(FULL_RELRO) -Wl,--gc-sections,--sort-section=name,--build-id
 LINK_release := -static-libstdc++ -static-libgcc $(RELEASE_LAYOUT) $(if $(filter amd64,$(ARCH)),-Wl$(comma)-z$(comma)pack-relative-relocs)
 LINK_asan := $(SANITIZERS)
@@ -162,7 +163,8 @@ split_symbols = $(CROSS)objcopy --only-keep-debug $@.tmp $@.debug && $(CROSS)obj
 PROGRAM_INPUTS := $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o
 $(BIN): $(PROGRAM_INPUTS) $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
-	@$(LINK) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
+	@bash config/build/text_layout.sh >$(TEXT_LAYOUT)
+	@$(LINK) $(if $(filter release,$(BUILD)),-T $(TEXT_LAYOUT)) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
 	@$(if $(filter release,$(BUILD)),$(split_symbols),mv $@.tmp $@)
 
 ## compile_commands.json: the compilation database for editors, one entry per source file; every build refreshes it
