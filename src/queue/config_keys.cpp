@@ -51,7 +51,7 @@ Keys<QueueConfig> queue_keys() {
             "Longest delay before data that Belfry collects itself (host, self and scraped metrics, tailed "
             "logs) is synced to disk. A power failure can lose that much of these metrics. 0 syncs every write."),
         duration_key("queue.housekeeping", {10, HOUR}, &QueueConfig::housekeeping_ms,
-                     "How often retention is applied and disk usage is checked."),
+                     "How often retention is applied and disk usage is checked; five times less often while idle."),
     };
 }
 

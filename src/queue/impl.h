@@ -216,8 +216,8 @@ struct Queue::Impl {
     /// Runs `command` on the writer's thread and returns when done; not at all when closing.
     void on_writer(std::function<void()> command);
     void run();
-    /// How long the writer's thread may sleep when nothing comes.
-    [[nodiscard]] int64_t idle_ms() const;
+    /// How long the writer's thread may sleep when nothing comes. Longer if its last wait timed out; under the lock.
+    [[nodiscard]] int64_t idle_ms(bool was_idle) const;
     /// Waits a moment for records of writers that are known to be about to come; under `lock`.
     void gather_records(std::unique_lock<std::mutex>& lock);
     void commit_group(Ticket::Group& group);

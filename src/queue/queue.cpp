@@ -510,13 +510,17 @@ void Queue::Impl::on_writer(std::function<void()> command) {
 }
 
 // With `journal.sync = interval` what was written last must not wait for the next writer.
-int64_t Queue::Impl::idle_ms() const {
+int64_t Queue::Impl::idle_ms(bool was_idle) const {
+    constexpr int64_t BACKOFF = 5;
+    const bool backs_off =
+        was_idle && shared == nullptr && disk_guard == DiskGuard::ok && producer_limit == ProducerLimit::none;
     const int64_t due_ms = std::min(log->next_tick_ms().value_or(INT64_MAX), lazy_deadline_ms);
-    return std::clamp<int64_t>(due_ms - clock.monotonic_ms(), 0, config.housekeeping_ms);
+    return std::clamp<int64_t>(due_ms - clock.monotonic_ms(), 0, config.housekeeping_ms * (backs_off ? BACKOFF : 1));
 }
 
 void Queue::Impl::run() {
     int64_t next_housekeeping_ms = clock.monotonic_ms();
+    bool was_idle = false;
     while (true) {
         std::shared_ptr<Ticket::Group> group;
         std::vector<std::function<void()>> now;
@@ -524,8 +528,9 @@ void Queue::Impl::run() {
         bool news = false;
         {
             std::unique_lock lock(mutex);
-            work.wait_for(lock, std::chrono::milliseconds(idle_ms()),
-                          [&] { return closing || tidy_wanted || has_news || !pending.empty() || !commands.empty(); });
+            was_idle = !work.wait_for(lock, std::chrono::milliseconds(idle_ms(was_idle)), [&] {
+                return closing || tidy_wanted || has_news || !pending.empty() || !commands.empty();
+            });
             if (!pending.empty()) {
                 gather_records(lock);
                 group = std::move(pending.front());

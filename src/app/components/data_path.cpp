@@ -19,7 +19,7 @@ namespace {
 
 // After a failover, the new leader looks for retried requests in the WAL, and consumers of the built-in topics reconnect.
 constexpr int64_t FAILOVER_RETENTION_MS = 2 * cluster::RetryDedup::LOOK_BACK_MS;
-constexpr int64_t MAINTAIN_MS = 500;
+constexpr int64_t MAINTAIN_MS = 1'000;
 constexpr int64_t LOG_COUNTS_MS = 1'000;
 
 }  // namespace
