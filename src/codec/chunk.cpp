@@ -4,14 +4,15 @@
 #include "codec/integer_column.h"
 #include "model/sample.h"
 
-// Format, version 1:
+// Format:
 //
 //   u8 header   bit 0     0: integers are value * 10^exponent
 //                         1: integers are the doubles' bits, in the order of their values
 //               bit 1     exceptions follow
 //               bit 2     raw: the doubles follow, 8 bytes each, and nothing else
 //                         (random bits do not compress)
-//               bit 3     zero
+//               bit 3     pulses (from metric files 2): only every third value differs from +0. Bits 4-5 are the place
+//                         of the first, and a chunk of these values follows, and nothing else
 //               bits 4-7  exponent (0 when bit 0 is set)
 //   u8 shift    only with bit 0: low zero bits that all values share, left out of the integers
 //               (29 in what was a 32-bit float)
@@ -30,7 +31,8 @@ namespace {
 constexpr uint8_t FLAG_BITS = 1;
 constexpr uint8_t FLAG_EXCEPTIONS = 2;
 constexpr uint8_t RAW_HEADER = 4;
-constexpr uint8_t FLAGS_RESERVED = 12;
+constexpr uint8_t PULSE_HEADER = 8;
+constexpr size_t PULSE_PERIOD = 3;  // see trend/late_spans.h
 constexpr int NOT_DECIMAL = DECIMAL_EXPONENT_MAX + 1;
 
 // What a digit more costs each value, and what an exception costs, in bits.
@@ -195,10 +197,7 @@ ChunkSummary summarize_integers(std::span<const int64_t> integers, int exponent)
             .reset_sum = static_cast<double>(reset_sum) / POWERS_OF_TEN[exponent]};
 }
 
-}  // namespace
-
-ChunkSummary encode_chunk(std::span<const double> values, std::string& out) {
-    INVARIANT(!values.empty() && values.size() <= CHUNK_SAMPLES_MAX, "a chunk has 1..CHUNK_SAMPLES_MAX values");
+ChunkSummary encode_values(std::span<const double> values, std::string& out) {
     int64_t integers[CHUNK_SAMPLES_MAX];
     Exceptions exceptions;
     Plan plan = probe(values);
@@ -235,9 +234,7 @@ ChunkSummary encode_chunk(std::span<const double> values, std::string& out) {
     return exceptions.count > 0 ? summarize(values) : summarize_integers(column, plan.exponent);
 }
 
-Status decode_chunk(std::string_view bytes, std::span<double> out) {
-    if (out.empty() || out.size() > CHUNK_SAMPLES_MAX)
-        return make_error(Code::corrupt, "chunk of {} samples", out.size());
+Status decode_values(std::string_view bytes, std::span<double> out) {
     ByteReader reader(bytes);
     uint8_t header = 0;
     if (!reader.le(&header)) return make_error(Code::corrupt, "chunk: empty");
@@ -249,7 +246,7 @@ Status decode_chunk(std::string_view bytes, std::span<double> out) {
     }
     const int exponent = header >> 4;
     const bool bits = (header & FLAG_BITS) != 0;
-    if ((header & FLAGS_RESERVED) != 0 || (bits && exponent != 0))
+    if ((header & (RAW_HEADER | PULSE_HEADER)) != 0 || (bits && exponent != 0))
         return make_error(Code::corrupt, "chunk: header {:#x}", header);
     uint8_t shift = 0;
     if (bits && (!reader.le(&shift) || shift > 52)) return make_error(Code::corrupt, "chunk: shift {}", shift);
@@ -299,6 +296,45 @@ Status decode_chunk(std::string_view bytes, std::span<double> out) {
         at += gap >> 1;
         out[at++] = std::bit_cast<double>(raw);
     }
+    return {};
+}
+
+/// The place of the first pulse, if the values are pulses and not all zero.
+std::optional<size_t> find_pulse_phase(std::span<const double> values) {
+    std::optional<size_t> phase;
+    for (size_t i = 0; i < values.size(); i++) {
+        if (std::bit_cast<uint64_t>(values[i]) == 0) continue;
+        if (phase && *phase != i % PULSE_PERIOD) return std::nullopt;
+        phase = i % PULSE_PERIOD;
+    }
+    return values.size() < PULSE_PERIOD ? std::nullopt : phase;
+}
+
+}  // namespace
+
+ChunkSummary encode_chunk(std::span<const double> values, std::string& out) {
+    INVARIANT(!values.empty() && values.size() <= CHUNK_SAMPLES_MAX, "a chunk has 1..CHUNK_SAMPLES_MAX values");
+    const std::optional<size_t> phase = find_pulse_phase(values);
+    if (!phase) return encode_values(values, out);
+    double pulses[CHUNK_SAMPLES_MAX / PULSE_PERIOD + 1];
+    size_t count = 0;
+    for (size_t i = *phase; i < values.size(); i += PULSE_PERIOD)
+        pulses[count++] = values[i];
+    out.push_back(static_cast<char>(PULSE_HEADER | *phase << 4));
+    encode_values({pulses, count}, out);
+    return summarize(values);
+}
+
+Status decode_chunk(std::string_view bytes, std::span<double> out) {
+    if (out.empty() || out.size() > CHUNK_SAMPLES_MAX)
+        return make_error(Code::corrupt, "chunk of {} samples", out.size());
+    if (bytes.empty() || (bytes[0] & 15) != PULSE_HEADER) return decode_values(bytes, out);
+    const size_t phase = static_cast<uint8_t>(bytes[0]) >> 4;
+    if (phase >= PULSE_PERIOD || out.size() < PULSE_PERIOD) return make_error(Code::corrupt, "chunk: invalid pulses");
+    const size_t count = (out.size() - phase + PULSE_PERIOD - 1) / PULSE_PERIOD;
+    TRY(decode_values(bytes.substr(1), out.first(count)));
+    for (size_t i = out.size(); i-- > 0;)  // backward, so that no pulse is overwritten before it has moved
+        out[i] = i % PULSE_PERIOD == phase ? out[i / PULSE_PERIOD] : 0;
     return {};
 }
 

@@ -22,12 +22,6 @@ bool is_integer(double v) {
     return v >= 0 && v <= INTEGER_MAX && bits(static_cast<double>(static_cast<int64_t>(v))) == bits(v);
 }
 
-bool all_integers(const Histogram& h) {
-    return is_integer(h.zero_count) && is_integer(h.count) &&
-           std::all_of(h.positive_buckets.begin(), h.positive_buckets.end(), is_integer) &&
-           std::all_of(h.negative_buckets.begin(), h.negative_buckets.end(), is_integer);
-}
-
 bool same_bits(const std::vector<double>& a, const std::vector<double>& b) {
     return a.size() == b.size() && (a.empty() || std::memcmp(a.data(), b.data(), a.size() * sizeof(double)) == 0);
 }
@@ -80,6 +74,12 @@ bool same_layout(const Histogram& a, const Histogram& b) {
            same_bits(a.custom_bounds, b.custom_bounds);
 }
 
+bool has_integer_counts(const Histogram& histogram) {
+    return is_integer(histogram.zero_count) && is_integer(histogram.count) &&
+           std::ranges::all_of(histogram.positive_buckets, is_integer) &&
+           std::ranges::all_of(histogram.negative_buckets, is_integer);
+}
+
 bool has_usual_zero_threshold(const Histogram& histogram) {
     return bits(histogram.zero_threshold) == bits(USUAL_ZERO_THRESHOLD);
 }
@@ -116,7 +116,7 @@ bool get_histogram_layout(ByteReader& in, bool with_zero_threshold, Histogram& o
 }
 
 void put_histogram(const Histogram& histogram, std::string& out) {
-    const bool integers = all_integers(histogram);
+    const bool integers = has_integer_counts(histogram);
     const bool no_count = bits(sum_of_buckets(histogram)) == bits(histogram.count);
     const bool usual_zero = has_usual_zero_threshold(histogram);
     out.push_back(static_cast<char>(static_cast<uint8_t>(histogram.reset_hint) | (integers ? INTEGERS : 0) |

@@ -35,6 +35,7 @@ void put_histogram_layout(const model::Histogram& histogram, bool with_zero_thre
 
 inline constexpr double USUAL_ZERO_THRESHOLD = 0x1p-128;
 [[nodiscard]] bool has_usual_zero_threshold(const model::Histogram& histogram);
+[[nodiscard]] bool has_integer_counts(const model::Histogram& histogram);
 /// Zero count and buckets, added up in their order.
 [[nodiscard]] double sum_of_buckets(const model::Histogram& histogram);
 

@@ -2,16 +2,16 @@
 
 #include "codec/chunk.h"
 #include "codec/histogram.h"
+#include "codec/sparse_histograms.h"
 
 namespace belfry::codec {
 namespace {
 
 using model::Histogram;
 
-enum Form : uint8_t { EACH = 0, COLUMNS = 1 };
+enum Form : uint8_t { EACH = 0, COLUMNS = 1, SPARSE = 2 };
 constexpr uint8_t NO_COUNTS = 1;
 constexpr uint8_t USUAL_ZERO = 2;
-constexpr size_t COLUMNS_FROM = 4;  // a column has about 4 bytes of its own
 
 uint64_t bits(double v) {
     return std::bit_cast<uint64_t>(v);
@@ -123,9 +123,15 @@ Status decode_each(ByteReader in, size_t count, size_t low, std::span<const doub
 
 void encode_histograms(std::span<const HistogramPtr> histograms, std::string& out) {
     INVARIANT(!histograms.empty() && histograms.size() <= HISTOGRAM_CHUNK_MAX, "a chunk has its limit");
-    if (histograms.size() >= COLUMNS_FROM) {
+    const auto has_first_layout = [&](const HistogramPtr& one) { return same_layout(*one, *histograms[0]); };
+    if (histograms.size() >= HISTOGRAM_COLUMNS_FROM && std::ranges::all_of(histograms, has_first_layout)) {
         out.push_back(static_cast<char>(COLUMNS));
         encode_columns(histograms, out);
+        return;
+    }
+    if (fits_sparse_form(histograms)) {
+        out.push_back(static_cast<char>(SPARSE));
+        encode_sparse_histograms(histograms, out);
         return;
     }
     out.push_back(static_cast<char>(EACH));
@@ -144,7 +150,8 @@ Status decode_histograms(std::string_view bytes,
               "a part of the chunk");
     ByteReader in(bytes);
     uint8_t form = 0;
-    if (!in.le(&form) || form > COLUMNS) return bad("form");
+    if (!in.le(&form) || form > SPARSE) return bad("form");
+    if (form == SPARSE) return decode_sparse_histograms(in, count, low, sums, out);
     return form == EACH ? decode_each(in, count, low, sums, out) : decode_columns(in, count, low, sums, out);
 }
 

@@ -53,6 +53,34 @@ Status decode_starts(std::string_view bytes, std::vector<int64_t>& starts) {
     return in.done() ? Status() : bad("trailing bytes after the start times");
 }
 
+struct HistogramPiece {
+    size_t begin;
+    size_t count;
+};
+
+/// A long run of one layout is a piece. Adjacent short runs share one.
+std::vector<HistogramPiece> split_into_pieces(std::span<const HistogramPtr> column) {
+    std::vector<HistogramPiece> pieces;
+    bool is_open = false;  // the last piece has short runs, and nothing follows it
+    for (size_t begin = 0, run = 0; begin < column.size(); begin += run) {
+        run = 1;
+        if (column[begin] == nullptr) {
+            is_open = false;
+            continue;
+        }
+        while (run < HISTOGRAM_CHUNK_MAX && begin + run < column.size() && column[begin + run] != nullptr &&
+               same_layout(*column[begin + run], *column[begin]))
+            run++;
+        const bool is_short = run < HISTOGRAM_COLUMNS_FROM;
+        if (is_open && is_short && pieces.back().count + run <= HISTOGRAM_CHUNK_MAX)
+            pieces.back().count += run;
+        else
+            pieces.push_back({begin, run});
+        is_open = is_short;
+    }
+    return pieces;
+}
+
 }  // namespace
 
 bool has_side(const model::SampleColumns& samples, size_t begin, size_t count) {
@@ -74,26 +102,13 @@ void encode_side(const model::SampleColumns& samples, size_t begin, size_t count
             encode_starts(column, starts);
     }
     put_sized(out, starts);
-    struct Piece {
-        size_t begin;
-        size_t count;
-    };
-    std::vector<Piece> pieces;
     const auto column = samples.histograms.empty() ? std::span<const HistogramPtr>()
                                                    : std::span(samples.histograms).subspan(begin, count);
-    for (size_t i = 0; i < column.size(); i++) {
-        if (column[i] == nullptr) continue;
-        const bool joins = !pieces.empty() && pieces.back().begin + pieces.back().count == i &&
-                           pieces.back().count < HISTOGRAM_CHUNK_MAX && same_layout(*column[i], *column[i - 1]);
-        if (joins)
-            pieces.back().count++;
-        else
-            pieces.push_back({i, 1});
-    }
+    const std::vector<HistogramPiece> pieces = split_into_pieces(column);
     put_varint(out, pieces.size());
     std::string bytes;
     size_t next = 0;
-    for (const Piece& piece : pieces) {
+    for (const HistogramPiece& piece : pieces) {
         const size_t before = bytes.size();
         encode_histograms(column.subspan(piece.begin, piece.count), bytes);
         put_varint(out, piece.begin - next);

@@ -20,7 +20,7 @@ namespace belfry::codec {
 //                  0: runs of (zigzag difference from the run before | rows - 1)
 //                  1: a time column (time_column.h)
 //
-// A piece ends where the layout of the histograms changes or a float stands between them.
+// A piece ends at a float, and where the layout of the histograms changes, unless it does so all the time.
 
 /// Has any of the rows [begin, begin + count) a histogram or a start time?
 [[nodiscard]] bool has_side(const model::SampleColumns& samples, size_t begin, size_t count);

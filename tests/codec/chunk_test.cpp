@@ -105,6 +105,21 @@ TEST_CASE("chunks give back every double bit for bit, at any length") {
     CHECK(round_trip(Values(codec::CHUNK_SAMPLES_MAX, 5)) > 0);
 }
 
+TEST_CASE("pulses cost what their heights do, at any phase and length") {
+    std::mt19937_64 rng(7);
+    for (const size_t n : {3UL, 4UL, 5UL, 512UL, codec::CHUNK_SAMPLES_MAX}) {
+        for (size_t phase = 0; phase < 3; phase++) {
+            Values pulses(n);
+            Values heights;
+            for (size_t i = phase; i < n; i += 3)
+                heights.push_back(pulses[i] = i > 3 && rng() % 20 == 0 ? special_double(rng) : 101 + decimal(rng, 2));
+            CHECK(round_trip(pulses) == round_trip(heights) + 1);
+            pulses[(phase + 1) % 3] = -0.0;
+            CHECK(round_trip(pulses) > 0);
+        }
+    }
+}
+
 TEST_CASE("one odd value in a column of decimals stays exact and cheap") {
     for (const double odd : {0.1 + 0.2, -0.0, INF, TINY, 1e300, bits(0x7ff8000000000123)}) {
         for (const size_t at : {0UL, 1UL, 500UL, 1023UL}) {
@@ -306,6 +321,7 @@ TEST_CASE("the chunk format is what it was") {
     gauge[0] = model::stale_nan();
     gauge[100] = INF;
     golden("exceptions", gauge);
+    golden("pulses", {0, 1.5, 0, 0, 0, 0, 0, 7, 0, 0, 2});
     golden("constant", Values(200, 0.25));
     golden("raw",
            {bits(0x123456789abcdef0), bits(0xfedcba9876543210), bits(0x7777777777777777), bits(0x8888888888888888)});

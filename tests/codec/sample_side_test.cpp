@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+#include <fstream>
+
 using namespace belfry;
 using belfry::tests::RandomHistograms;
 using belfry::tests::same_bits;
@@ -26,6 +28,34 @@ model::SampleColumns make_columns(size_t count, uint64_t seed) {
         if (!starts) continue;
         if (random() % 30 == 0) start_ms = out.times_ms.back();
         out.start_times_ms.push_back(seed % 3 == 0 ? out.times_ms.back() - 15'000 : start_ms);
+    }
+    return out;
+}
+
+/// Histograms of up to three observations. With `has_misfits`, some differ in a way that the sparse form cannot hold.
+model::SampleColumns make_sparse_columns(size_t count, uint64_t seed, bool has_misfits) {
+    std::mt19937_64 random(seed);
+    model::SampleColumns out;
+    for (size_t i = 0; i < count; i++) {
+        model::Histogram h{.schema = 7, .reset_hint = model::Histogram::ResetHint::gauge, .sum = 0.25};
+        for (size_t left = random() % 4; left > 0; left--) {
+            const auto gap = static_cast<int32_t>(random() % 200);
+            h.positive_spans.push_back({h.positive_spans.empty() ? gap - 900 : gap, 1});
+            h.count += h.positive_buckets.emplace_back(1);
+        }
+        switch (has_misfits ? random() % 200 : 200) {
+            case 0: h.schema = 3; break;
+            case 1: h.count += 1; break;
+            case 2: h.count += h.zero_count = 0.5; break;
+            case 3: h.zero_threshold = -0.0; break;
+            case 4: h.reset_hint = model::Histogram::ResetHint::reset; break;
+            case 5: h.negative_spans = {{1, 0}}; break;
+            case 6: h.count += h.zero_count = 3; break;
+            default: break;
+        }
+        out.times_ms.push_back(static_cast<int64_t>(i));
+        out.values.push_back(h.sum);
+        out.histograms.push_back(std::make_shared<model::Histogram>(h));
     }
     return out;
 }
@@ -53,10 +83,11 @@ TEST_CASE("a histogram comes back to the last bit by itself") {
 }
 
 TEST_CASE("any part of side columns comes back: mixed with floats, over changes of layout") {
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= 120; seed++) {
         std::mt19937_64 random(seed);
         const size_t count = 1 + random() % 300;
-        const model::SampleColumns columns = make_columns(count, seed);
+        const model::SampleColumns columns =
+            seed <= 60 ? make_columns(count, seed) : make_sparse_columns(count, seed, true);
         std::string bytes;
         codec::encode_side(columns, 0, count, bytes);
         for (int round = 0; round < 5; round++) {
@@ -79,7 +110,11 @@ TEST_CASE("any part of side columns comes back: mixed with floats, over changes 
 }
 
 TEST_CASE("side columns that are cut or changed are an error, never a crash") {
-    const model::SampleColumns columns = make_columns(100, 9);
+    model::SampleColumns columns = make_columns(100, 9);
+    SUBCASE("of one layout for a while") {}
+    SUBCASE("sparse") {
+        columns = make_sparse_columns(100, 9, false);
+    }
     std::string bytes;
     codec::encode_side(columns, 0, 100, bytes);
     const auto decode = [&](std::string_view changed) {
@@ -97,6 +132,21 @@ TEST_CASE("side columns that are cut or changed are an error, never a crash") {
         changed[random() % changed.size()] = static_cast<char>(random());
         (void)decode(changed);
     }
+}
+
+TEST_CASE("a histogram of a few observations costs a few bytes, although its layout is its own") {
+    std::string bytes;
+    codec::encode_side(make_sparse_columns(1'000, 1, false), 0, 1'000, bytes);
+    CHECK(bytes.size() < 2'500);
+}
+
+TEST_CASE("the format of sparse histograms is what it was") {
+    const std::string path = "tests/golden/chunk/sparse_histograms.bin";
+    std::string bytes;
+    codec::encode_side(make_sparse_columns(20, 1, false), 0, 20, bytes);
+    if (std::getenv("BELFRY_GOLDEN") != nullptr) std::ofstream(path, std::ios::binary) << bytes;
+    std::ifstream file(path, std::ios::binary);
+    CHECK(bytes == std::string(std::istreambuf_iterator<char>(file), {}));
 }
 
 TEST_CASE("a start time that holds costs a few bytes a chunk, a growing histogram a few bits a bucket") {
