@@ -1,6 +1,7 @@
 #include "base/hash.h"
 
 #include "base/bytes.h"
+#include "base/seeded_hash.h"
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
@@ -27,6 +28,32 @@ uint64_t short_word(const char* p, size_t n) {
 
 constexpr uint64_t K0 = 0xa0761d6478bd642fULL;  // odd constants with balanced bits, as wyhash uses
 constexpr uint64_t K1 = 0xe7037ed1a0b428dbULL;
+
+template <size_t SEEDS>
+std::array<uint64_t, SEEDS> hash_with_each(std::string_view bytes, std::array<uint64_t, SEEDS> hashes) {
+    const char* p = bytes.data();
+    size_t n = bytes.size();
+    for (uint64_t& h : hashes)
+        h ^= n * 0x9E3779B97F4A7C15ULL;
+    for (; n >= 16; p += 16, n -= 16) {
+#pragma GCC unroll 2
+        for (uint64_t& h : hashes)
+            h = fold(get_le<uint64_t>(p) ^ K0, get_le<uint64_t>(p + 8) ^ h);
+    }
+    uint64_t a = 0;
+    uint64_t b = 0;
+    if (n >= 8) {
+        a = get_le<uint64_t>(p);
+        if (n > 8) b = get_le<uint64_t>(p + n - 8) >> (8 * (16 - n));
+    } else if (n > 0 && bytes.size() >= 16) {
+        a = get_le<uint64_t>(p + n - 8) >> (8 * (8 - n));
+    } else {
+        a = short_word(p, n);
+    }
+    for (uint64_t& h : hashes)
+        h = fold(a ^ K1, fold(b ^ K0, h ^ K1));
+    return hashes;
+}
 
 std::array<uint32_t, 256> make_crc_table() {
     std::array<uint32_t, 256> table{};
@@ -73,26 +100,16 @@ __attribute__((target("+crc"))) uint32_t crc32c_arm(std::string_view bytes, uint
 }  // namespace
 
 uint64_t hash64(std::string_view bytes, uint64_t seed) {
-    const char* p = bytes.data();
-    size_t n = bytes.size();
-    uint64_t h = seed ^ (n * 0x9E3779B97F4A7C15ULL);
-    for (; n >= 16; p += 16, n -= 16)
-        h = fold(get_le<uint64_t>(p) ^ K0, get_le<uint64_t>(p + 8) ^ h);
-    uint64_t a = 0;
-    uint64_t b = 0;
-    if (n >= 8) {
-        a = get_le<uint64_t>(p);
-        if (n > 8) b = get_le<uint64_t>(p + n - 8) >> (8 * (16 - n));
-    } else if (n > 0 && bytes.size() >= 16) {
-        a = get_le<uint64_t>(p + n - 8) >> (8 * (8 - n));
-    } else {
-        a = short_word(p, n);
-    }
-    return fold(a ^ K1, fold(b ^ K0, h ^ K1));
+    return hash_with_each<1>(bytes, {seed})[0];
+}
+
+Hash128 hash128(std::string_view bytes, Hash128 seeds) {
+    const auto [low, high] = hash_with_each<2>(bytes, {seeds.low, seeds.high});
+    return {low, high};
 }
 
 Hash128 hash128(std::string_view bytes) {
-    return {hash64(bytes, 0), hash64(bytes, 0x2545F4914F6CDD1DULL)};
+    return hash128(bytes, {0, 0x2545F4914F6CDD1DULL});
 }
 
 uint32_t crc32c(std::string_view bytes, uint32_t crc) {

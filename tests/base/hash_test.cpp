@@ -1,5 +1,7 @@
 #include "base/hash.h"
 
+#include "base/seeded_hash.h"
+
 #include <doctest/doctest.h>
 
 #include <cstring>
@@ -41,4 +43,10 @@ TEST_CASE("a hash is what it ever was, for texts of any length") {
         CHECK(hash64(exact, 7) == plain_hash(text, 7));
         text += static_cast<char>(200 + 31 * length);
     }
+}
+
+TEST_CASE("a 128-bit hash is the 64-bit hashes of its two seeds") {
+    std::string text;
+    for (uint64_t size = 0; size < 70; text += static_cast<char>(37 * size++))
+        CHECK(belfry::hash128(text, {size, 7}) == belfry::Hash128{belfry::hash64(text, size), belfry::hash64(text, 7)});
 }

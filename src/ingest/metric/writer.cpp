@@ -1,6 +1,7 @@
 #include "ingest/metric/writer.h"
 
 #include "base/bytes.h"
+#include "base/seeded_hash.h"
 #include "base/utf8.h"
 #include "codec/metric_record.h"
 #include "ingest/metric/bucket_merge.h"
@@ -260,7 +261,7 @@ void hash_rows(const WireBatch& batch, const uint64_t seeds[2], Scratch& s, Writ
                 },
                 [&] { return show_series(batch, series.wire); });
         }
-        if (row.wanted) row.key = {hash64(series.wire, seeds[0] ^ context), hash64(series.wire, seeds[1] ^ context)};
+        if (row.wanted) row.key = hash128(series.wire, {seeds[0] ^ context, seeds[1] ^ context});
     }
 }
 

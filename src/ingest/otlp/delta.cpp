@@ -1,5 +1,6 @@
 #include "ingest/otlp/delta.h"
 
+#include "base/seeded_hash.h"
 #include "codec/protobuf.h"
 #include "ingest/otlp/stats.h"
 
@@ -30,7 +31,7 @@ size_t DeltaStreams::size() const {
 Hash128 DeltaStreams::key_of(std::string_view tenant, std::string_view series_head, const Point& point) const {
     const uint64_t low = seeds_[0] ^ hash64(tenant);
     const uint64_t high = seeds_[1] ^ hash64(tenant);
-    Hash128 out{hash64(series_head, low), hash64(series_head, high)};
+    Hash128 out = hash128(series_head, {low, high});
     const auto add = [&](std::string_view fields) {
         codec::ProtoReader reader(fields);
         while (reader.next()) {
