@@ -1,5 +1,9 @@
 #include "capture/process/secret_arguments.h"
 
+#include "capture/redactor.h"
+#include "redact/names.h"
+#include "redact/text.h"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -7,7 +11,6 @@
 namespace belfry::capture {
 namespace {
 
-constexpr std::string_view REDACTED_ARGUMENT = "[token]";
 constexpr size_t OPTION_CLUSTER_BYTES_MAX = 6;  // as in `curl -fsSLu`
 
 /// Lists are separated by spaces.
@@ -53,9 +56,8 @@ bool is_listed(std::string_view list, std::string_view word) {
 
 /// `--db-pass` and `-password`, but neither `--password-file` nor `--no-password`.
 bool is_secret_option(std::string_view name) {
-    constexpr std::string_view LAST_WORDS = "pass password passwd passphrase pwd secret token";
     constexpr std::string_view SWITCH_PREFIXES[] = {"--no-", "--ask-", "--skip-"};
-    return name.starts_with('-') && is_listed(LAST_WORDS, name.substr(name.find_last_of("-_.") + 1)) &&
+    return name.starts_with('-') && secret_names().is_secret_attribute(name) &&
            std::ranges::none_of(SWITCH_PREFIXES, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
@@ -87,7 +89,7 @@ class SecretOptionScanner {
     bool redact(std::string_view word, std::string& out) {
         const size_t begin = std::exchange(secret_follows_, false) ? 0 : secret_begin(word);
         if (begin >= word.size()) return false;
-        out.append(word.substr(0, begin)).append(REDACTED_ARGUMENT);
+        out.append(word.substr(0, begin)).append(redact::TOKEN_MARKER);
         return true;
     }
 
