@@ -60,12 +60,6 @@ std::string_view captured_server_of(std::string_view edge_key) {
 
 }  // namespace
 
-std::string_view service_name_of(const table::Process* process) {
-    if (process == nullptr) return "unknown";
-    const std::string_view name = process->workload->service_name;
-    return name.substr(name.find('/') + 1);
-}
-
 ServiceMetrics::ServiceMetrics(
     std::string node, uint64_t routes_max, ingest::MetricSink sink, int64_t start_ms, bool is_forwarded)
     : node_(std::move(node)),
@@ -149,7 +143,7 @@ void ServiceMetrics::count(const Names& names, int64_t now_ms) {
         Party& party = entry->second;
         if (!is_new) return party;
         const auto process = names.process(upid);
-        party.identity.name = service_name_of(process.get());
+        party.identity.name = process == nullptr ? "unknown" : process->workload->short_service_name();
         if (process != nullptr) {
             party.identity.name_space = process->workload->service_namespace;
             party.identity.environment = process->workload->environment;

@@ -33,9 +33,6 @@ struct ObservedRequest : ExchangeSide {
     UnseenTraffic unseen = {};  // if it has any, this is no request
 };
 
-/// The name in service metrics, which has no namespace.
-[[nodiscard]] std::string_view service_name_of(const table::Process* process);
-
 /// Counts captured requests in the service metrics, the span metrics and the service graph, with the label `capture_node`.
 /// A service that sends spans is left to them, so that it is not counted twice.
 class ServiceMetrics {

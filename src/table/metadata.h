@@ -30,6 +30,11 @@ struct Workload {
     std::string service_namespace;
     std::string environment;
     std::string dependency;  // the canonical name, if it is a known database or broker
+
+    /// The name in service metrics, which has no namespace.
+    [[nodiscard]] std::string_view short_service_name() const {
+        return std::string_view(service_name).substr(service_name.find('/') + 1);
+    }
 };
 
 struct Process {

@@ -17,8 +17,7 @@ struct ServiceSelector {
     bool operator==(const ServiceSelector&) const = default;
 
     [[nodiscard]] bool matches(const Workload& workload) const {
-        const std::string_view service = workload.service_name;
-        return (name.empty() || name == service.substr(service.find('/') + 1) || name == workload.dependency) &&
+        return (name.empty() || name == workload.short_service_name() || name == workload.dependency) &&
                (!name_space || *name_space == workload.service_namespace) &&
                (!environment || *environment == workload.environment);
     }

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "capture/profile/elf_headers.h"
+#include "capture/protocol/field_reader.h"
 
 #include <algorithm>
 #include <map>
@@ -22,33 +23,18 @@ constexpr size_t CFI_RANGE_BYTES_MAX = 20;
 
 using UnwindBase = UnwindValue::Base;
 
-/// After an error, it is at its end and `failed`. Signed values wrap around.
-class CfiReader {
+/// Signed values wrap around.
+class CfiReader : public FieldReader {
   public:
-    explicit CfiReader(std::string_view bytes) : rest_(bytes) {}
+    using FieldReader::FieldReader;
 
-    [[nodiscard]] bool failed() const { return failed_; }
-    [[nodiscard]] std::string_view rest() const { return rest_; }
-    void fail() {
-        failed_ = true;
-        rest_ = {};
-    }
-
-    std::string_view take(uint64_t count) {
-        if (count > rest_.size()) fail();
-        const std::string_view taken = rest_.substr(0, count);
-        rest_.remove_prefix(taken.size());
-        return taken;
-    }
     /// Consumes `expected` if it is next.
-    bool skip(uint8_t expected) { return rest_.starts_with(static_cast<char>(expected)) && !take(1).empty(); }
+    bool skip(uint8_t expected) { return rest().starts_with(static_cast<char>(expected)) && !bytes(1).empty(); }
 
     template <typename T>
     uint64_t fixed() {
-        const std::string_view bytes = take(sizeof(T));
-        return bytes.empty() ? 0 : static_cast<uint64_t>(get_le<T>(bytes.data()));
+        return static_cast<uint64_t>(static_cast<T>(le(sizeof(T))));
     }
-    uint8_t byte() { return static_cast<uint8_t>(fixed<uint8_t>()); }
     uint64_t uleb() { return leb(false); }
     uint64_t sleb() { return leb(true); }
 
@@ -72,7 +58,7 @@ class CfiReader {
     uint64_t leb(bool is_signed) {
         uint64_t value = 0;
         for (unsigned shift = 0; shift < 64; shift += 7) {
-            const uint64_t part = byte();
+            const uint64_t part = u8();
             value |= (part & 0x7F) << shift;
             if (part >= 0x80) continue;
             return is_signed && (part & 0x40) != 0 && shift < 57 ? value | (UINT64_MAX << (shift + 7)) : value;
@@ -80,9 +66,6 @@ class CfiReader {
         fail();
         return 0;
     }
-
-    std::string_view rest_;
-    bool failed_ = false;
 };
 
 struct CfiHeader {
@@ -113,23 +96,22 @@ std::optional<CfiCommon> read_cfi_common(const ReadAt& read, uint64_t offset) {
     const std::string entry = read_cfi_entry(read, offset);
     if (entry.empty() || get_le<CfiHeader>(entry.data()).common_distance != 0) return std::nullopt;
     CfiReader in(std::string_view(entry).substr(CFI_HEADER_BYTES));
-    const uint8_t version = in.byte();
-    const std::string_view augmentation = in.take(in.rest().find('\0'));
-    in.take(1);
+    const uint8_t version = in.u8();
+    const std::string_view augmentation = in.c_string();
     CfiCommon common;
     common.code_factor = in.uleb();
     common.data_factor = in.sleb();
-    common.return_register = version == 1 ? in.byte() : in.uleb();
+    common.return_register = version == 1 ? in.u8() : in.uleb();
     common.has_augmentation = augmentation.starts_with('z');
     if ((version != 1 && version != 3) || (!augmentation.empty() && !common.has_augmentation)) return std::nullopt;
-    CfiReader arguments(common.has_augmentation ? in.take(in.uleb()) : "");
+    CfiReader arguments(common.has_augmentation ? in.bytes(in.uleb()) : "");
     for (const char letter : augmentation) {
-        if (letter == 'R') common.pointer_encoding = arguments.byte();
-        if (letter == 'P') arguments.pointer(arguments.byte());
-        if (letter == 'L') arguments.byte();
+        if (letter == 'R') common.pointer_encoding = arguments.u8();
+        if (letter == 'P') arguments.pointer(arguments.u8());
+        if (letter == 'L') arguments.u8();
         if (letter == 'S') common.is_signal_frame = true;
     }
-    if (in.failed() || arguments.failed()) return std::nullopt;
+    if (!in.ok() || !arguments.ok()) return std::nullopt;
     common.instructions = in.rest();
     return common;
 }
@@ -187,11 +169,11 @@ class CfiInterpreter {
         CfiReader in(instructions);
         while (!in.rest().empty())
             execute(in);
-        return !in.failed();
+        return in.ok();
     }
 
     void execute(CfiReader& in) {
-        const uint8_t first = in.byte();
+        const uint8_t first = in.u8();
         const uint8_t operand = first & 0x3F;
         const auto opcode = static_cast<uint8_t>(first < advance_loc ? first : first - operand);
         switch (opcode) {
@@ -218,7 +200,7 @@ class CfiInterpreter {
             case def_cfa_register: rule_.cfa = {.base = base_of(in.uleb()), .offset = rule_.cfa.offset}; return;
             case def_cfa_offset: rule_.cfa = relative_to(rule_.cfa.base, in.uleb()); return;
             case def_cfa_offset_sf: rule_.cfa = relative_to(rule_.cfa.base, in.sleb() * common_.data_factor); return;
-            case def_cfa_expression: rule_.cfa = parse_expression(in.take(in.uleb())); return;
+            case def_cfa_expression: rule_.cfa = parse_expression(in.bytes(in.uleb())); return;
             default: break;
         }
         const uint64_t number = first < advance_loc ? in.uleb() : operand;
@@ -234,8 +216,8 @@ class CfiInterpreter {
             case offset_extended_sf: return loaded(relative_to(UnwindBase::cfa, in.sleb() * common_.data_factor));
             case val_offset: return relative_to(UnwindBase::cfa, in.uleb() * common_.data_factor);
             case val_offset_sf: return relative_to(UnwindBase::cfa, in.sleb() * common_.data_factor);
-            case expression: return loaded(parse_expression(in.take(in.uleb())));
-            case val_expression: return parse_expression(in.take(in.uleb()));
+            case expression: return loaded(parse_expression(in.bytes(in.uleb())));
+            case val_expression: return parse_expression(in.bytes(in.uleb()));
             case in_register: return {.base = base_of(in.uleb())};
             case restore:
             case restore_extended: return number == fp_register_ ? initial_.fp : initial_.return_address;
@@ -254,12 +236,12 @@ class CfiInterpreter {
         constexpr std::string_view plt("\x77\x08\x80\x00\x3F\x1A\x3B\x2A\x33\x24\x22", 11);
         if (bytes == plt) return {.base = UnwindBase::plt};
         CfiReader in(bytes);
-        const UnwindBase base = base_of(static_cast<uint8_t>(in.byte() - breg0));
+        const UnwindBase base = base_of(static_cast<uint8_t>(in.u8() - breg0));
         UnwindValue value = relative_to(base, in.sleb());
         value.is_loaded = in.skip(deref);
         const uint64_t addend = in.skip(plus_uconst) ? in.uleb() : 0;
         value.addend = static_cast<int16_t>(addend);
-        if (in.failed() || !in.rest().empty() || addend > INT16_MAX) value.base = UnwindBase::unsupported;
+        if (!in.ok() || !in.rest().empty() || addend > INT16_MAX) value.base = UnwindBase::unsupported;
         return value;
     }
 
@@ -327,7 +309,7 @@ EhFrame::EhFrame(const ReadAt& read) {
             (encoding & POINTER_PC_RELATIVE) != 0 ? section->sh_addr + position + CFI_HEADER_BYTES : 0;
         const std::optional<uint64_t> start = elf.code_offset(base + in.pointer(encoding));
         const uint64_t size = in.pointer(encoding);
-        if (start && !in.failed() && encoding <= (POINTER_PC_RELATIVE | POINTER_FORMAT_MASK))
+        if (start && in.ok() && encoding <= (POINTER_PC_RELATIVE | POINTER_FORMAT_MASK))
             functions_.add({.start = *start, .size = size, .name_offset = offset});
     }
     functions_.sort();
@@ -342,8 +324,8 @@ std::vector<UnwindRow> EhFrame::read_rows(const ReadAt& read, uint64_t entry_off
     CfiReader in(std::string_view(entry).substr(CFI_HEADER_BYTES));
     in.pointer(common->pointer_encoding);  // the start
     in.pointer(common->pointer_encoding);  // the size
-    if (common->has_augmentation) in.take(in.uleb());
-    return in.failed() ? std::vector<UnwindRow>() : CfiInterpreter(*common, machine_).run(in.rest());
+    if (common->has_augmentation) in.bytes(in.uleb());
+    return in.ok() ? CfiInterpreter(*common, machine_).run(in.rest()) : std::vector<UnwindRow>();
 }
 
 std::optional<UnwindRule> find_unwind_rule(std::span<const UnwindRow> rows, uint64_t offset) {
