@@ -54,10 +54,9 @@ std::string deleted_range(const http::Request& request) {
     return out;
 }
 
-/// The parameters that narrow a change to one service, as for a recording.
-std::string service_scope(const http::Request& request) {
+std::string parameter_text(const http::Request& request, std::span<const std::string_view> names) {
     std::string out;
-    for (const char* name : {"service_namespace", "environment"})
+    for (const std::string_view name : names)
         if (const std::optional<std::string> value = request.param(name))
             out += fmt::format("{}{}={}", out.empty() ? "" : " ", name, value->substr(0, PATH_BYTES_MAX));
     return out;
@@ -87,7 +86,7 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
     if (action.access == http::Access::read || action.access == http::Access::ingest) return route.handler;
     const bool is_recorded = route.is_change() || action.auditing == http::Auditing::all_requests;
     return [&log, &action, is_recorded, deletes = !route.options.deletes.empty(),
-            inner = route.handler](const http::Request& request) {
+            parameters = route.options.audited_parameters, inner = route.handler](const http::Request& request) {
         RequestContext context{.actor = actor_of(request)};
         if (action.access == http::Access::open)
             context.actor.user = context.actor.via = "";  // the handler authenticates
@@ -98,7 +97,7 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
         const bool is_empty_apply = action.auditing == http::Auditing::catalog_changes && context.changes == 0;
         if (is_recorded && may_have_effect && context.entry_bytes == 0 && !is_empty_apply) {
             const std::string detail = deletes ? fmt::format("status {}: {}", response.status, deleted_range(request))
-                                               : service_scope(request);
+                                               : parameter_text(request, parameters);
             record_changes(log, request, action, {detail});
         }
         return response;

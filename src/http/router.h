@@ -5,6 +5,7 @@
 
 #include <deque>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -54,6 +55,8 @@ struct RouteOptions {
     bool allows_stale_credentials = false;
     /// The handler writes the audit entry of a failed sign-in, with the user's name.
     bool audits_own_denials = false;
+    /// The query parameters that the audit entry of a change includes. Never secrets.
+    std::span<const std::string_view> audited_parameters = {};
 };
 
 struct Route {

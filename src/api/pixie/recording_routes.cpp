@@ -74,9 +74,14 @@ Result<std::string> run_recording_task(const PxlParts& parts, bool allows_payloa
 }
 
 void add_recording_routes(http::Router& router, const PxlParts& parts) {
+    static constexpr std::string_view SCOPE[] = {"service_namespace", "environment"};
     http::add_routes<PxlParts>(router, parts,
                                {{"GET", "/api/v1/capture/recordings/:service", "pxl.read", serve_recording},
-                                {"PUT DELETE", "/api/v1/capture/recordings/:service", "pxl.record", serve_recording}});
+                                {"PUT DELETE",
+                                 "/api/v1/capture/recordings/:service",
+                                 "pxl.record",
+                                 serve_recording,
+                                 {.audited_parameters = SCOPE}}});
 }
 
 }  // namespace belfry::pixie
