@@ -9,7 +9,7 @@ import subprocess
 import time
 import urllib.parse
 
-from harness import Failure, Server, WRITE_HEADERS, check, field, snappy, varint
+from harness import Failure, Server, WRITE_HEADERS, check, field, snappy, until, varint
 
 NOW = int(time.time())
 PORTS = {
@@ -85,6 +85,18 @@ def test_statsd_by_nc_counts():
             s.counter("belfry_ingest_refused_total", receiver="statsd", reason="event_not_stored") == 1,
             "events are counted",
         )
+
+
+def test_the_statsd_key_limit_is_explained_and_shows_the_offender():
+    with Server(env=dict(PORTS, BELFRY_STATSD__KEYS_MAX="5")) as s:
+        (_, tcp), _ = s.doors("statsd")
+        netcat("tcp", tcp, "".join(f"logins:1|c|#user:{n}\n" for n in range(20)))
+
+        def status():
+            return s.request("GET", "/api/v1/belfry/status")[1].decode()
+
+        until("the explanation", lambda: "it has too many combinations of name and tags" in status(), 15)
+        check("logins:1|c|#user:" in status(), status())
 
 
 def test_what_statsd_has_counted_is_written_at_the_stop():

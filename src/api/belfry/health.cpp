@@ -26,6 +26,8 @@ constexpr RejectionReason REJECTION_REASONS[] = {
     {"series_limit",
      "a series limit has been reached (metric.max_series or the memory budget); the Cardinality page shows the cause",
      600'000},
+    {"keys_limit", "it has too many combinations of name and tags (statsd.keys_max)"},
+    {"delta_streams", "it has too many streams with delta temporality (otlp.delta_streams_max)"},
     {"too_old", "its timestamps are too old; check the sender's clock"},
     {"too_far_ahead", "its timestamps are in the future; check the sender's clock"},
     {"overloaded", "the server is overloaded or a limit has been reached"},
