@@ -166,52 +166,30 @@ export async function volumeOf(
 
 const counted = (q: string, ms: number): string =>
   q.trimStart().startsWith('{') ? `sum(${countOver(q, `${ms}ms`)})` : q;
-const reply = <T>(data: T): Reply<T> => ({ data, notes: [], cost: {} });
+async function metricReply<T>(path: string, signal?: AbortSignal): Promise<Reply<T>> {
+  const { data, warnings = [] } = await get<{ data: T; warnings?: string[] }>(LOKI + path, signal);
+  return { data, notes: warnings, cost: {} };
+}
 /** For panels of dashboards; a query for lines is drawn as how many there are in each step. */
-export const lineCurves = async (
+export const lineCurves = (
   query: string,
-  startMs: number,
-  endMs: number,
+  fromMs: number,
+  toMs: number,
   stepMs: number,
   signal?: AbortSignal,
 ): Promise<Reply<{ resultType: string; result: RangeResult[] }>> =>
-  reply({
-    resultType: 'matrix',
-    result: await curvesOf(
-      counted(query, stepMs),
-      { fromMs: startMs, toMs: endMs },
-      stepMs,
-      signal,
-    ),
-  });
+  metricReply(
+    'query_range' +
+      qs({ query: counted(query, stepMs), ...within({ fromMs, toMs }), step: stepMs / 1000 }),
+    signal,
+  );
 const TABLE_MS = 300_000;
-export const lineCounts = async (
+export const lineCounts = (
   query: string,
   atMs: number,
   signal?: AbortSignal,
 ): Promise<Reply<InstantData>> =>
-  reply(
-    (
-      await get<{ data: InstantData }>(
-        LOKI + 'query' + qs({ query: counted(query, TABLE_MS), time: ns(atMs) }),
-        signal,
-      )
-    ).data,
-  );
-
-/** A query for numbers over time. */
-const curvesOf = async (
-  query: string,
-  r: Range,
-  stepMs: number,
-  signal?: AbortSignal,
-): Promise<{ metric: Labels; values: [number, string][] }[]> =>
-  (
-    await get<Series>(
-      LOKI + 'query_range' + qs({ query, ...within(r), step: stepMs / 1000 }),
-      signal,
-    )
-  ).data.result.map((x) => ({ metric: x.metric, values: x.values ?? [] }));
+  metricReply('query' + qs({ query: counted(query, TABLE_MS), time: ns(atMs) }), signal);
 
 export interface Counted {
   name: string;

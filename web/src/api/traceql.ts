@@ -23,7 +23,12 @@ const labelsOf = (s: TempoSeries): Labels =>
       String(v.stringValue ?? v.intValue ?? v.doubleValue ?? v.boolValue ?? ''),
     ]),
   );
-const plain = <T>(data: T): Reply<T> => ({ data, notes: [], cost: {} });
+/** `message` is Tempo's explanation of a partial result. */
+const plain = <T>(data: T, message?: string): Reply<T> => ({
+  data,
+  notes: message ? [message] : [],
+  cost: {},
+});
 
 /** A query without a function is drawn as its spans a second. */
 export async function traceCurves(
@@ -33,7 +38,7 @@ export async function traceCurves(
   stepMs: number,
   signal?: AbortSignal,
 ): Promise<Reply<{ resultType: string; result: RangeResult[] }>> {
-  const answer = await get<{ series?: TempoSeries[] }>(
+  const answer = await get<{ series?: TempoSeries[]; message?: string }>(
     '/tempo/api/metrics/query_range' +
       qs({
         q: asksNumbers(q) ? q : `${q} | rate()`,
@@ -44,16 +49,19 @@ export async function traceCurves(
       }),
     signal,
   );
-  return plain({
-    resultType: 'matrix',
-    result: (answer.series ?? []).map((s) => ({
-      metric: labelsOf(s),
-      values: (s.samples ?? []).map((x): [number, string] => [
-        Number(x.timestampMs) / 1000,
-        String(x.value ?? 0),
-      ]),
-    })),
-  });
+  return plain(
+    {
+      resultType: 'matrix',
+      result: (answer.series ?? []).map((s) => ({
+        metric: labelsOf(s),
+        values: (s.samples ?? []).map((x): [number, string] => [
+          Number(x.timestampMs) / 1000,
+          String(x.value ?? 0),
+        ]),
+      })),
+    },
+    answer.message,
+  );
 }
 
 const ROWS = 50;
@@ -65,18 +73,24 @@ export async function traceRows(
   signal?: AbortSignal,
 ): Promise<Reply<InstantData>> {
   if (asksNumbers(q)) {
-    const { series = [] } = await get<{ series?: (TempoSeries & { value?: number })[] }>(
+    const { series = [], message } = await get<{
+      series?: (TempoSeries & { value?: number })[];
+      message?: string;
+    }>(
       '/tempo/api/metrics/query' +
         qs({ q, start: (startMs / 1000).toFixed(3), end: (endMs / 1000).toFixed(3) }),
       signal,
     );
-    return plain({
-      resultType: 'vector',
-      result: series.map((s) => ({
-        metric: labelsOf(s),
-        value: [endMs / 1000, String(s.value ?? 0)],
-      })),
-    });
+    return plain(
+      {
+        resultType: 'vector',
+        result: series.map((s) => ({
+          metric: labelsOf(s),
+          value: [endMs / 1000, String(s.value ?? 0)],
+        })),
+      },
+      message,
+    );
   }
   const { traces } = await listTraces(
     { q, range: { fromMs: startMs, toMs: endMs }, limit: ROWS },
