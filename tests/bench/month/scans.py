@@ -1,5 +1,6 @@
 """What logs.py and traces.py share: loading a directory once, and timing requests after a start."""
 import argparse
+import contextlib
 import json
 import statistics
 import sys
@@ -46,6 +47,13 @@ def timed(server, path, params, verify):
     return times
 
 
+def warm_page_cache(directory):
+    """Some virtual machines reclaim the page cache although memory is free."""
+    for file in directory.glob("*.mdb"):
+        with contextlib.suppress(FileNotFoundError):  # compaction removed it
+            file.read_bytes()
+
+
 def run(signal, description, load, requests):
     """`load(server, scale, end)` returns the number of items that it sent.
 
@@ -72,6 +80,7 @@ def run(signal, description, load, requests):
         for title, target_ms, path, params, verify in requests(**json.loads(loaded.read_text())):
             with server:
                 settle(server)
+                warm_page_cache(directory / "data" / signal)
                 first, *later = (timed(server, path, {**params, "nocache": 1}, verify) for _ in range(4))
                 wall, cpu = map(statistics.median, zip(*later))
                 line = f"  {title}: first {first[0]:.0f} ms (CPU {first[1]:.0f}), then {wall:.0f} ms (CPU {cpu:.0f})"
