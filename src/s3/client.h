@@ -56,6 +56,10 @@ class Client {
     /// The same, streamed from a file that does not change. A file larger than `part_bytes` is a multipart upload.
     [[nodiscard]] Result<std::string> put_file(std::string_view key, const File& file, const PutOptions& how = {});
 
+    /// Proves on a scratch object, which it leaves behind, that wrong conditions fail and a right one succeeds. It also learns
+    /// whether this client must omit the quotes of ETags, as some releases of Ceph require.
+    [[nodiscard]] Status verify_conditional_writes(std::string_view key);
+
     /// Streams an object and returns its ETag. A broken download resumes, so `receive` gets each byte once; it is a `conflict`
     /// if the object was replaced in between.
     [[nodiscard]] Result<std::string> get(std::string_view key,
@@ -99,6 +103,7 @@ class Client {
     /// `before_attempt` may adjust the request.
     [[nodiscard]] Result<http::FetchResponse> send(Request request,
                                                    const std::function<void(Request&)>& before_attempt = nullptr);
+    void add_conditions(const PutOptions& how, Pairs& headers) const;
     [[nodiscard]] Result<std::string> put_whole(std::string_view key, const Payload& payload, const PutOptions& how);
     [[nodiscard]] Result<std::string> put_multipart(std::string_view key, const Payload& whole, const PutOptions& how);
     /// Returns the body of the request that completes the upload.
@@ -115,6 +120,7 @@ class Client {
     Clock& clock_;  // outlives this
     const Transport transport_;
     int last_status_ = 0;
+    bool omits_etag_quotes_ = false;
     bool failed_locally_ = false;  // the last attempt failed in its file or its receiver, which no retry helps
 };
 

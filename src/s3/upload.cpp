@@ -10,11 +10,6 @@ namespace {
 constexpr std::string_view WRITE_ID_HEADER = "x-amz-meta-belfry-write-id";
 constexpr size_t WRITE_ID_BYTES = 16;
 
-void add_conditions(const PutOptions& how, Pairs& headers) {
-    if (!how.if_match.empty()) headers.emplace_back("If-Match", how.if_match);
-    if (how.if_absent) headers.emplace_back("If-None-Match", "*");
-}
-
 Pairs metadata_headers(const PutOptions& how, const std::string& write_id) {
     return {{"Content-Type", how.content_type}, {std::string(WRITE_ID_HEADER), write_id}};
 }
@@ -43,6 +38,33 @@ Result<std::string> Client::put_file(std::string_view key, const File& file, con
     const Payload whole{.file = &file, .bytes = bytes};
     return (bytes > options_.part_bytes ? put_multipart(key, whole, how) : put_whole(key, whole, how))
         .context("upload {}", options_.url_of(key));
+}
+
+Status Client::verify_conditional_writes(std::string_view key) {
+    constexpr std::string_view CONTENT = "Belfry tests conditional writes on this object.\n";
+    const PutOptions right{.if_match = TRY(put(key, CONTENT))};
+    const auto is_accepted = [&](const PutOptions& condition) -> Result<bool> {
+        Result<std::string> written = put(key, CONTENT, condition);
+        if (!written.ok() && written.error().code != Code::conflict) return written.take_error();
+        return written.ok();
+    };
+    omits_etag_quotes_ = false;
+    omits_etag_quotes_ = !TRY(is_accepted(right));
+    if (omits_etag_quotes_ && !TRY(is_accepted(right)))
+        return make_error(Code::invalid, "the server rejects a correct If-Match, so no checkpoint could be written");
+    for (const PutOptions& wrong :
+         {PutOptions{.if_absent = true}, PutOptions{.if_match = "\"00000000000000000000000000000000\""}})
+        if (TRY(is_accepted(wrong)))
+            return make_error(Code::invalid, "the server ignores {}, so it cannot fence a shard's previous owner",
+                              wrong.if_absent ? "If-None-Match" : "If-Match");
+    return {};
+}
+
+void Client::add_conditions(const PutOptions& how, Pairs& headers) const {
+    std::string etag = how.if_match;
+    if (omits_etag_quotes_) std::erase(etag, '"');
+    if (!how.if_match.empty()) headers.emplace_back("If-Match", etag);
+    if (how.if_absent) headers.emplace_back("If-None-Match", "*");
 }
 
 Result<std::string> Client::put_whole(std::string_view key, const Payload& payload, const PutOptions& how) {

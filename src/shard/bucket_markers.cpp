@@ -24,17 +24,21 @@ Status record_retention(s3::Client& bucket, const std::string& retention, bool m
 }  // namespace
 
 Status claim_bucket(s3::Client& bucket,
+                    uint64_t node,
                     const std::string& installation,
                     const std::string& previous,
                     const std::string& retention) {
     Result<s3::Object> found = bucket.read(INSTALLATION_KEY, MARKER_BYTES_MAX);
     if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
-    if (found.ok() && found->content == installation) return record_retention(bucket, retention, true);
-    if (found.ok() && found->content != previous)
+    if (found.ok() && found->content != installation && found->content != previous)
         return make_error(Code::conflict,
                           "it belongs to another cluster or server; to take it over, stop that one and delete {}",
                           bucket.options().url_of(INSTALLATION_KEY));
+    const std::string probe = fmt::format("shards/probe-{}", node);
+    TRY(bucket.verify_conditional_writes(probe));
+    (void)bucket.remove(probe).ok();  // a leftover is harmless
     TRY(record_retention(bucket, retention, found.ok()));
+    if (found.ok() && found->content == installation) return {};
     const std::string etag = found.ok() ? found->etag : "";
     const auto written = bucket.put(INSTALLATION_KEY, installation, {.if_match = etag, .if_absent = !found.ok()});
     return written.ok() ? Status() : Error(Code::try_again, written.error().message);  // a peer may have been faster

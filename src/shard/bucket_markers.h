@@ -12,9 +12,11 @@ inline constexpr const char* INSTALLATION_KEY = "shards/installation";
 inline constexpr const char* RETENTION_KEY = "shards/retention";
 inline constexpr const char* FINAL_ADOPTION_KEY = "shards/adopted/final";
 
-/// Fails if the bucket belongs to another cluster or server. `previous`: this node's identity before it created a cluster.
+/// Fails if the bucket belongs to another cluster or server, or if `node` could not write checkpoints to it.
+/// `previous`: this node's identity before it created a cluster.
 /// A takeover also fails if `retention`, a line per setting, is not its predecessor's, because it could delete what no backup has.
 [[nodiscard]] Status claim_bucket(s3::Client& bucket,
+                                  uint64_t node,
                                   const std::string& installation,
                                   const std::string& previous,
                                   const std::string& retention);

@@ -42,20 +42,6 @@ Result<std::string> sha256_of_pages(const std::string& path) {
 
 Checkpoints::Checkpoints(Parts parts) : parts_(std::move(parts)), prefix_(bucket_prefix(parts_.shard)) {}
 
-Status Checkpoints::check_conditional_writes() {
-    const std::string key = prefix_ + "probe";
-    TRY(parts_.bucket.put(key, "Belfry tests conditional writes on this object.\n"));
-    for (const s3::PutOptions& condition :
-         {s3::PutOptions{.if_absent = true}, s3::PutOptions{.if_match = "\"00000000000000000000000000000000\""}}) {
-        Result<std::string> written = parts_.bucket.put(key, "This write should have been rejected.\n", condition);
-        if (written.ok())
-            return make_error(Code::invalid, "the server ignores {}, so it cannot fence a shard's previous owner",
-                              condition.if_absent ? "If-None-Match" : "If-Match");
-        if (written.error().code != Code::conflict) return written.take_error();
-    }
-    return {};
-}
-
 Result<ShardState> Checkpoints::read_state() {
     Result<s3::Object> object = parts_.bucket.read(prefix_ + "state", STATE_BYTES_MAX);
     if (!object.ok()) return object.take_error();
@@ -95,7 +81,7 @@ Status Checkpoints::check_objects() {
 }
 
 Status Checkpoints::claim(const Claim& claim) {
-    TRY(check_conditional_writes());
+    TRY(parts_.bucket.verify_conditional_writes(prefix_ + "probe"));
     accepts_data_loss_ = claim.accepts_data_loss;
     Result<ShardState> found = read_state();
     if (!found.ok() && found.error().code != Code::not_found) return found.take_error();

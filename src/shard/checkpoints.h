@@ -61,7 +61,6 @@ class Checkpoints {
         std::string identity;  // of the local file
         ShardState::File file;
     };
-    [[nodiscard]] Status check_conditional_writes();
     using ObjectSizes = std::map<std::string, uint64_t>;  // by key
     [[nodiscard]] Result<ObjectSizes> list_objects();
     [[nodiscard]] bool has_complete_copy(const ShardState::File& file) const;

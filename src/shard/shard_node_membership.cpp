@@ -45,7 +45,7 @@ Status ShardNode::check_bucket() const {
             Code::conflict,
             "its checkpoints belong to another Kafka topic, and shards.topic is in use with another "
             "bucket; correct one of the two settings or, if the topic was created again, set shards.accept_data_loss");
-    TRY(claim_bucket(bucket, parts_.installation, parts_.single_node, retention_settings(parts_.config)));
+    TRY(claim_bucket(bucket, self_, parts_.installation, parts_.single_node, retention_settings(parts_.config)));
     const std::optional<int64_t> final_id = TRY(read_final_adoption(bucket));
     if (!final_id || Adoption::is_known(parts_.catalog, *final_id)) return {};
     return make_error(Code::conflict,

@@ -26,6 +26,8 @@ def wait(what, condition, wait_s=60):
 class Cluster:
     """`nodes[i]` has the number i + 1."""
 
+    writable_path = "/-/writable"  # what the start waits for
+
     def __init__(self, size, *more, first_data=None, env=None):
         """`first_data`: a data directory, which the first node gets a copy of. In the values of `env` {dir} and {node} are replaced."""
         self.dir = tempfile.mkdtemp(prefix="belfry-cluster-")
@@ -46,7 +48,7 @@ class Cluster:
                 node.start(wait_s=60)
             voters = min(len(self.nodes), 5)  # the number of voters stays odd
             wait("all nodes vote", lambda: self.report()["voters"] >= voters)
-            wait("the first node accepts writes", lambda: self.nodes[0].request("GET", "/-/writable")[0] == 200)
+            wait("the first node accepts writes", lambda: self.nodes[0].request("GET", self.writable_path)[0] == 200)
         except BaseException as failure:
             self.__exit__(failure)
             raise

@@ -103,6 +103,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         objects = self.server.objects
         if "list-type" in query:
             return self.listing(query)
+        if self.command in ("PUT", "DELETE") and self.server.is_read_only:
+            raise Rejection(403, "AccessDenied")
         if self.command == "DELETE":
             objects.pop(key, None)
             return 204, {}, b""
@@ -178,6 +180,7 @@ class FakeBucket(http.server.ThreadingHTTPServer):
         super().__init__((host, 0), Handler)
         self.objects, self.modified_s, self.clock_ahead_s, self.token = {}, {}, 0, TOKEN
         self.metadata, self.write_lock, self.checks_conditions = {}, threading.Lock(), True
+        self.is_read_only = False
         self.fault = lambda method, key: None
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

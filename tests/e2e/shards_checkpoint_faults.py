@@ -105,7 +105,9 @@ def check_a_lost_response_damages_nothing(backends):
 def check_a_bucket_that_ignores_conditions_is_refused(backends):
     with BucketProxy(backends.bucket) as backends.bucket:
         backends.bucket.checks_conditions = False
-        with Cluster(3, env=backends.env()) as cluster:
+        cluster = Cluster(3, env=backends.env())
+        cluster.writable_path += "?ignore_shards=true"
+        with cluster:
             for node in cluster.nodes:
                 wait("the status names the cause", lambda: "ignores If-None-Match" in status_text(node))
                 check(get(node, "/api/v1/query", query="up")[0] == 503, "no shard is served")

@@ -10,6 +10,7 @@ import urllib.parse
 import alarms_test
 import s3_test
 from cluster_test import QUIET, wait
+from fake_bucket import FakeBucket
 from harness import BINARY, Server, check, freeze
 from logs_test import lines_of, push
 from shards_golden import check_golden_scripts
@@ -330,6 +331,7 @@ def test_outages_and_wrong_settings_are_reported_by_name():
         backends.bucket.checks_conditions = False
         restart()
         expect("ignores If-None-Match")
+        check(write_now(server) == 503, "nothing is acknowledged that no checkpoint could hold")
         backends.bucket.checks_conditions = True
         wait_for_shards(server)
 
@@ -347,3 +349,17 @@ def test_outages_and_wrong_settings_are_reported_by_name():
         restart(BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
         wait_for_shards(server)
         check(write_now(server) == 204 and len(server.query("up[1h]")[0]["values"]) >= 3, "the checkpoint is kept")
+
+
+def test_a_node_that_cannot_write_to_the_bucket_takes_no_shards():
+    with own_backends() as backends, backends.cluster() as cluster, FakeBucket() as read_only:
+        healthy, _, broken = cluster.nodes
+        read_only.objects, read_only.modified_s = backends.bucket.objects, backends.bucket.modified_s
+        read_only.is_read_only = True
+        check(write_now(healthy) == 204, "a sample is stored")
+        broken.stop()
+        broken.env.update(s3_test.environment(read_only))
+        broken.start(wait_s=120)
+        wait("the node names the cause", lambda: "takes no shards" in str(shard_status(broken)["problems"]), 60)
+        wait("the others serve all shards", lambda: get(broken, "/api/v1/query", query="up[1h]")[0] == 200, 120)
+        check(broken.counter("belfry_shards_owned") == 0, "it owns no shard")

@@ -1,5 +1,6 @@
 #include "s3/client.h"
 
+#include "base/ascii.h"
 #include "s3/diagnosis.h"
 #include "support/memory_bucket.h"
 #include "support/temp_dir.h"
@@ -146,4 +147,40 @@ TEST_CASE("a multipart upload retries an error inside status 200, and is aborted
         CHECK(bucket.objects.contains("k") == is_transient);
         CHECK(bucket.uploads.empty());
     }
+}
+
+TEST_CASE("conditional writes are verified both ways, with or without the quotes of ETags") {
+    MemoryBucket bucket;
+    SUBCASE("quoted") {}
+    SUBCASE("unquoted") {
+        bucket.wants_unquoted_etags = true;
+    }
+    Client client = bucket.client();
+    REQUIRE(client.verify_conditional_writes("probe").ok());
+    const std::string etag = client.put("state", "1").value();
+    CHECK(client.put("state", "2", {.if_match = etag}).ok());
+    CHECK(client.put("state", "3", {.if_match = etag}).error().code == Code::conflict);
+    CHECK(bucket.objects.at("state").content == "2");
+}
+
+TEST_CASE("a bucket fails the verification if it rejects every If-Match, or ignores an unquoted one") {
+    MemoryBucket bucket;
+    bool ignores_unquoted = false;
+    SUBCASE("rejects") {}
+    SUBCASE("ignores") {
+        ignores_unquoted = true;
+    }
+    bucket.fault = [&](const http::FetchRequest& request) -> std::optional<http::FetchResponse> {
+        for (const auto& [name, value] : request.headers) {
+            if (lower(name) != "if-match") continue;
+            if (value.starts_with('"') || !ignores_unquoted) return MemoryBucket::error(412, "PreconditionFailed");
+            return http::FetchResponse{.status = 200, .headers = {{"etag", "\"1\""}}};
+        }
+        return std::nullopt;
+    };
+    const Status verified = bucket.client().verify_conditional_writes("probe");
+    REQUIRE_FALSE(verified.ok());
+    CHECK(verified.error().code == Code::invalid);
+    CHECK(verified.error().message.find(ignores_unquoted ? "ignores If-Match" : "rejects a correct") !=
+          std::string::npos);
 }

@@ -84,7 +84,8 @@ http::FetchResponse MemoryBucket::store(const http::FetchRequest& request, const
     const std::string wanted = request_header(request, "If-Match");
     const bool exists = objects.contains(key);
     if (!wanted.empty() && !exists) return error(404, "NoSuchKey");
-    if (!wanted.empty() && wanted != etag_for(objects[key].content)) return error(412, "PreconditionFailed");
+    if (!wanted.empty() && (wants_unquoted_etags ? '"' + wanted + '"' : wanted) != etag_for(objects[key].content))
+        return error(412, "PreconditionFailed");
     if (exists && request_header(request, "If-None-Match") == "*") return error(412, "PreconditionFailed");
     const std::string etag = etag_for(object.content);
     object.modified_ms = clock.now_ms();

@@ -39,6 +39,7 @@ class MemoryBucket {
     std::function<bool(const http::FetchRequest&)> loses_response;
     size_t download_bytes_max = SIZE_MAX;  // the connection breaks after so many bytes of an object
     size_t page_keys = 2;
+    bool wants_unquoted_etags = false;  // in the If-Match of a write, like some releases of Ceph
 
   private:
     [[nodiscard]] Result<http::FetchResponse> handle(const http::FetchRequest& request);
