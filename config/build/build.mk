@@ -160,10 +160,11 @@ $(OUT)/%.o: %.cpp $(call pch,$(COLD))
 
 # Turns $@.tmp into the stripped program and $@.debug, which resolves its backtraces.
 split_symbols = $(CROSS)objcopy --only-keep-debug $@.tmp $@.debug && $(CROSS)objcopy --strip-all --add-gnu-debuglink=$@.debug $@.tmp && mv $@.tmp $@
-PROGRAM_INPUTS := $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o
+$(TEXT_LAYOUT): config/build/text_layout.sh $(OBJECTS)
+	@bash $< >$@.tmp && mv $@.tmp $@
+PROGRAM_INPUTS := $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(TEXT_LAYOUT)
 $(BIN): $(PROGRAM_INPUTS) $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
-	@bash config/build/text_layout.sh >$(TEXT_LAYOUT)
 	@$(LINK) $(if $(filter release,$(BUILD)),-T $(TEXT_LAYOUT)) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
 	@$(if $(filter release,$(BUILD)),$(split_symbols),mv $@.tmp $@)
 

@@ -39,7 +39,7 @@ $(PKG)/belfry: $(PROGRAM_INPUTS) config/package/old_glibc.py config/package/old_
 	@$(call progress,link $@)
 	@$(OLD_GLIBC) $(@D)/glibc
 	@$(CC) -O2 -Wall -fPIC $(HARDENING) -U_FORTIFY_SOURCE -c config/package/old_glibc.c -o $(@D)/old_glibc.o
-	@$(CXX) -pie -nostartfiles -nodefaultlibs -pthread $(RELEASE_LAYOUT) -o $@.tmp $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) \
+	@$(CXX) -pie -nostartfiles -nodefaultlibs -pthread $(RELEASE_LAYOUT) -T $(TEXT_LAYOUT) -o $@.tmp $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) \
 	  $(@D)/old_glibc.o $(filter %.o,$^) $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
 	  -Wl,-Bdynamic -Wl,--as-needed $(addprefix $(@D)/glibc/,libm.so.6 libpthread.so.0 libdl.so.2 libanl.so.1 libc.so.6) \
 	  $(call gcc_file,libc_nonshared.a) $(call gcc_file,$(LOADER_$(ARCH))) $(call gcc_file,crtendS.o) $(call gcc_file,crtn.o)
