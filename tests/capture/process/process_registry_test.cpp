@@ -239,10 +239,10 @@ TEST_CASE("command lines are redacted, printable and bounded, and a secret does 
         return position == std::string::npos ? out : out.replace(position, 7, "***");
     };
     ProcessRegistry registry(host.clock, host.tables, options);
-    const table::Uint128 secret = host.add({.pid = 10, .name = "node", .arguments = "node|--api-key|hunter2|\x1b\xff"});
+    const table::Uint128 secret = host.add({.pid = 10, .name = "node", .arguments = "node|--phrase|hunter2|\x1b\xff"});
     const table::Uint128 large = host.add({.pid = 11, .name = "a/b", .arguments = std::string(20'000, 'x')});
     registry.scan();
-    CHECK(registry.find(secret)->command_line == "node --api-key ***  ?");
+    CHECK(registry.find(secret)->command_line == "node --phrase ***  ?");
     CHECK(workload_in(registry, secret).pod_name == "host/node");
     CHECK(registry.find(large)->command_line == std::string(1024, 'x') + "...");
     CHECK(workload_in(registry, large).pod_name == "host/a_b");

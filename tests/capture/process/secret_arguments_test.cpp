@@ -24,6 +24,7 @@ TEST_CASE("command lines: the credential options of known programs are redacted"
          "app --db-pass [token] -password [token] -passin=[token]"},
         {{"app", "--no-password", "a", "--token-file", "b", "--bypass", "c"},
          "app --no-password a --token-file b --bypass c"},
+        {{"app", "-api-key", "x", "-cache-key", "y"}, "app -api-key [token] -cache-key y"},
         {{"curl", "-u"}, "curl -u"},
     };
     for (const auto& [arguments, expected] : rows)
