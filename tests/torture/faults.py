@@ -85,7 +85,7 @@ def cut_one_link(cluster, rng):
 
 def fill_disk(cluster, rng, number):
     ballast = os.path.join(cluster.nodes[number].disk, "ballast")
-    with open(ballast, "wb") as f:
+    with open(ballast, "wb", buffering=0) as f:  # or closing it could fail too
         try:
             while True:
                 f.write(b"x" * (1 << 20))
