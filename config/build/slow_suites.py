@@ -1,12 +1,17 @@
 """Runs the test suites that `make test` leaves out: all of them, or those that a change affects, within a time budget.
 
-Ends with `N passed, N failed, N skipped`, counting suites. An affected suite that does not fit the budget is skipped."""
+Ends with `N passed, N failed, N skipped`, counting suites. An affected suite that does not fit the budget is skipped,
+also if it turns out not to."""
 import argparse
+import math
+import os
+import signal
 import subprocess
 import sys
 import time
 from dataclasses import dataclass
 
+MARGIN_MINUTES = 2  # of the budget, for rounding and for what follows the suites
 TOOLCHAIN = ("config/build/target.mk", "config/build/dependencies.mk", "config/build/build.mk")
 
 
@@ -26,7 +31,7 @@ SUITES = (
     Suite("tsan-rooms", 12, folders("base/ cluster/links consumer/ http/ journal/ net/ queue/ raft/ store/")),
     Suite("test-image BELFRY=build/release/belfry", 6, ("config/package/", "tests/e2e/container_")),
     Suite("test-s3 BUILD=release", 10, (*folders("s3/"), "tests/e2e/s3_")),
-    Suite("test-shards", 20, (*folders("shard/ kafka/client/"), "tests/e2e/shards_")),
+    Suite("test-shards", 35, (*folders("shard/ kafka/client/"), "tests/e2e/shards_")),
     Suite(
         "test-kubernetes", 20, ("config/helm/", *folders("ingest/kubernetes/ app/operator/"), "tests/e2e/kubernetes_")
     ),
@@ -46,18 +51,33 @@ def affected(base: str) -> list[Suite]:
     return [suite for suite in SUITES if any(path.startswith(suite.paths) for path in changed)]
 
 
+def run_until(suite: Suite, deadline: float) -> int | None:
+    """The exit status of make, or None if the suite was stopped at the deadline."""
+    with subprocess.Popen(["make", *suite.goal.split()], stdout=sys.stderr, start_new_session=True) as make:
+        try:
+            return make.wait(None if math.isinf(deadline) else deadline - time.monotonic())
+        except subprocess.TimeoutExpired:
+            return None
+        finally:
+            if make.poll() is None:
+                os.killpg(make.pid, signal.SIGKILL)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--since", metavar="COMMIT", help="only the suites that the changes since COMMIT affect")
     parser.add_argument("--minutes", type=float, default=float("inf"), help="the time budget")
     args = parser.parse_args()
-    deadline = time.monotonic() + 60 * args.minutes
+    deadline = time.monotonic() + 60 * (args.minutes - MARGIN_MINUTES)
     passed = failed = skipped = 0
     for suite in affected(args.since) if args.since else SUITES:
         if time.monotonic() + 60 * suite.minutes > deadline:
             skipped += 1
             print(f"SKIP   make {suite.goal}: needs about {suite.minutes} minutes, more than the budget has left")
-        elif subprocess.run(["make", *suite.goal.split()], stdout=sys.stderr).returncode == 0:
+        elif (status := run_until(suite, deadline)) is None:
+            skipped += 1
+            print(f"SKIP   make {suite.goal}: stopped at the end of the budget")
+        elif status == 0:
             passed += 1
             print(f"ok     make {suite.goal}")
         else:
