@@ -298,8 +298,13 @@ async function accounts(p, base, call, server) {
   const users = collection(call, 'users', 'users'),
     members = collection(call, 'members', 'members'),
     user = async () => (await (await p.request.get(`${base}/api/v1/belfry/session`)).json()).user,
-    openLogin = async () => {
+    // An open page would go on polling, and log the rejections.
+    dropSession = async () => {
+      await p.goto('about:blank');
       await p.context().clearCookies();
+    },
+    openLogin = async () => {
+      await dropSession();
       await p.goto(`${base}/settings`);
       await click(p.locator('main'), /^Sign in/);
     };
@@ -327,7 +332,7 @@ async function accounts(p, base, call, server) {
   await submit(p.locator('main form'), 'Search');
   await shows(p, /create user bob/);
 
-  await p.context().clearCookies();
+  await dropSession();
   await p.goto(invitation);
   await confirm(p, 'Join', { Username: 'ann', Password: PASSWORD, 'Confirm password': PASSWORD });
   assert.equal(await user(), 'ann');

@@ -85,7 +85,7 @@ export async function watched(browser, base, o = {}) {
     const console_ = seen.console.filter((c) => !(o.expect ?? []).some((e) => e.test(c)));
     assert.deepEqual(seen.violations, [], 'policy violations');
     assert.deepEqual(seen.faults, [], 'faults in the page');
-    assert.deepEqual(console_, [], 'console');
+    assert.deepEqual(console_, [], `console: ${console_.join('; ')}`);
     assert.deepEqual(seen.foreign, [], 'requests to other origins');
     assert.ok(seen.requests > 0, 'the page asked the server at all');
   };
