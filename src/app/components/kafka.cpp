@@ -215,7 +215,8 @@ void KafkaComponent::lead() {
         if (intake.external.brokers.empty()) continue;
         const auto failing = report_as(&intake, "kafka.ingest cannot consume " + intake.topic);
         const std::string group = kafka::ingestion_group(shared_.config.kafka.ingest, intake);
-        keep(external_feeds_, ingest::kafka::ExternalFeed::open(*broker_, intake, send_, installation, failing, group),
+        keep(external_feeds_,
+             ingest::kafka::ExternalFeed::open(*broker_, intake, send_as_leader_, installation, failing, group),
              intake.topic);
     }
     for (const kafka::TopicOutlet& outlet : shared_.config.kafka.send) {

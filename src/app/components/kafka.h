@@ -94,6 +94,12 @@ class KafkaComponent final : public Component {
     std::atomic<bool> is_state_full_{false};
     const http::Router* router_ = nullptr;
     const ingest::kafka::RecordIntake::Send send_ = [this](const http::Request& request) { return take_in(request); };
+    // A former leader's feed runs until `follow`. Its successor would ingest the same records again.
+    const ingest::kafka::RecordIntake::Send send_as_leader_ = [this](const http::Request& request) {
+        return shared_.leadership.leads_now()
+                   ? take_in(request)
+                   : http::error_response(503, "unavailable", "this node is no longer the leader");
+    };
     mutable std::mutex bridge_status_mutex_;  // guards the next four
     std::vector<std::string> missing_sources_;
     std::string compaction_error_;

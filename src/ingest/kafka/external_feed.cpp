@@ -7,6 +7,7 @@
 
 #include <pthread.h>
 
+#include <array>
 #include <span>
 
 namespace belfry::ingest::kafka {
@@ -39,8 +40,25 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
         fmt::format("{} {} {} {}", intake.tenant, intake.as, intake.topic, intake.external.brokers);
     std::unique_ptr<ExternalFeed> out(new ExternalFeed(
         intake, send, {broker, fmt::format("belfry-{}-{:x}", installation, hash64(entry, 0))}, std::move(failing)));
-    const auto set_callbacks = [&](rd_kafka_conf_t& conf) {
-        rd_kafka_conf_set_opaque(&conf, out.get());
+    out->required_settings_ = std::move(required);
+    out->default_settings_ = {{"client.id", "belfry"},
+                              {"group.id", std::string(group)},
+                              {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},
+                              {"auto.offset.reset", "earliest"},
+                              belfry::kafka::BRIDGE_RECONNECT_BACKOFF,
+                              {"isolation.level", "read_committed"},
+                              {"topic.metadata.refresh.interval.ms", "10000"}};  // finds added partitions
+    TRY(out->connect());
+    out->thread_ = std::thread([feed = out.get()] {
+        ::pthread_setname_np(::pthread_self(), "kafka-ingest");
+        feed->run();
+    });
+    return out;
+}
+
+Status ExternalFeed::connect() {
+    const auto set_callbacks = [this](rd_kafka_conf_t& conf) {
+        rd_kafka_conf_set_opaque(&conf, this);
         rd_kafka_conf_set_error_cb(&conf, [](rd_kafka_t*, int code, const char* reason, void* feed) {
             static_cast<ExternalFeed*>(feed)->handshake_error_.note(code, reason);
         });
@@ -49,26 +67,23 @@ Result<std::unique_ptr<ExternalFeed>> ExternalFeed::open(belfry::kafka::Broker& 
                 static_cast<ExternalFeed*>(feed)->rebalance(event, *partitions);
             });
     };
-    out->client_ = TRY(
-        belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake.external, required,
-                                   {{"client.id", "belfry"},
-                                    {"group.id", std::string(group)},
-                                    {"group.instance.id", fmt::format("{}-{}-{}", group, installation, intake.topic)},
-                                    {"auto.offset.reset", "earliest"},
-                                    belfry::kafka::BRIDGE_RECONNECT_BACKOFF,
-                                    {"isolation.level", "read_committed"},
-                                    {"topic.metadata.refresh.interval.ms", "10000"}},  // finds added partitions
-                                   set_callbacks));
-    (void)rd_kafka_poll_set_consumer(out->client_.get());
+    auto client = TRY(belfry::kafka::open_client(RD_KAFKA_CONSUMER, intake_.external, required_settings_,
+                                                 default_settings_, set_callbacks));
+    (void)rd_kafka_poll_set_consumer(client.get());
     const PartitionList topics(rd_kafka_topic_partition_list_new(1));
-    rd_kafka_topic_partition_list_add(topics.get(), intake.topic.c_str(), RD_KAFKA_PARTITION_UA);
-    if (const auto error = rd_kafka_subscribe(out->client_.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
-        return make_error(Code::invalid, "{}: {}", intake.topic, rd_kafka_err2str(error));
-    out->thread_ = std::thread([feed = out.get()] {
-        ::pthread_setname_np(::pthread_self(), "kafka-ingest");
-        feed->run();
-    });
-    return out;
+    rd_kafka_topic_partition_list_add(topics.get(), intake_.topic.c_str(), RD_KAFKA_PARTITION_UA);
+    if (const auto error = rd_kafka_subscribe(client.get(), topics.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR)
+        return make_error(Code::invalid, "{}: {}", intake_.topic, rd_kafka_err2str(error));
+    client_ = std::move(client);
+    return {};
+}
+
+void ExternalFeed::reconnect_if_failed() {
+    std::array<char, 256> reason{};
+    if (rd_kafka_fatal_error(client_.get(), reason.data(), reason.size()) == RD_KAFKA_RESP_ERR_NO_ERROR) return;
+    log_warn("kafka", "the consumer of an external topic failed; reconnecting",
+             {{"topic", intake_.topic}, {"error", reason.data()}});
+    if (const Status connected = connect(); !connected.ok() && failing_) failing_(connected.error().message);
 }
 
 ExternalFeed::~ExternalFeed() {
@@ -215,6 +230,7 @@ void ExternalFeed::run() {
     RecordIntake records(intake_, send_);
     for (int64_t check_ms = 0; !stopping_;) {
         if (system_clock().monotonic_ms() >= check_ms) {
+            reconnect_if_failed();
             Result<std::string> id = belfry::kafka::topic_id_of(client_.get(), intake_.topic.c_str());
             if (id.ok() || id.error().code == Code::not_found) handshake_error_.clear();
             if (failing_) failing_(id.ok() ? "" : handshake_error_.explain(id.error()));

@@ -38,6 +38,10 @@ class ExternalFeed {
                  belfry::kafka::BridgeCheckpoint checkpoint,
                  Failing failing)
         : intake_(intake), send_(send), checkpoint_(std::move(checkpoint)), failing_(std::move(failing)) {}
+    /// Replaces the client, which then starts at the committed offsets.
+    [[nodiscard]] Status connect();
+    /// A fatal error is final for a client, as when the former leader rejoined the group under the same instance ID.
+    void reconnect_if_failed();
     void run();
     /// The client would otherwise continue in a recreated topic at the offsets of the old one.
     void rewind_if_recreated(std::string id);
@@ -55,6 +59,8 @@ class ExternalFeed {
     const RecordIntake::Send& send_;
     const belfry::kafka::BridgeCheckpoint checkpoint_;  // its name is the metadata of the offsets that it covers
     const Failing failing_;
+    belfry::kafka::ClientSettings required_settings_;
+    belfry::kafka::ClientSettings default_settings_;
     std::string topic_id_;                     // empty: not known
     std::map<int32_t, int64_t> next_offsets_;  // by partition
     std::set<int32_t> rewound_;                // partitions whose committed offset is ahead of what was ingested
