@@ -2,6 +2,8 @@
 # Given no files, a formatter waits for standard input and a linter passes.
 git_files = $(or $(wildcard $(shell git ls-files -co --exclude-standard $(1))),$(error make $@ needs a Git checkout of Belfry))
 CXX_FILES = $(call git_files,'main.cpp' 'src/*.h' 'src/*.c' 'src/*.cpp' 'tests/*.h' 'tests/*.cpp')
+# The list exceeds the limit of a shell command.
+CLANG_FORMAT = $(file >build/format.files,$(CXX_FILES)) xargs -a build/format.files -P$(JOBS) -n100 clang-format-14
 PYTHON_FILES = $(call git_files,'*.py')
 SCRIPT_FILES = $(call git_files,'tests/*.mjs' 'tests/*.ts')
 PRETTIER := web/node_modules/.bin/prettier --config web/.prettierrc.json --ignore-path web/.prettierignore --log-level warn
@@ -17,11 +19,11 @@ tidy:
 ## format, format-check: apply or verify clang-format, Black and Prettier
 .PHONY: format format-check
 format: $(LINT_TOOLS)
-	@clang-format-14 -i $(CXX_FILES)
+	@$(CLANG_FORMAT) -i
 	@black -q -l 120 $(PYTHON_FILES)
 	@$(PRETTIER) --write web $(SCRIPT_FILES)
 format-check: $(LINT_TOOLS)
-	@echo $(CXX_FILES) | xargs -P$(JOBS) -n100 clang-format-14 --dry-run --Werror
+	@$(CLANG_FORMAT) --dry-run --Werror
 	@black -l 120 --check $(PYTHON_FILES) 2>&1 | { grep 'would reformat\|error' || true; }
 	@$(PRETTIER) --check web $(SCRIPT_FILES)
 
