@@ -37,6 +37,7 @@ s3::Options MemoryBucket::options() {
 
 s3::Client MemoryBucket::client(const s3::Options& with) {
     const auto send = [this](const http::FetchRequest& request) -> Result<http::FetchResponse> {
+        const std::lock_guard lock(mutex_);
         requests.push_back(request.method + " " + request.target);
         if (const auto response = fault ? fault(request) : std::nullopt) return *response;
         Result<http::FetchResponse> handled = handle(request);
@@ -44,6 +45,7 @@ s3::Client MemoryBucket::client(const s3::Options& with) {
         return handled;
     };
     const auto pause = [this](int64_t ms) {
+        const std::lock_guard lock(mutex_);
         pauses_ms.push_back(ms);
         return true;
     };

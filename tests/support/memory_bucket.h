@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,6 +43,7 @@ class MemoryBucket {
     bool wants_unquoted_etags = false;  // in the If-Match of a write, like some releases of Ceph
 
   private:
+    std::recursive_mutex mutex_;  // prefetches are concurrent, and a fault may send requests
     [[nodiscard]] Result<http::FetchResponse> handle(const http::FetchRequest& request);
     [[nodiscard]] http::FetchResponse list(const std::string& prefix, const std::string& after) const;
     [[nodiscard]] http::FetchResponse store(const http::FetchRequest& request, const std::string& key, Stored object);

@@ -99,8 +99,9 @@ Status BlobStoreImpl::rewrite(bool all) {
 
 // The new version is still in the WAL, so a crash only means that this is done once more.
 Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) {
+    const auto is_later = [&](const FileEntry& entry) { return entry.max_ms > time_ms; };  // only after a clock step
     // Waiting for a file that cannot be downloaded would stop the checkpoints of the whole shard.
-    if (!open_deferred(time_ms).ok()) return {};
+    if (std::ranges::any_of(shelf_.view()->manifest.files, is_later) && !open_deferred(time_ms).ok()) return {};
     const std::shared_ptr<const BlobView> seen = shelf_.view();
     if (!has_unflushed_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
         return {};

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "store/kv/format.h"
+#include "store/kv/prefetch.h"
 
 #include <bit>
 
@@ -23,6 +24,11 @@ CachedPagesOnly::CachedPagesOnly() {
 
 CachedPagesOnly::~CachedPagesOnly() {
     --cached_only_scopes;
+}
+
+Status CachedPagesOnly::check() {
+    if (cached_only_scopes > 0) return make_error(Code::try_again, "the data is not cached");
+    return {};
 }
 
 Result<std::shared_ptr<CachedFile>> CachedFile::open(const std::string& path, Origin& origin) {
@@ -55,20 +61,45 @@ bool CachedFile::check_page(uint64_t page) {
     return is_intact;
 }
 
+bool CachedFile::is_requested(uint64_t page) const {
+    const auto next = requested_.upper_bound(page);
+    return next != requested_.begin() && std::prev(next)->second > page;
+}
+
 // The read-ahead grows with what was fetched, so a lookup stays small and a scan in either direction needs few requests.
 Status CachedFile::fetch_pages(uint64_t first, uint64_t end) {
+    std::unique_lock lock(fetch_mutex_);
+    if (is_requested(first)) {
+        lock.unlock();
+        TRY(origin_.check_available());
+        lock.lock();
+        request_ended_.wait(lock, [&] { return !is_requested(first); });
+    }
+    if (is_present_[first]) return {};
+    is_stub_ = false;
     const uint64_t window = std::bit_floor(std::clamp(fetched_pages_ / 2, READ_AHEAD_PAGES_MIN, READ_AHEAD_PAGES_MAX));
-    end = std::min(end, first + READ_AHEAD_PAGES_MAX);
-    while (first % window != 0 && !check_page(first - 1))
+    const auto later = requested_.upper_bound(first);
+    const uint64_t limit = later == requested_.end() ? page_count() : later->first;
+    end = std::min({end, first + READ_AHEAD_PAGES_MAX, limit});
+    while (first % window != 0 && !is_requested(first - 1) && !check_page(first - 1))
         --first;
-    while (end % window != 0 && end < page_count() && !check_page(end))
+    while (end % window != 0 && end < limit && !check_page(end))
         ++end;
-    const std::string bytes = TRY(origin_.read(path_, first * PAGE_BYTES, (end - first) * PAGE_BYTES));
-    fetched_pages_ += end - first;
+    requested_[first] = end;
+    lock.unlock();
+    const Result<std::string> bytes = origin_.read(path_, first * PAGE_BYTES, (end - first) * PAGE_BYTES);
+    Status stored = bytes.ok() ? store_pages(first, end, *bytes) : bytes.error();
+    lock.lock();
+    if (stored.ok()) fetched_pages_ += end - first;
+    requested_.erase(first);
+    request_ended_.notify_all();
+    return stored;
+}
+
+Status CachedFile::store_pages(uint64_t first, uint64_t end, std::string_view bytes) {
     for (uint64_t page = first; page < end; ++page) {
         if (!bytes.empty() && !check_page(page)) {
-            TRY(write_all(*file_, std::string_view(bytes).substr((page - first) * PAGE_BYTES, PAGE_BYTES),
-                          page * PAGE_BYTES));
+            TRY(write_all(*file_, bytes.substr((page - first) * PAGE_BYTES, PAGE_BYTES), page * PAGE_BYTES));
             if (!check_page(page)) origin_.note_corruption(path_);
         }
         is_present_[page] = true;
@@ -82,14 +113,9 @@ Status CachedFile::load(uint64_t offset, uint64_t bytes) {
     for (uint64_t page = offset / PAGE_BYTES; page < end; ++page) {
         if (is_opening_) is_in_stub_[page] = true;
         if (check_page(page)) continue;
-        if (cached_only_scopes > 0) return make_error(Code::try_again, "the data is not cached");
-        std::unique_lock lock(fetch_mutex_, std::try_to_lock);
-        if (!lock) {
-            TRY(origin_.check_available());
-            lock.lock();
-        }
-        is_stub_ = false;
-        if (!is_present_[page]) TRY(fetch_pages(page, end));
+        TRY(CachedPagesOnly::check());
+        if (!is_opening_) MissHandler::notify();
+        TRY(fetch_pages(page, end));
     }
     return {};
 }

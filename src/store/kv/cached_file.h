@@ -6,8 +6,10 @@
 #include "store/kv/verify.h"
 
 #include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -39,6 +41,9 @@ class CachedPagesOnly {
     ~CachedPagesOnly();
     CachedPagesOnly(const CachedPagesOnly&) = delete;
     CachedPagesOnly& operator=(const CachedPagesOnly&) = delete;
+
+    /// Fails on a thread that has one.
+    [[nodiscard]] static Status check();
 };
 
 /// The local copy of a write-once file, sparse or complete. A page is present if it matches its checksum in the footer, so holes
@@ -75,8 +80,11 @@ class CachedFile {
     CachedFile(std::string path, Origin& origin) : path_(std::move(path)), origin_(origin) {}
     [[nodiscard]] uint64_t page_count() const { return page_crcs_.size() / sizeof(uint32_t); }
     [[nodiscard]] bool check_page(uint64_t page);
-    /// Under `fetch_mutex_`.
+    /// Makes `first` present, and maybe the pages up to `end`. Readers of the same page share a request.
     [[nodiscard]] Status fetch_pages(uint64_t first, uint64_t end);
+    [[nodiscard]] Status store_pages(uint64_t first, uint64_t end, std::string_view bytes);
+    /// Under `fetch_mutex_`.
+    [[nodiscard]] bool is_requested(uint64_t page) const;
     [[nodiscard]] Status read_stub(const VisitRange& visit) const;
 
     const std::string path_;
@@ -90,7 +98,9 @@ class CachedFile {
     std::vector<std::atomic<bool>> is_present_;
     std::atomic<uint64_t> last_use_{0};
     std::atomic<bool> is_stub_{false};
-    std::mutex fetch_mutex_;  // held during a request, so that concurrent readers share it; guards fetched_pages_
+    std::mutex fetch_mutex_;  // guards what follows
+    std::condition_variable request_ended_;
+    std::map<uint64_t, uint64_t> requested_;  // the end of each range of pages that is being fetched, by its start
     uint64_t fetched_pages_ = 0;
 };
 

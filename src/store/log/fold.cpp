@@ -272,6 +272,20 @@ Status LogStoreImpl::merge(bool everything) {
 
 // ---------------------------------------------------------------- rules of keeping, deletions
 
+namespace {
+
+bool may_have_erased(const LogFile& file, const LogErasure& erasure) {
+    const LogFile::Tenant* of = file.find_tenant(erasure.tenant);
+    return of != nullptr && std::ranges::any_of(of->streams, [&](const LogFile::Stream& stream) {
+               return erasure.concerns(erasure.tenant, model::LabelsView(stream.labels)) &&
+                      std::ranges::any_of(stream.blocks, [&](const LineBlockSummary& block) {
+                          return erasure.concerns(block.begin_ns, block.end_ns);
+                      });
+           });
+}
+
+}  // namespace
+
 // A number for the rules that concern all of the days; 0: none.
 uint64_t LogStoreImpl::rules_due(int32_t last_day) const {
     std::string due;
@@ -300,7 +314,17 @@ Status LogStoreImpl::rewrite(bool all) {
 Status LogStoreImpl::rewrite_erased(const LogView& view) {
     const std::set<std::string>& concerned = view.manifest.erasures.front().files;
     const bool has_seal = std::any_of(concerned.begin(), concerned.end(), is_flushed);
-    return has_seal ? compact_flushed(false) : merge_files({*concerned.begin()}, "erase");
+    if (has_seal) return compact_flushed(false);
+    const std::string& name = *concerned.begin();
+    const auto part = std::ranges::find(view.files, name, &LogFile::name);
+    if (part == view.files.end() || may_have_erased(**part, view.manifest.erasures.front()))
+        return merge_files({name}, "erase");
+    const std::lock_guard lock(flush_mutex_);
+    LogView next = *shelf_.view();
+    for (LogErasure& erasure : next.manifest.erasures)
+        if (!may_have_erased(**part, erasure)) erasure.files.erase(name);
+    next.manifest.leave_out({});  // drops those without files
+    return shelf_.publish(std::move(next));
 }
 
 // A deletion stands in the log and erases what stands before it. When it is applied the head is sealed, so that all it
@@ -311,23 +335,17 @@ Status LogStoreImpl::erase(std::string_view tenant,
                            uint64_t offset,
                            const codec::LogTextFilters& filters) {
     if (offset < applied_offset()) return {};
-    TRY(open_deferred(INT64_MIN));
     const std::lock_guard lock(flush_mutex_);
     TRY(flush());
     shelf_.crash_point("erase.sealed");
     LogErasure erasure{offset, std::string(tenant), {scan.streams, scan.from_ns, scan.to_ns, filters}, {}};
     LogView next = *shelf_.view();
-    for (const auto& file : next.files) {
-        const LogFile::Tenant* of = file->find_tenant(tenant);
-        const bool has_some =
-            of != nullptr && std::any_of(of->streams.begin(), of->streams.end(), [&](const LogFile::Stream& stream) {
-                return erasure.concerns(tenant, model::LabelsView(stream.labels)) &&
-                       std::any_of(stream.blocks.begin(), stream.blocks.end(), [&](const LineBlockSummary& block) {
-                           return erasure.concerns(block.begin_ns, block.end_ns);
-                       });
-            });
-        if (has_some) erasure.files.insert(file->name());
-    }
+    for (const auto& file : next.files)
+        if (may_have_erased(*file, erasure)) erasure.files.insert(file->name());
+    // Later records do not wait for the download of an index. The rewrite skips these files if they have no such lines.
+    for (const FileEntry& file : next.manifest.files)
+        if (next.find(file.name) == nullptr && file.min_ms <= scan.to_ns / MS_NS && file.max_ms >= scan.from_ns / MS_NS)
+            erasure.files.insert(file.name);
     if (!erasure.files.empty()) {
         std::erase_if(next.manifest.erasures, [&](const LogErasure& one) { return one.offset == offset; });
         next.manifest.erasures.push_back(std::move(erasure));

@@ -1,3 +1,4 @@
+#include "base/scope_exit.h"
 #include "store/log/line_scan.h"
 
 // Lines in numbers. Parts that have to be read for it are read in rounds, those of a round on several threads at once.
@@ -215,12 +216,14 @@ bool LineScan::is_known(const Part& part) const {
            part.end_ns < scan_.to_ns && part.erased.empty() && scan_.contained.empty() && scan_.predicate == nullptr;
 }
 
-Status LineScan::read_round(std::span<const Part> parts, std::deque<PartColumns>& out) const {
+Status LineScan::read_round(std::span<const Part> parts, std::deque<PartColumns>& out) {
     std::vector<size_t> unknown;
     for (size_t i = 0; i < parts.size(); ++i)
         if (!is_known(parts[i])) unknown.push_back(i);
-    return context_.try_each(
-        unknown.size(), [&](size_t i, size_t lane) { return read_columns(parts[unknown[i]], lane, out[unknown[i]]); });
+    return context_.try_each(unknown.size(), [&](size_t i, size_t lane) {
+        downloads_->at(static_cast<size_t>(&parts[unknown[i]] - parts_.data()));
+        return read_columns(parts[unknown[i]], lane, out[unknown[i]]);
+    });
 }
 
 uint64_t LineScan::predicate_bytes() const {
@@ -233,6 +236,13 @@ uint64_t LineScan::predicate_bytes() const {
 
 Status LineScan::measure(const LogStore::VisitExtent& visit) {
     TRY(find_parts());
+    // A block that is known from its summary is read only if the caller needs finer times, and then so are most of the others.
+    const auto touch_if_needed = [this](size_t i) {
+        return !is_known(parts_[i]) || is_known(parts_[downloads_->position()]) ? touch(parts_[i]) : Status();
+    };
+    kv::Prefetcher downloads(parts_.size(), touch_if_needed, kv::Prefetcher::WINDOW_MAX);
+    downloads_ = &downloads;
+    const ScopeExit forget([this] { downloads_ = nullptr; });
     std::deque<PartColumns> read;  // reused by all rounds
     for (size_t begin = 0, end = 0; begin < parts_.size(); begin = end) {
         uint64_t row_bytes = 0;
@@ -255,8 +265,10 @@ Status LineScan::measure(const LogStore::VisitExtent& visit) {
         const auto round = std::span<const Part>(parts_).subspan(begin, end - begin);
         TRY(read_round(round, read));
         TRY(memory_.grow_to(bytes + predicate_bytes()));
-        for (size_t i = 0; i < round.size(); ++i)
+        for (size_t i = 0; i < round.size(); ++i) {
+            downloads.at(begin + i);
             TRY(is_known(round[i]) ? measure_known(round[i], visit) : measure_read(round[i], read[i].columns, visit));
+        }
     }
     return {};
 }

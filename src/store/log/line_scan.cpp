@@ -1,5 +1,7 @@
 #include "store/log/line_scan.h"
 
+#include "base/scope_exit.h"
+
 #include <numeric>
 #include <queue>
 
@@ -177,6 +179,12 @@ Status LineScan::find_parts() {
     };
     const bool reads_indexes =
         wanted_.needs_filter() || !wanted_.letters.empty() || !alternatives_.empty() || !fields_.empty();
+    const auto touch_indexes = [&](size_t i) {
+        std::vector<Part> found;
+        const LogFile::Tenant* tenant = sources_.files[i]->find_tenant(tenant_);
+        return tenant ? find_blocks(*sources_.files[i], *tenant, found) : Status();
+    };
+    const kv::Prefetcher prefetcher(by_file.size(), touch_indexes, kv::Prefetcher::WINDOW_MAX);
     TRY((reads_indexes ? context_ : ReadContext::strict()).try_each(by_file.size(), search_file));
     for (std::vector<Part>& found : by_file)
         std::ranges::move(std::exchange(found, std::vector<Part>()), std::back_inserter(parts_));
@@ -198,6 +206,11 @@ std::string LineScan::name_of(const Part& part) {
 Result<std::string_view> LineScan::bytes_of(const Part& part) {
     if (part.file) return part.file->block(part.place);
     return part.block ? std::string_view(part.block->bytes).substr(sizeof(uint32_t)) : std::string_view();
+}
+
+Status LineScan::touch(const Part& part) {
+    (void)TRY(bytes_of(part));
+    return {};
 }
 
 Result<std::vector<LineScan::Verdict>> LineScan::evaluate(const Part& part, std::string_view bytes, size_t lane) const {
@@ -252,6 +265,7 @@ void LineScan::start_read_ahead(model::LogOrder order) {
 
 Result<LineScan::Prefetched> LineScan::prefetch(const Part& part, size_t lane) {
     if (meter_) TRY(meter_(0, 0));
+    downloads_->at(part.position);
     const std::string_view bytes = TRY(bytes_of(part));
     if (bytes.empty()) return Prefetched();
     auto lines = std::make_unique<OpenLines>();
@@ -286,6 +300,7 @@ Status LineScan::apply_filter(const Part& part, size_t lane, OpenLines& lines) {
 Status LineScan::open(Part& part, bool newest_first) {
     Prefetched ready = part.rest ? Prefetched() : ahead_->take(part.position).value_or(Prefetched());
     const bool is_ready = ready.lines != nullptr;
+    downloads_->at(part.position);
     part.open = is_ready ? std::move(ready.lines) : std::make_unique<OpenLines>();
     OpenLines& open = *part.open;
     const int64_t from_ns = std::max(scan_.from_ns, kept_from_(part.stream));
@@ -339,6 +354,11 @@ bool LineScan::give_next(Part& part, const LogStore::Visit& visit) {
 Status LineScan::run(model::LogOrder order, const LogStore::Visit& visit) {
     TRY(find_parts());
     start_read_ahead(order);
+    kv::Prefetcher downloads(
+        parts_.size(), [this](size_t position) { return touch(parts_[opening_order_[position]]); },
+        order == model::LogOrder::any ? kv::Prefetcher::WINDOW_MAX : kv::Prefetcher::FIRST_WINDOW);
+    downloads_ = &downloads;
+    const ScopeExit forget([this] { downloads_ = nullptr; });
     if (order != model::LogOrder::any) return run_ordered(order == model::LogOrder::newest_first, visit);
     for (Part& part : parts_) {
         TRY(open(part, false));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "store/kv/prefetch.h"
 #include "store/log/block_counts.h"
 #include "store/log/log_epoch.h"
 #include "store/log/log_file.h"
@@ -87,6 +88,8 @@ class LineScan {
     [[nodiscard]] static std::string name_of(const Part& part);
     /// The bytes of a block behind its CRC; nothing for lines that are in none.
     [[nodiscard]] static Result<std::string_view> bytes_of(const Part& part);
+    /// Loads the pages of its block.
+    [[nodiscard]] static Status touch(const Part& part);
     /// Succeeds if the error is corruption of the part's block and the scan may go on without it.
     [[nodiscard]] Status skip(const Part& part, const Error& error) const;
     /// Finds its wanted lines, in the order in which they are given.
@@ -117,7 +120,7 @@ class LineScan {
     };
     /// What the predicates of all lanes keep from block to block.
     [[nodiscard]] uint64_t predicate_bytes() const;
-    [[nodiscard]] Status read_round(std::span<const Part> parts, std::deque<PartColumns>& out) const;
+    [[nodiscard]] Status read_round(std::span<const Part> parts, std::deque<PartColumns>& out);
     [[nodiscard]] Status measure_known(const Part& part, const LogStore::VisitExtent& visit) const;
     [[nodiscard]] Status measure_read(const Part& part,
                                       model::LogColumns& columns,
@@ -157,6 +160,7 @@ class LineScan {
     std::vector<size_t> opening_order_;            // indexes of `parts_`
     std::vector<model::LogScan::Filter> filters_;  // by lane; made on first use
     std::unique_ptr<ReadAhead<Prefetched>> ahead_;
+    kv::Prefetcher* downloads_ = nullptr;  // during a run: by position; during a measurement: by index in `parts_`
 };
 
 }  // namespace belfry::store

@@ -24,10 +24,15 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
         clean_tombstones();
         return shelf_.publish(std::move(requested));
     }
-    TRY(open_deferred(INT64_MIN));
-    const std::lock_guard lock(compaction_mutex_);
+    // With an origin, later records wait neither for a download nor for a compaction, which may be downloading.
+    const kv::CachedPagesOnly no_downloads;
+    const bool is_cached = options_.origin != nullptr;
+    const std::unique_lock lock =
+        is_cached ? std::unique_lock(compaction_mutex_, std::try_to_lock) : std::unique_lock(compaction_mutex_);
     std::unique_lock flush_lock(flush_mutex_);
+    outdate_compaction(!lock.owns_lock());
     TRY(flush());
+    const bool drops_metadata = !options_.config.keeps_unused_metadata && !is_cached;
     MetricView next = *shelf_.view();
     std::set<MetadataKey> names;
     bool whole_series = false;
@@ -35,6 +40,7 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
         next.manifest.add_tombstone(deletion);
         if (deletion.range != model::ALL_TIMES) continue;
         whole_series = true;
+        if (!drops_metadata) continue;
         // The names serve only to drop metadata, so corruption must not block the deletion.
         if (Status named = metric_names(next, deletion, names); !named && !is_corruption(named.error())) return named;
     }
@@ -53,7 +59,11 @@ Status MetricStoreImpl::erase(const model::MetricBatch& batch) {
                 index_.expire(slot);
         }
     }
-    if (!options_.config.keeps_unused_metadata) TRY(forget_metadata(names));
+    if (drops_metadata) TRY(forget_metadata(names));
+    if (is_cached) {
+        if (!lock.owns_lock() || !open_deferred(INT64_MIN).ok() || !compact_flushed(false).ok()) fold_wanted_ = true;
+        return {};
+    }
     // The tombstone holds whatever happens now: a fold that fails is done again later.
     if (auto folded = compact_flushed(false); !folded && !housekeeping_.stopped())
         log_error("store", "deleted series remain on disk until the next compaction",

@@ -54,6 +54,7 @@ Status MetricStoreImpl::merge(bool everything) {
     const std::vector<Slot> dropped = forgotten(*before);
     TRY(replace_files("fold", [&](Compaction& job) { return write_parts(*before, everything, dropped, job); }));
     series_file_is_old_ = false;
+    if (shelf_.view()->seals.empty()) fold_wanted_ = false;
     if (replaces_series) evict(dropped);
     return {};
 }

@@ -138,6 +138,7 @@ Result<bool> StoreSelection::read_records(size_t i,
                                           model::SampleRecords& out,
                                           ReadCounts& counts) const {
     out.clear();
+    const auto prefetching = prefetch_on_miss(i, range);
     if (!has_records(i)) return read_summaries(i, range, out, counts);
     range = kept(i, range);
     if (range.from_ms >= range.to_ms) return true;

@@ -1,3 +1,4 @@
+#include "store/kv/prefetch.h"
 #include "store/metric/hidden.h"
 #include "store/metric/selection.h"
 
@@ -17,6 +18,24 @@ bool overlaps(const MetricFile& file, model::TimeRange range) {
 
 bool is_inside(const MetricFile& file, model::TimeRange range) {
     return file.meta.min_ms >= range.from_ms && file.meta.max_ms < range.to_ms;
+}
+
+Status touch_labels(PartIndex& index, const Ids& ids, uint64_t series_max) {
+    if (series_max != 0 && ids.size() > series_max) return too_many_series(series_max);
+    std::string labels;
+    for (const uint32_t id : ids) {
+        labels.clear();
+        TRY(index.append_labels(id, true, labels));
+    }
+    return {};
+}
+
+/// The places of the parts in the range.
+std::vector<size_t> parts_in(const MetricView& view, model::TimeRange range) {
+    std::vector<size_t> out;
+    for (size_t p = 0; p < view.parts.size(); ++p)
+        if (overlaps(*view.parts[p], range)) out.push_back(p);
+    return out;
 }
 
 /// Which series of a file have samples in a range that begins or ends inside of it: the file's own times say nothing of
@@ -116,9 +135,15 @@ Result<std::unique_ptr<MetricSelection>> MetricStoreImpl::select(std::string_vie
     }
     TRY(context.report_losses(seen->manifest, range.from_ms, range.to_ms));
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
-    for (size_t p = seen->parts.size(); p-- > 0;) {
+    const std::vector<size_t> places = parts_in(*seen, range);
+    const auto touch = [&](size_t i) -> Status {
+        PartIndex index(*seen->parts[places[i]]);
+        return touch_labels(index, TRY(find_series(index, tenant, matchers)), series_max);
+    };
+    const kv::Prefetcher prefetcher(places.size(), touch, kv::Prefetcher::WINDOW_MAX);
+    for (size_t place = places.size(); place-- > 0;) {
+        const size_t p = places[place];
         const MetricFile& part = *seen->parts[p];
-        if (!overlaps(part, range)) continue;
         PartIndex index(part);
         Result<Ids> found = find_series(index, tenant, matchers);
         if (found) found = hidden.visible(part, index, tenant, *std::move(found));
@@ -267,10 +292,21 @@ Result<Ids> find_in_scope(const PostingSource& source, const MetricScope& scope)
 
 }  // namespace
 
-Status MetricStoreImpl::for_each_part(const MetricView& v, const MetricScope& scope, const VisitPart& visit) const {
+Status MetricStoreImpl::for_each_part(const MetricView& v,
+                                      const MetricScope& scope,
+                                      std::string_view name,
+                                      const VisitPart& visit) const {
     const ReadContext context = observed(scope.context);
-    for (const auto& part : v.parts) {
-        if (!overlaps(*part, scope.range)) continue;
+    const std::vector<size_t> places = parts_in(v, scope.range);
+    const auto touch = [&](size_t i) -> Status {
+        PartIndex index(*v.parts[places[i]]);
+        const bool reads_series = name != model::TENANT_LABEL && (!scope.selectors.empty() || index.has_tenants());
+        if (reads_series) return touch_labels(index, TRY(find_in_scope(index, scope)), scope.series_max);
+        return index.for_each_value(name, [](std::string_view) {});
+    };
+    const kv::Prefetcher prefetcher(places.size(), touch, kv::Prefetcher::WINDOW_MAX);
+    for (const size_t place : places) {
+        const auto& part = v.parts[place];
         PartIndex index(*part);
         if (const Status done = visit(*part, index, context); !done) TRY(index.skip(context, done.error()));
     }
@@ -291,7 +327,7 @@ Result<std::vector<std::string>> MetricStoreImpl::label_names(const MetricScope&
     }
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
     TRY(for_each_part(
-        *seen, scope, [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
+        *seen, scope, "", [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
             if (whole_tenant && !index.has_tenants() && !hidden.hides_series(part) && is_inside(part, scope.range)) {
                 for (const auto& name : index.names())
                     names.add(name.name);
@@ -339,7 +375,7 @@ Result<std::vector<std::string>> MetricStoreImpl::label_values(const MetricScope
     }
     const Hidden hidden(seen->manifest, options_.config.retention_rules, kept_now_ms());
     TRY(for_each_part(
-        *seen, scope, [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
+        *seen, scope, name, [&](const MetricFile& part, PartIndex& index, const ReadContext& context) -> Status {
             SeriesInRange in_range(part, scope.range, context);
             if (whole_tenant && !index.has_tenants() && !hidden.hides_series(part))
                 return merge_values(index, name, in_range, listed);
@@ -369,10 +405,11 @@ Result<std::vector<std::string>> MetricStoreImpl::tenants(const MetricScope& sco
         seen = shelf_.view();
         index_.for_each_value(model::TENANT_LABEL, [&](std::string_view tenant, const Ids&) { found.add(tenant); });
     }
-    TRY(for_each_part(*seen, scope, [&](const MetricFile&, PartIndex& index, const ReadContext&) -> Status {
-        if (!index.has_tenants()) return {};
-        return index.for_each_value(model::TENANT_LABEL, [&](std::string_view tenant) { found.add(tenant); });
-    }));
+    TRY(for_each_part(
+        *seen, scope, model::TENANT_LABEL, [&](const MetricFile&, PartIndex& index, const ReadContext&) -> Status {
+            if (!index.has_tenants()) return {};
+            return index.for_each_value(model::TENANT_LABEL, [&](std::string_view tenant) { found.add(tenant); });
+        }));
     return found.sorted(0);
 }
 

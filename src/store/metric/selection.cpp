@@ -251,6 +251,7 @@ Status StoreSelection::read(size_t i, model::TimeRange range, model::SampleColum
     out.clear();
     range = kept(i, range);
     if (range.from_ms >= range.to_ms) return {};
+    const auto prefetching = prefetch_on_miss(i, range);
     const std::span<const HiddenRange> erased = erased_of(i);
     if (has_records(i)) return read_with_records(i, range, out, counts);
     if (segments_ && (hints_.summary == SummaryKind::last || hints_.summary == SummaryKind::sum))

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "store/kv/prefetch.h"
 #include "store/metric/chunk_table.h"
 #include "store/metric/hidden.h"
 #include "store/metric/store_impl.h"
@@ -115,6 +116,12 @@ class StoreSelection final : public MetricSelection {
                                       model::SampleColumns& out,
                                       ReadCounts& counts) const;
 
+    // selection_prefetch.cpp
+    /// While it exists, a cache miss in series `i` fetches the following series from all parts concurrently.
+    [[nodiscard]] std::optional<kv::MissHandler> prefetch_on_miss(size_t i, model::TimeRange range) const;
+    void prefetch(size_t first, model::TimeRange range) const;
+    [[nodiscard]] Status touch(const PartRef& ref, model::TimeRange range, ColumnCache& columns) const;
+
     // levels.cpp
     /// The files of one span that hold a series.
     struct Levels {
@@ -183,6 +190,7 @@ class StoreSelection final : public MetricSelection {
     std::vector<uint32_t> erased_begin_;    // empty: nothing is erased
     std::vector<int64_t> kept_from_;        // by series; empty: no rules
     mutable std::vector<Readers> readers_;  // parts, then seals
+    mutable std::atomic<size_t> prefetched_series_{0};
 };
 
 }  // namespace belfry::store

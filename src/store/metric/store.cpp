@@ -178,7 +178,7 @@ bool MetricStoreImpl::is_compaction_due(uint64_t flushed_items) {
     const MetricStoreConfig& config = options_.config;
     const std::lock_guard lock(write_mutex_);
     return flushed_items > config.fold_samples_max || (is_idle() && flushed_items >= config.idle_samples_min) ||
-           (clean_wanted_ && flushed_items > 0);
+           ((clean_wanted_ || fold_wanted_) && flushed_items > 0);
 }
 
 }  // namespace belfry::store

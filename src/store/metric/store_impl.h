@@ -91,7 +91,11 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
 
     using VisitPart = std::function<Status(const MetricFile& part, PartIndex& index, const ReadContext& context)>;
     /// The parts in the scope's range. One whose index is corrupt is skipped, if the scope's context allows it.
-    [[nodiscard]] Status for_each_part(const MetricView& v, const MetricScope& scope, const VisitPart& visit) const;
+    /// `name`: the label whose values are listed, if any.
+    [[nodiscard]] Status for_each_part(const MetricView& v,
+                                       const MetricScope& scope,
+                                       std::string_view name,
+                                       const VisitPart& visit) const;
 
     using MetadataKey = std::pair<std::string, std::string>;  // tenant, name
     /// What one output file of a fold is made of.
@@ -202,6 +206,7 @@ class MetricStoreImpl final : public Lifecycle<MetricStore, MetricView, MetricHe
     std::atomic<uint64_t> out_of_order_samples_{0};
     std::atomic<uint64_t> dropped_samples_{0};
     std::atomic<bool> clean_wanted_{false};
+    std::atomic<bool> fold_wanted_{false};  // so that the head forgets deleted series
 
     mutable std::mutex metadata_mutex_;  // guards metadata_
     std::map<MetadataKey, model::MetricMetadata> metadata_;

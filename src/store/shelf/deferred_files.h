@@ -14,7 +14,8 @@ namespace belfry::store {
 class DeferredFiles {
   public:
     using Open = std::function<Status(const FileEntry& entry)>;
-    explicit DeferredFiles(Open open) : open_(std::move(open)) {}
+    /// `download` lets `open` succeed without a request, and is called by several threads at once.
+    DeferredFiles(Open download, Open open) : download_(std::move(download)), open_(std::move(open)) {}
 
     /// Only during recovery.
     void add(const FileEntry& entry);
@@ -23,9 +24,10 @@ class DeferredFiles {
     [[nodiscard]] Status open_from(int64_t from_ms, size_t count_max = SIZE_MAX);
 
   private:
+    const Open download_;
     const Open open_;
     std::atomic<int64_t> end_ms_{INT64_MIN};  // the first key of `by_end_`
-    std::mutex mutex_;                        // held while a file is opened; guards by_end_
+    std::mutex mutex_;                        // held while files are opened; guards by_end_
     std::multimap<int64_t, FileEntry, std::greater<>> by_end_;
 };
 

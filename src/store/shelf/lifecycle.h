@@ -56,7 +56,7 @@ class Lifecycle : public Api {
     Status compact() final {
         TRY(open_deferred(INT64_MIN));
         TRY(seal());
-        const std::lock_guard lock(compaction_mutex_);
+        const std::unique_lock lock = lock_compaction();
         TRY(compact_flushed(true));
         return rewrite(true);
     }
@@ -137,6 +137,15 @@ class Lifecycle : public Api {
     void set_applied(uint64_t offset) { applied_offset_.store(offset + 1, std::memory_order_release); }
     /// Makes all that was applied durable. Under flush_mutex_.
     [[nodiscard]] Status flush();
+    /// Locks compaction_mutex_ for work that writes parts.
+    [[nodiscard]] std::unique_lock<std::mutex> lock_compaction() {
+        std::unique_lock lock(compaction_mutex_);
+        const std::lock_guard flush_lock(flush_mutex_);
+        is_compaction_outdated_ = false;
+        return lock;
+    }
+    /// For a deletion that cannot wait for compaction_mutex_: its holder publishes nothing. Under flush_mutex_.
+    void outdate_compaction(bool is_outdated) { is_compaction_outdated_ = is_outdated; }
     /// Calls `merge` until the files flushed so far are in parts. Under compaction_mutex_.
     [[nodiscard]] Status compact_flushed(bool everything);
     /// Replaces the inputs that `write` takes by the outputs that it adds. `adjust` may change the view just before they are
@@ -202,12 +211,20 @@ class Lifecycle : public Api {
     [[nodiscard]] Status check_running() const {
         return housekeeping_.stopped() ? Status(make_error(Code::unavailable, "the store is shutting down")) : Status();
     }
+    [[nodiscard]] Status check_current() const {
+        return is_compaction_outdated_ ? Status(make_error(Code::try_again, "a deletion has interrupted it"))
+                                       : Status();
+    }
     [[nodiscard]] Status checkpoint();
     /// Publishes the outputs of a compaction that is `done`, or else removes them.
     [[nodiscard]] Status finish(const Compaction& job,
                                 std::string_view work,
                                 Status done,
                                 const std::function<void(View& next, const Compaction& job)>& adjust);
+    [[nodiscard]] Status download_index(const FileEntry& entry) const {
+        const std::string path = shelf_.path(entry.name);
+        return cycle_.origin->is_placeholder(path) ? cycle_.origin->fetch_stub(path) : Status();
+    }
     [[nodiscard]] Status open_placeholder(const FileEntry& entry);
     /// False: the file was quarantined.
     [[nodiscard]] Result<bool> verify_and_repair(const std::string& name);
@@ -215,7 +232,8 @@ class Lifecycle : public Api {
     const LifecycleOptions cycle_;
     ShelfStats& stats_;
     mutable CorruptFiles corrupt_;
-    mutable DeferredFiles deferred_{[this](const FileEntry& entry) { return open_placeholder(entry); }};
+    mutable DeferredFiles deferred_{[this](const FileEntry& entry) { return download_index(entry); },
+                                    [this](const FileEntry& entry) { return open_placeholder(entry); }};
     const int64_t prefetch_from_ms_ = clock_.monotonic_ms() + PREFETCH_DELAY_MS;
     std::atomic<uint64_t> applied_offset_{0};
     std::atomic<uint64_t> next_seq_{0};
@@ -223,6 +241,7 @@ class Lifecycle : public Api {
     std::atomic<bool> uses_clock_for_retention_{false};
     std::atomic<uint64_t> disk_reserve_bytes_{0};
     std::atomic<bool> is_disk_full_{false};
+    std::atomic<bool> is_compaction_outdated_{false};  // changed under flush_mutex_
     std::atomic<uint64_t> disk_budget_bytes_{0};
 
     // under compaction_mutex_
@@ -256,7 +275,7 @@ template <typename Api, typename View, typename Head>
 Status Lifecycle<Api, View, Head>::maintain() {
     Status first_error;
     flush_if_due(first_error);
-    const std::lock_guard lock(compaction_mutex_);
+    const std::unique_lock lock = lock_compaction();
     if (clock_.monotonic_ms() >= verified_until_ms_) {
         verified_until_ms_ = clock_.monotonic_ms() + VERIFIED_FOR_MS;
         for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& entry : seen->manifest.files)
@@ -441,6 +460,7 @@ Status Lifecycle<Api, View, Head>::checkpoint() {
         Status shown_in_status;
         flush_if_due(shown_in_status);
     }
+    TRY(check_current());
     return check_running();
 }
 
@@ -472,6 +492,7 @@ Status Lifecycle<Api, View, Head>::finish(const Compaction& job,
                                           const std::function<void(View& next, const Compaction& job)>& adjust) {
     const std::lock_guard lock(flush_mutex_);
     View next = *shelf_.view();  // with what was flushed and deleted meanwhile
+    if (done) done = check_current();
     for (const FileEntry& output : job.outputs())
         if (done) done = open_file(output, next);
     if (!done) {
@@ -510,7 +531,7 @@ Status Lifecycle<Api, View, Head>::open_file(const FileEntry& entry, View& next)
 
 template <typename Api, typename View, typename Head>
 Status Lifecycle<Api, View, Head>::open_placeholder(const FileEntry& entry) {
-    Status fetched = cycle_.origin->fetch_stub(shelf_.path(entry.name));
+    Status fetched = download_index(entry);
     const std::lock_guard lock(flush_mutex_);
     View next = *shelf_.view();
     if (next.manifest.find(entry.name) == nullptr) {  // retention was first

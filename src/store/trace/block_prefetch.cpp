@@ -8,11 +8,17 @@ TraceMerge::Prefetch::Prefetch(TraceMerge& merge, const model::TraceScan& scan, 
       unit_(unit),
       blocks_(std::move(blocks)),
       lanes_(merge.context_.lanes()),
-      ahead_(merge.context_, blocks_.size(), [this](size_t position, size_t lane) {
-          return read(blocks_[position], lanes_[lane]);
-      }) {
-    // Single spans are valid only during their visit, so they cannot wait for the scan's thread.
-    if (lanes_.size() < 2 || (unit == Unit::spans && !scan.make_reducer)) return;
+      // Single spans are valid only during their visit, so they cannot wait for the scan's thread.
+      reads_ahead_(lanes_.size() >= 2 && (unit != Unit::spans || scan.make_reducer)),
+      ahead_(merge.context_,
+             blocks_.size(),
+             [this](size_t position, size_t lane) {
+                 downloads_.at(position);
+                 return read(blocks_[position], lanes_[lane]);
+             }),
+      downloads_(blocks_.size(), [this](size_t position) { return touch(blocks_[position]); }) {
+    const auto is_cached = [](const File& of) { return of.file->kv().cached() != nullptr; };
+    if (!reads_ahead_ && std::ranges::none_of(merge.files_, is_cached)) return;
     std::ranges::stable_sort(blocks_, [&](const Entry& a, const Entry& b) { return merge.is_due_after(b, a); });
     for (size_t i = 0; i < blocks_.size(); ++i)
         positions_[{blocks_[i].source, blocks_[i].place}] = i;
@@ -20,7 +26,9 @@ TraceMerge::Prefetch::Prefetch(TraceMerge& merge, const model::TraceScan& scan, 
 
 Result<bool> TraceMerge::Prefetch::consume(const Entry& entry) {
     if (positions_.empty()) return false;
-    const std::optional<Prefetched> ready = ahead_.take(positions_.at({entry.source, entry.place}));
+    const size_t position = positions_.at({entry.source, entry.place});
+    const std::optional<Prefetched> ready = reads_ahead_ ? ahead_.take(position) : std::nullopt;
+    downloads_.at(position);
     if (!ready) return false;
     if (merge_.meter_) TRY(merge_.meter_(ready->spans, ready->stored_bytes));
     if (ready->reducer) TRY(ready->reducer->commit());
@@ -34,6 +42,14 @@ std::shared_ptr<TraceMerge::Prefetch::Buffer> TraceMerge::Prefetch::free_buffer(
     for (const std::shared_ptr<Buffer>& buffer : lane.buffers)
         if (buffer.use_count() == 1) return buffer;
     return lane.buffers.emplace_back(std::make_shared<Buffer>(merge_.context_));
+}
+
+Status TraceMerge::Prefetch::touch(const Entry& entry) const {
+    const File& of = merge_.files_[entry.source];
+    if (!TRY(merge_.passes_filters(entry, scan_))) return {};
+    (void)TRY(of.file->filters(of.tenant, entry.place));
+    (void)TRY(of.file->streams(of.tenant, entry.place));
+    return {};
 }
 
 Result<TraceMerge::Prefetch::Prefetched> TraceMerge::Prefetch::read(const Entry& entry, Lane& lane) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "store/kv/prefetch.h"
 #include "store/shelf/read_ahead.h"
 #include "store/trace/trace_merge.h"
 
@@ -43,6 +44,8 @@ class TraceMerge::Prefetch {
     };
 
     [[nodiscard]] std::shared_ptr<Buffer> free_buffer(Lane& lane) const;
+    /// Loads the pages that the scan needs of a block.
+    [[nodiscard]] Status touch(const Entry& entry) const;
     [[nodiscard]] Result<Prefetched> read(const Entry& entry, Lane& lane) const;
     [[nodiscard]] Status select_traces(Buffer& buffer, TraceBuilder& builder, Prefetched& out) const;
 
@@ -52,7 +55,9 @@ class TraceMerge::Prefetch {
     std::vector<Entry> blocks_;                                  // in the order in which they are due
     std::map<std::pair<uint32_t, uint32_t>, size_t> positions_;  // in `blocks_`, by file and number
     std::vector<Lane> lanes_;
+    const bool reads_ahead_;
     ReadAhead<Prefetched> ahead_;
+    kv::Prefetcher downloads_;
 };
 
 }  // namespace belfry::store

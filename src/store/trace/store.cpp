@@ -1,4 +1,5 @@
 #include "base/log.h"
+#include "store/kv/prefetch.h"
 #include "store/trace/retried_spans.h"
 #include "store/trace/stats.h"
 #include "store/trace/store_impl.h"
@@ -66,6 +67,7 @@ model::DataChanges TraceStoreImpl::changes_since(const model::Revision& known) c
 
 Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& batch, uint64_t offset) {
     if (offset < applied_offset()) return {};
+    const kv::CachedPagesOnly no_downloads;
     const auto oldest = std::ranges::min_element(batch.spans, {}, &model::Span::start_ns);
     const bool lacks_files = oldest != batch.spans.end() && !open_deferred(oldest->start_ns / MS_NS).ok();
     const auto lock = TRY(begin_write());
@@ -78,7 +80,7 @@ Status TraceStoreImpl::apply(std::string_view tenant, const model::SpanBatch& ba
         const size_t first_trace = rows.table().traces.size();
         rows.add(batch);
         mark_joined(*v, rows, tenant, first_trace);
-        // Any of these traces may continue in a file that cannot be downloaded now.
+        // Any of these traces may continue in a file whose index is not downloaded yet.
         for (size_t i = first_trace; lacks_files && i < rows.table().traces.size(); ++i)
             rows.set_joined(static_cast<uint32_t>(i));
         epoch.memory_bytes += rows.memory_bytes() - bytes_before;
@@ -215,11 +217,20 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
         out.add(names);
         return {};
     };
+    const auto place_in = [&](const TraceFile& file) -> std::optional<uint32_t> {
+        const auto place = file.find_tenant(tenant);
+        if (!place) return std::nullopt;
+        const TraceFile::Tenant& of = file.tenants()[*place];
+        return is_in({of.begin_ns, of.end_ns}, from_ns, to_ns) ? place : std::nullopt;
+    };
+    const auto touch = [&](size_t i) -> Status {
+        if (const auto place = place_in(*v->files[i])) (void)TRY(v->files[i]->seen(*place));
+        return {};
+    };
+    const kv::Prefetcher prefetcher(v->files.size(), touch, kv::Prefetcher::WINDOW_MAX);
     for (const auto& file : v->files) {
-        const auto place = file->find_tenant(tenant);
+        const auto place = place_in(*file);
         if (!place) continue;
-        const TraceFile::Tenant& of = file->tenants()[*place];
-        if (!is_in({of.begin_ns, of.end_ns}, from_ns, to_ns)) continue;
         Result<SeenCounts> names = file->seen(*place);
         if (!names) {
             TRY(context.skip(file->name(), fmt::format("tenant {} names", *place), names.error()));
