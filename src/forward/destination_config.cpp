@@ -228,9 +228,13 @@ Status EntryReader::read_bucket(const YamlNode& map) {
             bucket_.credentials_file = TRY(path_of(value, name));
         else if (name == "profile")
             bucket_.profile = TRY(text_of(value, name));
+        else if (name == "kms_key_id")
+            bucket_.kms_key_id = TRY(text_of(value, name));
         else
-            return at(key, fmt::format("s3 accepts endpoint, region, addressing, credentials_file and profile, not {}",
-                                       name));
+            return at(
+                key,
+                fmt::format("s3 accepts endpoint, region, addressing, credentials_file, profile and kms_key_id, not {}",
+                            name));
     }
     return {};
 }

@@ -33,6 +33,11 @@ Transport connect_to(const Options& options, Clock& clock, int cancel_fd) {
                 }};
 }
 
+std::string Client::version_of(const http::FetchResponse& response) {
+    const std::string_view generation = response.header("x-goog-generation");
+    return std::string(generation.empty() ? response.header("etag") : generation);
+}
+
 Result<std::string> Client::hash_of(const Payload& payload) {
     if (payload.file == nullptr) return sha256_hex(payload.content);
     Sha256 hash;
@@ -47,6 +52,7 @@ Result<std::string> Client::hash_of(const Payload& payload) {
 
 Result<http::FetchResponse> Client::send_once(const Request& request, const std::string& payload_sha256) {
     last_status_ = 0;
+    was_throttled_ = false;
     failed_locally_ = false;
     const Credentials credentials = TRY(options_.credentials.load());
     std::string path = options_.bucket_url.path;
@@ -56,7 +62,8 @@ Result<http::FetchResponse> Client::send_once(const Request& request, const std:
                                 .path = path.empty() ? "/" : path,
                                 .query = encode_query(request.query),
                                 .headers = request.headers,
-                                .payload_sha256 = payload_sha256};
+                                .payload_sha256 = payload_sha256,
+                                .is_google = request.is_google};
     http::FetchRequest fetch{.method = request.method,
                              .target = plain.query.empty() ? plain.path : plain.path + "?" + plain.query,
                              .headers = sign(plain, credentials, options_.region, clock_.now_ms()),
@@ -86,7 +93,9 @@ Result<http::FetchResponse> Client::send_once(const Request& request, const std:
     if (failed_locally_) return local.error();
     if (!response.ok()) return diagnose_connection(response.error(), options_);
     last_status_ = response->status;
+    is_google_ = is_google_ || !response->header("x-goog-generation").empty();
     if (response->status / 100 == 2 && !(request.may_fail_late && is_error_document(response->body))) return response;
+    was_throttled_ = is_throttling(*response);
     return diagnose_response(*response, options_, credentials, clock_.now_ms());
 }
 
@@ -111,6 +120,7 @@ Result<std::string> Client::get(std::string_view key,
     INVARIANT(range.bytes.value_or(1) > 0, "HTTP cannot express an empty range");
     uint64_t position = range.offset;
     std::string etag;
+    std::string version;
     bool is_ranged = false;
     const auto resume = [&](Request& next) {
         next.headers.clear();
@@ -126,6 +136,7 @@ Result<std::string> Client::get(std::string_view key,
         if (position > range.offset && head.header("etag") != etag)
             return make_error(Code::conflict, "the object was replaced during the download");
         etag = head.header("etag");
+        version = version_of(head);
         return {};
     };
     request.receive = [&](std::string_view part) {
@@ -133,7 +144,7 @@ Result<std::string> Client::get(std::string_view key,
         return receive(part);
     };
     TRY(send(std::move(request), resume).context("download {}", options_.url_of(key)));
-    return etag;
+    return version;
 }
 
 Result<Object> Client::read(std::string_view key, uint64_t bytes_max) {

@@ -27,7 +27,7 @@ struct Transport {
 
 struct PutOptions {
     std::string content_type = "application/octet-stream";
-    std::string if_match;    // write only over the object with this ETag
+    std::string if_match;    // write only over the object with this ETag, as the client has returned it
     bool if_absent = false;  // write only if the key does not exist (If-None-Match: *)
 
     [[nodiscard]] bool is_conditional() const { return if_absent || !if_match.empty(); }
@@ -44,7 +44,8 @@ struct Object {
 };
 
 /// The objects below one prefix of an S3-compatible bucket; keys are relative to that prefix. Transient failures are
-/// retried with exponential backoff, and diagnosis.h lists the error codes. Blocks. One thread at a time.
+/// retried with exponential backoff, and diagnosis.h lists the error codes. On Google Cloud Storage, whose writes ignore `If-Match`,
+/// an object's generation stands in for its ETag. Blocks. One thread at a time.
 class Client {
   public:
     Client(Options options, Clock& clock, Transport transport)
@@ -75,6 +76,7 @@ class Client {
     [[nodiscard]] const Options& options() const { return options_; }
     /// The HTTP status of the last attempt; 0 if it got no response.
     [[nodiscard]] int last_status() const { return last_status_; }
+    [[nodiscard]] bool was_throttled() const { return was_throttled_; }
 
     static constexpr uint64_t PARTS_MAX = 10'000;  // of one multipart upload, by S3's rules
 
@@ -96,6 +98,7 @@ class Client {
         bool may_fail_late = false;
         std::function<Status(const http::FetchResponse&)> check_head;
         std::function<Status(std::string_view)> receive;
+        bool is_google = false;
     };
 
     [[nodiscard]] static Result<std::string> hash_of(const Payload& payload);
@@ -103,6 +106,9 @@ class Client {
     /// `before_attempt` may adjust the request.
     [[nodiscard]] Result<http::FetchResponse> send(Request request,
                                                    const std::function<void(Request&)>& before_attempt = nullptr);
+    /// Empty if the response has none.
+    [[nodiscard]] static std::string version_of(const http::FetchResponse& response);
+    [[nodiscard]] Result<std::string> written_version(const http::FetchResponse& response) const;
     void add_conditions(const PutOptions& how, Pairs& headers) const;
     [[nodiscard]] Result<std::string> put_whole(std::string_view key, const Payload& payload, const PutOptions& how);
     [[nodiscard]] Result<std::string> put_multipart(std::string_view key, const Payload& whole, const PutOptions& how);
@@ -120,6 +126,8 @@ class Client {
     Clock& clock_;  // outlives this
     const Transport transport_;
     int last_status_ = 0;
+    bool was_throttled_ = false;
+    bool is_google_ = false;  // a response has shown it
     bool omits_etag_quotes_ = false;
     bool failed_locally_ = false;  // the last attempt failed in its file or its receiver, which no retry helps
 };

@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "s3/role_credentials.h"
 
 namespace belfry::s3 {
 namespace {
@@ -11,6 +12,12 @@ constexpr uint64_t CREDENTIALS_BYTES_MAX = 1 << 20;
 /// A line break would end the header that carries the value.
 bool has_control_character(std::string_view text) {
     return std::any_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; });
+}
+
+bool uses_role(const CredentialSource& source) {
+    if (!source.role) return false;
+    const Result<std::string> text = read_text(source.file, CREDENTIALS_BYTES_MAX);
+    return !text.ok() || !parse_credentials(*text, source.profile).ok();
 }
 
 }  // namespace
@@ -25,10 +32,25 @@ std::string Credentials::redact(std::string text) const {
     return text;
 }
 
+std::string Credentials::quote(std::string_view text) const {
+    constexpr size_t QUOTED_BYTES_MAX = 300;
+    std::string out = redact(std::string(text)).substr(0, QUOTED_BYTES_MAX);
+    for (char& c : out)
+        if (c < ' ' || c > '~') c = '?';
+    while (out.ends_with('.'))
+        out.pop_back();
+    return out;
+}
+
 Result<Credentials> CredentialSource::load() const {
     Credentials out;
     if (from_environment) {
         out = *from_environment;
+    } else if (uses_role(*this)) {
+        Result<Credentials> loaded = role->load();
+        if (!loaded.ok() && loaded.error().code == Code::invalid)
+            return make_error(Code::invalid, "no S3 credentials: {}; {}", loaded.error().message, missing_file_hint);
+        out = TRY(std::move(loaded));
     } else {
         const Result<std::string> text = read_text(file, CREDENTIALS_BYTES_MAX);
         if (!text.ok())
@@ -42,6 +64,7 @@ Result<Credentials> CredentialSource::load() const {
 }
 
 std::string CredentialSource::describe() const {
+    if (!from_environment && uses_role(*this)) return role->describe();
     if (!from_environment) return fmt::format("profile [{}] in {}", profile, file);
     return from_environment->session_token.empty() ? "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
                                                    : "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN";

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,14 +17,19 @@ struct Credentials {
 
     /// `text` with each field replaced by `***`.
     [[nodiscard]] std::string redact(std::string text) const;
+    /// Text from a server, redacted and shortened for a log or a terminal.
+    [[nodiscard]] std::string quote(std::string_view text) const;
 };
 
-/// The environment's credentials, or a profile in an AWS shared credentials file.
+class RoleCredentials;
+
+/// The environment's credentials, a profile in an AWS shared credentials file, or else those of an IAM role.
 struct CredentialSource {
     std::optional<Credentials> from_environment;
     std::string file;
     std::string profile = "default";
-    std::string missing_file_hint;  // the settings that provide credentials
+    std::string missing_file_hint;               // the settings that provide credentials
+    std::shared_ptr<RoleCredentials> role = {};  // used while the file lacks the profile; may be null
 
     /// Reads the file on every call, so that rotated credentials take effect.
     [[nodiscard]] Result<Credentials> load() const;

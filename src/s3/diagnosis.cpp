@@ -6,18 +6,6 @@
 namespace belfry::s3 {
 namespace {
 
-constexpr size_t QUOTED_BYTES_MAX = 300;
-
-/// Text from the server, safe for a log or a terminal.
-std::string sanitize(std::string_view text, const Credentials& credentials) {
-    std::string out = credentials.redact(std::string(text)).substr(0, QUOTED_BYTES_MAX);
-    for (char& c : out)
-        if (c < ' ' || c > '~') c = '?';
-    while (out.ends_with('.'))
-        out.pop_back();
-    return out;
-}
-
 bool is_one_of(std::string_view code, std::initializer_list<std::string_view> codes) {
     return std::find(codes.begin(), codes.end(), code) != codes.end();
 }
@@ -38,16 +26,16 @@ Error diagnose_response(const http::FetchResponse& response,
     Result<XmlElement> parsed = parse_xml(response.body);
     const XmlElement body = parsed.ok() && parsed->name == "Error" ? *std::move(parsed) : XmlElement();
     const int status = response.status;
-    const std::string code = sanitize(body.text_of("Code"), credentials);
-    const std::string message = sanitize(body.text_of("Message"), credentials);
+    const std::string code = credentials.quote(body.text_of("Code"));
+    const std::string message = credentials.quote(body.text_of("Message"));
     const std::string summary = fmt::format("HTTP {}{}{}", status, code.empty() ? "" : " ", code);
     const std::string detail = message.empty() ? summary : fmt::format("{}: {}", summary, message);
     const SettingNames& names = options.names;
 
     // CompleteMultipartUpload can fail after it has sent status 200.
     const bool is_transient =
-        (status >= 500 && status != 501) || status == 408 || status == 429 ||
-        is_one_of(code, {"SlowDown", "InternalError", "ServiceUnavailable", "RequestTimeout", "OperationAborted",
+        (status >= 500 && status != 501) || status == 408 || is_throttling(response) ||
+        is_one_of(code, {"InternalError", "ServiceUnavailable", "RequestTimeout", "OperationAborted",
                          "ConditionalRequestConflict", "IncompleteBody", "XAmzContentSHA256Mismatch", "BadDigest"});
     if (is_transient) return {Code::unavailable, detail};
     if (status == 412) return make_error(Code::conflict, "the precondition failed ({})", summary);
@@ -61,7 +49,7 @@ Error diagnose_response(const http::FetchResponse& response,
                           describe_skew(response, now_ms), summary);
 
     const std::string_view region_header = response.header("x-amz-bucket-region");
-    const std::string region = sanitize(region_header.empty() ? body.text_of("Region") : region_header, credentials);
+    const std::string region = credentials.quote(region_header.empty() ? body.text_of("Region") : region_header);
     if (!region.empty() && region != options.region && status != 403)
         return make_error(Code::invalid, "the bucket is in region {}, not {} ({}): set {} to {}", region,
                           options.region, summary, names.region, region);
@@ -85,6 +73,13 @@ Error diagnose_response(const http::FetchResponse& response,
         return make_error(Code::invalid, "{} did not respond like an S3 server ({}): check {} and {}",
                           options.bucket_url.authority(), summary, names.endpoint, names.addressing);
     return {Code::invalid, detail};
+}
+
+bool is_throttling(const http::FetchResponse& response) {
+    if (response.status == 429) return true;
+    const Result<XmlElement> body = parse_xml(response.body);
+    return body.ok() && is_one_of(body->text_of("Code"),
+                                  {"SlowDown", "SlowDownRead", "ThrottlingException", "KMS.ThrottlingException"});
 }
 
 Error diagnose_connection(const Error& error, const Options& options) {

@@ -23,4 +23,7 @@ namespace belfry::s3 {
 /// For a request that got no response.
 [[nodiscard]] Error diagnose_connection(const Error& error, const Options& options);
 
+/// The server is up, but asks for fewer requests.
+[[nodiscard]] bool is_throttling(const http::FetchResponse& response);
+
 }  // namespace belfry::s3

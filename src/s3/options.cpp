@@ -1,8 +1,10 @@
 #include "s3/options.h"
 
+#include "base/ascii.h"
 #include "base/log.h"
 #include "base/number.h"
 #include "http/connection_config.h"
+#include "s3/role_credentials.h"
 
 namespace belfry::s3 {
 namespace {
@@ -71,10 +73,11 @@ Status locate_bucket(const Settings& settings, const Environment& environment, O
     return {};
 }
 
-/// The order is that of AWS's tools: an explicit file or profile, the key variables, then the default file.
+/// In this order: an explicit file or profile, the key variables, the default file, and an IAM role.
 Result<CredentialSource> find_credentials(const Settings& settings,
-                                          const SettingNames& names,
+                                          const Options& options,
                                           const Environment& environment) {
+    const SettingNames& names = options.names;
     CredentialSource out;
     Credentials variables{.access_key_id = environment("AWS_ACCESS_KEY_ID"),
                           .secret_access_key = environment("AWS_SECRET_ACCESS_KEY"),
@@ -90,10 +93,13 @@ Result<CredentialSource> find_credentials(const Settings& settings,
     out.file = first_set({settings.credentials_file, environment("AWS_SHARED_CREDENTIALS_FILE")});
     out.missing_file_hint =
         fmt::format("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or {}", names.credentials_file);
-    if (!out.file.empty()) return out;
-    const std::string home = environment("HOME");
-    if (home.empty()) return make_error(Code::invalid, "no S3 credentials: {}", out.missing_file_hint);
-    out.file = home + "/.aws/credentials";
+    if (!is_explicit && out.profile == "default") {
+        const http::ConnectionOptions sts{{.ca_file = environment("AWS_CA_BUNDLE")}, options.proxy};
+        out.role = TRY(RoleCredentials::find({environment, options.region, sts}));
+    }
+    if (const std::string home = environment("HOME"); out.file.empty() && !home.empty())
+        out.file = home + "/.aws/credentials";
+    if (out.file.empty() && !out.role) return make_error(Code::invalid, "no S3 credentials: {}", out.missing_file_hint);
     return out;
 }
 
@@ -106,6 +112,11 @@ std::string Options::url_of(std::string_view key) const {
 std::string process_variable(const char* name) {
     const char* const value = std::getenv(name);
     return value == nullptr ? "" : value;
+}
+
+Result<CredentialSource> default_credentials(const std::string& region) {
+    return find_credentials({}, {.region = region, .names = {.credentials_file = "AWS_SHARED_CREDENTIALS_FILE"}},
+                            process_variable);
 }
 
 bool is_bucket_url(std::string_view text) {
@@ -134,7 +145,10 @@ Result<Options> resolve_options(const Settings& settings, const SettingNames& na
         out.proxy = connection.proxy;
     }
     out.tls.ca_file = first_set({settings.tls.ca_file, out.tls.ca_file, environment("AWS_CA_BUNDLE")});
-    out.credentials = TRY(find_credentials(settings, names, environment));
+    out.credentials = TRY(find_credentials(settings, out, environment));
+    if (!consists_of(lower(settings.kms_key_id), "-:/_"))
+        return make_error(Code::invalid, "the KMS key must be an ID, an ARN or alias/NAME");
+    out.kms_key_id = settings.kms_key_id;
     if (const std::string text = environment("AWS_MAX_ATTEMPTS"); !text.empty()) {
         out.attempts_max = parse_uint(text).value_or(0);
         if (out.attempts_max < 1 || out.attempts_max > ATTEMPTS_MAX)

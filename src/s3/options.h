@@ -22,6 +22,7 @@ struct Settings {
     http::TlsOptions tls;
     http::ProxyOptions proxy = {};
     std::string http_config_file = {};  // replaces both, except for an explicit CA file
+    std::string kms_key_id = {};
 };
 
 /// How the user spells these settings, for error messages. Views of string literals.
@@ -49,6 +50,7 @@ struct Options {
     int64_t timeout_ms = 30'000;        // without progress
     uint64_t part_bytes = 64ULL << 20;  // a larger file is a multipart upload; S3 needs at least 5 MiB
     http::ProxyOptions proxy = {};
+    std::string kms_key_id = {};  // encrypts new objects with SSE-KMS; empty: the bucket's default
 
     /// "s3://bucket/prefix/key"
     [[nodiscard]] std::string url_of(std::string_view key) const;
@@ -57,6 +59,9 @@ struct Options {
 /// The value of an environment variable; empty if it is not set.
 using Environment = std::function<std::string(const char* name)>;
 [[nodiscard]] std::string process_variable(const char* name);
+
+/// AWS's credential chain without explicit settings, for another service.
+[[nodiscard]] Result<CredentialSource> default_credentials(const std::string& region);
 
 [[nodiscard]] bool is_bucket_url(std::string_view text);
 /// Validates the settings and completes them. It reads only `http_config_file`, and opens no connection.

@@ -29,6 +29,13 @@ struct UnsignedRequest {
     std::string query;  // of `encode_query`
     Pairs headers;      // unique names; all are signed
     std::string payload_sha256;
+    bool is_google = false;  // GOOG4, for `x-goog-` headers, which Cloud Storage does not accept beside `x-amz-` ones
+};
+
+struct SignatureScope {
+    std::string_view region;
+    std::string_view service = "s3";
+    bool is_google = false;
 };
 
 /// The headers to send, except Host: those of the request, the `x-amz-` headers of the signature, and Authorization.
@@ -36,5 +43,12 @@ struct UnsignedRequest {
                          const Credentials& credentials,
                          std::string_view region,
                          int64_t time_ms);
+/// The signed query string of a GET of `/`.
+[[nodiscard]] std::string presign(std::string_view host,
+                                  Pairs query,
+                                  int64_t valid_ms,
+                                  const Credentials& credentials,
+                                  const SignatureScope& scope,
+                                  int64_t time_ms);
 
 }  // namespace belfry::s3

@@ -8,10 +8,15 @@ namespace {
 
 /// Object metadata with a random ID per write. It tells a writer's own object from another writer's identical one.
 constexpr std::string_view WRITE_ID_HEADER = "x-amz-meta-belfry-write-id";
+constexpr std::string_view GOOGLE_WRITE_ID_HEADER = "x-goog-meta-belfry-write-id";
 constexpr size_t WRITE_ID_BYTES = 16;
 
-Pairs metadata_headers(const PutOptions& how, const std::string& write_id) {
-    return {{"Content-Type", how.content_type}, {std::string(WRITE_ID_HEADER), write_id}};
+Pairs metadata_headers(const Options& options, const PutOptions& how, const std::string& write_id) {
+    Pairs out{{"Content-Type", how.content_type}, {std::string(WRITE_ID_HEADER), write_id}};
+    if (!options.kms_key_id.empty())
+        out.insert(out.end(), {{"x-amz-server-side-encryption", "aws:kms"},
+                               {"x-amz-server-side-encryption-aws-kms-key-id", options.kms_key_id}});
+    return out;
 }
 
 /// Every S3 server confirms a write with an ETag. A proxy's login page does not.
@@ -29,6 +34,11 @@ Result<std::string> field_of(const http::FetchResponse& response, std::string_vi
 
 }  // namespace
 
+Result<std::string> Client::written_version(const http::FetchResponse& response) const {
+    (void)TRY(etag_of(response, options_));
+    return version_of(response);
+}
+
 Result<std::string> Client::put(std::string_view key, std::string_view content, const PutOptions& how) {
     return put_whole(key, {.content = content}, how).context("upload {}", options_.url_of(key));
 }
@@ -42,9 +52,15 @@ Result<std::string> Client::put_file(std::string_view key, const File& file, con
 
 Status Client::verify_conditional_writes(std::string_view key) {
     constexpr std::string_view CONTENT = "Belfry tests conditional writes on this object.\n";
-    const PutOptions right{.if_match = TRY(put(key, CONTENT))};
-    const auto is_accepted = [&](const PutOptions& condition) -> Result<bool> {
+    const auto write = [&](const PutOptions& condition) {
+        constexpr int64_t GOOGLE_WRITE_INTERVAL_MS = 1'100;  // its limit for one object
         Result<std::string> written = put(key, CONTENT, condition);
+        const bool is_too_early = !written.ok() && last_status_ == 429 && transport_.pause(GOOGLE_WRITE_INTERVAL_MS);
+        return is_too_early ? put(key, CONTENT, condition) : written;
+    };
+    const PutOptions right{.if_match = TRY(write({}))};
+    const auto is_accepted = [&](const PutOptions& condition) -> Result<bool> {
+        Result<std::string> written = write(condition);
         if (!written.ok() && written.error().code != Code::conflict) return written.take_error();
         return written.ok();
     };
@@ -52,8 +68,8 @@ Status Client::verify_conditional_writes(std::string_view key) {
     omits_etag_quotes_ = !TRY(is_accepted(right));
     if (omits_etag_quotes_ && !TRY(is_accepted(right)))
         return make_error(Code::invalid, "the server rejects a correct If-Match, so no checkpoint could be written");
-    for (const PutOptions& wrong :
-         {PutOptions{.if_absent = true}, PutOptions{.if_match = "\"00000000000000000000000000000000\""}})
+    for (const PutOptions& wrong : {PutOptions{.if_absent = true},
+                                    PutOptions{.if_match = is_google_ ? "1" : "\"00000000000000000000000000000000\""}})
         if (TRY(is_accepted(wrong)))
             return make_error(Code::invalid, "the server ignores {}, so it cannot fence a shard's previous owner",
                               wrong.if_absent ? "If-None-Match" : "If-Match");
@@ -69,11 +85,18 @@ void Client::add_conditions(const PutOptions& how, Pairs& headers) const {
 
 Result<std::string> Client::put_whole(std::string_view key, const Payload& payload, const PutOptions& how) {
     const std::string write_id = random_hex(WRITE_ID_BYTES);
-    Request request{.method = "PUT", .key = key, .headers = metadata_headers(how, write_id), .payload = payload};
-    add_conditions(how, request.headers);
+    Request request{.method = "PUT", .key = key, .payload = payload, .is_google = is_google_ && how.is_conditional()};
+    if (request.is_google) {
+        request.headers = {{"Content-Type", how.content_type},
+                           {std::string(GOOGLE_WRITE_ID_HEADER), write_id},
+                           {"x-goog-if-generation-match", how.if_absent ? "0" : how.if_match}};
+    } else {
+        request.headers = metadata_headers(options_, how, write_id);
+        add_conditions(how, request.headers);
+    }
     Result<http::FetchResponse> response = send(std::move(request));
     if (!response.ok()) return recover_lost_response(key, write_id, how, std::move(response).error());
-    return etag_of(*response, options_);
+    return written_version(*response);
 }
 
 Result<std::string> Client::put_parts(std::string_view key, const Payload& whole, const std::string& upload_id) {
@@ -93,9 +116,11 @@ Result<std::string> Client::put_parts(std::string_view key, const Payload& whole
 }
 
 Result<std::string> Client::put_multipart(std::string_view key, const Payload& whole, const PutOptions& how) {
+    if (is_google_ && how.is_conditional())
+        return put_whole(key, whole, how);  // its multipart uploads have no conditions
     const std::string write_id = random_hex(WRITE_ID_BYTES);
     Request create{
-        .method = "POST", .key = key, .query = {{"uploads", ""}}, .headers = metadata_headers(how, write_id)};
+        .method = "POST", .key = key, .query = {{"uploads", ""}}, .headers = metadata_headers(options_, how, write_id)};
     const http::FetchResponse created = TRY(send(std::move(create)));
     const std::string upload_id = TRY(field_of(created, "UploadId"));
     const auto upload = [&]() -> Result<std::string> {
@@ -124,7 +149,8 @@ Result<std::string> Client::recover_lost_response(std::string_view key,
                                                   Error error) {
     if (failed_locally_ || (error.code != Code::conflict && error.code != Code::not_found)) return error;
     const Result<http::FetchResponse> head = send({.method = "HEAD", .key = key});
-    if (head.ok() && head->header(WRITE_ID_HEADER) == write_id) return etag_of(*head, options_);
+    if (head.ok() && (head->header(WRITE_ID_HEADER) == write_id || head->header(GOOGLE_WRITE_ID_HEADER) == write_id))
+        return written_version(*head);
     if (!head.ok() && may_pass(head.error().code)) return head.error();
     // S3 responds to If-Match on a missing key with 404.
     if (how.is_conditional()) error.code = Code::conflict;

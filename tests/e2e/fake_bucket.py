@@ -21,8 +21,9 @@ def quote(text, safe=""):
     return urllib.parse.quote(text, safe=safe)
 
 
-def signature(method, path, query, headers, region):
+def signature(method, path, query, headers, region, is_google=False):
     """`path` and `query` are decoded; `headers` are the signed ones, with names in lower case."""
+    prefix, version, service = ("x-goog-", "GOOG4", "storage") if is_google else ("x-amz-", "AWS4", "s3")
     names = sorted(headers)
     canonical = [
         method,
@@ -30,12 +31,12 @@ def signature(method, path, query, headers, region):
         "&".join(f"{name}={value}" for name, value in sorted((quote(k), quote(v)) for k, v in query.items())),
         "".join(f"{name}:{' '.join(headers[name].split())}\n" for name in names),
         ";".join(names),
-        headers["x-amz-content-sha256"],
+        headers[prefix + "content-sha256"],
     ]
-    scope = [headers["x-amz-date"][:8], region, "s3", "aws4_request"]
+    scope = [headers[prefix + "date"][:8], region, service, version.lower() + "_request"]
     digest = hashlib.sha256("\n".join(canonical).encode()).hexdigest()
-    key = f"AWS4{SECRET}".encode()
-    for part in [*scope, "\n".join(["AWS4-HMAC-SHA256", headers["x-amz-date"], "/".join(scope), digest])]:
+    key = f"{version}{SECRET}".encode()
+    for part in [*scope, "\n".join([version + "-HMAC-SHA256", headers[prefix + "date"], "/".join(scope), digest])]:
         key = hmac.digest(key, part.encode(), "sha256")
     return key.hex()
 
@@ -62,17 +63,22 @@ class Handler(http.server.BaseHTTPRequestHandler):
         fields = dict(part.split("=", 1) for part in self.headers["Authorization"].split(" ", 1)[1].split(", "))
         key_id, _, region, *_ = fields["Credential"].split("/")
         signed = {name: self.headers[name] for name in fields["SignedHeaders"].split(";")}
-        sent_s = calendar.timegm(time.strptime(signed["x-amz-date"], "%Y%m%dT%H%M%SZ"))
+        is_google = self.server.provider == "google" and self.headers["Authorization"].startswith("GOOG4")
+        self.prefix, other = ("x-goog-", "x-amz-") if is_google else ("x-amz-", "x-goog-")
+        if any(name.lower().startswith(other) for name in self.headers):
+            raise Rejection(400, "ExcessHeaderValues")
+        sent_s = calendar.timegm(time.strptime(signed[self.prefix + "date"], "%Y%m%dT%H%M%SZ"))
         if key_id != KEY_ID:
             raise Rejection(403, "InvalidAccessKeyId")
         if region != REGION:
             raise Rejection(400, "AuthorizationHeaderMalformed", f"<Region>{REGION}</Region>")
-        if signed.get("x-amz-security-token") != self.server.token:
+        if signed.get(self.prefix + "security-token") != self.server.token:
             raise Rejection(400, "ExpiredToken")
         if abs(time.time() + self.server.clock_ahead_s - sent_s) > 900:
             raise Rejection(403, "RequestTimeTooSkewed")
-        must_be_signed = {"host", *(name.lower() for name in self.headers if name.lower().startswith("x-amz-"))}
-        if must_be_signed - set(signed) or fields["Signature"] != signature(self.command, path, query, signed, region):
+        must_be_signed = {"host", *(name.lower() for name in self.headers if name.lower().startswith(self.prefix))}
+        expected = signature(self.command, path, query, signed, region, is_google)
+        if must_be_signed - set(signed) or fields["Signature"] != expected:
             raise Rejection(403, "SignatureDoesNotMatch")
 
     def listing(self, query):
@@ -88,15 +94,26 @@ class Handler(http.server.BaseHTTPRequestHandler):
             xml += f"<NextContinuationToken>{keys[PAGE_KEYS - 1].encode().hex()}</NextContinuationToken>"
         return 200, {}, f"<ListBucketResult>{xml}</ListBucketResult>".encode()
 
+    def fails_condition(self, key):
+        old = self.server.objects.get(key)
+        if self.server.provider == "google":
+            generation = "0" if old is None else self.server.metadata[key]["x-goog-generation"]
+            return self.headers.get("x-goog-if-generation-match", generation) != generation
+        current = None if old is None else etag(old).strip('"' if self.server.provider == "ceph" else "")
+        return (self.headers["If-None-Match"] and old is not None) or self.headers.get("If-Match", current) != current
+
     def store(self, key, body):
+        encryption = [self.headers["x-amz-server-side-encryption" + end] for end in ("", "-aws-kms-key-id")]
+        if self.server.kms_key_id and encryption != ["aws:kms", self.server.kms_key_id]:
+            raise Rejection(403, "AccessDenied")
         with self.server.write_lock:
-            old = self.server.objects.get(key)
-            exists = self.headers["If-None-Match"] and old is not None
-            differs = self.headers["If-Match"] and (old is None or etag(old) != self.headers["If-Match"])
-            if (exists or differs) and self.server.checks_conditions:
+            if self.server.checks_conditions and self.fails_condition(key):
                 raise Rejection(412, "PreconditionFailed")
             self.server.modified_s[key] = time.time() + self.server.clock_ahead_s
-            self.server.metadata[key] = {k: v for k, v in self.headers.items() if k.lower().startswith("x-amz-meta-")}
+            metadata = {k.replace("x-goog-", "x-amz-"): v for k, v in self.headers.items() if "-meta-" in k.lower()}
+            if self.server.provider == "google":
+                metadata["x-goog-generation"] = str(time.time_ns())
+            self.server.metadata[key] = metadata
             self.server.objects[key] = body
 
     def perform(self, key, query, body):
@@ -109,7 +126,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             objects.pop(key, None)
             return 204, {}, b""
         if self.command == "PUT":
-            if hashlib.sha256(body).hexdigest() != self.headers["x-amz-content-sha256"]:
+            if hashlib.sha256(body).hexdigest() != self.headers[self.prefix + "content-sha256"]:
                 raise Rejection(400, "XAmzContentSHA256Mismatch")
             self.store(key, body)
         if key not in objects:
@@ -143,6 +160,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 raise Rejection(404, "NoSuchBucket")
             if fault == "throttle":
                 raise Rejection(503, "SlowDown")
+            if fault == "fail":
+                raise Rejection(500, "InternalError")
             status, headers, content = self.perform(key, query, body)
         except Rejection as rejection:
             # Like S3, it quotes the request, with the access key ID and the session token.
@@ -170,6 +189,7 @@ class FakeBucket(http.server.ThreadingHTTPServer):
     """`fault(method, key)` sees each request first. It may block, and returns None or one of:
 
     "throttle"       503 SlowDown
+    "fail"           500 InternalError
     "lose_response"  the request takes effect, and the connection closes without a response
     "break"          the connection closes in the middle of the request's or the response's body
     """
@@ -181,6 +201,7 @@ class FakeBucket(http.server.ThreadingHTTPServer):
         self.objects, self.modified_s, self.clock_ahead_s, self.token = {}, {}, 0, TOKEN
         self.metadata, self.write_lock, self.checks_conditions = {}, threading.Lock(), True
         self.is_read_only = False
+        self.provider, self.kms_key_id = "amazon", None  # or "ceph" or "google", for their conditional writes
         self.fault = lambda method, key: None
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

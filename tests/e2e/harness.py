@@ -16,6 +16,7 @@ BINARY = os.environ.get("BELFRY", "build/release/belfry")
 START_S = float(os.environ.get("BELFRY_START_S", "20"))  # three_nodes.py, and busy machines, take longer
 # No process of a test may find this machine's D-Bus, container sockets, sensors or disks.
 os.environ["BELFRY_NO_HOST_DETECTION"] = "1"
+os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 SKIP_STATUS = 77  # as in Automake and Meson
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]

@@ -26,6 +26,7 @@ def environment(bucket, **changes):
     variables = {
         "AWS_ENDPOINT_URL_S3": bucket.endpoint,
         "AWS_REGION": REGION,
+        "AWS_EC2_METADATA_DISABLED": "true",
         "AWS_ACCESS_KEY_ID": KEY_ID,
         "AWS_SECRET_ACCESS_KEY": SECRET,
         "AWS_SESSION_TOKEN": bucket.token or "",

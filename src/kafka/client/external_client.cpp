@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "kafka/client/oauth.h"
 #include "kafka/client/properties.h"
 
 #include <future>
@@ -35,7 +36,7 @@ Status set(rd_kafka_conf_t& conf, const std::string& name, const std::string& va
 }
 
 /// librdkafka quotes what it rejects, so a line that may have a misplaced password does not reach it.
-Status set_property_line(rd_kafka_conf_t& conf, std::string_view line) {
+Status set_property_line(rd_kafka_conf_t& conf, OAuthProperties& oauth, std::string_view line) {
     const Error malformed = make_error(Code::invalid, "expected name=value, with one librdkafka setting on each line");
     const size_t separator = line.find_first_of("=:");
     if (separator == line.npos) return malformed;
@@ -43,6 +44,7 @@ Status set_property_line(rd_kafka_conf_t& conf, std::string_view line) {
     const std::string value(trim_blanks(line.substr(separator + 1)));
     if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._") != name.npos) return malformed;
     if (!name.ends_with("password") && value.find("sasl.password") != value.npos) return malformed;
+    if (TRY(oauth.take(name, value))) return {};
     const Status done = set(conf, name, value);
     if (done.ok()) return {};
     const bool is_quotable =
@@ -50,7 +52,7 @@ Status set_property_line(rd_kafka_conf_t& conf, std::string_view line) {
     return is_quotable ? done : make_error(Code::invalid, "unknown librdkafka setting, or invalid value");
 }
 
-Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
+Status read_properties(rd_kafka_conf_t& conf, OAuthProperties& oauth, const std::string& path) {
     std::string text = TRY(read_file(real_file_system(), path, PROPERTIES_BYTES_MAX));
     // A password or path in a single-byte encoding keeps its bytes.
     if (is_utf8(text) || !utf16_name(text).empty()) text = TRY(decode_text(std::move(text), "", OddBytes::keep));
@@ -62,7 +64,7 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
         if (one.ends_with('\r')) one.remove_suffix(1);
         one = trim_blanks(one);
         if (one.empty() || one[0] == '#' || one[0] == '!') continue;
-        TRY(set_property_line(conf, one).context("{}:{}", path, line));
+        TRY(set_property_line(conf, oauth, one).context("{}:{}", path, line));
     }
     return {};
 }
@@ -71,7 +73,8 @@ Status read_properties(rd_kafka_conf_t& conf, const std::string& path) {
 
 Status check_properties(const std::string& path) {
     const std::unique_ptr<rd_kafka_conf_t, void (*)(rd_kafka_conf_t*)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
-    return read_properties(*conf, path);
+    OAuthProperties oauth;
+    return read_properties(*conf, oauth, path);
 }
 
 // librdkafka can wait forever for a partition of a deleted topic, so a client that does not close in time is abandoned.
@@ -105,7 +108,9 @@ Result<ExternalClient> open_client(rd_kafka_type_t type,
     if (prepare) prepare(*conf);
     for (const auto& [name, value] : defaults)
         TRY(set(*conf, name, value));
-    if (!external.properties.empty()) TRY(read_properties(*conf, external.properties));
+    OAuthProperties oauth;
+    if (!external.properties.empty()) TRY(read_properties(*conf, oauth, external.properties));
+    TRY(oauth.configure(*conf, external.brokers).context("{}", external.properties));
     // The properties may lower only the maximum, which librdkafka rejects if it is below our default.
     const std::string backoff_max = setting_of(conf.get(), "reconnect.backoff.max.ms");
     if (parse_uint(backoff_max) < parse_uint(setting_of(conf.get(), "reconnect.backoff.ms")))
@@ -117,6 +122,7 @@ Result<ExternalClient> open_client(rd_kafka_type_t type,
     ExternalClient out(rd_kafka_new(type, conf.get(), why, sizeof why));
     if (!out) return make_error(Code::invalid, "{}: {}", external.brokers, why);
     (void)conf.release();  // the client's now
+    oauth.start(*out);
     return out;
 }
 
