@@ -167,6 +167,11 @@ bench-fleet: release
 bench-shards: release
 	@BELFRY=build/release/belfry python3 -B tests/bench/shards.py
 
+## bench-shards-cold: 28-day queries of data that is only in a bucket with 30 ms of latency
+.PHONY: bench-shards-cold
+bench-shards-cold: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/shards_cold.py
+
 ## bench-month: queries over a month and a year of metrics beside VictoriaMetrics, 5 GiB of logs, a week of traces,
 ##   the cost of span metrics, and every page at 30 and 90 days; needs Go
 .PHONY: bench-month

@@ -11,6 +11,7 @@
 #include "ingest/receiver_stats.h"
 #include "raft/leadership.h"
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -48,8 +49,9 @@ class NodePods;
 }
 
 namespace belfry::shard {
+class LeaderTasks;
 class ShardedMetrics;
-}
+}  // namespace belfry::shard
 
 namespace belfry::app {
 
@@ -77,6 +79,9 @@ struct Shared {
     std::shared_ptr<events::RecentChanges> recent_changes;
     std::shared_ptr<events::Collector> event_collector;  // null if this process detects no events
     audit::Log* audit_log = nullptr;                     // null for the components above the audit log
+    shard::LeaderTasks* leader_tasks = nullptr;          // null unless this is a node of a sharded cluster
+    /// By route pattern: what a follower tries before it proxies a write. Nothing: the request needs the leader.
+    std::map<std::string, std::function<std::optional<http::Response>(const http::Request&)>> follower_handlers;
 };
 
 /// A consumer of a topic, for the replay, for snapshots and for the status page.

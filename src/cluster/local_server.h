@@ -29,6 +29,7 @@ struct LocalServer {
     /// This host's log files and systemd journal.
     std::function<bool()> is_tailing;
     std::function<void()> start_tailing;
+    std::function<bool(uint32_t node)> holds_shards = {};  // may be null
 
     [[nodiscard]] bool is_ready() const { return readiness.reasons().empty(); }
 };

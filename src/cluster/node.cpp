@@ -52,7 +52,8 @@ Membership::Parts Node::membership_parts() {
                     const Status done = update_node_file([&](NodeFile& file) { file.members = members; });
                     if (!done.ok())
                         log_warn("cluster", "cannot save the cluster membership", {{"error", done.error().message}});
-                }};
+                },
+            .holds_shards = server_.holds_shards};
 }
 
 LeaderProxy::Parts Node::proxy_parts() {

@@ -223,6 +223,8 @@ void FlagTree::add_shards() {
                               "Upload the data from before sharding, and serve it from the bucket");
     adopt->add_flag("--delete-local", line.remove, "Then delete it from the nodes' disks; this cannot be undone");
     add_client_flags(adopt);
+    add_client_flags(command(*shards, "verify", Command::shards_verify,
+                             "Download the current checkpoints through the server, and check them for corruption"));
 }
 
 void FlagTree::add_alarms() {
@@ -340,6 +342,7 @@ void FlagTree::add_backup() {
            "TO", line.file,
            "Destination: a new directory, a new .tar file, s3://BUCKET/PREFIX (incremental), or - for standard output")
         ->required();
+    sub->add_flag("--shards", line.with_shards, "Include the data in shards.bucket; needs an s3:// destination");
     add_client_flags(sub);
     add_bucket_flags(sub);
 }

@@ -92,10 +92,13 @@ void FlagTree::add_bucket_flags(CLI::App* sub) {
     add("--s3-region", line.bucket.region, "NAME", "Region of the bucket; default: AWS_REGION, or us-east-1");
     add("--s3-addressing", line.bucket.addressing, "STYLE", "path or virtual; default: path with a custom endpoint");
     add("--s3-credentials-file", line.bucket.credentials_file, "FILE",
-        "AWS credentials file; default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials");
+        "AWS credentials file; default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, ~/.aws/credentials, or an IAM "
+        "role");
     add("--s3-profile", line.bucket.profile, "NAME", "Profile in the credentials file; default: AWS_PROFILE");
     add("--s3-ca-file", line.bucket.ca_file, "FILE", "CA certificates for the endpoint (PEM); default: AWS_CA_BUNDLE");
     add("--s3-http-config-file", line.bucket.http_config_file, "FILE", "YAML file with tls_config and proxy settings");
+    add("--s3-kms-key-id", line.bucket.kms_key_id, "KEY",
+        "Encrypt uploads with this KMS key; default: as the bucket does");
 }
 
 void FlagTree::add_client_flags(CLI::App* sub) {
@@ -194,6 +197,8 @@ void FlagTree::add_restore() {
         ->required();
     sub->add_flag("--json", line.json, "Print JSON output");
     sub->add_option("--backup", line.backup_id, "Backup in an s3:// URL; default: the newest")->type_name("ID");
+    sub->add_option("--shards-to", line.shards_url, "Also restore the backup's shards to this unused location")
+        ->type_name("s3://BUCKET/PREFIX");
     add_bucket_flags(sub);
 }
 

@@ -29,6 +29,7 @@ enum class Command {
     agents_retire,
     shards_status,
     shards_adopt,
+    shards_verify,
     kubernetes_operator,
     alarms_list,
     alarms_show,
@@ -79,6 +80,7 @@ struct BucketFlags {
     std::string profile;
     std::string ca_file;
     std::string http_config_file;
+    std::string kms_key_id;
 };
 
 /// What the user asked for. Fields of other commands stay empty.
@@ -122,8 +124,10 @@ struct CommandLine {
 
     // backup, backups, restore and verify, when `file` is an s3:// URL
     BucketFlags bucket;
-    std::string backup_id;  // "" = the newest
-    uint32_t keep = 0;      // prune: how many backups stay
+    std::string backup_id;     // "" = the newest
+    bool with_shards = false;  // backup
+    std::string shards_url;    // restore
+    uint32_t keep = 0;         // prune: how many backups stay
 
     std::vector<std::string> files;  // check-rules, apply
 

@@ -19,6 +19,7 @@ enum class Channel : uint8_t {
     shard_reports,
     shard_reads,
     fleet_tasks,
+    leader_tasks,
 };
 
 /// Carries messages between the nodes of a cluster. Functions may be called on any thread.

@@ -23,6 +23,13 @@ Status record_retention(s3::Client& bucket, const std::string& retention, bool m
 
 }  // namespace
 
+Status probe_bucket(s3::Client& bucket, uint64_t node) {
+    const std::string probe = fmt::format("shards/probe-{}", node);
+    TRY(bucket.verify_conditional_writes(probe));
+    (void)bucket.remove(probe).ok();  // a leftover is harmless
+    return {};
+}
+
 Status claim_bucket(s3::Client& bucket,
                     uint64_t node,
                     const std::string& installation,
@@ -34,9 +41,7 @@ Status claim_bucket(s3::Client& bucket,
         return make_error(Code::conflict,
                           "it belongs to another cluster or server; to take it over, stop that one and delete {}",
                           bucket.options().url_of(INSTALLATION_KEY));
-    const std::string probe = fmt::format("shards/probe-{}", node);
-    TRY(bucket.verify_conditional_writes(probe));
-    (void)bucket.remove(probe).ok();  // a leftover is harmless
+    TRY(probe_bucket(bucket, node));
     TRY(record_retention(bucket, retention, found.ok()));
     if (found.ok() && found->content == installation) return {};
     const std::string etag = found.ok() ? found->etag : "";

@@ -27,4 +27,7 @@ inline constexpr const char* FINAL_ADOPTION_KEY = "shards/adopted/final";
 [[nodiscard]] Result<std::optional<int64_t>> read_final_adoption(s3::Client& bucket);
 [[nodiscard]] Status write_final_adoption(s3::Client& bucket, int64_t id);
 
+/// Proves that this node can write to the bucket, with conditions.
+[[nodiscard]] Status probe_bucket(s3::Client& bucket, uint64_t node);
+
 }  // namespace belfry::shard

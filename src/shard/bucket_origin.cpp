@@ -1,13 +1,19 @@
 #include "shard/bucket_origin.h"
 
+#include "base/jitter.h"
 #include "base/log.h"
 #include "shard/download.h"
 #include "shard/stats.h"
+#include "store/kv/prefetch.h"
+
+#include <thread>
 
 namespace belfry::shard {
 namespace {
 
-constexpr size_t IDLE_CLIENTS_MAX = 4;
+constexpr size_t IDLE_CLIENTS_MAX = 8;
+constexpr int64_t THROTTLE_BACKOFF_MS_MIN = 250;
+constexpr int64_t THROTTLE_BACKOFF_MS_MAX = 2'000;
 
 LogLimiter origin_error_log;
 
@@ -72,8 +78,15 @@ Status BucketOrigin::fetch(const std::string& path, const Download& download) {
     std::unique_ptr<s3::Client> client = std::move(idle_clients_.back());
     idle_clients_.pop_back();
     lock.unlock();
-    const std::optional<Status> downloaded =
-        parts_.breaker->run(parts_.shard, [&] { return download(*client, *file); });
+    const auto attempt = [&] { return parts_.breaker->run(parts_.shard, [&] { return download(*client, *file); }); };
+    std::optional<Status> downloaded = attempt();
+    for (int64_t backoff_ms = THROTTLE_BACKOFF_MS_MIN;
+         downloaded && !downloaded->ok() && client->was_throttled() && kv::ReadDeadline::has_time_left();
+         backoff_ms = std::min(2 * backoff_ms, THROTTLE_BACKOFF_MS_MAX)) {
+        shard_throttled_downloads_total.add();
+        std::this_thread::sleep_for(std::chrono::milliseconds(with_jitter(backoff_ms)));
+        downloaded = attempt();
+    }
     if (!downloaded) return not_downloaded();
     if (!downloaded->ok()) {
         if (uint64_t more = 0; origin_error_log.allow(&more))
@@ -96,6 +109,7 @@ Result<std::string> BucketOrigin::read(const std::string& path, uint64_t offset,
     };
     TRY(fetch(path, [&](s3::Client& bucket, const ShardState::File& file) -> Status {
         const std::string key = bucket_prefix(parts_.shard) + file.key;
+        out.clear();
         TRY(bucket.get(key, {offset, bytes}, append));
         shard_downloaded_bytes_total.add(out.size());
         if (out.size() < bytes) return make_error(Code::corrupt, "{} is truncated", bucket.options().url_of(key));

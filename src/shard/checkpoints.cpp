@@ -16,6 +16,27 @@ namespace belfry::shard {
 namespace {
 
 constexpr uint64_t STATE_BYTES_MAX = 64ULL << 20;  // a file takes about 200 bytes
+constexpr std::string_view RETAINED_PREFIX = "retained/";
+constexpr const char* ROLLBACK_REMEDY = "set shards.accept_data_loss to continue from an earlier checkpoint";
+
+/// The epoch and the number of the write that have created an object.
+using Write = std::pair<uint64_t, uint64_t>;
+
+std::optional<Write> write_of(std::string_view key) {
+    const size_t first = key.find('/');
+    const auto epoch = parse_uint(key.substr(0, first));
+    if (!epoch || first == key.npos) return std::nullopt;
+    return Write(*epoch, parse_uint(key.substr(first + 1, key.find('/', first + 1) - first - 1)).value_or(0));
+}
+
+/// Sorts by time.
+std::string retained_key(int64_t checkpoint_ms) {
+    return fmt::format("{}{:014}", RETAINED_PREFIX, std::max<int64_t>(checkpoint_ms, 0));
+}
+
+bool is_manifest(const ShardState::File& file) {
+    return file.name.ends_with("manifest");
+}
 
 /// Equal for two hard links of a file that has not changed.
 Result<std::string> file_identity(const std::string& path) {
@@ -80,21 +101,75 @@ Status Checkpoints::check_objects() {
     }
 }
 
+Result<ShardState> Checkpoints::read_retained(const std::string& key) {
+    return ShardState::decode(TRY(parts_.bucket.read(prefix_ + key, STATE_BYTES_MAX)).content);
+}
+
+bool Checkpoints::lacks(const ObjectSizes& objects, const ShardState::File& file) const {
+    return !has_whole_object(objects, file) && !has_complete_copy(file);
+}
+
+Result<std::optional<ShardState>> Checkpoints::best_retained(const ObjectSizes& objects) {
+    std::optional<ShardState> out;
+    ptrdiff_t fewest = PTRDIFF_MAX;
+    for (auto object = objects.rbegin(); object != objects.rend() && fewest > 0; ++object) {
+        if (!object->first.starts_with(RETAINED_PREFIX)) continue;
+        Result<ShardState> state = read_retained(object->first);
+        if (!state.ok() && may_pass(state.error().code)) return state.take_error();
+        const auto is_missing = [&](const ShardState::File& file) { return !has_whole_object(objects, file); };
+        const auto is_fatal = [&](const ShardState::File& file) { return is_manifest(file) && lacks(objects, file); };
+        if (!state.ok() || std::ranges::any_of(state->files, is_fatal)) continue;
+        if (const ptrdiff_t missing = std::ranges::count_if(state->files, is_missing); missing < fewest) {
+            fewest = missing;
+            out = *std::move(state);
+        }
+    }
+    return out;
+}
+
+Result<std::optional<ShardState>> Checkpoints::state_to_claim() {
+    Result<ShardState> found = read_state();
+    if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
+    std::optional<ShardState> current = found.ok() ? std::optional(*std::move(found)) : std::nullopt;
+    if (current && !accepts_data_loss_) return current;
+    const ObjectSizes objects = TRY(list_objects());
+    const auto is_fatal = [&](const ShardState::File& file) { return is_manifest(file) && lacks(objects, file); };
+    if (current && std::ranges::none_of(current->files, is_fatal)) return current;
+    std::optional<ShardState> retained = TRY(best_retained(objects));
+    if (retained && accepts_data_loss_) {
+        log_error("shard", "the last checkpoint is incomplete; continuing from an earlier one",
+                  {{"shard", shard_name(parts_.shard)},
+                   {"checkpoint_ms", retained->checkpoint_ms},
+                   {"offset", retained->offset}});
+        for (const auto& [key, bytes] : objects) {
+            retained->epoch = std::max(retained->epoch, write_of(key).value_or(Write()).first);
+            // The cleanup relies on each file being in consecutive checkpoints.
+            if (key.starts_with(RETAINED_PREFIX) && key > retained_key(retained->checkpoint_ms))
+                TRY(parts_.bucket.remove(prefix_ + key));
+        }
+        if (current) retained->epoch = std::max(retained->epoch, current->epoch);
+        return retained;
+    }
+    // An empty shard would delete these objects as unreferenced.
+    if (!current && std::ranges::any_of(objects, [](const auto& object) { return object.first.ends_with(".mdb"); }))
+        return make_error(Code::damaged, "{} is missing; restore it, or {}",
+                          parts_.bucket.options().url_of(prefix_ + "state"),
+                          retained ? ROLLBACK_REMEDY : "delete the shard's other objects to start empty");
+    return current;
+}
+
+Status Checkpoints::read(const Claim& claim) {
+    accepts_data_loss_ = claim.accepts_data_loss;
+    state_ = TRY(read_state());
+    if (state_.shard_count == claim.shard_count && state_.topic_id == claim.topic_id) return {};
+    return make_error(Code::invalid, "its checkpoint belongs to another Kafka topic or shards.count");
+}
+
 Status Checkpoints::claim(const Claim& claim) {
     TRY(parts_.bucket.verify_conditional_writes(prefix_ + "probe"));
     accepts_data_loss_ = claim.accepts_data_loss;
-    Result<ShardState> found = read_state();
-    if (!found.ok() && found.error().code != Code::not_found) return found.take_error();
-    if (!found.ok()) {
-        // An empty shard would delete these objects as unreferenced.
-        const ObjectSizes objects = TRY(list_objects());
-        if (std::ranges::any_of(objects, [](const auto& object) { return object.first.ends_with(".mdb"); }))
-            return make_error(Code::damaged,
-                              "{} is missing; restore it, or delete the shard's other objects to start empty",
-                              parts_.bucket.options().url_of(prefix_ + "state"));
-    }
     ShardState next =
-        found.ok() ? *std::move(found) : ShardState{.topic_id = claim.topic_id, .shard_count = claim.shard_count};
+        TRY(state_to_claim()).value_or(ShardState{.topic_id = claim.topic_id, .shard_count = claim.shard_count});
     if (next.shard_count != claim.shard_count)
         return make_error(Code::invalid, "it holds {} shards, but shards.count is {}", next.shard_count,
                           claim.shard_count);
@@ -133,17 +208,24 @@ Status Checkpoints::relink(const std::string& name, const std::string& path) {
 // Nothing is synced, because every restore verifies the local copy.
 Status Checkpoints::restore(const std::string& target) {
     TRY(parts_.files.make_dirs(target));
+    TRY(parts_.files.make_dirs(parts_.directory));
+    std::set<std::string_view> names;
+    for (const ShardState::File& file : state_.files)
+        names.insert(file.name);
+    for (const std::string& name : TRY(datapath::files_below(parts_.files, parts_.directory)))
+        if (!names.contains(name)) TRY(parts_.files.remove(fmt::format("{}/{}", parts_.directory, name)));
     ObjectSizes objects;
     if (accepts_data_loss_) objects = TRY(list_objects());
     for (const ShardState::File& file : state_.files) {
         // The store records the loss of a file that its manifest names.
-        if (accepts_data_loss_ && file.name.ends_with(".mdb") && !has_whole_object(objects, file) &&
-            !has_complete_copy(file))
-            continue;
+        if (accepts_data_loss_ && file.name.ends_with(".mdb") && lacks(objects, file)) continue;
         const std::string path = fmt::format("{}/{}", parts_.directory, file.name);
         if (Status updated = update_local_copy(file, path); !updated.ok()) {
             const bool is_lost = updated.error().code == Code::damaged || updated.error().code == Code::not_found;
-            if (!is_lost || file.name.ends_with("manifest")) return updated;
+            if (!is_lost) return updated;
+            if (is_manifest(file))
+                return make_error(updated.error().code, "{}; restore it, or delete it and {}", updated.error().message,
+                                  ROLLBACK_REMEDY);
             if (!accepts_data_loss_)
                 return make_error(updated.error().code, "{}; restore it, or set shards.accept_data_loss",
                                   updated.error().message);
@@ -158,11 +240,11 @@ Status Checkpoints::restore(const std::string& target) {
     return {};
 }
 
-Result<std::string> Checkpoints::put(const std::string& key, const std::string& path) {
+Status Checkpoints::put(const std::string& key, const std::string& path) {
     const auto content = TRY(parts_.files.open(path, OpenMode::read));
     TRY(parts_.bucket.put_file(prefix_ + key, *content));
     shard_uploaded_bytes_total.add(TRY(content->size()));
-    return sha256_of_file(parts_.files, path);
+    return {};
 }
 
 Result<ShardState::File> Checkpoints::upload(const std::string& snapshot,
@@ -174,11 +256,17 @@ Result<ShardState::File> Checkpoints::upload(const std::string& snapshot,
     if (known != uploaded_.end() && known->second.identity == identity) return known->second.file;
     ShardState::File file{name, fmt::format("{}/{}/{}", state_.epoch, writes_, name)};
     file.bytes = TRY(TRY(parts_.files.open(path, OpenMode::read))->size());
-    file.sha256 = TRY(put(file.key, path));
+    file.sha256 = TRY(sha256_of_file(parts_.files, path));
+    if (known != uploaded_.end() && known->second.file.sha256 == file.sha256) {
+        known->second.identity = identity;
+        return known->second.file;
+    }
+    TRY(put(file.key, path));
     if (const auto found = cached.find(name); found != cached.end()) {
         const std::string stub = path + ".stub";
         TRY(found->second->write_stub(stub));
-        file.stub_sha256 = TRY(put(file.stub_key(), stub));
+        file.stub_sha256 = TRY(sha256_of_file(parts_.files, stub));
+        TRY(put(file.stub_key(), stub));
         file.pages_sha256 = TRY(sha256_of_pages(path));
         TRY(parts_.files.remove(stub));
     }
@@ -195,6 +283,7 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
     const std::vector<std::string> names = TRY(datapath::files_below(parts_.files, snapshot));
     for (const std::string& name : names)
         next.files.push_back(TRY(upload(snapshot, name, cached)));
+    if (next.files != state_.files) is_retained_ = false;
     Status written = write_state(next);
     if (!written.ok() && (written.error().code == Code::conflict || written.error().code == Code::not_found)) {
         // An earlier write of this owner may have succeeded although it seemed to fail.
@@ -214,9 +303,32 @@ Status Checkpoints::publish(const std::string& snapshot, int64_t offset, int64_t
     return parts_.files.rename(snapshot, parts_.directory);
 }
 
+Result<std::optional<ShardState>> Checkpoints::oldest_needed(const ObjectSizes& objects) {
+    const auto first = objects.lower_bound(std::string(RETAINED_PREFIX));
+    auto end = objects.upper_bound(retained_key(state_.checkpoint_ms - parts_.retention_ms));
+    if (parts_.retention_ms > 0) {
+        if (first == end) return std::optional<ShardState>();
+        --end;
+        if (!oldest_ || oldest_->first != end->first) {
+            Result<ShardState> read = read_retained(end->first);
+            if (!read.ok() && may_pass(read.error().code)) return read.take_error();
+            if (!read.ok()) return std::optional<ShardState>();  // until the next one takes its place
+            oldest_.emplace(end->first, *std::move(read));
+        }
+    }
+    for (auto expired = first; expired != end; ++expired)
+        TRY(parts_.bucket.remove(prefix_ + expired->first));
+    return std::optional(parts_.retention_ms > 0 ? oldest_->second : state_);
+}
+
+// A file is in consecutive checkpoints, so the retained ones need only the oldest one's objects and those that were written after it.
 // Safe even if this owner has been replaced meanwhile: its successors start from the state that it has just published, and
 // write only below later epochs.
 Status Checkpoints::remove_unreferenced() {
+    if (!is_retained_ && parts_.retention_ms > 0)
+        TRY(parts_.bucket.put(prefix_ + retained_key(state_.checkpoint_ms), state_.encode(),
+                              {.content_type = "application/json"}));
+    is_retained_ = true;
     ObjectSizes objects = TRY(list_objects());
     Status out;
     for (const ShardState::File& file : state_.files) {
@@ -227,8 +339,15 @@ Status Checkpoints::remove_unreferenced() {
         objects.erase(file.stub_key());
         objects.erase(file.key);
     }
+    const std::optional<ShardState> oldest = TRY(oldest_needed(objects));
+    if (!oldest) return out;
+    for (const ShardState::File& file : oldest->files) {
+        objects.erase(file.stub_key());
+        objects.erase(file.key);
+    }
+    const Write last = std::min(Write(oldest->epoch, oldest->writes), Write(state_.epoch, state_.writes));
     for (const auto& [key, bytes] : objects)
-        if (const auto epoch = parse_uint(key.substr(0, key.find('/'))); epoch && *epoch <= state_.epoch)
+        if (const std::optional<Write> write = write_of(key); write && *write <= last)
             TRY(parts_.bucket.remove(prefix_ + key));
     return out;
 }

@@ -1,5 +1,6 @@
 #include "shard/directory.h"
 
+#include "base/hash.h"
 #include "shard/wire.h"
 
 #include <algorithm>
@@ -15,13 +16,42 @@ void fields(auto& wire, ShardReport& v) {
          v.cached_bytes, v.saved_until_ms, v.lag_ms, v.destinations);
 }
 
+namespace {
+
+const ShardReport* report_of(const std::vector<ShardReport>& reports, uint32_t shard) {
+    const auto found = std::ranges::find(reports, shard, &ShardReport::shard);
+    return found == reports.end() ? nullptr : &*found;
+}
+
+/// The node with the highest score for a key.
+class Rendezvous {
+  public:
+    explicit Rendezvous(uint64_t key) : key_(key) {}
+    void offer(cluster::NodeId node) { best_ = std::max(best_, std::pair(hash64(to_wire(key_, node)), node)); }
+    [[nodiscard]] cluster::NodeId winner() const { return best_.second; }
+
+  private:
+    const uint64_t key_;
+    std::pair<uint64_t, cluster::NodeId> best_;
+};
+
+}  // namespace
+
+// Earlier releases ignore what follows `kafka`.
 std::string NodeReport::encode() const {
-    return to_wire(name, shards, is_blocked, kafka);
+    std::vector<ShardStage> stages;
+    std::ranges::transform(shards, std::back_inserter(stages), &ShardReport::stage);
+    return to_wire(name, shards, is_blocked, kafka, stages, readers, duty, fitness);
 }
 
 Result<NodeReport> NodeReport::decode(std::string_view bytes) {
     NodeReport out;
-    TRY(WireReader(bytes).read(out.name, out.shards, out.is_blocked, out.kafka));
+    WireReader in(bytes);
+    TRY(in.read(out.name, out.shards, out.is_blocked, out.kafka));
+    std::vector<ShardStage> stages;
+    if (!in.done()) TRY(in.read(stages, out.readers, out.duty, out.fitness));
+    for (size_t i = 0; i < std::min(stages.size(), out.shards.size()); ++i)
+        out.shards[i].stage = stages[i];
     return out;
 }
 
@@ -35,7 +65,11 @@ void ShardDirectory::update(cluster::NodeId node, NodeReport report) {
     for (const ShardReport& shard : report.shards)
         if (shard.is_open && report.kafka != KafkaReach::cut_off && shard.shard < saved_until_ms_.size())
             saved_until_ms_[shard.shard] = shard.saved_until_ms;
-    nodes_[node] = {std::move(report), now_ms};
+    for (const auto* reports : {&report.shards, &report.readers})
+        for (const ShardReport& shard : *reports)
+            if (shard.is_open) opened_.insert(shard.shard);
+    Received& received = nodes_[node];
+    received = {std::move(report), now_ms, received.is_connected};
     std::erase_if(nodes_, [&](const auto& entry) { return now_ms - entry.second.at_ms > EXPIRY_MS; });
 }
 
@@ -50,6 +84,103 @@ std::optional<ShardDirectory::Entry> ShardDirectory::find(uint32_t shard) const 
             if (report.shard == shard && (!out || rank(report) > rank(out->report)))
                 out = {node, received.report.name, report};
     }
+    return out;
+}
+
+void ShardDirectory::set_connected(cluster::NodeId node, bool is_connected) {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = nodes_.find(node); found != nodes_.end()) found->second.is_connected = is_connected;
+}
+
+std::optional<ShardDirectory::Entry> ShardDirectory::route(uint32_t shard) const {
+    std::optional<Entry> out = find(shard);
+    // A reader that began before the lost records would serve results without them.
+    if (out && out->report.stage == ShardStage::stopped) return out;
+    std::optional<std::tuple<bool, bool, bool, bool, uint64_t>> best;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_) {
+        if (!is_heard_within(received, EXPIRY_MS)) continue;
+        for (const bool is_owner : {true, false}) {
+            const ShardReport* report = report_of(is_owner ? received.report.shards : received.report.readers, shard);
+            if (report == nullptr || !report->is_open) continue;
+            const std::tuple rank(is_heard_within(received, OVERDUE_MS), report->stage == ShardStage::current,
+                                  received.report.duty != NodeDuty::leaving, is_owner, report->epoch);
+            if (best && rank <= *best) continue;
+            best = rank;
+            out = {node, received.report.name, *report};
+        }
+    }
+    return out;
+}
+
+std::vector<ShardDirectory::Entry> ShardDirectory::readers_of(uint32_t shard) const {
+    std::vector<Entry> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_)
+        if (const ShardReport* report = report_of(received.report.readers, shard);
+            report && is_heard_within(received, EXPIRY_MS))
+            out.push_back({node, received.report.name, *report});
+    std::ranges::stable_partition(out, [](const Entry& entry) { return entry.report.is_open; });
+    return out;
+}
+
+ShardDirectory::Coverage ShardDirectory::coverage(uint32_t shard, cluster::NodeId except) const {
+    const std::lock_guard lock(mutex_);
+    Coverage out{.was_open = opened_.contains(shard)};
+    Rendezvous standby(shard);
+    for (const auto& [node, received] : nodes_) {
+        if (!is_heard_within(received, EXPIRY_MS)) continue;
+        const NodeReport& report = received.report;
+        const ShardReport* owner = node == except ? nullptr : report_of(report.shards, shard);
+        const ShardReport* reader = report_of(report.readers, shard);
+        if (owner && (owner->stage == ShardStage::stopped || (owner->is_open && owner->stage == ShardStage::current)))
+            out.has_owner = true;
+        if (reader && reader->is_open && node != except && report.duty != NodeDuty::leaving) out.readers.insert(node);
+        const bool cannot_read = reader && !reader->is_open && !reader->error.empty();
+        if (!owner && !cannot_read && report.duty == NodeDuty::ready) standby.offer(node);
+    }
+    out.standby = standby.winner();
+    return out;
+}
+
+cluster::NodeId ShardDirectory::choose_worker(uint64_t key, cluster::NodeId except) const {
+    Rendezvous worker(key);
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_)
+        if (node != except && is_heard_within(received, OVERDUE_MS) && received.report.duty == NodeDuty::ready &&
+            !received.report.is_blocked)
+            worker.offer(node);
+    return worker.winner();
+}
+
+bool ShardDirectory::is_responsive(cluster::NodeId node) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = nodes_.find(node);
+    return found != nodes_.end() && is_heard_within(found->second, OVERDUE_MS);
+}
+
+size_t ShardDirectory::live_nodes() const {
+    const std::lock_guard lock(mutex_);
+    return static_cast<size_t>(
+        std::ranges::count_if(nodes_, [this](const auto& entry) { return is_heard_within(entry.second, EXPIRY_MS); }));
+}
+
+bool ShardDirectory::has_peer_with(NodeFitness fitness, cluster::NodeId except) const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(nodes_, [&](const auto& entry) {
+        return entry.first != except && entry.second.report.fitness == fitness &&
+               is_heard_within(entry.second, EXPIRY_MS);
+    });
+}
+
+std::set<cluster::NodeId> ShardDirectory::holders() const {
+    std::set<cluster::NodeId> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_)
+        if (const NodeReport& report = received.report; is_heard_within(received, EXPIRY_MS) &&
+                                                        report.duty != NodeDuty::unknown &&
+                                                        !(report.shards.empty() && report.readers.empty()))
+            out.insert(node);
     return out;
 }
 

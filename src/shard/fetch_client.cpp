@@ -30,4 +30,16 @@ std::shared_ptr<rd_kafka_t> FetchClient::handle() const {
     return handle_;
 }
 
+Result<std::shared_ptr<FetchClient>> FetchClients::lease(uint32_t partition) {
+    const std::lock_guard lock(mutex_);
+    const auto found =
+        std::ranges::find_if(entries_, [&](const Entry& one) { return !one.partitions.contains(partition); });
+    Entry& entry = found != entries_.end() ? *found : entries_.emplace_back(Entry{TRY(FetchClient::open(config_)), {}});
+    entry.partitions.insert(partition);
+    return std::shared_ptr<FetchClient>(entry.client.get(), [this, &entry, partition](FetchClient*) {
+        const std::lock_guard releasing(mutex_);
+        entry.partitions.erase(partition);
+    });
+}
+
 }  // namespace belfry::shard

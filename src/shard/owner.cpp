@@ -12,6 +12,14 @@ constexpr int64_t OWNER_TICK_MS = 200;
 constexpr int64_t OWNER_BACKOFF_MS = 2'000;
 constexpr int64_t URGENT_BACKOFF_MS_MAX = 5'000;
 constexpr int64_t CACHE_TRIM_MS = 2'000;
+constexpr int64_t IDLE_CHECKPOINT_MS_MAX = 3'600'000;
+
+s3::Client connect_to_shards(const ShardOwner::Parts& parts, const EventFlag& canceled, int64_t timeout_ms) {
+    s3::Options options = parts.bucket;
+    options.attempts_max = 3;  // the callers retry, and show the error meanwhile
+    options.timeout_ms = timeout_ms;
+    return {options, parts.store.clock, s3::connect_to(options, parts.store.clock, canceled.fd())};
+}
 
 }  // namespace
 
@@ -24,22 +32,46 @@ ShardOwner::ShardOwner(const Parts& parts, uint32_t shard)
       thread_([this] { run(); }) {}
 
 ShardOwner::~ShardOwner() {
-    aborted_->raise();
-    begin_handover();
+    std::unique_lock lock(mutex_);
+    is_closing_ = is_leaving_ = true;
+    aborted_.raise();
+    changed_.notify_all();
+    lock.unlock();
     thread_.join();
+    for (const std::weak_ptr<ShardConsumer>& weak : copies_)
+        if (const auto copy = weak.lock()) copy->stop();
+}
+
+void ShardOwner::set_assigned(bool is_assigned) {
+    const std::lock_guard lock(mutex_);
+    if (!is_assigned_.exchange(is_assigned) && is_assigned && is_owner_) was_reassigned_ = true;
+    if (!is_assigned || is_owner_.exchange(true)) return;
+    report_ = {.shard = shard_};
+    is_reader_wanted_ = reader_ != nullptr;
+    reader_error_.clear();
+    changed_.notify_all();
 }
 
 void ShardOwner::begin_handover() {
     const std::lock_guard lock(mutex_);
-    is_leaving_ = true;
+    is_leaving_ = is_owner_;
     changed_.notify_all();
 }
 
 void ShardOwner::wait_for_handover(int64_t deadline_ms) {
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, std::chrono::milliseconds(deadline_ms - parts_.store.clock.monotonic_ms()),
-                      [this] { return has_ended_; });
-    aborted_->raise();
+    const auto has_ended = [this] { return !is_owner_; };
+    if (changed_.wait_for(lock, std::chrono::milliseconds(deadline_ms - parts_.store.clock.monotonic_ms()), has_ended))
+        return;
+    aborted_.raise();
+    is_leaving_ = true;
+    changed_.notify_all();
+    changed_.wait(lock, has_ended);
+}
+
+bool ShardOwner::is_idle() const {
+    const std::lock_guard lock(mutex_);
+    return !is_owner_ && !is_reader_wanted_ && std::ranges::all_of(copies_, &std::weak_ptr<ShardConsumer>::expired);
 }
 
 bool ShardOwner::pause(int64_t ms) {
@@ -51,18 +83,44 @@ void ShardOwner::run() {
     ::pthread_setname_np(::pthread_self(), "shard-owner");
     const Clock& clock = parts_.store.clock;
     int64_t retry_ms = 0;
-    for (int64_t tick_ms = 0; pause(tick_ms); tick_ms = OWNER_TICK_MS) {
-        if (!is_assigned_ || (!was_reassigned_.exchange(false) && clock.monotonic_ms() < retry_ms)) continue;
-        const Status owned = own();
-        if (owned.ok()) break;
-        set_error(owned.error());
-        // After a claim by another node, this one needs time to learn that the group has moved the shard.
-        retry_ms = clock.monotonic_ms() +
-                   (owned.error().code == Code::conflict ? config_.session_timeout_ms : OWNER_BACKOFF_MS);
+    for (std::unique_lock lock(mutex_); !is_closing_;) {
+        const auto role = [this] { return std::tuple(is_owner_.load(), is_leaving_, is_reader_wanted_); };
+        if (is_leaving_) {
+            is_owner_ = is_assigned_ = is_leaving_ = false;
+            retry_ms = 0;
+            aborted_.clear();
+            changed_.notify_all();
+        }
+        const auto seen = role();
+        lock.unlock();
+        if (!std::get<0>(seen)) {
+            follow();
+        } else if (is_assigned_ && (was_reassigned_.exchange(false) || clock.monotonic_ms() >= retry_ms)) {
+            next_reader_.reset();
+            if (const Status owned = own(); !owned.ok()) {
+                set_error(owned.error());
+                // After a claim by another node, this one needs time to learn that the group has moved the shard.
+                retry_ms = clock.monotonic_ms() +
+                           (owned.error().code == Code::conflict ? config_.session_timeout_ms : OWNER_BACKOFF_MS);
+            }
+        }
+        lock.lock();
+        changed_.wait_for(lock, std::chrono::milliseconds(OWNER_TICK_MS), [&] { return role() != seen; });
     }
-    const std::lock_guard lock(mutex_);
-    has_ended_ = true;
-    changed_.notify_all();
+}
+
+s3::Client ShardOwner::connect(const EventFlag& canceled) const {
+    return connect_to_shards(parts_, canceled, parts_.bucket.timeout_ms);
+}
+
+Checkpoints::Parts ShardOwner::checkpoint_parts(s3::Client& bucket) const {
+    return {bucket, parts_.store.files, shard_, fmt::format("{}/{}", directory_, LOCAL_CHECKPOINT),
+            config_.checkpoint_retention_ms};
+}
+
+Result<Checkpoints::Claim> ShardOwner::claim() const {
+    const ShardTopic::Facts topic = TRY(parts_.topic.facts());
+    return Checkpoints::Claim{parts_.node_name, topic.id, config_.count, config_.accept_data_loss};
 }
 
 Result<ShardState> ShardOwner::restore(Checkpoints& checkpoints, const std::string& target) {
@@ -82,46 +140,55 @@ Result<ShardState> ShardOwner::restore(Checkpoints& checkpoints, const std::stri
     return checkpoints.state();
 }
 
+Result<std::shared_ptr<ShardConsumer>> ShardOwner::open_copy(const ShardStore::Parts& store_parts,
+                                                             const ShardState& state,
+                                                             const std::string& data,
+                                                             const CommittedOffset& committed) {
+    // Downloads stop before the WAL would reject writes.
+    const double used_ratio_max = parts_.store.config.queue.disk_full_ratio - 0.02;
+    const auto connect_for_queries = [&parts = parts_] {
+        return connect_to_shards(parts, *parts.stopped, DownloadBreaker::TIMEOUT_MS);
+    };
+    auto origin = std::make_unique<BucketOrigin>(
+        BucketOrigin::Parts{parts_.store.files, connect_for_queries, shard_, data, used_ratio_max, parts_.breaker});
+    origin->set_checkpoint(state);
+    auto store =
+        TRY(ShardStore::open(store_parts, shard_, data, std::move(origin), ForwardProgress(committed.metadata)));
+    // Applying a span downloads nothing, and without these indexes it must assume that its trace continues in them.
+    (void)store->path().traces().base_store().open_deferred(parts_.store.clock.now_ms()).ok();
+    const int64_t derived_offset = std::max(state.offset, committed.offset);
+    if (derived_offset > state.offset) store->derived_backlog().clear();  // it was sent after the checkpoint
+    const uint32_t partition = partition_of(shard_);
+    auto client = TRY(parts_.fetchers.lease(partition));
+    const auto out = std::make_shared<ShardConsumer>(
+        ShardConsumer::Parts{config_, parts_.topic, std::move(client), parts_.store.clock, partition}, std::move(store),
+        state.offset, derived_offset);
+    const std::lock_guard lock(mutex_);
+    std::erase_if(copies_, std::mem_fn(&std::weak_ptr<ShardConsumer>::expired));
+    copies_.push_back(out);
+    return out;
+}
+
 Status ShardOwner::own() {
     FileSystem& files = parts_.store.files;
-    Clock& clock = parts_.store.clock;
-    const ShardTopic::Facts topic = TRY(parts_.topic.facts());
-    s3::Options options = parts_.bucket;
-    options.attempts_max = 3;  // the callers retry, and show the error meanwhile
-    s3::Client bucket(options, clock, s3::connect_to(options, clock, aborted_->fd()));
-    options.timeout_ms = DownloadBreaker::TIMEOUT_MS;
-    const auto connect = [options, &clock, aborted = aborted_] {
-        return s3::Client(options, clock, s3::connect_to(options, clock, aborted->fd()));
-    };
-    Checkpoints checkpoints({bucket, files, shard_, fmt::format("{}/{}", directory_, LOCAL_CHECKPOINT)});
-    TRY(checkpoints.claim({parts_.node_name, topic.id, config_.count, config_.accept_data_loss})
-            .context("shards.bucket"));
-    // Each epoch has its own directory, because queries may still be reading the previous one.
+    const Checkpoints::Claim wanted = TRY(claim());
+    s3::Client bucket = connect(aborted_);
+    Checkpoints checkpoints(checkpoint_parts(bucket));
+    TRY(checkpoints.claim(wanted).context("shards.bucket"));
+    // Each copy has its own directory, because queries may still be reading the previous one.
     const std::string data = fmt::format("{}/{}", directory_, checkpoints.state().epoch);
     TRY(datapath::remove_tree(files, data));
     Result<ShardState> restored = restore(checkpoints, data);
     if (!restored.ok()) TRY(datapath::remove_tree(files, data));
     const ShardState state = TRY(std::move(restored));
-    // Downloads stop before the WAL would reject writes.
-    const double used_ratio_max = parts_.store.config.queue.disk_full_ratio - 0.02;
-    auto origin = std::make_unique<BucketOrigin>(
-        BucketOrigin::Parts{files, connect, shard_, data, used_ratio_max, parts_.breaker});
-    origin->set_checkpoint(state);
     // Without it, the threshold engine may count some replayed lines again, which is no reason to stay closed.
     const Result<std::vector<CommittedOffset>> offsets = parts_.topic.committed_offsets();
-    const CommittedOffset committed = offsets.ok() ? (*offsets)[partition_of(shard_)] : CommittedOffset();
-    auto store = TRY(ShardStore::open(adoption_ ? parts_.adopted_store : parts_.store, shard_, data, std::move(origin),
-                                      ForwardProgress(committed.metadata)));
-    std::unique_ptr<FetchClient> own_client;  // one client cannot read a partition twice
-    if (adoption_) own_client = TRY(FetchClient::open(config_));
-    const ShardConsumer::Parts source{config_, parts_.topic, own_client ? *own_client : parts_.fetcher, clock,
-                                      partition_of(shard_)};
-    int64_t saved_until_ms = state.checkpoint_ms == 0 ? clock.now_ms() : state.checkpoint_ms;
+    const auto consumer = TRY(open_copy(adoption_ ? parts_.adopted_store : parts_.store, state, data,
+                                        offsets.ok() ? (*offsets)[partition_of(shard_)] : CommittedOffset()));
+    int64_t saved_until_ms = state.checkpoint_ms == 0 ? parts_.store.clock.now_ms() : state.checkpoint_ms;
     // A shard that was handed over before its first fetch has no watermark.
-    if (store->watermark_ms() > 0) saved_until_ms = std::min(saved_until_ms, store->watermark_ms());
-    const int64_t derived_offset = std::max(state.offset, committed.offset);
-    if (derived_offset > state.offset) store->derived_backlog().clear();  // it was sent after the checkpoint
-    const auto consumer = std::make_shared<ShardConsumer>(source, std::move(store), state.offset, derived_offset);
+    if (const int64_t watermark_ms = consumer->store().restored_watermark_ms(); watermark_ms > 0)
+        saved_until_ms = std::min(saved_until_ms, watermark_ms);
     log_info("shard", "opened a shard",
              {{"shard", shard_name(shard_)}, {"epoch", state.epoch}, {"offset", state.offset}});
     std::unique_lock lock(mutex_);
@@ -130,11 +197,7 @@ Status ShardOwner::own() {
     lock.unlock();
     record(state, saved_until_ms);
     Status served = serve(*consumer, checkpoints);
-    lock.lock();
-    consumer_ = nullptr;
-    lock.unlock();
-    consumer->stop();
-    consumer->store().stop_forwarding();
+    demote();
     log_info("shard", "closed a shard", {{"shard", shard_name(shard_)}, {"epoch", state.epoch}});
     return served;
 }
@@ -146,23 +209,21 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
     int64_t due_ms = clock.monotonic_ms() + config_.checkpoint_interval_ms - age_ms;
     if (adoption_ && !adoption_->is_uploaded(checkpoints.state())) due_ms = 0;
     int64_t earliest_ms = 0;
-    int64_t trim_due_ms = 0;
     uint64_t saved_bytes = 0;
     bool has_saved_during_problem = false;
     for (bool goes_on = true; goes_on;) {
+        if (!consumer.is_current() && consumer.check_current()) parts_.on_change();
+        if (consumer.is_current() || consumer.progress().has_failed) replace_reader(nullptr);
         goes_on = pause(OWNER_TICK_MS);
-        if (aborted_->wait(0)) break;
+        if (aborted_.wait(0)) break;
         // Once only, because the bucket's copy may be corrupt as well.
         if (!has_discarded_corrupt_files_ && has_corrupt_files(consumer.store().path())) {
             has_discarded_corrupt_files_ = true;
             return make_error(Code::damaged, "a local file is corrupt; restoring the shard from the bucket");
         }
         const int64_t now_ms = clock.monotonic_ms();
-        if (now_ms >= trim_due_ms) {
-            trim_due_ms = now_ms + CACHE_TRIM_MS;
-            if (const Status trimmed = trim_cache(consumer.store(), checkpoints); !trimmed.ok())
-                log_warn("shard", "cannot trim the cache",
-                         {{"shard", shard_name(shard_)}, {"error", trimmed.error().message}});
+        if (now_ms >= trim_due_ms_) {
+            trim_cache(consumer.store(), checkpoints);
             std::string error = consumer.store().storage_error();
             const std::lock_guard lock(mutex_);
             storage_error_ = std::move(error);
@@ -180,7 +241,7 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
                             is_due_by_retention(consumer.store());
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;
         if (!goes_on) consumer.store().stop_forwarding();
-        Result<uint64_t> saved = checkpoint(consumer, checkpoints).context("checkpoint to shards.bucket");
+        Result<uint64_t> saved = checkpoint(consumer, checkpoints, !goes_on).context("checkpoint to shards.bucket");
         if (saved.ok()) {
             was_reassigned_ = false;
             saved_bytes = *saved;
@@ -205,7 +266,13 @@ bool ShardOwner::is_due_by_retention(const ShardStore& store) const {
            store.watermark_ms() - report_.saved_until_ms > topic->retention_ms / 8;
 }
 
-Status ShardOwner::trim_cache(const ShardStore& store, Checkpoints& checkpoints) {
+void ShardOwner::trim_cache(const ShardStore& store, Checkpoints& checkpoints) {
+    trim_due_ms_ = parts_.store.clock.monotonic_ms() + CACHE_TRIM_MS;
+    if (const Status evicted = evict(store, checkpoints); !evicted.ok())
+        log_warn("shard", "cannot trim the cache", {{"shard", shard_name(shard_)}, {"error", evicted.error().message}});
+}
+
+Status ShardOwner::evict(const ShardStore& store, Checkpoints& checkpoints) {
     const DiskSpace disk = TRY(parts_.store.files.space(directory_));
     const size_t shares = std::max<size_t>(parts_.owned_count(), 1);
     uint64_t bytes_max = (config_.cache_bytes > 0 ? config_.cache_bytes : disk.total_bytes / 2) / shares;
@@ -218,13 +285,17 @@ Status ShardOwner::trim_cache(const ShardStore& store, Checkpoints& checkpoints)
     return {};
 }
 
-Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints) {
+Result<uint64_t> ShardOwner::checkpoint(ShardConsumer& consumer, Checkpoints& checkpoints, bool is_last) {
     const std::string snapshot = directory_ + "/snapshot";
     const int64_t now_ms = parts_.store.clock.now_ms();
     const int64_t saved_until_ms = std::max(consumer.store().watermark_ms(), report().saved_until_ms);
     TRY(datapath::remove_tree(parts_.store.files, snapshot));
     TRY(parts_.store.files.make_dirs(snapshot));
-    const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot));
+    // After a crash, the age of the saved watermark counts toward the limit at which writes are rejected.
+    const Result<ShardTopic::Facts> topic = parts_.topic.facts();
+    const int64_t retention_ms = topic.ok() && topic->retention_ms > 0 ? topic->retention_ms : INT64_MAX;
+    const int64_t idle_ms_max = is_last ? 0 : std::min(IDLE_CHECKPOINT_MS_MAX, retention_ms / 32);
+    const ShardConsumer::Progress progress = TRY(consumer.snapshot(snapshot, idle_ms_max));
     if (adoption_) TRY(write_file_atomically(parts_.store.files, snapshot + "/" + adoption_->marker_name(), ""));
     TRY(checkpoints.publish(snapshot, progress.offset, now_ms, consumer.store().cached_files()));
     consumer.store().origin().set_checkpoint(checkpoints.state());
@@ -264,7 +335,7 @@ void ShardOwner::set_error(const Error& error) {
     std::unique_lock lock(mutex_);
     const bool is_new = std::exchange(report_.error, error.message) != error.message;
     lock.unlock();
-    if (is_new && !aborted_->wait(0))
+    if (is_new && !aborted_.wait(0))
         log_warn("shard", "shard operation failed; retrying",
                  {{"shard", shard_name(shard_)}, {"error", error.message}});
 }
@@ -274,12 +345,24 @@ std::shared_ptr<ShardConsumer> ShardOwner::consumer() const {
     return consumer_;
 }
 
+std::shared_ptr<ShardConsumer> ShardOwner::serving() const {
+    const std::lock_guard lock(mutex_);
+    return reader_ && !(consumer_ && consumer_->is_current()) ? reader_ : consumer_;
+}
+
+bool ShardOwner::is_failing() const {
+    const std::lock_guard lock(mutex_);
+    return is_owner_ && !report_.error.empty();
+}
+
 ShardReport ShardOwner::report() const {
     const std::lock_guard lock(mutex_);
     ShardReport out = report_;
     if (!consumer_) return out;
     const ShardConsumer::Progress progress = consumer_->progress();
     out.is_open = !progress.has_failed;
+    if (!consumer_->is_current()) out.stage = ShardStage::catching_up;
+    if (progress.has_failed) out.stage = ShardStage::stopped;
     out.offset = progress.offset;
     out.cached_bytes = cached_bytes_;
     const int64_t watermark_ms = consumer_->store().watermark_ms();

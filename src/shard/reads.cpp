@@ -1,6 +1,7 @@
 #include "shard/reads.h"
 
 #include "shard/stats.h"
+#include "store/kv/prefetch.h"
 
 #include <thread>
 
@@ -45,12 +46,13 @@ void interleave_by_owner(std::vector<uint32_t>& shards, const ShardDirectory& di
     std::map<cluster::NodeId, uint32_t> counts;
     std::map<uint32_t, uint32_t> rounds;
     for (const uint32_t shard : shards)
-        if (const auto owner = directory.find(shard)) rounds[shard] = counts[owner->node]++;
+        if (const auto owner = directory.route(shard)) rounds[shard] = counts[owner->node]++;
     std::ranges::stable_sort(shards, {}, [&](uint32_t shard) { return rounds[shard]; });
 }
 
 const datapath::StoreComponent& store_of(ReadKind kind, datapath::DataPath& path) {
-    if (kind < ReadKind::lines || kind == ReadKind::metric_changes) return path.metrics();
+    if (kind < ReadKind::lines || kind == ReadKind::metric_changes || kind == ReadKind::series_census)
+        return path.metrics();
     if (kind < ReadKind::trace || kind == ReadKind::log_changes) return path.logs();
     if (kind < ReadKind::blob || kind == ReadKind::trace_changes) return path.traces();
     return path.blobs();
@@ -85,7 +87,7 @@ Status ReadServer::serve(const ReadExchange::Served& served) {
     WireReader in(served.request);
     ReadHeader header;
     TRY(in.read(header));
-    if (header.kind > ReadKind::trace_changes)
+    if (header.kind > ReadKind::series_census)
         return make_error(Code::invalid, "its node's version does not support this read");
     std::optional<Ticket> ticket;
     if (is_aggregation(header.kind))
@@ -101,6 +103,7 @@ Status ReadServer::serve(const ReadExchange::Served& served) {
     header.limits.all_memory = header.limits.is_background ? background_memory_ : client_memory_;
     query::Context context(header.tenant, header.limits, clock_,
                            {served.cancelled, header.takes_warnings ? std::make_shared<Warnings>() : nullptr});
+    const kv::ReadDeadline deadline([&context] { return context.check(); });
     if (ticket) TRY(ticket->take(Ticket::Hold::until_read, context));
     bool is_searching = is_search(header.kind);
     const auto resume_search = [&]() -> Status {
@@ -116,10 +119,11 @@ Status ReadServer::serve(const ReadExchange::Served& served) {
     };
     ItemWriter out(paged, context, header.kind);
     const ReadCall call{header.kind, in, *path, context, out, header.shard, clock_};
-    TRY(header.kind < ReadKind::lines          ? serve_metric_read(call)
-        : header.kind < ReadKind::trace        ? serve_log_read(call)
-        : header.kind <= ReadKind::trace_blobs ? serve_trace_read(call)
-                                               : serve_changes(call));
+    TRY(header.kind < ReadKind::lines            ? serve_metric_read(call)
+        : header.kind < ReadKind::trace          ? serve_log_read(call)
+        : header.kind <= ReadKind::trace_blobs   ? serve_trace_read(call)
+        : header.kind == ReadKind::series_census ? serve_series_census(call)
+                                                 : serve_changes(call));
     is_searching = false;
     return out.flush();
 }
@@ -189,16 +193,23 @@ void ShardStream::start() {
     read_.reset();
     if (shard_ == LOCAL_STORES) {
         read_.emplace(reader_.exchange, reader_.self, request_);
-    } else if (const auto owner = reader_.directory.find(shard_); owner && owner->report.is_open) {
+    } else if (const auto owner = reader_.directory.route(shard_); owner && owner->report.is_open) {
         server_ = owner->node;
         read_.emplace(reader_.exchange, server_, request_);
     }
+}
+
+bool ShardStream::has_moved() const {
+    const auto next = reader_.directory.route(shard_);
+    return next && next->report.is_open && (!read_ || next->node != server_);
 }
 
 Result<std::optional<std::string>> ShardStream::receive_page() {
     // Otherwise a partial response would wait for each shard of a frozen node in turn.
     const auto check = [this]() -> Status {
         if (may_be_omitted_ && !has_pages_ && shard_ != LOCAL_STORES && !reader_.directory.has_report_of(server_))
+            return make_error(Code::unavailable, "its node does not respond");
+        if (!has_pages_ && shard_ != LOCAL_STORES && !reader_.directory.is_responsive(server_) && has_moved())
             return make_error(Code::unavailable, "its node does not respond");
         return context_.check();
     };
@@ -229,10 +240,13 @@ Result<bool> ShardStream::load_page() {
     // One request can make hundreds of reads, and only the first one waits for a shard.
     if (may_be_omitted_ && context_.warnings()->is_omitted(shard_)) return omit();
     Result<std::optional<std::string>> page = receive_page();
-    while (!page.ok() && page.error().code == Code::unavailable && !has_pages_ && !may_be_omitted_ &&
-           reader_.clock.monotonic_ms() < retry_until_ms_) {
+    for (int moves = 0; !page.ok() && page.error().code == Code::unavailable && !has_pages_;) {
+        constexpr int MOVES_MAX = 3;
         TRY(context_.check());
-        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+        if (!has_moved() || ++moves > MOVES_MAX) {
+            if (may_be_omitted_ || reader_.clock.monotonic_ms() >= retry_until_ms_) break;
+            std::this_thread::sleep_for(std::chrono::milliseconds(50));
+        }
         start();
         page = receive_page();
     }

@@ -24,7 +24,7 @@ inline constexpr uint32_t LOCAL_STORES = UINT32_MAX;
     return shard == LOCAL_STORES || shard == ADOPTED_SHARD;
 }
 
-/// Grouped by store, except for the changes. The numbers are part of the protocol between nodes.
+/// Grouped by store, except for the changes and the census. The numbers are part of the protocol between nodes.
 enum class ReadKind : uint8_t {
     samples,
     label_names,
@@ -55,6 +55,7 @@ enum class ReadKind : uint8_t {
     metric_changes,
     log_changes,
     trace_changes,
+    series_census,
 };
 
 /// What a shard has read so far.
@@ -109,6 +110,7 @@ struct ReadCall {
 [[nodiscard]] Status serve_cardinality(const ReadCall& call);
 [[nodiscard]] Status serve_new_lines(const ReadCall& call);
 [[nodiscard]] Status serve_changes(const ReadCall& call);
+[[nodiscard]] Status serve_series_census(const ReadCall& call);
 [[nodiscard]] Status serve_log_read(const ReadCall& call);
 [[nodiscard]] Status serve_trace_read(const ReadCall& call);
 
@@ -206,6 +208,8 @@ class ShardStream {
 
   private:
     void start();
+    /// Another node than that of the current read has the shard open.
+    [[nodiscard]] bool has_moved() const;
     [[nodiscard]] Result<bool> load_page();
     [[nodiscard]] Result<std::optional<std::string>> receive_page();
     [[nodiscard]] Status read_page_header();

@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/json.h"
+#include "base/number.h"
 #include "base/plural.h"
 #include "http/route_table.h"
 #include "shard/shard_node.h"
@@ -24,6 +25,15 @@ std::string_view state_of(const ShardNode::ShardFacts& shard) {
 
 void write_shard(JsonWriter& json, const ShardNode::ShardFacts& shard, int64_t now_ms) {
     json.field("state", state_of(shard));
+    if (shard.reader) {
+        const ShardReport& reader = shard.reader->report;
+        json.key("reader")
+            .begin_object()
+            .field("node", uint64_t{shard.reader->node})
+            .field("name", shard.reader->node_name);
+        json.field("state", reader.is_open ? "serving" : reader.error.empty() ? "opening" : "failed");
+        json.field("error", reader.error).end_object();
+    }
     if (!shard.owner) return;
     const ShardReport& report = shard.owner->report;
     json.field("node", uint64_t{shard.owner->node}).field("owner", shard.owner->node_name).field("error", report.error);
@@ -64,12 +74,29 @@ Result<http::Response> post_adoption(const ShardRouteParts& parts, const http::R
     return get_shards(parts, request);
 }
 
+Result<http::Response> get_object(const ShardRouteParts& parts, const http::Request& request) {
+    if (parts.node == nullptr) return make_error(Code::invalid, "sharded mode is off");
+    const std::string key(request.param("key").value_or(""));
+    if (!is_shard_object_key(key)) return make_error(Code::invalid, "key must name an object below shards/");
+    s3::ByteRange range;
+    if (request.param("offset") || request.param("bytes")) {
+        const std::optional<int64_t> offset = parse_int(request.param("offset").value_or("0"));
+        const int64_t bytes = parse_int(request.param("bytes").value_or("")).value_or(0);
+        if (offset.value_or(-1) < 0 || bytes <= 0)
+            return make_error(Code::invalid, "bytes must be a positive integer, and offset must not be negative");
+        range = {static_cast<uint64_t>(*offset), static_cast<uint64_t>(bytes)};
+    }
+    std::string content = TRY(parts.node->read_object(key, range));
+    return http::Response{.content_type = "application/octet-stream", .body = std::move(content)};
+}
+
 }  // namespace
 
 void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock) {
     http::add_routes<ShardRouteParts>(
         router, {node, clock},
         {{"GET", std::string(SHARDS_PATH), "server.manage", get_shards, {.allows_stale_credentials = true}},
+         {"GET", std::string(SHARDS_PATH) + "/object", "server.manage", get_object},
          {"POST", std::string(SHARDS_PATH) + "/adopt", "server.manage", post_adoption}});
 }
 
@@ -78,13 +105,17 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
     if (facts.adoption && facts.adoption->stage != Adoption::Stage::uploading) facts.shards.push_back(facts.adopted);
     size_t unavailable = 0;
     size_t failing = 0;
+    size_t failing_readers = 0;
     uint64_t bytes = 0;
     std::set<std::string> lossy_destinations;
     for (const ShardNode::ShardFacts& shard : facts.shards) {
-        if (!shard.owner || !shard.owner->report.is_open)
+        const bool has_stopped = shard.owner && shard.owner->report.stage == ShardStage::stopped;
+        const bool is_read = shard.reader && shard.reader->report.is_open && !has_stopped;
+        if (!is_read && (!shard.owner || !shard.owner->report.is_open))
             ++unavailable;
-        else if (!shard.owner->report.error.empty())
+        else if (shard.owner && !shard.owner->report.error.empty())
             ++failing;
+        if (shard.reader && !shard.reader->report.error.empty()) ++failing_readers;
         if (!shard.owner) continue;
         bytes += shard.owner->report.stored_bytes;
         for (const DestinationReport& destination : shard.owner->report.destinations)
@@ -97,6 +128,8 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
     if (failing > 0)
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
+    if (failing_readers > 0)
+        report(false, fmt::format("The standby of {} is failing", plural(failing_readers, "shard")));
     if (!facts.problems.empty())
         report(facts.problems.front().is_error,
                "The shards' Kafka topic, their bucket or a connection to them has a problem");

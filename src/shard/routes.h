@@ -11,7 +11,7 @@ class ShardNode;
 
 inline constexpr std::string_view SHARDS_PATH = "/api/v1/belfry/shards";
 
-/// `GET /api/v1/belfry/shards` and `POST .../adopt`. `node` is null without sharded mode; both outlive the router.
+/// `GET /api/v1/belfry/shards`, `GET .../object` and `POST .../adopt`. `node` is null without sharded mode; both outlive the router.
 void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock);
 /// For the status page, which every tenant can read.
 void add_shard_status(const ShardNode& node, api::StatusFacts& out);

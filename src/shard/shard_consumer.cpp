@@ -29,7 +29,7 @@ std::string_view payload_of(const rd_kafka_message_t& message) {
 }  // namespace
 
 ShardConsumer::ShardConsumer(Parts parts, std::unique_ptr<ShardStore> store, int64_t offset, int64_t derived_offset)
-    : parts_(parts),
+    : parts_(std::move(parts)),
       store_(std::move(store)),
       derived_offset_(derived_offset),
       progress_{.offset = first_offset_to_read(offset)},
@@ -47,8 +47,25 @@ int64_t ShardConsumer::first_offset_to_read(int64_t next) const {
 void ShardConsumer::stop() {
     is_stopping_ = true;
     if (thread_.joinable()) thread_.join();
+    stop_compaction();
+}
+
+void ShardConsumer::stop_compaction() const {
     for (datapath::StoreComponent* part : store_->path().stores())
         part->cancel();
+}
+
+bool ShardConsumer::check_current() {
+    constexpr int64_t CURRENT_WITHIN_MS = 500;
+    if (is_current_ || !parts_.topic.problem().empty()) return is_current_;
+    const Result<std::vector<int64_t>> ends = parts_.topic.end_offsets(parts_.clock.monotonic_ms());
+    const auto is_applied = [](const datapath::StoreComponent* part) {
+        return part->topic_consumer().catch_up(CURRENT_WITHIN_MS);
+    };
+    is_current_ = ends.ok() && wait_for((*ends)[parts_.shard], CURRENT_WITHIN_MS).ok() &&
+                  std::ranges::all_of(store_->path().stores(), is_applied) &&
+                  ((*ends)[parts_.shard] == 0 || store_->is_adopted() || wait_for_derived(CURRENT_WITHIN_MS).ok());
+    return is_current_;
 }
 
 void ShardConsumer::run() {
@@ -98,7 +115,7 @@ Status ShardConsumer::seek_past_gap() {
 }
 
 Status ShardConsumer::consume() {
-    PartitionReader reader(parts_.topic, parts_.fetcher, parts_.clock, parts_.config.topic, parts_.shard,
+    PartitionReader reader(parts_.topic, *parts_.fetcher, parts_.clock, parts_.config.topic, parts_.shard,
                            first_offset_to_read(progress().offset));
     std::optional<int32_t> leader_epoch;  // the newest so far
     while (!is_stopping_) {
@@ -245,9 +262,9 @@ Status ShardConsumer::wait_for_derived(int64_t timeout_ms) {
     return {};
 }
 
-Result<ShardConsumer::Progress> ShardConsumer::snapshot(const std::string& target) {
+Result<ShardConsumer::Progress> ShardConsumer::snapshot(const std::string& target, int64_t idle_ms_max) {
     const std::unique_lock paused = pause();
-    TRY(store_->snapshot(target));
+    TRY(store_->snapshot(target, idle_ms_max));
     return progress();
 }
 

@@ -17,7 +17,7 @@ class ShardConsumer {
     struct Parts {
         const ShardConfig& config;
         ShardTopic& topic;
-        FetchClient& fetcher;
+        std::shared_ptr<FetchClient> fetcher;
         const Clock& clock;
         uint32_t shard = 0;
     };
@@ -29,6 +29,12 @@ class ShardConsumer {
 
     /// Releases the partition. Reads that are running can finish. One thread.
     void stop();
+    /// For good.
+    void stop_compaction() const;
+
+    /// Waits briefly for what a query would need, unless it has succeeded before. One thread.
+    bool check_current();
+    [[nodiscard]] bool is_current() const { return is_current_; }
 
     struct Progress {
         int64_t offset = 0;       // of the next record
@@ -48,7 +54,7 @@ class ShardConsumer {
     /// The threshold engine has got the samples that were derived from the records below.
     [[nodiscard]] int64_t derived_offset() const { return derived_offset_; }
     /// Pauses between two records, and returns where.
-    [[nodiscard]] Result<Progress> snapshot(const std::string& target);
+    [[nodiscard]] Result<Progress> snapshot(const std::string& target, int64_t idle_ms_max);
     [[nodiscard]] const ShardStore& store() const { return *store_; }
 
   private:
@@ -73,6 +79,7 @@ class ShardConsumer {
     std::atomic<int64_t> derived_offset_;
     const int64_t opened_ms_ = parts_.clock.now_ms();
     std::atomic<bool> has_restored_derived_{false};
+    std::atomic<bool> is_current_{false};
     std::mutex apply_mutex_;  // held while a record is applied, and during a snapshot
 
     mutable std::mutex mutex_;  // guards progress_ and wanted_offset_

@@ -43,11 +43,6 @@ size_t served_reads_limit(const config::Config& config) {
     return std::clamp<uint64_t>(2 * (workers + BACKGROUND_QUERIES) * (config.shards.count + 1), 1'024, 16'384);
 }
 
-std::vector<uint32_t> with_adopted(std::vector<uint32_t> shards) {
-    shards.push_back(ADOPTED_SHARD);
-    return shards;
-}
-
 store::MetricStoreConfig metric_store_of_shard(store::MetricStoreConfig parsed, const store::MetricStoreConfig& share) {
     parsed.head_bytes_max = share.head_bytes_max;
     parsed.retention_bytes = share.retention_bytes;
@@ -81,13 +76,13 @@ Result<std::unique_ptr<ShardNode>> ShardNode::open(Parts parts) {
                                 .addressing = config.addressing,
                                 .credentials_file = config.credentials_file,
                                 .tls = {.ca_file = config.ca_file},
-                                .http_config_file = config.http_config_file};
+                                .http_config_file = config.http_config_file,
+                                .kms_key_id = config.kms_key_id};
     s3::Options bucket = TRY(s3::resolve_options(settings, SHARD_BUCKET_KEYS).context("shards.bucket"));
     TRY(remove_scratch_files(parts.files, parts.directory));
     auto topic = TRY(ShardTopic::open(config, parts.clock).context("shards.properties"));
-    auto fetcher = TRY(FetchClient::open(config).context("shards.properties"));
-    std::unique_ptr<ShardNode> out(
-        new ShardNode(std::move(parts), std::move(bucket), std::move(topic), std::move(fetcher)));
+    std::unique_ptr<ShardNode> out(new ShardNode(std::move(parts), std::move(bucket), std::move(topic)));
+    (void)TRY(out->fetchers_.lease(0).context("shards.properties"));
     out->own_destinations_ = std::move(destinations);
     return out;
 }
@@ -104,22 +99,19 @@ Result<forward::Destinations> ShardNode::destinations() {
     return replicated_destinations_ ? *replicated_destinations_ : read;
 }
 
-ShardNode::ShardNode(Parts parts,
-                     s3::Options bucket,
-                     std::unique_ptr<ShardTopic> topic,
-                     std::unique_ptr<FetchClient> fetcher)
+ShardNode::ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic)
     : parts_(std::move(parts)),
       self_(parts_.links != nullptr ? parts_.links->self() : 1),
       shard_config_(config_of_one_shard(parts_.config)),
       shard_metric_store_(metric_store_of_shard(parts_.metric_store, shard_config_.metric_store)),
       bucket_(std::move(bucket)),
       topic_(std::move(topic)),
-      fetcher_(std::move(fetcher)),
       directory_(parts_.clock, shard_config_.shards.count),
       thresholds_(parts_.catalog, parts_.config.threshold.limits),
       leader_term_({parts_.clock, parts_.leadership, parts_.local.wal(), *topic_, hash64(parts_.installation)}),
-      writer_(
-          {shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics(), leader_term_}),
+      writer_({shard_config_.shards, parts_.clock, *topic_, directory_, thresholds_, parts_.local.metrics(),
+               leader_term_,
+               [this](const ingest::WireBatch& batch, ingest::ValidRows& valid) { admission_.apply(batch, valid); }}),
       owner_parts_{.store = {parts_.files, parts_.clock, shard_config_, shard_metric_store_,
                              std::bind_front(&ShardWriter::select_derived, &writer_), [this] { return destinations(); },
                              [this](const std::string& consumer) {
@@ -128,11 +120,16 @@ ShardNode::ShardNode(Parts parts,
                                      [this, consumer] { return directory_.slowest_progress(consumer); });
                              },
                              parts_.event_collector},
+                   .reader_store = {.files = parts_.files,
+                                    .clock = parts_.clock,
+                                    .config = reader_config_,
+                                    .metric_store = shard_metric_store_,
+                                    .is_reader = true},
                    .adopted_store = {parts_.files, parts_.clock, adopted_config_, parts_.metric_store, nullptr},
                    .local = parts_.local,
                    .catalog = parts_.catalog,
                    .topic = *topic_,
-                   .fetcher = *fetcher_,
+                   .fetchers = fetchers_,
                    .bucket = bucket_,
                    .node_name = parts_.name,
                    .directory = parts_.directory,
@@ -142,6 +139,7 @@ ShardNode::ShardNode(Parts parts,
                            const std::lock_guard lock(mutex_);
                            if (group_ && shard != ADOPTED_SHARD) group_->commit(shard, offset);
                        },
+                   .on_change = [this] { tick_report(); },
                    .owned_count =
                        [this] {
                            const std::lock_guard lock(mutex_);
@@ -155,6 +153,12 @@ ShardNode::ShardNode(Parts parts,
                      },
                  .serve = std::bind_front(&ReadServer::serve, &read_server_),
                  .served_reads_max = served_reads_limit(parts_.config)}),
+      tasks_(parts_.clock,
+             directory_,
+             self_,
+             [this](cluster::NodeId to, std::string message) {
+                 parts_.links->send(to, cluster::Channel::leader_tasks, std::move(message));
+             }),
       reader_{parts_.clock,
               directory_,
               exchange_,
@@ -174,10 +178,13 @@ ShardNode::ShardNode(Parts parts,
     parts_.links->on_message(cluster::Channel::shard_reads, [this](cluster::NodeId from, const std::string& message) {
         exchange_.receive(from, message);
     });
+    parts_.links->on_message(cluster::Channel::leader_tasks, [this](cluster::NodeId from, const std::string& message) {
+        tasks_.receive(from, message);
+    });
     parts_.links->on_message(cluster::Channel::shard_reports, [this](cluster::NodeId from, const std::string& message) {
         Result<NodeReport> report = NodeReport::decode(message);
         if (!report.ok()) return;
-        if (!report->shards.empty()) topic_->set_verified();
+        if (!report->shards.empty() && parts_.clock.monotonic_ms() >= trusts_peers_from_ms_) topic_->set_verified();
         directory_.update(from, *std::move(report));
     });
 }
@@ -213,10 +220,8 @@ void ShardNode::on_assignment(ShardGroup::Change change, const std::vector<uint3
     const bool is_assigned = change == ShardGroup::Change::assigned;
     std::unique_lock lock(mutex_);
     for (const uint32_t shard : shards) {
-        if (const auto owner = owners_.find(shard); owner != owners_.end())
-            owner->second->set_assigned(is_assigned);
-        else if (is_assigned && !is_stopping_ && shard < shard_config_.shards.count)
-            owners_[shard] = std::make_unique<ShardOwner>(owner_parts_, shard);
+        if (is_assigned ? !is_leaving_ && shard < shard_config_.shards.count : owners_.contains(shard))
+            owner_of(shard).set_assigned(is_assigned);
     }
     if (!is_assigned) return;
     lock.unlock();
@@ -225,6 +230,22 @@ void ShardNode::on_assignment(ShardGroup::Change change, const std::vector<uint3
     if (is_release_deferred_) return;
     release(moved, false);
     remove_unassigned_files();
+}
+
+ShardOwner& ShardNode::owner_of(uint32_t shard) {
+    std::unique_ptr<ShardOwner>& owner = owners_[shard];
+    if (!owner) owner = std::make_unique<ShardOwner>(owner_parts_, shard);
+    return *owner;
+}
+
+bool ShardNode::owns_shards() const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(owners_, [](const auto& entry) { return entry.second->is_owner(); });
+}
+
+std::vector<uint32_t> ShardNode::with_adopted(std::vector<uint32_t> shards) {
+    shards.push_back(ADOPTED_SHARD);
+    return shards;
 }
 
 std::vector<uint32_t> ShardNode::all_shards() const {
@@ -237,11 +258,11 @@ std::vector<uint32_t> ShardNode::unassigned_shards() const {
     std::vector<uint32_t> out;
     const std::lock_guard lock(mutex_);
     for (const auto& [shard, owner] : owners_)
-        if (!owner->is_assigned() && shard != ADOPTED_SHARD) out.push_back(shard);
+        if (owner->is_owner() && !owner->is_assigned() && shard != ADOPTED_SHARD) out.push_back(shard);
     return out;
 }
 
-// The shards keep serving reads until their last checkpoint is written.
+// The shards keep serving as readers, until `tick_readers` finds that other nodes do.
 void ShardNode::release(const std::vector<uint32_t>& shards, bool writes_checkpoints) {
     const std::lock_guard releasing(release_mutex_);
     std::vector<ShardOwner*> leaving;
@@ -254,18 +275,13 @@ void ShardNode::release(const std::vector<uint32_t>& shards, bool writes_checkpo
         if (writes_checkpoints) owner->begin_handover();
     for (ShardOwner* owner : leaving)
         owner->wait_for_handover(deadline_ms);
-    Owners released;
-    lock.lock();
-    for (const uint32_t shard : shards)
-        released.insert(owners_.extract(shard));
-    lock.unlock();
     tick_report();
 }
 
 void ShardNode::remove_unassigned_files() {
     for (const uint32_t shard : with_adopted(all_shards())) {
         std::unique_lock lock(mutex_);
-        if (is_stopping_ || owners_.empty() || owners_.contains(shard) || owners_.contains(partition_of(shard)))
+        if (is_leaving_ || owners_.empty() || owners_.contains(shard) || owners_.contains(partition_of(shard)))
             continue;
         lock.unlock();
         remove_checkpoint_copy(shard);
@@ -278,21 +294,6 @@ void ShardNode::remove_checkpoint_copy(uint32_t shard) const {
         log_warn("shard", "cannot remove the files of a shard that has moved", {{"error", removed.error().message}});
 }
 
-void ShardNode::stop() {
-    std::unique_lock lock(mutex_);
-    if (std::exchange(is_stopping_, true)) return;
-    lock.unlock();
-    release(with_adopted(all_shards()), true);
-    lock.lock();
-    std::shared_ptr<ShardGroup> group = std::move(group_);
-    lock.unlock();
-    group.reset();
-    if (parts_.links != nullptr)
-        for (const cluster::Channel channel : {cluster::Channel::shard_reads, cluster::Channel::shard_reports})
-            parts_.links->on_message(channel, nullptr);
-    exchange_.stop();
-}
-
 void ShardNode::tick_report() {
     const std::lock_guard reporting(report_mutex_);
     NodeReport report{.name = parts_.name, .is_blocked = writer_.is_blocked() || lacks_broker_, .kafka = kafka_reach_};
@@ -300,12 +301,21 @@ void ShardNode::tick_report() {
     if (!reader_.peers_with(KafkaReach::timing_out).empty()) topic_->request_probe();
     {
         const std::lock_guard lock(mutex_);
-        for (const auto& [shard, owner] : owners_)
-            report.shards.push_back(owner->report());
+        for (const auto& [shard, owner] : owners_) {
+            if (owner->is_owner()) report.shards.push_back(owner->report());
+            if (std::optional<ShardReport> reader = owner->reader_report())
+                report.readers.push_back(*std::move(reader));
+        }
+        report.duty = is_leaving_                         ? NodeDuty::leaving
+                      : group_ && !group_->is_suspended() ? NodeDuty::ready
+                                                          : NodeDuty::unready;
     }
+    report.fitness = fitness_;
+    shard_readers.set(static_cast<double>(std::ranges::count(report.readers, true, &ShardReport::is_open)));
     uint64_t cached_bytes = 0;
-    for (const ShardReport& shard : report.shards)
-        cached_bytes += shard.cached_bytes;
+    for (const auto* copies : {&report.shards, &report.readers})
+        for (const ShardReport& shard : *copies)
+            cached_bytes += shard.cached_bytes;
     shard_cache_bytes.set(static_cast<double>(cached_bytes));
     const int64_t failing =
         std::ranges::count_if(report.shards, [](const ShardReport& shard) { return !shard.error.empty(); });
@@ -313,11 +323,15 @@ void ShardNode::tick_report() {
     shards_owned.set(static_cast<double>(std::ranges::count(report.shards, true, &ShardReport::is_open)));
     if (parts_.links != nullptr) {
         const std::string message = report.encode();
-        for (const cluster::LinkState& peer : parts_.links->states())
-            if (peer.open)
+        for (const cluster::LinkState& peer : parts_.links->states()) {
+            directory_.set_connected(peer.node, peer.open);
+            if (peer.open) {
                 parts_.links->send(peer.node, cluster::Channel::shard_reports, message);
-            else
-                exchange_.cancel_reads_of(peer.node);
+                continue;
+            }
+            exchange_.cancel_reads_of(peer.node);
+            tasks_.cancel_tasks_of(peer.node);
+        }
     }
     // All nodes follow the leader, so its successor knows of the gap, and one broken follower cannot suspend all alarms.
     const cluster::NodeId leader = reader_.leader();
@@ -334,8 +348,8 @@ void ShardNode::tick_report() {
         complete_from_ms_ = parts_.clock.monotonic_ms() + DERIVED_LAG_MS_MAX;
     if (reader_.earlier_data() == ADOPTED_SHARD) shards.push_back(ADOPTED_SHARD);
     shards_unavailable.set(static_cast<double>(std::ranges::count_if(shards, [this](uint32_t shard) {
-        const auto owner = directory_.find(shard);
-        return !owner || !owner->report.is_open;
+        const auto server = directory_.route(shard);
+        return !server || !server->report.is_open;
     })));
 }
 
@@ -368,17 +382,13 @@ void ShardNode::tick_maintenance() {
 void ShardNode::tick_adoption() {
     const bool has_adoption = Adoption::find(parts_.catalog).has_value();
     std::unique_lock lock(mutex_);
-    if (is_stopping_) return;
-    if (has_adoption && owners_.contains(ADOPTED_PARTITION)) {
-        const bool is_assigned = owners_.at(ADOPTED_PARTITION)->is_assigned();
-        if (owners_.contains(ADOPTED_SHARD))
-            owners_.at(ADOPTED_SHARD)->set_assigned(is_assigned);
-        else if (is_assigned)
-            owners_[ADOPTED_SHARD] = std::make_unique<ShardOwner>(owner_parts_, ADOPTED_SHARD);
-    } else if (owners_.contains(ADOPTED_SHARD)) {
+    if (is_leaving_) return;
+    const auto owns = [this](uint32_t shard) { return owners_.contains(shard) && owners_.at(shard)->is_owner(); };
+    if (has_adoption && owns(ADOPTED_PARTITION)) {
+        owner_of(ADOPTED_SHARD).set_assigned(owners_.at(ADOPTED_PARTITION)->is_assigned());
+    } else if (owns(ADOPTED_SHARD)) {
         lock.unlock();
         release({ADOPTED_SHARD}, false);
-        remove_checkpoint_copy(ADOPTED_SHARD);
     }
 }
 
@@ -439,12 +449,33 @@ Result<std::shared_ptr<datapath::DataPath>> ShardNode::find_data_path(uint32_t s
     if (!topic_->facts().ok()) return make_error(Code::try_again, "its Kafka topic has changed");
     std::unique_lock lock(mutex_);
     const auto owner = owners_.find(shard);
-    const std::shared_ptr<ShardConsumer> consumer = owner == owners_.end() ? nullptr : owner->second->consumer();
+    const std::shared_ptr<ShardConsumer> consumer = owner == owners_.end() ? nullptr : owner->second->serving();
     lock.unlock();
     if (!consumer) return make_error(Code::unavailable, "it is moving away from {}", parts_.name);
     TRY(consumer->wait_for(offset, CATCH_UP_WAIT_MS));
     if (offset > 0 && shard != ADOPTED_SHARD) TRY(consumer->wait_for_derived(CATCH_UP_WAIT_MS));
     return DataPathPtr(consumer, &consumer->store().path());
+}
+
+Result<std::string> ShardNode::read_object(const std::string& key, const s3::ByteRange& range) const {
+    s3::Options options = bucket_;
+    options.attempts_max = std::min<uint64_t>(options.attempts_max, 6);
+    s3::Client bucket(options, parts_.clock, s3::connect_to(options, parts_.clock, owner_parts_.stopped->fd()));
+    std::string out;
+    TRY(bucket.get(key, range, [&](std::string_view part) -> Status {
+        if (out.size() + part.size() > OBJECT_READ_BYTES_MAX)
+            return make_error(Code::too_large, "request at most {} bytes", OBJECT_READ_BYTES_MAX);
+        out += part;
+        return {};
+    }));
+    return out;
+}
+
+ShardNode::ShardFacts ShardNode::facts_of(uint32_t shard) const {
+    ShardFacts out{directory_.find(shard)};
+    if (const std::vector<ShardDirectory::Entry> readers = directory_.readers_of(shard); !readers.empty())
+        out.reader = readers.front();
+    return out;
 }
 
 ShardNode::Facts ShardNode::facts(bool with_lag) const {
@@ -456,7 +487,9 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         const std::lock_guard lock(mutex_);
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
             out.problems.push_back({false, (group_ ? "consumer group: " : "this node takes no shards: ") + problem});
-        if (group_ && group_->is_suspended() && kafka_reach_ != KafkaReach::cut_off)
+        if (!unfit_reason_.empty())
+            out.problems.push_back({true, "this node has returned its shards: " + unfit_reason_});
+        else if (group_ && group_->is_suspended() && !is_leaving_ && kafka_reach_ != KafkaReach::cut_off)
             out.problems.push_back({false, "this node takes no shards: it cannot reach the leader"});
     }
     for (const auto& [node, name] : directory_.nodes_with(KafkaReach::cut_off))
@@ -466,12 +499,13 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
     const auto ends =
         with_lag && topic.ok() ? topic_->end_offsets(parts_.clock.monotonic_ms()) : std::vector<int64_t>();
     for (uint32_t shard = 0; shard < shard_config_.shards.count; ++shard) {
-        ShardFacts& added = out.shards.emplace_back(ShardFacts{directory_.find(shard)});
+        ShardFacts& added = out.shards.emplace_back(facts_of(shard));
         if (ends.ok() && !ends->empty()) added.end_offset = (*ends)[shard];
     }
     out.has_ingestion_gap = is_data_missing();
     out.adoption = Adoption::find(parts_.catalog);
-    out.adopted = {directory_.find(ADOPTED_SHARD), out.shards[ADOPTED_PARTITION].end_offset};
+    out.adopted = facts_of(ADOPTED_SHARD);
+    out.adopted.end_offset = out.shards[ADOPTED_PARTITION].end_offset;
     out.has_single_replica = topic.ok() && topic->in_sync_min == 1;
     return out;
 }

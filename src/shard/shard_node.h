@@ -3,9 +3,11 @@
 #include "api/belfry/status_sources.h"
 #include "cluster/links/links.h"
 #include "shard/group.h"
+#include "shard/leader_tasks.h"
 #include "shard/log_source.h"
 #include "shard/metric_source.h"
 #include "shard/owner.h"
+#include "shard/series_admission.h"
 #include "shard/span_metric_feed.h"
 #include "shard/tail_feed.h"
 #include "shard/trace_source.h"
@@ -39,6 +41,7 @@ class ShardNode {
         std::function<cluster::NodeId()> leader;
         std::function<Status(cluster::NodeId to)> move_leadership;
         events::Collector* event_collector = nullptr;  // may be null
+        std::function<bool()> is_being_removed = {};   // from the cluster; may be null
     };
     /// Checks the configuration. Kafka and the bucket may be down; the status then says so.
     [[nodiscard]] static Result<std::unique_ptr<ShardNode>> open(Parts parts);
@@ -50,6 +53,8 @@ class ShardNode {
     void tick_topic();
     /// Tells the other nodes which shards this one has.
     void tick_report();
+    /// Opens and closes the readers that cover for other nodes. Hands over all shards once the node is being removed.
+    void tick_readers();
     /// Flushes, compacts and applies retention in one shard after the other.
     void tick_maintenance();
     /// Sends the derived samples, and commits their offset with the forwarding progress.
@@ -58,11 +63,15 @@ class ShardNode {
     /// Keeps the adopted shard on the node that has its partition.
     void tick_adoption();
     void tick_tails() { tail_feed_.poll(); }
-    /// Writes a last checkpoint of each shard and closes them. `tick_topic` must not be running.
+    /// Writes a last checkpoint of each shard, and closes it once another node serves it. `tick_topic` must not be running.
     void stop();
 
     [[nodiscard]] const ShardedMetrics& metrics() const { return metrics_; }
     [[nodiscard]] const s3::Options& bucket() const { return bucket_; }
+    /// A range of an object below `shards/` in the bucket, for a backup.
+    [[nodiscard]] Result<std::string> read_object(const std::string& key, const s3::ByteRange& range) const;
+    [[nodiscard]] LeaderTasks& tasks() { return tasks_; }
+    [[nodiscard]] std::set<cluster::NodeId> holders() const { return directory_.holders(); }
     /// The node has verified that the topic and the bucket are its cluster's.
     [[nodiscard]] bool has_joined() const {
         const std::lock_guard lock(mutex_);
@@ -75,6 +84,7 @@ class ShardNode {
     struct ShardFacts {
         std::optional<ShardDirectory::Entry> owner;
         std::optional<int64_t> end_offset;
+        std::optional<ShardDirectory::Entry> reader = {};
     };
     struct Facts {
         std::vector<ShardFacts> shards;
@@ -100,11 +110,14 @@ class ShardNode {
 
     /// The longest wait for last checkpoints, at a shutdown or a rebalance.
     static constexpr int64_t HANDOVER_MS = 10'000;
+    /// Then for other nodes to serve the shards of one that leaves.
+    static constexpr int64_t COVERAGE_WAIT_MS = 30'000;
+    static constexpr uint64_t OBJECT_READ_BYTES_MAX = 256 << 20;
 
   private:
     using Owners = std::map<uint32_t, std::unique_ptr<ShardOwner>>;
 
-    ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic, std::unique_ptr<FetchClient> fetcher);
+    ShardNode(Parts parts, s3::Options bucket, std::unique_ptr<ShardTopic> topic);
     void redirect_data_path();
     [[nodiscard]] Result<forward::Destinations> destinations();
     [[nodiscard]] s3::Client connect_to_bucket() const;
@@ -113,8 +126,19 @@ class ShardNode {
     [[nodiscard]] std::string instance_prefix() const;
     void suspend_while_partitioned(ShardGroup& group, bool is_topic_usable);
     void check_kafka_reach(bool is_topic_usable);
+    /// Sets `unfit_reason_` while other nodes would do better with this one's shards.
+    void check_fitness();
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
     void release(const std::vector<uint32_t>& shards, bool writes_checkpoints);
+    /// With `mutex_` held.
+    [[nodiscard]] ShardOwner& owner_of(uint32_t shard);
+    [[nodiscard]] bool owns_shards() const;
+    /// `own` is this node's reader.
+    [[nodiscard]] bool needs_reader(uint32_t shard, const std::optional<ShardReport>& own) const;
+    /// Gives up all shards for good. They serve until other nodes do.
+    void leave();
+    [[nodiscard]] ShardFacts facts_of(uint32_t shard) const;
+    [[nodiscard]] static std::vector<uint32_t> with_adopted(std::vector<uint32_t> shards);
     void remove_unassigned_files();
     [[nodiscard]] std::vector<uint32_t> all_shards() const;
     [[nodiscard]] std::vector<uint32_t> unassigned_shards() const;
@@ -125,11 +149,12 @@ class ShardNode {
     const Parts parts_;
     const cluster::NodeId self_;
     const config::Config shard_config_;
+    const config::Config reader_config_ = config_of_reader(shard_config_);
     const config::Config adopted_config_ = config_of_adopted_shard(parts_.config);
     const store::MetricStoreConfig shard_metric_store_;
     const s3::Options bucket_;
     const std::unique_ptr<ShardTopic> topic_;
-    const std::unique_ptr<FetchClient> fetcher_;
+    FetchClients fetchers_{parts_.config.shards};
     ShardDirectory directory_;
     ThresholdMetrics thresholds_;
     LeaderTerm leader_term_;
@@ -141,10 +166,20 @@ class ShardNode {
     std::optional<int64_t> partitioned_since_ms_;            // likewise
     cluster::NodeId last_successor_ = 0;                     // likewise
     std::optional<int64_t> cut_off_since_ms_;                // likewise
+    int failed_checks_ = 0;                                  // likewise; of its fitness, in a row
+    int64_t unfit_until_ms_ = 0;                             // likewise
+    int64_t unfit_backoff_ms_ = 0;                           // likewise
 
     std::atomic<int64_t> complete_from_ms_{INT64_MAX};  // monotonic; see `is_incomplete`
     std::atomic<bool> lacks_broker_{false};
     std::atomic<KafkaReach> kafka_reach_{KafkaReach::uncertain};
+    std::atomic<NodeFitness> fitness_{NodeFitness::untested};
+    std::once_flag leave_once_;
+    // Monotonic. A peer's verification admits writes in an outage of the bucket, but not if the bucket rejects this node.
+    std::atomic<int64_t> trusts_peers_from_ms_{INT64_MAX};
+    std::atomic<bool> is_leaving_{false};
+    std::atomic<bool> is_stopping_{false};
+    std::atomic<int64_t> leave_until_ms_{0};  // monotonic
     IngestionGap ingestion_gap_{parts_.files, parts_.clock, parts_.directory + "/ingestion-gap"};
 
     std::mutex adopt_mutex_;       // keeps the stages in order
@@ -158,12 +193,14 @@ class ShardNode {
     Owners owners_;
     std::shared_ptr<ShardGroup> group_;
     std::string join_error_;
-    bool is_stopping_ = false;
+    std::string unfit_reason_;
 
     ReadServer read_server_{parts_.clock, parts_.config.query,
                             [this](uint32_t shard, int64_t offset) { return find_data_path(shard, offset); }};
     ReadExchange exchange_;
+    LeaderTasks tasks_;
     const ShardReader reader_;
+    SeriesAdmission admission_{parts_.config.metric, reader_};
     const ShardedMetrics metrics_{reader_, parts_.local.metrics().store()};
     const ShardedLogs logs_{reader_};
     const ShardedTraces traces_{reader_};

@@ -78,12 +78,19 @@ void ShardNode::tick_topic() {
     }
     // Static members that return inherit their assignment, even the empty one from a time without the topic.
     const bool is_idle =
-        group_ && is_usable && owners_.empty() &&
+        group_ && is_usable &&
+        std::ranges::none_of(owners_, [](const auto& entry) { return entry.second->is_owner(); }) &&
         std::ranges::none_of(all_shards(), [this](uint32_t shard) { return directory_.find(shard).has_value(); });
     if (std::exchange(was_idle_, is_idle) && is_idle) group_->request_rebalance();
     const std::shared_ptr<ShardGroup> group = group_;
     lock.unlock();
-    if (group) return suspend_while_partitioned(*group, is_usable);
+    if (group) {
+        check_fitness();
+        return suspend_while_partitioned(*group, is_usable);
+    }
+    if (is_leaving_) return;
+    constexpr int64_t OWN_CHECK_MS = 3'000;
+    trusts_peers_from_ms_ = std::min(trusts_peers_from_ms_.load(), now_ms + OWN_CHECK_MS);
     const auto members = topic_->group_members(instance_prefix());
     Status may_join = members.ok() ? Status() : members.error();
     if (may_join.ok()) {
@@ -93,6 +100,7 @@ void ShardNode::tick_topic() {
     }
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
     if (may_join.ok()) topic_->set_verified();
+    if (!may_join.ok() && may_join.error().code == Code::invalid) trusts_peers_from_ms_ = INT64_MAX;
     if (may_join.ok() && cut_off_since_ms_)
         may_join = make_error(Code::unavailable, "it cannot reach all Kafka brokers");
     lock.lock();
@@ -139,7 +147,57 @@ void ShardNode::suspend_while_partitioned(ShardGroup& group, bool is_topic_usabl
     if (suspends && !group.is_suspended())
         log_warn("shard", "leaving the consumer group until the leader and all brokers are reachable",
                  {{"node", parts_.name}});
-    group.set_suspended(suspends);
+    const std::lock_guard lock(mutex_);
+    group.set_suspended(suspends || !unfit_reason_.empty() || is_leaving_);
+}
+
+// Kafka cannot take back a single partition, so the node leaves the group. It does so only if another one is known to do better:
+// in an outage of the bucket, or with a shard that no node can open, moving the shards would gain nothing.
+void ShardNode::check_fitness() {
+    constexpr int CHECKS_BEFORE_RETURN = 3;
+    constexpr int64_t UNFIT_MS_MIN = 15'000;
+    constexpr int64_t UNFIT_MS_MAX = 900'000;
+    const int64_t now_ms = parts_.clock.monotonic_ms();
+    const Result<DiskSpace> disk = parts_.files.space(parts_.directory);
+    const bool is_full = disk.ok() && disk->used_ratio() >= parts_.config.queue.disk_full_ratio;
+    const auto prove = [&]() -> Status {
+        if (is_full) return make_error(Code::exhausted, "its disk is full");
+        s3::Client bucket = connect_to_bucket();
+        return probe_bucket(bucket, self_).context("shards.bucket");
+    };
+    std::string readable_elsewhere;  // the error of such a shard
+    bool is_suspect = false;
+    std::unique_lock lock(mutex_);
+    const bool is_unfit = !unfit_reason_.empty();
+    for (const auto& [shard, owner] : owners_) {
+        is_suspect = is_suspect || owner->is_failing() || (is_full && owner->is_owner());
+        if (owner->is_failing() && !owner->consumer() && !directory_.coverage(shard, self_).readers.empty())
+            readable_elsewhere = fmt::format("it cannot open shard {}: {}", shard_name(shard), owner->report().error);
+    }
+    lock.unlock();
+    failed_checks_ = is_suspect ? failed_checks_ + 1 : 0;
+    if (is_unfit) {
+        fitness_ = NodeFitness::untested;
+        if (now_ms < unfit_until_ms_ || !prove().ok()) return;
+        lock.lock();
+        return unfit_reason_.clear();
+    }
+    if (!is_suspect) {
+        const bool is_asked = directory_.has_peer_with(NodeFitness::suspect, self_);
+        fitness_ = is_asked && prove().ok() ? NodeFitness::proven : NodeFitness::untested;
+        if (now_ms > unfit_until_ms_ + UNFIT_MS_MAX) unfit_backoff_ms_ = 0;
+        return;
+    }
+    fitness_ = NodeFitness::suspect;
+    if (failed_checks_ < CHECKS_BEFORE_RETURN || !directory_.has_peer_with(NodeFitness::proven, self_)) return;
+    const Status proven = prove();
+    const std::string reason = proven.ok() ? readable_elsewhere : proven.error().message;
+    if (reason.empty()) return;
+    log_error("shard", "returning this node's shards to the others", {{"error", reason}});
+    unfit_backoff_ms_ = std::clamp(2 * unfit_backoff_ms_, UNFIT_MS_MIN, UNFIT_MS_MAX);
+    unfit_until_ms_ = now_ms + unfit_backoff_ms_;
+    lock.lock();
+    unfit_reason_ = reason;
 }
 
 // The coordinator's heartbeats do not show that a node has lost another broker. As the leader, such a node would stop all

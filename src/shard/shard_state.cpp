@@ -15,6 +15,10 @@ bool is_contained_path(std::string_view path) {
 
 }  // namespace
 
+bool is_shard_object_key(std::string_view key) {
+    return key.starts_with("shards/") && is_contained_path(key);
+}
+
 std::string ShardState::encode() const {
     JsonWriter json;
     json.begin_object().field("format", STATE_FORMAT).field("epoch", epoch).field("writes", writes);

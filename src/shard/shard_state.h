@@ -52,4 +52,7 @@ inline constexpr uint32_t ADOPTED_PARTITION = 0;
     return "shards/" + shard_name(shard) + "/";
 }
 
+/// Whether a key, relative to the bucket's prefix, stays below `shards/`.
+[[nodiscard]] bool is_shard_object_key(std::string_view key);
+
 }  // namespace belfry::shard

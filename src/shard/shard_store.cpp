@@ -81,10 +81,14 @@ config::Config config_of_one_shard(config::Config config) {
     return config;
 }
 
+config::Config config_of_reader(config::Config shard_config) {
+    shard_config.forward = {};
+    return shard_config;
+}
+
 config::Config config_of_adopted_shard(config::Config config) {
     config.shards.count = 1;
-    config.forward = {};
-    return config_of_one_shard(std::move(config));
+    return config_of_one_shard(config_of_reader(std::move(config)));
 }
 
 Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
@@ -96,6 +100,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
     out->origin_ = std::move(origin);
     out->forwarded_ = std::move(forwarded);
     out->applies_only_deletions_ = shard == ADOPTED_SHARD;
+    out->is_reader_ = parts.is_reader;
     const auto read_saved = [&](const char* name) -> Result<std::optional<std::string>> {
         const std::string path = out->layout_.file(name);
         if (!parts.files.exists(path)) return std::optional<std::string>();
@@ -111,6 +116,7 @@ Result<std::unique_ptr<ShardStore>> ShardStore::open(const Parts& parts,
         if (!in.done()) TRY(in.read(out->deletions_.applied));
         if (!in.done()) TRY(in.read(out->leaders_.applied, has_evicted_blobs));
         out->advance_watermark(watermark_ms);
+        out->restored_watermark_ms_ = out->watermark_ms_;
     }
     if (const auto bytes = TRY(read_saved(DERIVED_BACKLOG_FILE))) TRY(out->derived_backlog_.restore(*bytes));
     journal::JournalConfig journal = parts.config.journal;
@@ -211,6 +217,7 @@ Result<size_t> ShardStore::apply_samples(const RecordView& head, std::span<const
         samples.batch.append_request(next->batch);
     }
     const ingest::WriteOutcome outcome = TRY(path_->metrics().writer().write(samples.batch, samples.receiver));
+    if (is_reader_) return 1 + samples.batch.request_rows.size();  // the owner reports the rejections
     shard_rejected_samples_total.add(outcome.rejected_samples);
     if (outcome.rejected_samples > 0) reports_drops_until_ms_ = clock_.monotonic_ms() + DROP_REPORT_MS;
     if (uint64_t more = 0; outcome.rejected_samples > 0 && rejected_samples_log.allow(&more))
@@ -303,7 +310,7 @@ void ShardStore::end_replay() {
     replay_end_ = path_->wal().end_offset(static_cast<uint32_t>(queue::Topic::metrics));
 }
 
-Status ShardStore::snapshot(const std::string& target) {
+Status ShardStore::snapshot(const std::string& target, int64_t idle_ms_max) {
     TRY(catch_up(path_->logs()));
     path_->logs().write_counts();
     for (const datapath::StoreComponent* store : path_->stores())
@@ -314,10 +321,15 @@ Status ShardStore::snapshot(const std::string& target) {
     const auto forwarded = TRY(forwarder_->copy_offsets(copy.forward()));
     TRY(path_->snapshot(copy, true));
     TRY(ForwardBacklog(files_, path_->wal(), layout_.forward()).snapshot(forwarded, copy.forward()));
+    std::vector<uint64_t> offsets{static_cast<uint64_t>(last_record_.offset)};
+    for (const datapath::StoreComponent* store : path_->stores())
+        offsets.push_back(store->base_store().applied_offset());
+    if (std::exchange(saved_offsets_, offsets) != offsets || watermark_ms_ - saved_watermark_ms_ >= idle_ms_max)
+        saved_watermark_ms_ = watermark_ms_;
     TRY(write_file_atomically(
         files_, copy.file(LAST_RECORD_FILE),
-        to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, watermark_ms_.load(),
-                deletions_.applied, leaders_.applied, path_->blobs().has_evicted())));
+        to_wire(last_record_.offset, last_record_.hash, last_record_.newest_ms, saved_watermark_ms_, deletions_.applied,
+                leaders_.applied, path_->blobs().has_evicted())));
     ingest::LineCounts* const counts = path_->logs().counts();
     if (const std::string times = counts != nullptr ? counts->encode_used_times() : ""; !times.empty())
         TRY(write_file_atomically(files_, copy.file(LOG_COUNT_TIMES_FILE), times));

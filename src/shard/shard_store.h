@@ -36,6 +36,7 @@ class ShardStore {
         std::function<Result<forward::Destinations>()> destinations;
         std::function<forward::Pacer(const std::string& consumer)> make_pacer;
         events::Collector* event_collector = nullptr;  // may be null
+        bool is_reader = false;
     };
     /// `directory` is empty or holds a snapshot.
     [[nodiscard]] static Result<std::unique_ptr<ShardStore>> open(const Parts& parts,
@@ -56,6 +57,7 @@ class ShardStore {
     /// The same before a record, with its timestamp in Kafka.
     void advance_to_record(int64_t time_ms);
     [[nodiscard]] int64_t watermark_ms() const { return watermark_ms_; }
+    [[nodiscard]] int64_t restored_watermark_ms() const { return restored_watermark_ms_; }
     /// Shows whether Kafka still has the log that was applied. It is part of a snapshot, and must not change during one.
     struct LastRecord {
         int64_t offset = -1;
@@ -67,8 +69,10 @@ class ShardStore {
     void end_replay();
     [[nodiscard]] bool is_replaying() const { return replay_end_ == UINT64_MAX; }
     [[nodiscard]] DerivedBacklog& derived_backlog() { return derived_backlog_; }
-    /// Of everything that was applied. Not concurrently with `apply`.
-    [[nodiscard]] Status snapshot(const std::string& target);
+    [[nodiscard]] bool is_adopted() const { return applies_only_deletions_; }
+    /// Of everything that was applied. Without new data, it equals the previous one unless that is older than `idle_ms_max`. Not
+    /// concurrently with `apply`.
+    [[nodiscard]] Status snapshot(const std::string& target, int64_t idle_ms_max = 0);
 
     /// Before the last checkpoint, so that the next owner sends nothing twice.
     void stop_forwarding() const { forwarder_->stop(); }
@@ -100,7 +104,11 @@ class ShardStore {
     const datapath::Layout layout_;
     const cluster::Leadership leadership_;  // a shard has one writer, like a single node
     bool applies_only_deletions_ = false;
+    bool is_reader_ = false;
     bool has_applied_ = false;
+    std::vector<uint64_t> saved_offsets_;  // of Kafka and the WAL, at the last snapshot
+    int64_t saved_watermark_ms_ = 0;
+    int64_t restored_watermark_ms_ = 0;
     std::atomic<int64_t> reports_drops_until_ms_{INT64_MIN};  // monotonic
     std::atomic<int64_t> watermark_ms_{0};
     std::atomic<int64_t> skew_ms_{0};           // the watermark's largest lead on a record since the last snapshot
@@ -120,6 +128,8 @@ class ShardStore {
 
 /// `config` with memory and size limits divided among the shards.
 [[nodiscard]] config::Config config_of_one_shard(config::Config config);
+/// That of one shard, without forwarding.
+[[nodiscard]] config::Config config_of_reader(config::Config shard_config);
 /// With the whole size limits, and without forwarding.
 [[nodiscard]] config::Config config_of_adopted_shard(config::Config config);
 

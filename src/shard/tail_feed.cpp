@@ -80,7 +80,7 @@ Status TailFeed::fetch(const std::string& tenant,
     for (const auto& stream : TRY(reader_.open(context, ReadKind::new_lines, to_wire(selectors, offsets)))) {
         if (predates_sharding(stream->shard())) continue;
         // A later poll catches up. Waiting would delay the other shards and tenants.
-        const auto owner = reader_.directory.find(stream->shard());
+        const auto owner = reader_.directory.route(stream->shard());
         if (!selectors.empty() && (!owner || !owner->report.is_open)) continue;
         if (Status delivered = deliver(tenant, *stream, offsets[stream->shard()]); !delivered.ok())
             out = std::move(delivered);

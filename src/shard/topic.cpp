@@ -219,14 +219,25 @@ ShardTopic::~ShardTopic() {
     if (poller_.joinable()) poller_.join();
 }
 
+// Managed brokers limit the size of a message, or do not let clients set it.
 Status ShardTopic::create() {
+    Status created;
+    for (const char* bytes_max : {MESSAGE_BYTES_MAX, "8388608", "2097152", ""}) {
+        created = create_with(bytes_max);
+        if (created.ok() || created.error().code != Code::invalid) break;
+    }
+    return created.ok() ? created : Error(Code::unavailable, created.error().message);
+}
+
+Status ShardTopic::create_with(std::string_view message_bytes_max) {
     const auto client = producer();
     const AdminReply reply = TRY(admin_request(client.get(), [&](auto* options, auto* replies) {
         rd_kafka_NewTopic_t* topic =
             rd_kafka_NewTopic_new(config_.topic.c_str(), static_cast<int>(config_.count), -1, nullptr, 0);
         (void)rd_kafka_NewTopic_set_config(topic, "cleanup.policy", "delete");
         (void)rd_kafka_NewTopic_set_config(topic, "retention.bytes", "-1");
-        (void)rd_kafka_NewTopic_set_config(topic, "max.message.bytes", MESSAGE_BYTES_MAX);
+        if (!message_bytes_max.empty())
+            (void)rd_kafka_NewTopic_set_config(topic, "max.message.bytes", std::string(message_bytes_max).c_str());
         rd_kafka_CreateTopics(client.get(), &topic, 1, options, replies);
         rd_kafka_NewTopic_destroy(topic);
     }));
@@ -234,7 +245,10 @@ Status ShardTopic::create() {
     const auto** results = rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(reply.get()), &count);
     const auto error = count == 1 ? rd_kafka_topic_result_error(results[0]) : RD_KAFKA_RESP_ERR__BAD_MSG;
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS) return {};
-    return make_error(Code::unavailable, "cannot create the topic: {}", rd_kafka_err2str(error));
+    const char* const reason = count == 1 ? rd_kafka_topic_result_error_string(results[0]) : nullptr;
+    const bool is_setting = error == RD_KAFKA_RESP_ERR_POLICY_VIOLATION || error == RD_KAFKA_RESP_ERR_INVALID_CONFIG;
+    return make_error(is_setting ? Code::invalid : Code::unavailable, "cannot create the topic: {}{}",
+                      rd_kafka_err2str(error), reason == nullptr ? "" : fmt::format(" ({})", reason));
 }
 
 Status ShardTopic::read_settings(Facts& out) {

@@ -86,6 +86,8 @@ class ShardTopic {
     [[nodiscard]] bool is_likely_to_time_out(const Pieces& pieces) const;
     [[nodiscard]] Result<Facts> describe(const std::optional<Facts>& known);
     [[nodiscard]] Status create();
+    /// Empty: the broker's default. `invalid`: it rejects a setting.
+    [[nodiscard]] Status create_with(std::string_view message_bytes_max);
     [[nodiscard]] Status read_settings(Facts& out);
     [[nodiscard]] Result<std::vector<int64_t>> fetch_end_offsets(int timeout_ms);
     [[nodiscard]] Error not_accepted(rd_kafka_resp_err_t error) const;

@@ -89,14 +89,17 @@ Status ShardWriter::produce(Pieces pieces, bool is_fenced) {
 }
 
 Result<ingest::WriteOutcome> ShardWriter::write(const ingest::WireBatch& batch, std::string_view receiver) {
-    const ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
+    const bool is_fenced = is_retried_at_next_leader(receiver);
+    if (receiver == STATELESS_OTLP_RECEIVER) receiver = "otlp";
+    ingest::ValidRows valid = TRY(parts_.local_metrics.writer().validate(batch));
+    if (receiver != ingest::SELF_RECEIVER) parts_.apply_limits(batch, valid);
     const auto names = parts_.thresholds.of(batch.tenant);
     HasThreshold has_threshold;
     // After a migration, the local span metrics repeat their last values for ten minutes. The merged series include them.
     if (!names->empty() && receiver != "trend")
         has_threshold = [&](std::string_view metric) { return names->contains(metric); };
     SplitSamples split = TRY(split_samples(batch, valid, receiver, parts_.config.count, has_threshold));
-    TRY(produce(std::move(split.pieces), is_retried_at_next_leader(receiver)));
+    TRY(produce(std::move(split.pieces), is_fenced));
     if (!split.replicated.samples.empty()) TRY(parts_.local_metrics.write_replicated(split.replicated, receiver));
     return valid.outcome;
 }

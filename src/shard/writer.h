@@ -12,6 +12,9 @@ namespace belfry::shard {
 /// The receiver of span metrics and log counts that are copied to the cluster's WAL.
 inline constexpr std::string_view DERIVED_RECEIVER = "shards";
 
+/// The receiver of OTLP metrics that need none of the leader's state, and so no fence.
+inline constexpr std::string_view STATELESS_OTLP_RECEIVER = "otlp_stateless";
+
 /// Sends what this node ingests to the shards' topic. Any thread.
 class ShardWriter {
   public:
@@ -24,8 +27,9 @@ class ShardWriter {
         ThresholdMetrics& thresholds;
         datapath::Metrics& local_metrics;
         LeaderTerm& leader_term;
+        std::function<void(const ingest::WireBatch&, ingest::ValidRows&)> apply_limits;
     };
-    explicit ShardWriter(Parts parts) : parts_(parts) {}
+    explicit ShardWriter(Parts parts) : parts_(std::move(parts)) {}
 
     [[nodiscard]] Result<ingest::WriteOutcome> write(const ingest::WireBatch& batch, std::string_view receiver);
     [[nodiscard]] Result<uint64_t> erase(const model::MetricDeletion& deletion);

@@ -160,7 +160,7 @@ def test_retention_empties_stores_that_get_no_new_data():
         write_line(server, "sharded", days_ago=5)
         adopt(server)
         check(stored_lines(server) == ["adopted", "sharded"], stored_lines(server))
-        restart(server, {**backends.env(count=1), "BELFRY_SERVER__RETENTION": "1d"})
+        restart(server, {**backends.env(count=1, checkpoint_retention="2s"), "BELFRY_SERVER__RETENTION": "1d"})
         wait("retention", lambda: not stored_lines(server) and not local_files(server))
         wait("the bucket", lambda: not any("/logs/" in key and ".mdb" in key for key in list(backends.bucket.objects)))
 

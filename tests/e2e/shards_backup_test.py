@@ -1,16 +1,19 @@
-"""The scheduled backups of a sharded server."""
+"""Backups and retained checkpoints of a sharded server."""
 import os
 import shutil
 import subprocess
+import tempfile
 import threading
 import time
 
 from cluster_test import wait
 from fleet_rig import new_key
 from harness import BINARY, Server, check
+from logs_test import lines_of
+from releases_test import RELEASES
 from shards_adoption_test import stored_lines, write_line
-from shards_rig import own_backends, wait_for_checkpoints, wait_for_shards
-from shards_test import status_text
+from shards_rig import NumberedLoad, own_backends, wait_for_balance, wait_for_checkpoints, wait_for_shards
+from shards_test import restart_without_files, status_text
 
 
 def test_a_lost_server_is_restored_from_its_scheduled_backup():
@@ -77,7 +80,8 @@ def test_a_takeover_with_another_retention_is_refused():
 
 
 def test_corrupt_auxiliary_objects_can_be_given_up_and_failing_deletions_are_reported():
-    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1s")) as server:
+    settings = {"count": 1, "checkpoint_interval": "1s", "checkpoint_retention": "0s"}
+    with own_backends() as backends, Server(env=backends.env(**settings)) as server:
         wait_for_shards(server)
         write_line(server, "kept")
         wait_for_checkpoints(server)
@@ -94,4 +98,96 @@ def test_corrupt_auxiliary_objects_can_be_given_up_and_failing_deletions_are_rep
         check(stored_lines(server) == ["kept"], stored_lines(server))
         wait("a healthy shard", lambda: not status_text(server))
         backends.bucket.fault = lambda method, key: "throttle" if method == "DELETE" else None
-        wait("the failing cleanup is reported", lambda: "SlowDown" in status_text(server))
+        wait("the failing cleanup is reported", lambda: (write_line(server, "x"), "SlowDown" in status_text(server))[1])
+
+
+def run_command(env, *words):
+    done = subprocess.run([BINARY, *words], env={**os.environ, **env}, capture_output=True, text=True)
+    return done.returncode, done.stdout + done.stderr
+
+
+def check_a_running_cluster_is_backed_up_and_restored_elsewhere(backends):
+    """No checkpoint is retained, so the backup races with their deletion."""
+    env = backends.env(checkpoint_interval="1s", checkpoint_retention="0s")
+    backup, target = (env["BELFRY_SHARDS__BUCKET"] + end for end in ("-backup", "-restored"))
+    with backends.cluster(checkpoint_interval="1s", checkpoint_retention="0s") as cluster:
+        node, load = cluster.nodes[1], NumberedLoad(cluster)
+        load.advance(30)
+        backed_up = load.count
+        wait_for_checkpoints(node)
+        for words in (("shards", "verify"), ("backup", backup, "--shards")):
+            status, output = run_command(env, *words, "--data", node.data)
+            check(status == 0, output)
+        load.advance()
+        load.stop()
+        check(run_command(env, "verify", backup)[0] == 0, "the backup is intact")
+        data = os.path.join(cluster.dir, "restored")
+        status, output = run_command(
+            env, "restore", backup, "--data", data, "--shards-to", env["BELFRY_SHARDS__BUCKET"]
+        )
+        check(status != 0 and "unused prefix" in output, output)
+        status, output = run_command(env, "restore", backup, "--data", data, "--shards-to", target)
+        check(status == 0 and "shards.bucket" in output, output)
+        wait_for_balance(cluster)
+        settings = {"bucket": target, "topic": backends.topic + "-restored", "accept_data_loss": "true"}
+        with Server(env=backends.env(**settings), data=data) as restored:
+            wait_for_shards(restored)
+            numbers = [int(value) for series in restored.query("numbered[1h]") for _, value in series["values"]]
+            check(len(set(numbers)) == len(numbers) and set(range(1, backed_up + 1)) <= set(numbers), sorted(numbers))
+
+
+def test_a_running_cluster_is_backed_up_and_restored_elsewhere():
+    with own_backends() as backends:
+        check_a_running_cluster_is_backed_up_and_restored_elsewhere(backends)
+
+
+def test_verification_names_a_corrupt_object_and_a_restore_replays_the_topic():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1s")) as server:
+        env, objects = server.env, backends.bucket.objects
+        backup, target = (env["BELFRY_SHARDS__BUCKET"] + end for end in ("-backup", "-restored"))
+        wait_for_shards(server)
+        write_line(server, "before")
+        wait_for_checkpoints(server)
+        check(run_command(env, "backup", backup, "--shards", "--data", server.data)[0] == 0, "the backup")
+        write_line(server, "after")
+        wait_for_checkpoints(server)
+        for key in backends.bucket.keys(f"{backends.topic}/shards/0/"):
+            if "/logs/" in key and key.endswith(".mdb"):
+                objects[key] = objects[key][:-1] + bytes([objects[key][-1] ^ 1])
+        status, output = run_command(env, "shards", "verify", "--data", server.data)
+        check(status != 0 and "/logs/" in output, output)
+        server.kill()
+        shutil.rmtree(server.data)
+        status, output = run_command(env, "restore", backup, "--data", server.data, "--shards-to", target)
+        check(status == 0, output)
+        server.env["BELFRY_SHARDS__BUCKET"] = target
+        wait_for_shards(server.start())
+        wait("the records since the backup", lambda: sorted(stored_lines(server)) == ["after", "before"])
+
+
+def test_a_shard_that_has_lost_its_state_continues_from_a_retained_checkpoint():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1s")) as server:
+        wait_for_shards(server)
+        for text in ("first", "second"):
+            write_line(server, text)
+            wait_for_checkpoints(server)
+        server.kill()
+        del backends.bucket.objects[f"{backends.topic}/shards/0/state"]
+        server.start()
+        wait("the remedy is named", lambda: "shards.accept_data_loss" in status_text(server))
+        server.env["BELFRY_SHARDS__ACCEPT_DATA_LOSS"] = "true"
+        restart_without_files(server)
+        wait("each line once", lambda: sorted(stored_lines(server)) == ["first", "second"])
+
+
+def test_a_backup_of_format_2_is_restored():
+    with own_backends() as backends, tempfile.TemporaryDirectory() as directory:
+        backends.bucket.load(f"{RELEASES}/formats/bucket-backup-v2/bucket.zip")
+        env, data = backends.env(count=1, accept_data_loss="true"), directory + "/data"
+        target = env["BELFRY_SHARDS__BUCKET"]
+        status, output = run_command(env, "restore", "s3://bucket/backup", "--data", data, "--shards-to", target)
+        check(status == 0, output)
+        with Server("--retention", "200y", env=env, data=data) as server:
+            wait_for_shards(server)
+            lines = lines_of(server, '{app="shop"}', start=1_789_999_999, end=1_790_000_001)
+            check([line for _, line in lines] == ["backed up"], lines)

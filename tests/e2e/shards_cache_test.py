@@ -6,13 +6,14 @@ import random
 import re
 import shutil
 import threading
+import time
 
 from cluster_test import wait
 from harness import Server, check
 from logs_test import lines_of, push
 from shards_queries import NOW_S
 from shards_rig import get, make_span, own_backends, send_spans, shard_status, wait_for_checkpoints, wait_for_shards
-from shards_test import status_text
+from shards_test import restart_without_files, status_text
 from trace_queries_test import attribute, resource
 
 CACHE_BYTES = 3 << 20
@@ -61,6 +62,11 @@ class RandomDays:
         check(get(server, "/api/v1/belfry/blobs/noise") == (200, self.blob), "the blob")
 
 
+def is_compacted(backends):
+    states = (content for key, content in list(backends.bucket.objects.items()) if key.endswith("/state"))
+    return not any(b"/seal-" in state for state in states)
+
+
 def wait_for_eviction(server):
     def is_within_limit():
         """Of all store files, including those in the local copy of the checkpoint."""
@@ -88,7 +94,7 @@ def check_data_beyond_the_cache_is_queried_whole(backends):
         shutil.rmtree(os.path.join(server.data, "shards"))
         wait_for_shards(server.start())
         if hasattr(backends.bucket, "fault"):
-            backends.bucket.fault = lambda method, key: "throttle"
+            backends.bucket.fault = lambda method, key: "fail"
             status, body = get(server, f"/jaeger/api/traces/{1:032x}")
             check(
                 status == 503 and "shards.bucket" in str(body), f"without the bucket: HTTP {status} {str(body)[:300]}"
@@ -106,7 +112,8 @@ def test_data_beyond_the_cache_is_queried_whole():
 
 
 def test_missing_and_corrupt_objects_are_reported():
-    with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
+    settings = {"count": 1, "cache_bytes": 1, "checkpoint_retention": "0s"}
+    with own_backends() as backends, Server(env={**backends.env(**settings), **QUICK_COMPACTION}) as server:
         objects = backends.bucket.objects
 
         def keys(kind):
@@ -119,7 +126,7 @@ def test_missing_and_corrupt_objects_are_reported():
         wait_for_shards(server)
         RandomDays(server)
         wait_for_checkpoints(server)
-        wait("compaction", lambda: not keys("/seal-"))
+        wait("compaction", lambda: is_compacted(backends))
         wait("eviction", lambda: 0 < shard_status(server)["shards"][0]["cached_bytes"] < 2 << 20)
         del objects[keys("metrics/series-")[-1]]
         wait("a complete local file is uploaded again", lambda: keys("metrics/series-"))
@@ -143,21 +150,64 @@ def test_missing_and_corrupt_objects_are_reported():
         wait("a result with a warning", lambda: "warnings" in read_lines()[1])
 
 
-def test_a_deletion_that_waits_for_the_bucket_does_not_block_other_signals():
+def test_a_deletion_does_not_wait_for_the_bucket():
     with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
         wait_for_shards(server)
         server.write(
             [({"__name__": "wide", "n": random.randbytes(20).hex()}, [(NOW_S * 1000, 1)]) for _ in range(5_000)]
         )
         wait("eviction", lambda: server.counter("belfry_shard_cache_evictions_total") > 0)
-        backends.bucket.fault = lambda method, key: "throttle" if method == "GET" else None
-        server.request("POST", "/api/v1/admin/tsdb/delete_series?match[]=wide", headers=server.admin())
-        wait("the cause is reported", lambda: "not cached" in status_text(server))
+        backends.bucket.fault = lambda method, key: "fail" if method == "GET" and "/part-" in key else None
+        for path in ("/api/v1/admin/tsdb/delete_series?match[]=wide", "/loki/api/v1/delete?start=1&query={app=`b`}"):
+            check(server.request("POST", path, headers=server.admin())[0] == 204, path)
         push(server, {"app": "a"}, [[str(NOW_S * 10**9), "line"]])
         check(len(lines_of(server, '{app="a"}')) == 1, "a new line")
+        server.write([({"__name__": "later"}, [((NOW_S + 1) * 1000, 1)])])
+        wait_for_checkpoints(server)
         backends.bucket.fault = lambda method, key: None
-        wait("the deletion", lambda: not status_text(server))
-        check(not server.query("wide", NOW_S), "the series are deleted")
+        check(server.query("later", NOW_S + 1) and not server.query("wide", NOW_S), "the series are deleted")
+
+
+def test_a_cold_query_downloads_concurrently_and_outlasts_throttling():
+    with own_backends() as backends, Server(env={**backends.env(count=1), **QUICK_COMPACTION}) as server:
+        wait_for_shards(server)
+        data = RandomDays(server)
+        wait("compaction", lambda: (wait_for_checkpoints(server), is_compacted(backends))[1])
+        running, most, lock = set(), [0], threading.Lock()
+
+        def delay(method, key):
+            if method == "GET" and "/part-" in key:
+                with lock:
+                    running.add(threading.get_ident())
+                    most[0] = max(most[0], len(running))
+                time.sleep(0.3)
+                running.remove(threading.get_ident())
+
+        restart_without_files(server)
+        backends.bucket.fault = delay
+        check(len(server.query(f"noise[{DAYS}d]")) == 10 and most[0] >= DAYS, f"{most[0]} downloads at a time")
+
+        restart_without_files(server)
+        is_retried = lambda: server.counter("belfry_shard_throttled_downloads_total") >= 2 * DAYS
+        backends.bucket.fault = lambda method, key: "throttle" if "/part-" in key and not is_retried() else None
+        data.check(server)
+        check(is_retried(), "the bucket has throttled")
+
+
+def test_idle_shards_upload_nothing():
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1s")) as server:
+        wait_for_shards(server)
+        RandomDays(server)
+        wait_for_checkpoints(server)
+        uploads = []
+        backends.bucket.fault = lambda method, key: uploads.append(key) if method == "PUT" else None
+
+        def is_quiet():
+            uploads.clear()
+            time.sleep(4)
+            return all(key.endswith("/state") for key in uploads)
+
+        wait(lambda: f"only the state is written: {uploads}", is_quiet)
 
 
 def test_late_spans_of_evicted_traces_do_not_wait_for_the_bucket():
@@ -216,7 +266,7 @@ def test_a_takeover_serves_the_last_hour_without_the_older_files():
             push(server, {"app": name}, [[str(time_s * 10**9), name]])
             send_spans(server, [resource(name, [make_span(1 + day, 1, 0, "work", time_s * 10**9, 1)])])
         wait_for_checkpoints(server)
-        wait("compaction", lambda: not any("/seal-" in key for key in list(backends.bucket.objects)))
+        wait("compaction", lambda: is_compacted(backends))
 
         def responses(seconds):
             """The status of each API, and the days in its response."""
@@ -235,7 +285,7 @@ def test_a_takeover_serves_the_last_hour_without_the_older_files():
 
         def deny_older_files(method, key):
             day = re.search(r"/part-(\d+)-", key)
-            return "throttle" if day and int(day[1]) < (NOW_S - 7_200) // 86_400 - 1 else None
+            return "fail" if day and int(day[1]) < (NOW_S - 7_200) // 86_400 - 1 else None
 
         server.kill()
         shutil.rmtree(os.path.join(server.data, "shards"))

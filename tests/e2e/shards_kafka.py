@@ -16,11 +16,14 @@ import time
 
 import parallel
 import shards_adoption_test
+import shards_backup_test
 import shards_cache_test
 import shards_capacity
 import shards_checkpoint_faults
 import shards_election
 import shards_golden
+import shards_handover_test
+import shards_managed_kafka
 import shards_outages
 import shards_partition
 import shards_test
@@ -219,6 +222,12 @@ def main(weed, jars, rounds=20, only=""):
         "takeover": shards_capacity.check_a_takeover_does_not_grow_with_retention,
         "empty shards": shards_capacity.check_empty_shards_are_taken_over_without_a_record,
         "exactly once": lambda backends: shards_test.check_failures_lose_and_double_nothing(backends, faults),
+        "rolling restart": shards_handover_test.check_a_rolling_restart_fails_no_query,
+        "grow and shrink": shards_handover_test.check_growing_and_shrinking_fail_no_query,
+        "standbys": shards_handover_test.check_standbys_serve_after_a_crash,
+        "backup": shards_backup_test.check_a_running_cluster_is_backed_up_and_restored_elsewhere,
+        "broker loss": lambda backends: shards_managed_kafka.check_three_brokers_can_lose_one(backends, jars),
+        "OAUTHBEARER": lambda backends: shards_managed_kafka.check_tokens_from_an_oidc_provider(backends, jars),
         "fencing": shards_test.check_a_frozen_owner_is_reported_and_fenced,
         "checkpoint crashes": shards_checkpoint_faults.check_a_crash_at_each_step_loses_and_doubles_nothing,
         "checkpoint freezes": shards_checkpoint_faults.check_an_owner_that_wakes_up_damages_nothing,

@@ -20,7 +20,7 @@ from web_socket import WebSocket
 def test_the_forwarding_backlog_survives_the_loss_of_all_disks():
     address = f"127.0.0.1:{free_port()}"
     with own_backends() as backends, Server("--listen", address, env=QUIET) as destination:
-        with backends.cluster(env={"BELFRY_FORWARD__TO": f"http://{address}"}) as cluster:
+        with backends.cluster(env={"BELFRY_FORWARD__TO": f"http://{address}"}, checkpoint_retention="2s") as cluster:
             node = cluster.nodes[0]
 
             def has_backlog():

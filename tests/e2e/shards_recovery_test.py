@@ -276,7 +276,7 @@ def test_a_missing_blob_file_does_not_stop_checkpoints():
         wait_for_checkpoints(server)
         server.kill()
         shutil.rmtree(server.data + "/shards")
-        backends.bucket.fault = lambda method, key: "throttle" if method == "GET" and "/blobs/part" in key else None
+        backends.bucket.fault = lambda method, key: "fail" if method == "GET" and "/blobs/part" in key else None
         wait_for_shards(server.start())
         check(server.request("POST", "/api/v1/belfry/blobs/new", "b")[0] == 204, "another blob")
         wait_for_checkpoints(server)

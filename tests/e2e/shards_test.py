@@ -50,6 +50,13 @@ def restart_without_shard_files(cluster):
     wait_for_balance(cluster)
 
 
+def restart_without_files(server):
+    server.kill()
+    shutil.rmtree(os.path.join(server.data, "shards"))
+    wait_for_shards(server.start())
+    return server
+
+
 def check_responses_equal_a_single_nodes(backends):
     with backends.cluster() as cluster, Server(env=QUIET) as reference:
         for half in (0, 1):
@@ -104,7 +111,6 @@ def check_a_frozen_owner_is_reported_and_fenced(backends):
         wait("a threshold over all shards", lambda: list(alarms_test.state(leader, total).values()) == ["ALARM"], 120)
 
         freeze(frozen.process)
-        errors = []
 
         def is_complete():
             status, body = get(leader, "/api/v1/query", query="count(numbered)")
@@ -112,11 +118,9 @@ def check_a_frozen_owner_is_reported_and_fenced(backends):
                 check(body["data"]["result"][0]["value"][1] == str(load.STREAMS), f"an incomplete result: {body}")
             else:
                 check(status == 503 and "shard" in body["error"], f"HTTP {status} {body}")
-                errors.append(body)
             return status == 200
 
         wait("the takeover", is_complete, 120)
-        check(errors, "queries have named the missing shard")
         check(not alarms_test.state(leader, absent), "absent() has fired")
         frozen.process.send_signal(signal.SIGCONT)
         wait_for_balance(cluster)
@@ -286,11 +290,13 @@ def test_a_node_that_restarts_during_a_bucket_outage_accepts_writes():
         backends.bucket.fault = lambda method, key: None
 
 
-def test_dropped_samples_are_reported():
+def test_samples_that_exceed_a_limit_while_their_shard_is_unavailable_are_reported():
     with own_backends() as backends:
+        backends.bucket.fault = lambda method, key: "fail" if method == "PUT" and "/shards/0/" in key else None
         with Server(env={**backends.env(count=1), "BELFRY_METRIC__MAX_SERIES_PER_METRIC": "30"}) as server:
-            wait_for_shards(server)
-            server.write([({"__name__": "wide", "n": str(n)}, [(NOW_S * 1000, 1)]) for n in range(31)])
+            series = [({"__name__": "wide", "n": str(n)}, [(NOW_S * 1000, 1)]) for n in range(31)]
+            wait("the write is accepted", lambda: server.write(series)[0] == 204)
+            backends.bucket.fault = lambda method, key: None
             wait("the status reports them", lambda: "samples were dropped" in status_text(server))
 
 
@@ -363,3 +369,5 @@ def test_a_node_that_cannot_write_to_the_bucket_takes_no_shards():
         wait("the node names the cause", lambda: "takes no shards" in str(shard_status(broken)["problems"]), 60)
         wait("the others serve all shards", lambda: get(broken, "/api/v1/query", query="up[1h]")[0] == 200, 120)
         check(broken.counter("belfry_shards_owned") == 0, "it owns no shard")
+        time.sleep(4)  # until the verification of its peers would count
+        check(write_now(broken) == 503 == broken.request("GET", "/-/writable")[0], "it acknowledges no write")

@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+#include <random>
+
 namespace belfry::checkpoints_test {
 namespace {
 
@@ -14,9 +16,9 @@ using Contents = std::map<std::string, std::string>;
 
 /// One term of ownership on a node. Each file keeps its inode while its content stays, as in a store's snapshots.
 struct Term {
-    Term(tests::MemoryBucket& bucket, const tests::TempDir& disk)
+    Term(tests::MemoryBucket& bucket, const tests::TempDir& disk, int64_t retention_ms = 0)
         : client(bucket.client()),
-          checkpoints({client, files, 3, disk.file("checkpoint")}),
+          checkpoints({client, files, 3, disk.file("checkpoint"), retention_ms}),
           snapshot(disk.file("snapshot")) {}
 
     Status claim(const std::string& topic_id = "t") { return checkpoints.claim({"node", topic_id, 6}); }
@@ -38,7 +40,7 @@ struct Term {
             if (!old.ok() || *old != content) TRY(write_file_atomically(files, live.file(name), content));
             TRY(files.link(live.file(name), snapshot + "/" + name));
         }
-        return checkpoints.publish(snapshot, offset, 1);
+        return checkpoints.publish(snapshot, offset, offset);
     }
 
     FileSystem& files = real_file_system();
@@ -116,6 +118,52 @@ TEST_CASE("after a crash at any request of a checkpoint, the files match the off
         }
     }
     CHECK(offsets == std::set<int64_t>{10, 20});
+}
+
+TEST_CASE("each checkpoint of the retention period stays complete across owners, and no older object stays") {
+    constexpr int64_t RETENTION_MS = 50;
+    tests::MemoryBucket bucket;
+    std::mt19937 random(68);
+    Contents contents = {{"manifest", "0"}};
+    for (int64_t now_ms = 100; now_ms < 1'000;) {
+        const tests::TempDir disk;
+        Term term(bucket, disk, RETENTION_MS);
+        REQUIRE(term.claim().ok());
+        REQUIRE(term.restore().ok());
+        for (auto left = random() % 8; left > 0; --left, now_ms += 10) {
+            contents["manifest"] = contents[fmt::format("part{}", random() % 4)] = std::to_string(now_ms);
+            REQUIRE(term.publish(contents, now_ms).ok());
+            REQUIRE(term.checkpoints.remove_unreferenced().ok());
+            std::set<std::string> needed = {"shards/3/probe", "shards/3/state"};
+            for (const auto& [key, object] : bucket.objects) {
+                if (!key.starts_with("shards/3/retained/")) continue;
+                needed.insert(key);
+                for (const shard::ShardState state = shard::ShardState::decode(object.content).value();
+                     const auto& file : state.files)
+                    needed.insert("shards/3/" + file.key);
+            }
+            CHECK(std::ranges::equal(needed, bucket.objects,
+                                     [](const auto& key, const auto& row) { return key == row.first; }));
+            CHECK(bucket.count("shards/3/retained/") ==
+                  static_cast<size_t>(std::min(now_ms - 100, RETENTION_MS) / 10 + 1));
+        }
+    }
+}
+
+TEST_CASE("a shard without its manifest continues from a retained checkpoint only if losses are accepted") {
+    TwoNodes f;
+    Term owner(f.bucket, f.first_disk, 1'000);
+    REQUIRE(owner.claim().ok());
+    for (const int64_t offset : {10, 20}) {
+        REQUIRE(owner.publish({{"manifest", std::to_string(offset)}}, offset).ok());
+        REQUIRE(owner.checkpoints.remove_unreferenced().ok());
+    }
+    f.bucket.objects.erase("shards/3/" + owner.checkpoints.state().files[0].key);
+    REQUIRE(f.second.claim().ok());
+    CHECK(f.second.restore().error().message.find("shards.accept_data_loss") != std::string::npos);
+    REQUIRE(f.second.checkpoints.claim({"node", "t", 6, true}).ok());
+    CHECK(f.second.checkpoints.state().offset == 10);
+    CHECK(f.second.restore().value() == Contents{{"manifest", "10"}});
 }
 
 TEST_CASE("an owner keeps its shard when a checkpoint succeeds although it seems to fail") {

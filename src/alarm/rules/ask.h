@@ -1,5 +1,6 @@
 #pragma once
 
+#include "alarm/rules/delegate.h"
 #include "alarm/rules/split.h"
 #include "query/log_source.h"
 #include "query/promql/engine.h"

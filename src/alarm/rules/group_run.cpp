@@ -4,7 +4,9 @@
 #include "alarm/rules/missing_data.h"
 #include "alarm/rules/stats.h"
 #include "base/log.h"
+#include "query/logql/print.h"
 #include "query/promql/parser.h"
+#include "query/promql/print.h"
 
 namespace belfry::alarm {
 namespace {
@@ -127,8 +129,14 @@ Result<promql::QueryResult> GroupRun::ask(const promql::Expr& expr, std::string_
 }
 
 Result<promql::QueryResult> GroupRun::ask(const Rule& rule, int64_t time_ms) {
-    return with_context([&](const promql::QueryOptions& options, query::Context& context) {
+    return with_context([&](const promql::QueryOptions& options,
+                            query::Context& context) -> Result<promql::QueryResult> {
         if (rule.alerting) context.accept_ingestion_gap();  // a recorded value would stay wrong
+        if (parts_.delegate) {
+            const std::string text = rule.expr ? promql::print(*rule.expr) : logql::print(*rule.lines);
+            if (auto result = parts_.delegate({!rule.expr, text, {time_ms, time_ms, interval_ms_}, options}, context))
+                return *std::move(result);
+        }
         if (rule.expr) return parts_.engine.run_instant(*rule.expr, rule.expr_text, time_ms, options, context);
         return ask_lines(parts_.lines, *rule.lines, {time_ms, time_ms, interval_ms_}, context);
     });

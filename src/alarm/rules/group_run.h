@@ -2,6 +2,7 @@
 
 #include "alarm/rules/alert_book.h"
 #include "alarm/rules/data_gaps.h"
+#include "alarm/rules/delegate.h"
 #include "alarm/rules/rules_config.h"
 #include "alarm/rules/schedule.h"
 #include "base/clock.h"
@@ -59,6 +60,7 @@ struct RuleParts {
     const query::LogSource* lines = nullptr;  // for rules in LogQL
     bool took_over = false;                   // another node evaluated them until now: nothing was missed
     DataGaps* gaps = nullptr;                 // null without shards
+    Delegate delegate = {};                   // may be null
 };
 
 /// A group while it is evaluated: states, what it wrote last, its measures. `evaluate` and `take_over` by one thread at

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "model/external_labels.h"
+#include "query/logql/print.h"
 #include "query/promql/parser.h"
 #include "query/promql/print.h"
 
@@ -176,9 +177,15 @@ Result<promql::QueryResult> QueryRun::ask(const promql::Expr& expr, std::string_
 }
 
 Result<promql::QueryResult> QueryRun::ask_condition(const promql::QueryRange& times) {
-    return with_context([&](const promql::QueryOptions& options, query::Context& context) {
-        return alarm::ask({parts_.engine, parts_.traces, parts_.lines}, *condition_, times, options, context);
-    });
+    return with_context(
+        [&](const promql::QueryOptions& options, query::Context& context) -> Result<promql::QueryResult> {
+            if (const auto& lines = condition_->lines; parts_.delegate && !condition_->spans) {
+                const std::string text = lines ? logql::print(*lines) : promql::print(condition_->asked());
+                if (auto result = parts_.delegate({lines != nullptr, text, times, options}, context))
+                    return *std::move(result);
+            }
+            return alarm::ask({parts_.engine, parts_.traces, parts_.lines}, *condition_, times, options, context);
+        });
 }
 
 Result<promql::QueryResult> QueryRun::with_context(

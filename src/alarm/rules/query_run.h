@@ -48,6 +48,7 @@ struct QueryParts {
     std::function<model::Dimensions()> external_labels = {};  // for built-in and burn-rate alarms
     /// May improve the texts of an alarm that compares a series of this metric with a threshold.
     std::function<void(std::string_view metric, model::LabelsView, model::Alarm&)> explain = {};
+    Delegate delegate = {};  // may be null
 };
 
 /// How a definition does. Times are 0 before the first evaluation.

@@ -1,7 +1,12 @@
 #include "app/backup/bucket_backups.h"
 
 #include "app/backup/bucket_lock.h"
+#include "base/scope_exit.h"
 #include "s3/digest.h"
+#include "shard/bucket_markers.h"
+
+#include <sys/stat.h>
+#include <filesystem>
 
 namespace belfry::app {
 namespace {
@@ -36,11 +41,37 @@ Result<ChunkSizes> list_chunks(s3::Client& bucket, BucketLock* lock) {
     return out;
 }
 
-/// Cuts the files of one tar stream into chunks, and uploads those that are not in `stored`.
+/// Uploads the chunks that are not in `stored`. The references outlive it.
+struct ChunkStore {
+    s3::Client& bucket;
+    BucketLock& lock;
+    ChunkSizes stored;
+    uint64_t uploaded_bytes = 0;
+
+    /// Returns its name.
+    Result<std::string> add(std::string_view chunk) {
+        TRY(lock.keep());
+        std::string name = s3::sha256_hex(chunk);
+        if (const auto found = stored.find(name); found == stored.end() || found->second != chunk.size()) {
+            TRY(bucket.put(chunk_key(name), chunk));
+            stored[name] = chunk.size();
+            uploaded_bytes += chunk.size();
+        }
+        return name;
+    }
+};
+
+bool has_all_chunks(const BucketManifest::FileEntry& file, const ChunkSizes& stored) {
+    uint64_t bytes = 0;
+    for (const std::string& name : file.chunks)
+        if (const auto found = stored.find(name); found != stored.end()) bytes += found->second;
+    return bytes == file.bytes;
+}
+
+/// Cuts the files of one tar stream into chunks.
 class ChunkUploader final : public TarSink {
   public:
-    ChunkUploader(s3::Client& bucket, BucketLock& lock, ChunkSizes& stored, BucketManifest& manifest)
-        : bucket_(bucket), lock_(lock), stored_(stored), manifest_(manifest) {}
+    ChunkUploader(ChunkStore& chunks, BucketManifest& manifest) : chunks_(chunks), manifest_(manifest) {}
 
     Status begin(const TarEntry& entry) override {
         manifest_.files.push_back({.name = entry.name, .bytes = entry.size});
@@ -64,26 +95,16 @@ class ChunkUploader final : public TarSink {
     }
 
     ArchiveTarget check{real_file_system(), ""};
-    uint64_t uploaded_bytes = 0;
 
   private:
     Status end_chunk() {
-        TRY(lock_.keep());
-        std::string name = s3::sha256_hex(chunk_);
-        if (const auto found = stored_.find(name); found == stored_.end() || found->second != chunk_.size()) {
-            TRY(bucket_.put(chunk_key(name), chunk_));
-            stored_[name] = chunk_.size();
-            uploaded_bytes += chunk_.size();
-        }
-        manifest_.files.back().chunks.push_back(std::move(name));
+        manifest_.files.back().chunks.push_back(TRY(chunks_.add(chunk_)));
         chunk_.clear();
         return {};
     }
 
-    // All four outlive this.
-    s3::Client& bucket_;
-    BucketLock& lock_;
-    ChunkSizes& stored_;
+    // Both outlive this.
+    ChunkStore& chunks_;
     BucketManifest& manifest_;
     std::string chunk_;
 };
@@ -112,12 +133,10 @@ Result<std::string> read_chunk(s3::Client& bucket, const std::string& name, uint
 /// Whether the manifest agrees with the backup's checksum list and with the bucket's listing. Downloads only that list.
 Result<bool> is_complete(s3::Client& bucket, const BucketManifest& manifest, const ChunkSizes& stored) {
     std::map<std::string, uint64_t> sizes;
-    for (const BucketManifest::FileEntry& file : manifest.files) {
-        uint64_t bytes = 0;
-        for (const std::string& name : file.chunks)
-            if (const auto found = stored.find(name); found != stored.end()) bytes += found->second;
-        if (bytes != file.bytes || !sizes.emplace(file.name, bytes).second) return false;
-    }
+    for (const BucketManifest::FileEntry& file : manifest.files)
+        if (!has_all_chunks(file, stored) || !sizes.emplace(file.name, file.bytes).second) return false;
+    for (const BucketManifest::FileEntry& object : manifest.shard_objects)
+        if (!has_all_chunks(object, stored)) return false;
     if (sizes.extract(manifest.files.back().name).mapped() > datapath::CHECKSUMS_BYTES_MAX) return false;
     std::string text;
     for (const std::string& name : manifest.files.back().chunks) {
@@ -132,30 +151,80 @@ Result<bool> is_complete(s3::Client& bucket, const BucketManifest& manifest, con
     return listed == sizes;
 }
 
+Result<std::vector<BucketManifest::FileEntry>> upload_shards(ChunkStore& chunks,
+                                                             const ShardSource& shards,
+                                                             uint64_t chunk_bytes) {
+    std::vector<BucketManifest::FileEntry> known;
+    std::vector<std::string> ids = TRY(list_backups(chunks.bucket));
+    for (; known.empty() && !ids.empty(); ids.pop_back()) {
+        TRY(chunks.lock.keep());
+        if (Result<BucketManifest> earlier = read_bucket_manifest(chunks.bucket, ids.back());
+            earlier.ok() && earlier->chunk_bytes == chunk_bytes)
+            known = std::move(earlier->shard_objects);
+    }
+    std::erase_if(known,
+                  [&](const BucketManifest::FileEntry& object) { return !has_all_chunks(object, chunks.stored); });
+    return ShardObjectReader(shards, chunk_bytes, std::bind_front(&ChunkStore::add, &chunks), known).read_all();
+}
+
+/// An interrupted restore can be repeated, because it has left only states of the same backup.
+Status check_unused(s3::Client& target, const BucketManifest& manifest) {
+    std::vector<std::string> keys;
+    TRY(target.list("shards/", [&](const s3::ListedObject& object) {
+        if (object.key == shard::INSTALLATION_KEY || object.key.ends_with("/state")) keys.push_back(object.key);
+    }));
+    for (const std::string& key : keys) {
+        const auto own = std::ranges::find(manifest.shard_objects, key, &BucketManifest::FileEntry::name);
+        if (own == manifest.shard_objects.end() ||
+            s3::sha256_hex(TRY(target.read(key, MANIFEST_BYTES_MAX)).content) != own->sha256)
+            return make_error(Code::conflict, "{} has other shards: choose an unused prefix",
+                              target.options().url_of(""));
+    }
+    return {};
+}
+
+/// A multipart upload needs a file.
+Status restore_large_object(s3::Client& bucket,
+                            const BucketManifest& manifest,
+                            const BucketManifest::FileEntry& object,
+                            s3::Client& target) {
+    std::error_code ignored;
+    const std::string path = std::filesystem::temp_directory_path(ignored) / ("belfry-restore-" + s3::random_hex(8));
+    const ScopeExit remove([&] { (void)real_file_system().remove(path).ok(); });
+    const auto file = TRY(real_file_system().open(path, OpenMode::create_empty));
+    ::chmod(path.c_str(), 0600);
+    for (uint64_t offset = 0; const std::string& name : object.chunks) {
+        const std::string chunk = TRY(read_chunk(bucket, name, manifest.chunk_bytes));
+        TRY(write_all(*file, chunk, std::exchange(offset, offset + chunk.size())));
+    }
+    TRY(target.put_file(object.name, *TRY(real_file_system().open(path, OpenMode::read))));
+    return {};
+}
+
 Error no_backups(const s3::Client& bucket) {
     return make_error(Code::not_found, "there are no backups in {}", bucket.options().url_of(""));
 }
 
 }  // namespace
 
-Result<UploadedBackup> upload_backup(s3::Client& bucket,
-                                     Clock& clock,
-                                     const BackupStream& stream,
-                                     uint64_t chunk_bytes) {
+Result<UploadedBackup> upload_backup(
+    s3::Client& bucket, Clock& clock, const BackupStream& stream, uint64_t chunk_bytes, const ShardSource* shards) {
     BucketLock lock(bucket, clock, BucketLock::Kind::backup);
     TRY(lock.acquire());
     ChunkSizes stored = TRY(list_chunks(bucket, &lock));
-    uint64_t uploaded_bytes = 0;
+    ChunkStore chunks{bucket, lock, std::move(stored)};
+    std::vector<BucketManifest::FileEntry> objects;
+    if (shards != nullptr) objects = TRY(upload_shards(chunks, *shards, chunk_bytes));
     for (int streams = 1;; ++streams) {
-        BucketManifest manifest{.created_ms = clock.now_ms(), .chunk_bytes = chunk_bytes};
-        ChunkUploader uploader(bucket, lock, stored, manifest);
+        BucketManifest manifest{.created_ms = clock.now_ms(), .chunk_bytes = chunk_bytes, .shard_objects = objects};
+        const uint64_t uploaded_before = chunks.uploaded_bytes;
+        ChunkUploader uploader(chunks, manifest);
         TarReader reader(uploader);
         Status taken;
         Status streamed = stream([&](std::string_view part) { return taken = reader.add(part); });
         if (!taken.ok()) return taken.error();
-        uploaded_bytes += uploader.uploaded_bytes;
         if (!streamed.ok()) {
-            if (uploader.uploaded_bytes == 0) return streamed.error();
+            if (chunks.uploaded_bytes == uploaded_before) return streamed.error();
             if (streams < STREAMS_MAX) continue;
             return std::move(streamed).error().context(
                 "the server ended the backup {} times; if the bucket is slow, raise http.write_timeout", streams);
@@ -165,9 +234,9 @@ Result<UploadedBackup> upload_backup(s3::Client& bucket,
         const std::string id = new_backup_id(manifest.created_ms);
         TRY(publish_manifest(bucket, lock, id, manifest));
         return UploadedBackup{.id = id,
-                              .bytes = uploader.check.bytes(),
-                              .files = uploader.check.files(),
-                              .uploaded_bytes = uploaded_bytes,
+                              .bytes = manifest.data_bytes(),
+                              .files = uploader.check.files() + objects.size(),
+                              .uploaded_bytes = chunks.uploaded_bytes,
                               .corrupt_files = uploader.check.corrupt_files()};
     }
 }
@@ -210,6 +279,23 @@ Status read_archive(s3::Client& bucket, const std::string& id, ArchiveTarget& ta
     return {};
 }
 
+Status read_shard_objects(s3::Client& bucket, const BucketManifest& manifest, s3::Client* target) {
+    if (target != nullptr) TRY(check_unused(*target, manifest));
+    for (const BucketManifest::FileEntry& object : manifest.shard_objects) {
+        if (target != nullptr && object.bytes > target->options().part_bytes) {
+            TRY(restore_large_object(bucket, manifest, object, *target).context("{}", object.name));
+            continue;
+        }
+        std::string content;
+        for (const std::string& name : object.chunks) {
+            if (target == nullptr) content.clear();
+            content += TRY(read_chunk(bucket, name, manifest.chunk_bytes).context("{}", object.name));
+        }
+        if (target != nullptr) TRY(target->put(object.name, content));
+    }
+    return {};
+}
+
 Result<PrunedBackups> prune_backups(s3::Client& bucket, Clock& clock, const PruneOptions& options) {
     INVARIANT(options.keep > 0, "a prune never removes the last backup");
     BucketLock lock(bucket, clock, BucketLock::Kind::prune);
@@ -238,9 +324,10 @@ Result<PrunedBackups> prune_backups(s3::Client& bucket, Clock& clock, const Prun
             continue;
         }
         ++out.kept;
-        for (const BucketManifest::FileEntry& file : manifest.files)
-            for (const std::string& name : file.chunks)
-                unused.erase(name);
+        for (const auto* entries : {&manifest.files, &manifest.shard_objects})
+            for (const BucketManifest::FileEntry& file : *entries)
+                for (const std::string& name : file.chunks)
+                    unused.erase(name);
     }
     std::reverse(out.removed.begin(), out.removed.end());
 

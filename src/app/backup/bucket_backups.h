@@ -2,6 +2,7 @@
 
 #include "app/backup/archive.h"
 #include "app/backup/bucket_manifest.h"
+#include "app/backup/shard_objects.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "s3/client.h"
@@ -31,11 +32,13 @@ struct UploadedBackup {
 /// Gives a server's backup, a tar stream, to `take`. Each call starts a new one.
 using BackupStream = std::function<Status(const std::function<Status(std::string_view)>& take)>;
 
-/// Uploads the chunks that the bucket lacks, verifies the stream's checksums, and then writes the manifest.
+/// Uploads the chunks that the bucket lacks, verifies the stream's checksums, and then writes the manifest. With `shards`,
+/// the backup includes their checkpoints, of which it reads only what the previous one lacks.
 [[nodiscard]] Result<UploadedBackup> upload_backup(s3::Client& bucket,
                                                    Clock& clock,
                                                    const BackupStream& stream,
-                                                   uint64_t chunk_bytes = BACKUP_CHUNK_BYTES);
+                                                   uint64_t chunk_bytes = BACKUP_CHUNK_BYTES,
+                                                   const ShardSource* shards = nullptr);
 
 /// The IDs of the complete backups, oldest first.
 [[nodiscard]] Result<std::vector<std::string>> list_backups(s3::Client& bucket);
@@ -44,6 +47,9 @@ using BackupStream = std::function<Status(const std::function<Status(std::string
 [[nodiscard]] Result<std::string> find_backup(s3::Client& bucket, const std::string& id);
 /// Gives a backup to `target`, and verifies the hash of each chunk. Needs only read access.
 [[nodiscard]] Status read_archive(s3::Client& bucket, const std::string& id, ArchiveTarget& target);
+
+/// Verifies the chunks of a backup's shards, and writes their objects to `target` unless that is null. `target` must not be in use.
+[[nodiscard]] Status read_shard_objects(s3::Client& bucket, const BucketManifest& manifest, s3::Client* target);
 
 struct PruneOptions {
     uint64_t keep = 1;  // at least 1

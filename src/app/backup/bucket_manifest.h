@@ -20,16 +20,21 @@ namespace belfry::app {
 //
 //   {"format":1,"created_ms":1798429666123,"chunk_bytes":8388608,
 //    "files":[{"name":"metrics/manifest","bytes":412,"chunks":["9f86d0..."]}, ...]}
+//
+// Format 2 adds "shard_objects", a list of the same form with each one's "sha256", named by their keys in `shards.bucket`.
+// Earlier releases must reject it, or their prune would delete those chunks.
 
 struct BucketManifest {
     struct FileEntry {
         std::string name;
         uint64_t bytes = 0;
         std::vector<std::string> chunks;
+        std::string sha256 = {};  // of a shard's object
     };
     int64_t created_ms = 0;
     uint64_t chunk_bytes = 0;
     std::vector<FileEntry> files;
+    std::vector<FileEntry> shard_objects = {};  // each shard's state follows its files
 
     /// Without `checksums`, as the commands count them.
     [[nodiscard]] uint64_t data_bytes() const;

@@ -131,8 +131,11 @@ Outcome with_corruption(Outcome outcome, const std::string& corrupt_files, int s
 Outcome write_to_bucket(const config::CommandLine& line, const Remote& remote, bool& is_stale) {
     const auto bucket = open_bucket(line);
     if (!bucket.ok()) return failed(bucket.error());
-    const Result<UploadedBackup> backup =
-        upload_backup(**bucket, system_clock(), [&](const auto& take) { return fetch(remote, is_stale, take); });
+    const Result<ShardSource> shards = line.with_shards ? open_shards(remote) : ShardSource();
+    if (!shards.ok()) return failed(shards.error());
+    const Result<UploadedBackup> backup = upload_backup(
+        **bucket, system_clock(), [&](const auto& take) { return fetch(remote, is_stale, take); }, BACKUP_CHUNK_BYTES,
+        line.with_shards ? &*shards : nullptr);
     if (!backup.ok()) return failed(backup.error());
     JsonWriter json;
     json.begin_object().field("bytes", backup->bytes).field("files", backup->files).field("id", backup->id);
@@ -145,6 +148,7 @@ Outcome write_to_bucket(const config::CommandLine& line, const Remote& remote, b
 
 Outcome write_backup(const config::CommandLine& line, const Remote& remote, std::FILE* output, bool& is_stale) {
     if (s3::is_bucket_url(line.file)) return write_to_bucket(line, remote, is_stale);
+    if (line.with_shards) return failed(make_error(Code::invalid, "--shards needs an s3:// destination"));
     FileSystem& files = real_file_system();
     ArchiveTarget check(files, "");
     if (line.file == "-") {
@@ -185,6 +189,21 @@ Outcome write_backup(const config::CommandLine& line, const Remote& remote, std:
         filled->corrupt_files(), 1);
 }
 
+/// Returns a notice for the user.
+Result<std::string> restore_shards(const config::CommandLine& line, s3::Client& bucket, const std::string& id) {
+    const BucketManifest manifest = TRY(read_bucket_manifest(bucket, id));
+    if (line.shards_url.empty())
+        return std::string(
+            manifest.shard_objects.empty() ? "" : "belfry: the backup's shards were not restored; see --shards-to\n");
+    if (manifest.shard_objects.empty())
+        return make_error(Code::invalid, "backup {} has no shards, because it was taken without --shards", id);
+    TRY(read_shard_objects(bucket, manifest, TRY(open_bucket(line, line.shards_url)).get()));
+    return fmt::format(
+        "belfry: set shards.bucket to {}. Unless shards.topic still has the records since the backup, start once "
+        "with shards.accept_data_loss = true\n",
+        line.shards_url);
+}
+
 }  // namespace
 
 Outcome backup_command(const config::CommandLine& line, const Remote& remote, std::FILE* output) {
@@ -195,10 +214,11 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
     if (looks_compressed && real_file_system().exists(line.file + "/.") && !outcome.out.empty())
         outcome.err += fmt::format(
             "belfry: {} is a directory; to compress a backup, pipe `belfry backup -` to gzip or zstd\n", line.file);
-    if (outcome.status == 0) {
+    if (outcome.status == 0 && !line.with_shards) {
         const Result<JsonView> shards = remote.call("GET", std::string(shard::SHARDS_PATH));
         if (shards.ok() && shards->bool_or("enabled", false))
-            outcome.err += "belfry: the backup does not include the metrics, traces and logs in shards.bucket\n";
+            outcome.err +=
+                "belfry: the backup does not include the metrics, traces and logs in shards.bucket; see --shards\n";
     }
     if (!is_stale) return outcome;
     outcome.status = 1;
@@ -209,13 +229,18 @@ Outcome backup_command(const config::CommandLine& line, const Remote& remote, st
 Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
     FileSystem& files = real_file_system();
     if (const Status usage = check_backup_id_flag(line); !usage.ok()) return failed(usage.error());
+    if (!line.shards_url.empty() && !(s3::is_bucket_url(line.shards_url) && s3::is_bucket_url(line.file)))
+        return failed(make_error(Code::invalid, "--shards-to needs an s3:// URL, and a backup in one"));
     std::string origin;
+    std::string notice;
     auto filled = fill(files, line.data_dir, [&](ArchiveTarget& target) -> Status {
         if (s3::is_bucket_url(line.file)) {
             const std::unique_ptr<s3::Client> bucket = TRY(open_bucket(line));
             const std::string id = TRY(find_backup(*bucket, line.backup_id));
             origin = " from backup " + id;
-            return read_archive(*bucket, id, target);
+            TRY(read_archive(*bucket, id, target));
+            notice = TRY(restore_shards(line, *bucket, id));
+            return {};
         }
         if (line.file == "-") return read_archive(input, target);
         if (files.exists(line.file + "/.")) return read_archive(files, line.file, target);
@@ -224,11 +249,13 @@ Outcome restore_command(const config::CommandLine& line, std::FILE* input) {
         return read_archive(file.get(), target).context("{}", line.file);
     });
     if (!filled.ok()) return failed(std::move(filled).error().context("nothing was restored"));
-    return with_corruption(
+    Outcome outcome = with_corruption(
         told(fmt::format("{} in {} files restored{}; start the server with: belfry --data {}",
                          format_size(static_cast<double>(filled->bytes())), filled->files(), origin, line.data_dir),
              line.json, filled->bytes(), filled->files()),
         filled->corrupt_files(), 0);
+    outcome.err += notice;
+    return outcome;
 }
 
 }  // namespace belfry::app

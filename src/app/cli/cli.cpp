@@ -49,6 +49,7 @@ Outcome run_with_server(const config::CommandLine& line) {
         case config::Command::agents_list: return agents_list_command(line, *remote);
         case config::Command::agents_retire: return agents_retire_command(line, *remote);
         case config::Command::shards_status: return shards_status_command(line, *remote);
+        case config::Command::shards_verify: return shards_verify_command(line, *remote);
         case config::Command::shards_adopt: return shards_adopt_command(line, *remote);
         case config::Command::why: return why_command(line, *remote, system_clock());
         case config::Command::alarms_list: return alarms_list_command(line, *remote);

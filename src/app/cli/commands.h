@@ -65,6 +65,7 @@ namespace belfry::app {
 [[nodiscard]] Outcome shards_status_command(const config::CommandLine& line, const Remote& remote);
 /// Waits for the upload.
 [[nodiscard]] Outcome shards_adopt_command(const config::CommandLine& line, const Remote& remote);
+[[nodiscard]] Outcome shards_verify_command(const config::CommandLine& line, const Remote& remote);
 /// Runs until a signal ends it.
 [[nodiscard]] Outcome agent_command(const config::CommandLine& line);
 /// Runs until a signal ends it.

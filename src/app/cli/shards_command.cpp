@@ -13,6 +13,8 @@ namespace {
 std::vector<std::string> shard_row(const std::string& name, const JsonView& shard) {
     const int64_t lag = shard.int_or("lag_records", -1);
     const int64_t age_ms = shard.int_or("checkpoint_age_ms", -1);
+    const JsonView reader = shard.get("reader");
+    const std::string reader_state = reader.string_or("state", "");
     return {name,
             shard.string_or("state", ""),
             shard.get("node").is_null()
@@ -20,7 +22,10 @@ std::vector<std::string> shard_row(const std::string& name, const JsonView& shar
                 : fmt::format("{} (node {})", shard.string_or("owner", ""), shard.int_or("node", 0)),
             lag < 0 ? "-" : std::to_string(lag),
             age_ms < 0 ? "-" : format_duration_ms(age_ms - age_ms % 1'000) + " ago",
-            age_ms < 0 ? "-" : format_size(static_cast<double>(shard.int_or("stored_bytes", 0)))};
+            age_ms < 0 ? "-" : format_size(static_cast<double>(shard.int_or("stored_bytes", 0))),
+            reader.is_null() ? "-"
+                             : fmt::format("{} (node {}){}", reader.string_or("name", ""), reader.int_or("node", 0),
+                                           reader_state == "serving" ? "" : ", " + reader_state)};
 }
 
 }  // namespace
@@ -28,7 +33,7 @@ std::vector<std::string> shard_row(const std::string& name, const JsonView& shar
 Outcome shards_status_command(const config::CommandLine& line, const Remote& remote) {
     const Result<JsonView> body = remote.call("GET", std::string(shard::SHARDS_PATH));
     if (!body.ok()) return failed(body.error());
-    std::vector<std::vector<std::string>> rows = {{"SHARD", "STATE", "OWNER", "LAG", "CHECKPOINT", "SIZE"}};
+    std::vector<std::vector<std::string>> rows = {{"SHARD", "STATE", "OWNER", "LAG", "CHECKPOINT", "SIZE", "STANDBY"}};
     std::string problems;
     bool is_serving = true;
     for (size_t i = 0; i < body->get("problems").size(); ++i)
@@ -39,6 +44,8 @@ Outcome shards_status_command(const config::CommandLine& line, const Remote& rem
         is_serving = is_serving && shard.string_or("state", "") == "serving";
         if (const std::string error = shard.string_or("error", ""); !error.empty())
             problems += fmt::format("Shard {}: {}\n", name, error);
+        if (const std::string error = shard.get("reader").string_or("error", ""); !error.empty())
+            problems += fmt::format("The standby of shard {}: {}\n", name, error);
     };
     for (size_t i = 0; i < shards.size(); ++i)
         add(std::to_string(i), shards.at(i));

@@ -44,23 +44,45 @@ Result<Verification> verify_path(FileSystem& files, const std::string& path, std
     return out;
 }
 
+void add_objects(const std::vector<BucketManifest::FileEntry>& objects, Verification& out) {
+    out.files += objects.size();
+    for (const BucketManifest::FileEntry& object : objects)
+        out.bytes += object.bytes;
+}
+
+Result<Verification> verify_shards(const Remote& remote) {
+    const ShardSource source = TRY(open_shards(remote));
+    Verification out;
+    for (const uint32_t shard : source.shards) {
+        auto read = ShardObjectReader(source, BACKUP_CHUNK_BYTES, [](std::string_view) {
+                        return std::string();
+                    }).read_shard(shard);
+        if (!read.ok() && read.error().code == Code::corrupt)
+            out.problems.push_back(read.error().message);
+        else
+            add_objects(TRY(std::move(read)), out);
+    }
+    return out;
+}
+
 Result<Verification> verify_bucket(const config::CommandLine& line) {
     const std::unique_ptr<s3::Client> bucket = TRY(open_bucket(line));
     const std::string id = TRY(find_backup(*bucket, line.backup_id));
     Status read;
     Verification out = verify_archive(real_file_system(),
                                       [&](ArchiveTarget& check) { return read = read_archive(*bucket, id, check); });
+    if (read.ok()) {
+        const BucketManifest manifest = TRY(read_bucket_manifest(*bucket, id));
+        read = read_shard_objects(*bucket, manifest, nullptr);
+        if (!read.ok()) out.problems.push_back(read.error().message);
+        add_objects(manifest.shard_objects, out);
+    }
     // An outage or a denied request says nothing about the backup.
     if (!read.ok() && read.error().code != Code::corrupt && read.error().code != Code::not_found) return read.error();
     return out;
 }
 
-}  // namespace
-
-Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
-    if (const Status usage = check_backup_id_flag(line); !usage.ok()) return failed(usage.error());
-    const Result<Verification> found =
-        s3::is_bucket_url(line.file) ? verify_bucket(line) : verify_path(real_file_system(), line.file, input);
+Outcome verification_outcome(const config::CommandLine& line, const Result<Verification>& found) {
     if (!found) return failed(found.error());
     const std::vector<std::string>& problems = found->problems;
     Outcome out{.status = problems.empty() ? 0 : 1};
@@ -80,6 +102,18 @@ Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
     out.out += fmt::format("Verified {} in {}: {}.\n", format_size(static_cast<double>(found->bytes)),
                            plural(found->files, "file"), problems.empty() ? "no corruption found" : "corruption found");
     return out;
+}
+
+}  // namespace
+
+Outcome verify_command(const config::CommandLine& line, std::FILE* input) {
+    if (const Status usage = check_backup_id_flag(line); !usage.ok()) return failed(usage.error());
+    return verification_outcome(
+        line, s3::is_bucket_url(line.file) ? verify_bucket(line) : verify_path(real_file_system(), line.file, input));
+}
+
+Outcome shards_verify_command(const config::CommandLine& line, const Remote& remote) {
+    return verification_outcome(line, verify_shards(remote));
 }
 
 }  // namespace belfry::app

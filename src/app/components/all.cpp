@@ -30,6 +30,7 @@
 #include "app/components/known_time.h"
 #include "app/components/kubernetes.h"
 #include "app/components/kubernetes_dashboards.h"
+#include "app/components/leader_tasks.h"
 #include "app/components/log_ports.h"
 #include "app/components/log_sources.h"
 #include "app/components/monasca.h"
@@ -95,6 +96,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // queries, and engines that run them periodically
     auto& queries = *TRY(all.open<QueryComponent>(shared, metrics, logs, catalog, &all));
+    TRY(all.open<LeaderTaskComponent>(shared, metrics, queries));
     auto& entities = *TRY(all.open<EntityComponent>(shared, queries, traces, catalog));
     auto& insights = *TRY(all.open<InsightComponent>(shared, queries, traces, entities));
     auto& event_log =

@@ -15,24 +15,27 @@ static_assert(cluster::LeaderProxy::NOT_HERE == LeaderPlace::NOT_HERE);
 }  // namespace
 
 cluster::LocalServer NodesComponent::local_server() const {
-    return {.data_path = uses_.data_path,
-            .catalog = uses_.catalog.catalog(),
-            .changes = uses_.catalog.changes(),
-            .readiness = shared_.readiness,
-            .start_ms = shared_.server.start_ms,
-            .for_each_consumer =
-                [this](const cluster::LocalServer::VisitConsumer& visit) {
-                    all_.for_each([&](Component& component) {
-                        for (const TopicReader& reader : component.readers())
-                            visit(reader.consumer, reader.answers_wait);
-                    });
-                },
-            .make_snapshot = [this] { return uses_.backups.snapshots().make_copy(); },
-            .remove_snapshot = [this](const std::string& name) { return uses_.backups.snapshots().remove_copy(name); },
-            .copy_alarm_windows = [this](const std::string& path) { return uses_.threshold.copy_windows(path); },
-            .copy_read_marks = [this](const std::string& path) { return uses_.sources.copy_marks(path); },
-            .is_tailing = [this] { return uses_.sources.reads(); },
-            .start_tailing = [this] { uses_.sources.begin_reading(); }};
+    return {
+        .data_path = uses_.data_path,
+        .catalog = uses_.catalog.catalog(),
+        .changes = uses_.catalog.changes(),
+        .readiness = shared_.readiness,
+        .start_ms = shared_.server.start_ms,
+        .for_each_consumer =
+            [this](const cluster::LocalServer::VisitConsumer& visit) {
+                all_.for_each([&](Component& component) {
+                    for (const TopicReader& reader : component.readers())
+                        visit(reader.consumer, reader.answers_wait);
+                });
+            },
+        .make_snapshot = [this] { return uses_.backups.snapshots().make_copy(); },
+        .remove_snapshot = [this](const std::string& name) { return uses_.backups.snapshots().remove_copy(name); },
+        .copy_alarm_windows = [this](const std::string& path) { return uses_.threshold.copy_windows(path); },
+        .copy_read_marks = [this](const std::string& path) { return uses_.sources.copy_marks(path); },
+        .is_tailing = [this] { return uses_.sources.reads(); },
+        .start_tailing = [this] { uses_.sources.begin_reading(); },
+        .holds_shards =
+            [this](uint32_t node) { return shared_.shard_health && shared_.shard_health().holders.contains(node); }};
 }
 
 Status NodesComponent::open() {
@@ -77,8 +80,14 @@ http::Authenticator& NodesComponent::authenticator(api::Authenticator& inner) {
 
 void NodesComponent::forward_to_leader(http::Router& router) {
     if (!node_) return;
-    router.wrap_handlers([this](const http::Route& route) {
-        return shared_.unproxied_routes.contains(&route) ? route.handler : node_->proxy().wrap(route);
+    router.wrap_handlers([this](const http::Route& route) -> http::Handler {
+        if (shared_.unproxied_routes.contains(&route)) return route.handler;
+        const auto local = shared_.follower_handlers.find(route.pattern);
+        if (local == shared_.follower_handlers.end()) return node_->proxy().wrap(route);
+        return [this, &attempt = local->second, proxied = node_->proxy().wrap(route)](const http::Request& request) {
+            std::optional<http::Response> response = shared_.leadership.leads_now() ? std::nullopt : attempt(request);
+            return response ? *std::move(response) : proxied(request);
+        };
     });
 }
 

@@ -1,5 +1,6 @@
 #include "app/components/query_alarms.h"
 
+#include "app/delegated_rules.h"
 #include "events/recent_changes.h"
 #include "model/entity.h"
 
@@ -33,7 +34,8 @@ Status QueryAlarmComponent::open() {
                           .review = std::bind_front(&alarm::Causes::review, &keeper_.causes()),
                           .changes = changes,
                           .external_labels = [this] { return rules_.external_labels(); },
-                          .explain = std::bind_front(&AnomalyComponent::explain, &anomalies_)},
+                          .explain = std::bind_front(&AnomalyComponent::explain, &anomalies_),
+                          .delegate = rule_delegate(shared_)},
         schedule_.schedule(), [this] { return catalog_.catalog().snapshot()->documents(catalog::ALARM_DEFINITION); });
     notifications_.take_texts_from(model::AlarmSource::query,
                                    [this](model::Alarm& alarm) { book_->refresh_texts(alarm); });

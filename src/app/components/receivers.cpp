@@ -21,6 +21,7 @@
 #include "ingest/prometheus/listener.h"
 #include "ingest/xray/listener.h"
 #include "ingest/zipkin/listener.h"
+#include "shard/writer.h"
 
 namespace belfry::app {
 namespace {
@@ -115,6 +116,21 @@ void ReceiverComponent::add_uplink_route(http::Router& router) {
                               blobs.options.body_bytes_max);
 }
 
+// Only delta points and the first points of a counter need the leader.
+void ReceiverComponent::add_follower_handlers() {
+    const config::Config& config = shared_.config;
+    const auto receiver = std::make_shared<ingest::otlp::MetricsReceiver>(
+        shared_.clock, config.otlp, metrics_.sink(shard::STATELESS_OTLP_RECEIVER),
+        shared_.receivers.add("otlp", "OpenTelemetry", config.server.listen),
+        codec::DecompressLimits{.bytes_max = config.http.decoded_bytes_max, .ratio_max = config.http.decoded_ratio_max},
+        [this](std::string_view bytes) { return logs_.writer().redact(bytes); });
+    receiver->leave_state_to_leader();
+    http::Router local;
+    ingest::otlp::register_routes(local, receiver);
+    for (const http::Route& route : local.routes())
+        shared_.follower_handlers[route.pattern] = std::bind_front(ingest::otlp::try_at_follower, route.handler);
+}
+
 void ReceiverComponent::add_routes(http::Router& router) {
     const size_t first_route = router.routes().size();
     if (part_ != Part::stateful) ingest::xray::register_sampling(router, shared_.config.xray.sampling_ratio);
@@ -132,6 +148,7 @@ void ReceiverComponent::add_routes(http::Router& router) {
              .unpacked = {.bytes_max = http.decoded_bytes_max, .ratio_max = http.decoded_ratio_max}});
     }
     if (part_ != Part::stateful) add_uplink_route(router);
+    if (part_ == Part::stateless && shared_.cluster != nullptr) add_follower_handlers();
     for (size_t i = first_route; part_ == Part::stateless && i < router.routes().size(); ++i)
         shared_.unproxied_routes.insert(&router.routes()[i]);
 }

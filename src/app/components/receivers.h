@@ -26,6 +26,7 @@ class ReceiverComponent final : public Component {
 
   private:
     void add_uplink_route(http::Router& router);
+    void add_follower_handlers();
 
     Shared& shared_;
     datapath::Traces& traces_;

@@ -2,6 +2,7 @@
 
 #include "api/prometheus/rules.h"
 #include "app/configuration/file_report.h"
+#include "app/delegated_rules.h"
 #include "app/rule_sink.h"
 #include "base/log.h"
 #include "cluster/startup.h"
@@ -52,7 +53,8 @@ Status RuleComponent::open() {
             .external_url = schedule_.external_url(),
             .lines = &queries_.lines(),
             .took_over = shared_.leadership.took_over(),
-            .gaps = shared_.data_gaps.get()},
+            .gaps = shared_.data_gaps.get(),
+            .delegate = rule_delegate(shared_)},
         schedule_.schedule(),
         [this, is_own = path_in_use == own_path] {
             // The rule files of another node's prometheus.yml are replicated under their own paths.

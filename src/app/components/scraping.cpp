@@ -2,6 +2,7 @@
 
 #include "api/belfry/kinds.h"
 #include "app/configuration/file_report.h"
+#include "app/delegated_scrapes.h"
 #include "app/listening_exporters.h"
 #include "base/log.h"
 #include "resource/service.h"
@@ -17,13 +18,16 @@ Status ScrapeComponent::open() {
     };
     ingest::scrape::ScraperConfig config = shared_.config.scrape;
     config.config_file = files_.path("scrape.config_file", config.config_file);
+    if (shared_.leader_tasks != nullptr && shared_.config.shards.delegate)
+        delegate_ = std::make_unique<ScrapeSender>(*shared_.leader_tasks);
     manager_ = std::make_unique<ingest::scrape::ScrapeManager>(ingest::scrape::ScrapeManager::Parts{
         .clock = shared_.clock,
         .config = std::move(config),
         .sink = write,
         .stats = shared_.receivers.add("scrape", "Scraping", "pulled by this server"),
         .node = shared_.server.node,
-        .may_scrape = [this] { return shared_.leadership.may_act(); }});
+        .may_scrape = [this] { return shared_.leadership.may_act(); },
+        .delegate = delegate_.get()});
     view_ = std::make_unique<ScrapeView>(*manager_);
     jobs_ = std::make_unique<ScrapeJobs>(catalog_.catalog(), *manager_);
     // A bad file at the start is shown and logged, and read again when it changes; the rest of the server runs.

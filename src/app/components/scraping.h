@@ -38,6 +38,7 @@ class ScrapeComponent final : public Component {
     datapath::Metrics& metrics_;
     CatalogComponent& catalog_;
     ConfigFileComponent& files_;
+    std::unique_ptr<ingest::scrape::Delegate> delegate_;  // null unless the leader delegates
     std::unique_ptr<ingest::scrape::ScrapeManager> manager_;
     std::unique_ptr<ScrapeView> view_;
     std::unique_ptr<ScrapeJobs> jobs_;

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "cluster/health/node_report.h"
+#include "cluster/membership/member_documents.h"
 #include "shard/routes.h"
 #include "shard/shard_node.h"
 #include "shard/stats.h"
@@ -49,7 +50,15 @@ Status ShardComponent::open() {
          .links = is_clustered ? &node_context(shared_).links() : nullptr,
          .leader = [this] { return node_context(shared_).wal().leadership().leader; },
          .move_leadership = [this](cluster::NodeId to) { return node_context(shared_).wal().move_leadership(to); },
-         .event_collector = shared_.event_collector.get()}));
+         .event_collector = shared_.event_collector.get(),
+         .is_being_removed =
+             [this] {
+                 const cluster::ClusterNode* node = shared_.cluster;
+                 return node != nullptr &&
+                        std::ranges::count(cluster::leaving_in(catalog_.catalog(), node->file.cluster),
+                                           node->file.node) > 0;
+             }}));
+    if (is_clustered) shared_.leader_tasks = &node_->tasks();
     shared_.sharded_metrics = &node_->metrics();
     shared_.is_metric_incomplete = [this](std::string_view metric, bool is_merged) {
         return (!is_merged && node_->is_incomplete(metric)) || shared_.data_gaps->affects_metric(metric);
@@ -57,7 +66,8 @@ Status ShardComponent::open() {
     shared_.is_merge_behind = std::bind_front(&shard::SpanMetricFeed::is_behind, &node_->span_metric_feed());
     shared_.data_gaps = std::make_shared<alarm::DataGaps>(shared_.clock, [this] { return node_->is_data_missing(); });
     shared_.shard_health = [this] {
-        return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value())};
+        return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value()),
+                                    node_->holders()};
     };
     return {};
 }
@@ -72,6 +82,7 @@ void ShardComponent::start() {
     node_->tick_topic();  // so that a node that is ready accepts writes
     topic_check_.emplace("shard-topic", TICK_MS, [this] { node_->tick_topic(); });
     threads_.emplace_back("shard-report", TICK_MS, [this] { node_->tick_report(); });
+    threads_.emplace_back("shard-readers", TICK_MS / 2, [this] { node_->tick_readers(); });
     threads_.emplace_back("shard-maintain", TICK_MS, [this] { node_->tick_maintenance(); });
     threads_.emplace_back("shard-counts", 2 * TICK_MS, [this] { node_->tick_progress(); });
     threads_.emplace_back("shard-merge", 2 * TICK_MS,

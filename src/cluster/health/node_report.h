@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,7 @@ struct NodeFacts {
 struct ShardHealth {
     bool is_writable = false;  // on this node
     uint64_t unavailable = 0;
+    std::set<NodeId> holders = {};  // the nodes that have yet to hand over shards if they are removed
 };
 
 /// All that the page of nodes is made of.

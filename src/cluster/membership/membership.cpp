@@ -218,6 +218,10 @@ Status Membership::continue_removals() {
 }
 
 Status Membership::complete_removal(NodeId node, std::string_view by, int64_t patience_ms) {
+    TRY(insist(parts_.clock, patience_ms, [&]() -> Status {
+        if (!parts_.holds_shards || !parts_.holds_shards(node)) return {};
+        return make_error(Code::try_again, "waiting for other nodes to serve its shards");
+    }));
     const RaftMembers in_log = parts_.raft.members();
     if (is_voter(in_log, node) && count_voters(in_log) % 2 == 1) {
         if (const std::vector<NodeId> next = candidates(in_log); !next.empty()) {

@@ -30,6 +30,7 @@ class Membership {
         Clock& clock;
         std::function<void(NodeId)> on_leaving;  // it is no member of the log any more; its link ends afterwards
         std::function<void(const std::vector<Member>&)> on_members;  // they have changed
+        std::function<bool(NodeId)> holds_shards = {};  // a leaving node hands them over first; may be null
     };
     /// All outlive this.
     explicit Membership(Parts parts) : parts_(std::move(parts)) {}

@@ -343,4 +343,44 @@ model::CardinalityReport Dictionary::cardinality(std::string_view tenant, int64_
     return out;
 }
 
+SeriesCensus Dictionary::census(std::string_view tenant, const std::vector<SeriesCensus::Question>& questions) const {
+    const std::shared_lock lock(mutex_);
+    const Tables& t = *tables_;
+    SeriesCensus out;
+    if (const uint32_t place = t.find_tenant(tenant); place != Tables::NONE)
+        out.tenant_series = t.tenants[place].series;
+    for (const SeriesCensus::Question& question : questions) {
+        const auto is_same = [&](uint32_t place) { return t.series[place].labels.low == question.hash; };
+        SeriesCensus::Answer& answer = out.answers.emplace_back();
+        answer.is_known = t.by_labels.find(question.hash, is_same) != Tables::NONE;
+        if (answer.is_known || question.labels.empty()) continue;
+        if (const auto found = t.metric_places.find(metric_key(tenant, question.labels.view().metric_name()));
+            found != t.metric_places.end())
+            answer.metric_series = t.metrics[found->second].series;
+        answer.full_label = t.cardinality.over_limit(tenant, question.labels);
+    }
+    return out;
+}
+
+std::optional<OverLimit> over_tenant_limit(const SeriesLimits& limits,
+                                           uint64_t tenant_series,
+                                           std::string_view metric,
+                                           uint64_t metric_series,
+                                           std::string_view full_label) {
+    if (limits.max_series_per_tenant != 0 && tenant_series >= limits.max_series_per_tenant)
+        return OverLimit{fmt::format("tenant reached its limit of {} series (metric.max_series_per_tenant)",
+                                     limits.max_series_per_tenant),
+                         "metric.max_series_per_tenant",
+                         {}};
+    if (limits.max_series_per_metric != 0 && metric_series >= limits.max_series_per_metric)
+        return OverLimit{fmt::format("metric {} reached its limit of {} series (metric.max_series_per_metric)", metric,
+                                     limits.max_series_per_metric),
+                         "metric.max_series_per_metric",
+                         {}};
+    if (full_label.empty()) return std::nullopt;
+    return OverLimit{fmt::format("label {} reached its limit of {} values (metric.max_values_per_label)", full_label,
+                                 limits.max_values_per_label),
+                     "metric.max_values_per_label", full_label};
+}
+
 }  // namespace belfry::ingest

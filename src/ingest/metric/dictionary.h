@@ -28,6 +28,34 @@ struct SeriesLimits {
     bool is_budget_enforced = true;
 };
 
+/// Why a new series is rejected: a sentence, the key of the limit and the label, if it is one.
+struct OverLimit {
+    std::string message;
+    std::string_view key;
+    std::string_view label;
+};
+/// The limits within a tenant, given the series so far. `full_label` has no room for the new series' value; may be empty.
+[[nodiscard]] std::optional<OverLimit> over_tenant_limit(const SeriesLimits& limits,
+                                                         uint64_t tenant_series,
+                                                         std::string_view metric,
+                                                         uint64_t metric_series,
+                                                         std::string_view full_label);
+
+/// What those limits need to know about some series of a tenant.
+struct SeriesCensus {
+    struct Question {
+        uint64_t hash = 0;     // as in `ValidRows`
+        model::Labels labels;  // as many as the limits need
+    };
+    struct Answer {
+        bool is_known = false;
+        uint64_t metric_series = 0;
+        std::string full_label;
+    };
+    uint64_t tenant_series = 0;
+    std::vector<Answer> answers;
+};
+
 struct MetricSeriesCount {
     std::string tenant;
     std::string metric;
@@ -54,6 +82,8 @@ class Dictionary {
     [[nodiscard]] std::vector<MetricSeriesCount> largest_metrics(size_t count) const;
     /// Who has how many series and who makes new ones, of one tenant; lists of at most `limit` rows.
     [[nodiscard]] model::CardinalityReport cardinality(std::string_view tenant, int64_t now_ms, size_t limit) const;
+    [[nodiscard]] SeriesCensus census(std::string_view tenant,
+                                      const std::vector<SeriesCensus::Question>& questions) const;
     /// The label name of any tenant with the most values.
     [[nodiscard]] model::CardinalityLimit largest_label() const;
     [[nodiscard]] const SeriesLimits& limits() const { return limits_; }

@@ -7,6 +7,7 @@
 #include "ingest/metric/bucket_merge.h"
 #include "ingest/metric/dictionary_tables.h"
 #include "ingest/metric/label_check.h"
+#include "ingest/metric/rejections.h"
 #include "ingest/metric/sample_check.h"
 #include "ingest/metric/standalone.h"
 #include "ingest/metric/stats.h"
@@ -31,8 +32,6 @@ constexpr int64_t CENTURY_MS = 36'525 * DAY_MS;  // further ahead is no clock bu
 int32_t day_of(int64_t now_ms) {
     return static_cast<int32_t>(now_ms >= 0 ? now_ms / DAY_MS : (now_ms - DAY_MS + 1) / DAY_MS);
 }
-
-constexpr std::string_view SELF_RECEIVER = "self";
 
 /// Belfry's own collectors, on which the built-in alarms depend.
 queue::Admission admission_of(std::string_view receiver) {
@@ -154,37 +153,6 @@ namespace {
 
 using Scratch = MetricWriter::Scratch;
 
-void refuse(WriteOutcome& outcome, Refusal reason, uint64_t samples, const auto& message, const auto& series) {
-    outcome.rejected[static_cast<size_t>(reason)] += samples;
-    outcome.rejected_samples += samples;
-    if (outcome.first_reason) return;
-    outcome.first_reason = reason;
-    outcome.first_message = message();
-    outcome.first_series = series();
-}
-
-void count_refusals(const WriteOutcome& outcome) {
-    exemplars_refused.add(outcome.rejected_exemplars);
-    for (size_t i = 0; i < REFUSAL_COUNT; ++i)
-        if (outcome.rejected[i] > 0)
-            samples_refused.at({std::string(to_string(static_cast<Refusal>(i)))}).add(outcome.rejected[i]);
-}
-
-/// For messages and the status page.
-std::string show_series(const WireBatch& batch, std::string_view wire) {
-    constexpr size_t SHOWN_BYTES = 300;
-    std::vector<model::Label> labels;
-    std::vector<std::string> arena;
-    if (!batch.decoder->decode(wire, labels, arena).ok()) return "(labels that cannot be decoded)";
-    std::string text = model::Labels::from(std::move(labels)).to_string();
-    if (text.size() > SHOWN_BYTES) {
-        text.resize(SHOWN_BYTES);
-        text.append("...");
-    }
-    text.resize(utf8_prefix(text));
-    return text;
-}
-
 /// Marks the samples of the record whose histogram is refused. Before hash_rows.
 void check_histograms(const WireBatch& batch, const MetricConfig& config, Scratch& s, WriteOutcome& outcome) {
     s.bad.clear();
@@ -205,11 +173,6 @@ void check_histograms(const WireBatch& batch, const MetricConfig& config, Scratc
             outcome, refusal->reason, 1, [&] { return refusal->message; },
             [&] { return show_series(batch, series->wire); });
     }
-}
-
-void refuse_exemplar(const WireBatch& batch, uint32_t series, WriteOutcome& outcome, const std::string& message) {
-    if (outcome.rejected_exemplars++ == 0)
-        outcome.first_exemplar_message = fmt::format("{}: {}", show_series(batch, batch.series[series].wire), message);
 }
 
 /// Lists the exemplars of the record's rows that may be stored. Before hash_rows.
@@ -344,33 +307,14 @@ void decode_rows(const WireBatch& batch, const MetricConfig& config, Scratch& s,
     decoded_lookups.add(s.fresh.size());
 }
 
-/// Why a new series may not come: a sentence, the key of the limit and the label, if it is one.
-struct OverLimit {
-    std::string message;
-    std::string_view key;
-    std::string_view label;
-};
-
 std::optional<OverLimit> over_limit(
     const Tables& t, const SeriesLimits& limits, model::LabelsView labels, uint32_t metric, uint32_t tenant) {
     if (t.series.size() >= limits.max_series)
         return OverLimit{
             fmt::format("limit of {} series reached (metric.max_series)", limits.max_series), "metric.max_series", {}};
-    if (limits.max_series_per_tenant != 0 && tenant != NONE && t.tenants[tenant].series >= limits.max_series_per_tenant)
-        return OverLimit{fmt::format("tenant reached its limit of {} series (metric.max_series_per_tenant)",
-                                     limits.max_series_per_tenant),
-                         "metric.max_series_per_tenant",
-                         {}};
-    if (limits.max_series_per_metric != 0 && metric != NONE && t.metrics[metric].series >= limits.max_series_per_metric)
-        return OverLimit{fmt::format("metric {} reached its limit of {} series (metric.max_series_per_metric)",
-                                     t.metrics[metric].name, limits.max_series_per_metric),
-                         "metric.max_series_per_metric",
-                         {}};
-    if (const std::string_view label = t.cardinality.over_limit(labels.tenant(), labels); !label.empty())
-        return OverLimit{fmt::format("label {} reached its limit of {} values (metric.max_values_per_label)", label,
-                                     limits.max_values_per_label),
-                         "metric.max_values_per_label", label};
-    return std::nullopt;
+    return over_tenant_limit(limits, tenant == NONE ? 0 : t.tenants[tenant].series, labels.metric_name(),
+                             metric == NONE ? 0 : t.metrics[metric].series,
+                             t.cardinality.over_limit(labels.tenant(), labels));
 }
 
 OverLimit over_budget(const CardinalityBudget& budget, model::LabelsView labels) {
@@ -412,7 +356,7 @@ void add_rows(Tables& t,
                 .is_monitoring = admission_of(receiver) == queue::Admission::monitoring || is_of_agent(labels),
                 .now_ms = now_ms};
             std::optional<OverLimit> over;
-            if (receiver != SELF_RECEIVER) {  // self metrics report the rejections, so no limit applies to them
+            if (receiver != SELF_RECEIVER) {
                 over = over_limit(t, limits, labels, known, t.find_tenant(labels.tenant()));
                 if (!over && !t.account.admit(cost)) over = over_budget(*limits.budget, labels);
             }

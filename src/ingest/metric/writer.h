@@ -82,6 +82,14 @@ struct ValidRows {
     std::list<model::Labels> uncached;
 };
 
+/// Removes the series for which `reason_of` returns a sentence, as rejected by a series limit.
+void reject_series(const WireBatch& batch,
+                   ValidRows& valid,
+                   const std::function<std::string_view(const ValidRows::Series&)>& reason_of);
+
+/// Self metrics report the rejections, so no series limit applies to them.
+inline constexpr std::string_view SELF_RECEIVER = "self";
+
 /// The one way of samples into the log: resolves series, validates, appends one record, waits until it is durable. Good
 /// rows of a batch are kept when others are refused. Any thread.
 class MetricWriter {

@@ -12,6 +12,7 @@ constexpr int64_t DAY_MS = 86'400'000;
 struct Scratch {
     WireBatch batch;
     MetricsMapper mapper;
+    bool was_left_to_leader = false;
 
     void shrink() {
         if (batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX) batch = WireBatch();
@@ -53,7 +54,8 @@ ExportOutcome MetricsReceiver::take(std::string_view message, const http::Reques
                                      .seen = seen_,
                                      .starts = starts_,
                                      .series_bytes_max = limits_.bytes_max,
-                                     .redact = redact_};
+                                     .redact = redact_,
+                                     .skips_deltas = is_follower_};
     if (Status status =
             own.mapper.map(message, request.identity.tenant, now_ms, parts, deltas, deltas_, own.batch, counts);
         !status) {
@@ -64,6 +66,8 @@ ExportOutcome MetricsReceiver::take(std::string_view message, const http::Reques
                                                          : "malformed",
                              stats_);
     }
+    own.was_left_to_leader = is_follower_ && counts.needs_state;
+    if (own.was_left_to_leader) return {};
     WriteOutcome written;
     if (!own.batch.series.empty() || !own.batch.metadata.empty()) {
         Result<WriteOutcome> outcome = sink_(own.batch);
@@ -109,6 +113,12 @@ void register_routes(http::Router& router, const std::shared_ptr<MetricsReceiver
                          scratch().shrink();
                          return outcome;
                      }});
+}
+
+std::optional<http::Response> try_at_follower(const http::Handler& handler, const http::Request& request) {
+    scratch().was_left_to_leader = false;
+    http::Response response = handler(request);
+    return scratch().was_left_to_leader ? std::nullopt : std::optional(std::move(response));
 }
 
 }  // namespace belfry::ingest::otlp

@@ -30,6 +30,9 @@ class MetricsReceiver {
     /// An ExportMetricsServiceRequest in its protobuf form; `wire_bytes` is what it took on the wire.
     [[nodiscard]] ExportOutcome take(std::string_view message, const http::Request& request, size_t wire_bytes);
 
+    /// For a follower in sharded mode: from now on, it stores nothing of a request that needs the leader's state.
+    void leave_state_to_leader() { is_follower_ = true; }
+
     [[nodiscard]] const codec::DecompressLimits& limits() const { return limits_; }
     [[nodiscard]] ReceiverStats& stats() { return stats_; }
 
@@ -44,6 +47,7 @@ class MetricsReceiver {
     const codec::DecompressLimits limits_;
     const codec::BytesFilter redact_;
     const bool has_partial_writes_;  // a write that fails may have stored samples
+    bool is_follower_ = false;
     SeenMetadata seen_;
     StartTimes starts_;
     DeltaStreams deltas_;
@@ -51,5 +55,7 @@ class MetricsReceiver {
 
 /// POST /v1/metrics and, as Prometheus has it, /api/v1/otlp/v1/metrics; the method Export of gRPC's MetricsService.
 void register_routes(http::Router& router, const std::shared_ptr<MetricsReceiver>& receiver);
+/// Runs a handler of those routes. Nothing if its receiver has left the request to the leader.
+[[nodiscard]] std::optional<http::Response> try_at_follower(const http::Handler& handler, const http::Request& request);
 
 }  // namespace belfry::ingest::otlp

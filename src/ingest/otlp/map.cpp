@@ -260,6 +260,10 @@ Status MetricsMapper::map_metric(Context& c, std::string_view message) {
                   : metric.type == GAUGE   ? Kind::gauge
                                            : Kind::histogram;
     if (metric.type == GAUGE || metric.type == SUMMARY) metric.temporality = Temporality::cumulative;
+    if (metric.temporality == Temporality::delta) {
+        c.counts.needs_state = true;
+        if (c.parts.skips_deltas) return {};
+    }
     const bool good_temporality =
         metric.temporality == Temporality::delta || metric.temporality == Temporality::cumulative;
     const uint64_t refused_before = c.counts.refused;
@@ -324,7 +328,7 @@ std::string_view MetricsMapper::head_of(const Context&, const Metric& metric) {
 int64_t MetricsMapper::checked_start(Context& c, const Metric& metric, const Point& point, double value) {
     const StartTimes::Point now{point.start_ms(), point.time_ms(), value};
     if (now.start_ms == 0 || now.time_ms - now.start_ms > StartTimes::LOOK_MS) return now.start_ms;  // needs no key
-    return c.parts.starts.check(c.streams.key_of(c.tenant, head_of(c, metric), point), now);
+    return c.parts.starts.check(c.streams.key_of(c.tenant, head_of(c, metric), point), now, &c.counts.needs_state);
 }
 
 /// Nothing: the point was taken.

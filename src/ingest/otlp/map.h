@@ -40,6 +40,8 @@ struct MappedCounts {
     std::array<uint64_t, POINT_REFUSALS> by_reason{};
     std::string first_message;  // of the first refused
     std::string first_metric;
+    /// The request has delta points, or a start time that only earlier requests can confirm.
+    bool needs_state = false;
 };
 
 /// Metadata that was handed to the writer today, so that it is not sent with every request. Any thread.
@@ -91,6 +93,7 @@ class MetricsMapper {
         uint64_t series_bytes_max;  // of the series' bytes of one request
         /// For the attribute names and bytes values of exemplars, whose conversion to labels would hide a secret. May be empty.
         codec::BytesFilter redact;
+        bool skips_deltas = false;  // another node sums them up
     };
     /// `invalid` when malformed, `too_large` past a limit, `unavailable` when another request has the same delta
     /// streams under way: then nothing of the request is to be stored.

@@ -2,7 +2,7 @@
 
 namespace belfry::ingest::otlp {
 
-int64_t StartTimes::check(const Hash128& stream, const Point& point) {
+int64_t StartTimes::check(const Hash128& stream, const Point& point, bool* is_first) {
     if (point.start_ms == 0 || point.time_ms - point.start_ms > LOOK_MS) return point.start_ms;
     const bool ahead = point.start_ms > point.time_ms;
     const std::lock_guard lock(mutex_);
@@ -11,6 +11,7 @@ int64_t StartTimes::check(const Hash128& stream, const Point& point) {
         if (streams_.size() >= STREAMS_MAX) streams_.clear();  // then the next points are first ones again
     }
     const auto [at, is_new] = streams_.try_emplace(stream, Stream{point, ahead});
+    if (is_new && is_first != nullptr) *is_first = true;
     Stream& s = at->second;
     if (!is_new && point.time_ms > s.last.time_ms) {
         const bool rises = point.value >= s.last.value;

@@ -20,8 +20,8 @@ class StartTimes {
         int64_t time_ms = 0;
         double value = 0;  // or the count of a distribution
     };
-    /// The start time to store; 0 for none.
-    [[nodiscard]] int64_t check(const Hash128& stream, const Point& point);
+    /// The start time to store; 0 for none. Sets `is_first`, which may be null, if there is no earlier point to compare with.
+    [[nodiscard]] int64_t check(const Hash128& stream, const Point& point, bool* is_first = nullptr);
 
     static constexpr int64_t LOOK_MS = 15 * 60'000;  // reports come more often than that
     static constexpr size_t STREAMS_MAX = 200'000;   // beyond it those that were not heard of for LOOK_MS are forgotten

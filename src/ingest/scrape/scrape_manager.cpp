@@ -38,7 +38,8 @@ ScrapeManager::ScrapeManager(Parts parts)
                                                         .sink = parts_.sink,
                                                         .stats = parts_.stats,
                                                         .cancel_fd = canceled_.fd(),
-                                                        .patience_ms = PATIENCE_MS});
+                                                        .patience_ms = PATIENCE_MS,
+                                                        .delegate = parts_.delegate});
 }
 
 ScrapeManager::~ScrapeManager() {

@@ -53,6 +53,7 @@ class ScrapeManager {
         std::string node;  // of this machine, part of the spread
         /// Asked before each scrape: false leaves it out, for another node does it. Null: always.
         std::function<bool()> may_scrape = {};
+        Delegate* delegate = nullptr;  // may be null; outlives this
     };
     explicit ScrapeManager(Parts parts);
     ~ScrapeManager();  // like stop()

@@ -324,9 +324,7 @@ Result<http::FetchResponse> Scraper::fetch(Target& target, InFlight& held) {
         target.connection = std::make_unique<http::FetchConnection>(parts_.clock, target.plan.server,
                                                                     job.access.connection(), parts_.cancel_fd);
     }
-    const uint64_t own_max = parts_.config.body_bytes_max;
-    const uint64_t body_max = job.limits.body_bytes == 0 ? own_max : std::min(own_max, job.limits.body_bytes);
-    const char* key = body_max == own_max ? "scrape.body_bytes_max" : "body_size_limit";
+    const auto [body_max, key] = body_limit(job);
     http::FetchRequest request{.method = "GET",
                                .target = target.plan.path_and_query,
                                .headers = {{"Accept", accept_header(job)},
@@ -348,36 +346,67 @@ Result<http::FetchResponse> Scraper::fetch(Target& target, InFlight& held) {
     }
     if (answer->status != 200)
         return make_error(Code::unavailable, "server returned HTTP status {}", status_text(answer->status));
-    const std::string_view encoding = answer->header("content-encoding");
+    return answer;
+}
+
+/// And the setting that it comes from.
+std::pair<uint64_t, const char*> Scraper::body_limit(const JobConfig& job) const {
+    const uint64_t own_max = parts_.config.body_bytes_max;
+    const uint64_t body_max = job.limits.body_bytes == 0 ? own_max : std::min(own_max, job.limits.body_bytes);
+    return {body_max, body_max == own_max ? "scrape.body_bytes_max" : "body_size_limit"};
+}
+
+Status Scraper::decompress(const JobConfig& job, http::FetchResponse& response, InFlight& held) const {
+    const auto [body_max, key] = body_limit(job);
+    const std::string_view encoding = response.header("content-encoding");
     const std::optional<codec::Coding> coding = codec::coding_from_name(encoding);
     if (!coding) return make_error(Code::invalid, "unknown Content-Encoding {}", encoding);
-    if (*coding != codec::Coding::identity) {
-        Result<std::string> plain = codec::decompress(
-            *coding, answer->body,
-            {.bytes_max = body_max, .ratio_max = UINT64_MAX});  // a proxy's page shrinks to a hundredth
-        if (!plain.ok()) return std::move(plain).error().context("{}: Content-Encoding {}", key, encoding);
-        if (!held.grow(plain->size()))
-            return make_error(Code::exhausted, "scrape.in_flight_bytes_max: too many responses in memory");
-        answer->body = std::move(plain).value();
-    }
-    return answer;
+    if (*coding == codec::Coding::identity) return {};
+    Result<std::string> plain =
+        codec::decompress(*coding, response.body,
+                          {.bytes_max = body_max, .ratio_max = UINT64_MAX});  // a proxy's page shrinks to a hundredth
+    if (!plain.ok()) return std::move(plain).error().context("{}: Content-Encoding {}", key, encoding);
+    if (!held.grow(plain->size()))
+        return make_error(Code::exhausted, "scrape.in_flight_bytes_max: too many responses in memory");
+    response.body = std::move(plain).value();
+    return {};
 }
 
 void Scraper::scrape(Target& target, int64_t time_ms) {
     const int64_t start_ns = parts_.clock.monotonic_ns();
     InFlight held{in_flight_bytes_, parts_.config.in_flight_bytes_max};
-    take(target, time_ms, start_ns, fetch(target, held));
+    Download download{.time_ms = time_ms, .start_ns = start_ns, .response = fetch(target, held)};
+    download.elapsed_ns = parts_.clock.monotonic_ns() - start_ns;
+    std::string content_type(download.response.ok() ? download.response->header("content-type") : "");
+    std::optional<StoredScrape> stored =
+        parts_.delegate != nullptr ? parts_.delegate->store(target, download) : std::nullopt;
+    if (!stored) stored = store(target, std::move(download));
+    report(target, time_ms, start_ns, std::move(content_type), *stored);
+}
+
+StoredScrape Scraper::store(Target& target, Download download) {
+    InFlight held{in_flight_bytes_, parts_.config.in_flight_bytes_max};
+    if (download.response.ok())
+        if (Status plain = decompress(*target.job, *download.response, held); !plain.ok())
+            download.response = std::move(plain).error();
+    return store_plain(target, download.time_ms, download.start_ns, download.response);
 }
 
 void Scraper::take(Target& target, int64_t time_ms, int64_t start_ns, const Result<http::FetchResponse>& answer) {
+    report(target, time_ms, start_ns, std::string(answer.ok() ? answer->header("content-type") : ""),
+           store_plain(target, time_ms, start_ns, answer));
+}
+
+StoredScrape Scraper::store_plain(Target& target,
+                                  int64_t time_ms,
+                                  int64_t start_ns,
+                                  const Result<http::FetchResponse>& answer) {
     Session session(target, metadata_, time_ms);
     std::optional<Error> error;
     uint64_t body_bytes = 0;
-    std::string content_type;
     if (answer.ok()) {
         body_bytes = answer->body.size();
-        content_type = answer->header("content-type");
-        Result<Protocol> protocol = protocol_of_answer(content_type, *target.job);
+        Result<Protocol> protocol = protocol_of_answer(answer->header("content-type"), *target.job);
         Status read = protocol.ok() ? session.read(*protocol, answer->body) : Status(protocol.error());
         if (!read.ok()) error = std::move(read).error();
     } else {
@@ -400,17 +429,23 @@ void Scraper::take(Target& target, int64_t time_ms, int64_t start_ns, const Resu
     session.report("scrape_sample_limit", static_cast<double>(target.job->limits.samples));
     session.report("scrape_body_size_bytes", over_limit ? -1 : static_cast<double>(body_bytes));
 
-    const std::string sender = target.plan.server.authority();
-    const Result<WriteOutcome> written =
-        write(session.batch, std::min(parts_.patience_ms, target.plan.interval_ms / 2));
+    Result<WriteOutcome> written = write(session.batch, std::min(parts_.patience_ms, target.plan.interval_ms / 2));
     if (written.ok()) target.stored_ms = time_ms;
     const bool owes_markers = !written.ok() && keep_markers(target, time_ms);
     if (!error && !owes_markers) target.cache.forget();
+    if (!written.ok()) session.revert_metadata();
+    return {std::move(error), std::move(written),        session.batch.samples.size(),
+            session.exposed,  target.cache.live_count(), body_bytes,
+            duration_s};
+}
+
+void Scraper::report(
+    Target& target, int64_t time_ms, int64_t start_ns, std::string content_type, const StoredScrape& stored) const {
+    const auto& [error, written, batch_samples, exposed, series, body_bytes, duration_s] = stored;
+    const std::string sender = target.plan.server.authority();
     std::string shown = error ? error->message : "";
     if (!written.ok()) {
-        session.revert_metadata();
-        parts_.stats.refused(refusal_reason(written.error()), session.batch.samples.size(), written.error().message,
-                             sender);
+        parts_.stats.refused(refusal_reason(written.error()), batch_samples, written.error().message, sender);
         shown = "scraped, but not stored: " + written.error().message;
     } else {
         if (written->accepted_samples > 0) parts_.stats.accepted(written->accepted_samples, body_bytes, sender);
@@ -427,8 +462,8 @@ void Scraper::take(Target& target, int64_t time_ms, int64_t start_ns, const Resu
                     .last_error = std::move(shown),
                     .last_scrape_ms = time_ms,
                     .last_duration_s = duration_s,
-                    .samples = session.exposed,
-                    .series = target.cache.live_count(),
+                    .samples = exposed,
+                    .series = series,
                     .body_bytes = body_bytes,
                     .content_type = std::move(content_type)};
 }
@@ -446,6 +481,7 @@ Result<WriteOutcome> Scraper::write(const WireBatch& batch, int64_t patience_ms)
 }
 
 bool Scraper::end_series(Target& target, int64_t time_ms) {
+    if (parts_.delegate != nullptr && parts_.delegate->end_series(target, time_ms)) return true;
     Session session(target, metadata_, time_ms);
     session.fail();
     const double ended = model::stale_nan();

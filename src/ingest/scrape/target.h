@@ -58,6 +58,8 @@ struct Target {
     int64_t stored_ms = 0;       // the time of the last scrape that was stored
     int64_t clock_ahead_ms = 0;  // of ours, as far as start times ahead of a scrape have shown
     std::unique_ptr<http::FetchConnection> connection;
+    uint32_t worker = 0;         // the node that has stored the last scrape; 0: this one
+    uint64_t metadata_hash = 0;  // of `metadata`, by that node
 
     mutable std::mutex mutex;  // guards the three below
     TargetState state;

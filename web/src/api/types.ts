@@ -2211,6 +2211,13 @@ export type Shard = {
   epoch?: number;
   offset?: number;
   checkpoint_offset?: number;
+  /** The node that follows the shard as a standby or during a handover. */
+  reader?: {
+    node: number;
+    name: string;
+    state: "serving" | "opening" | "failed";
+    error?: string;
+  };
 };
 
 export type ShardStatus = {
@@ -2230,6 +2237,13 @@ export type ShardStatus = {
     epoch?: number;
     offset?: number;
     checkpoint_offset?: number;
+    /** The node that follows the shard as a standby or during a handover. */
+    reader?: {
+      node: number;
+      name: string;
+      state: "serving" | "opening" | "failed";
+      error?: string;
+    };
   };
   single_replica?: boolean;
   adoption?: string;

@@ -14,6 +14,11 @@ const size = (bytes: number): string => fmt(bytes, 'bytes_si');
 
 const COLUMNS: [title: string, show: (s: Shard) => string][] = [
   ['Owner', (s) => orDash(s.node, (node) => `${s.owner} (node ${node})`)],
+  [
+    'Standby',
+    ({ reader }) =>
+      reader ? `${reader.name} (${reader.state === 'serving' ? 'ready' : reader.state})` : '–',
+  ],
   ['Consumer lag', (s) => orDash(s.lag_records, (n) => (n ? plural(n, 'record') : 'none'))],
   [
     'Last checkpoint',
