@@ -4,7 +4,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # [{name: ...}]
 
-# 1, or 3 or 5 for high availability. Several servers run on different nodes.
+# 1, or 3 or 5 for high availability; with shards, up to 64. Several servers run on different nodes.
 replicas: 1
 
 # The volume of each server. It cannot be changed after the installation.
@@ -53,6 +53,7 @@ server:
   extraVolumes: []
   extraVolumeMounts: []
   extraClusterRoleRules: []
+  serviceAccountAnnotations: {} # {eks.amazonaws.com/role-arn: ...}
   resources:
     requests: {cpu: 100m, memory: 512Mi}
   podAnnotations: {}
@@ -70,6 +71,7 @@ shards:
   endpoint: "" # default: Amazon S3
   region: ""
   # A Secret whose entry `credentials` is an AWS shared credentials file. Mounted at /etc/belfry/s3.
+  # If empty, the servers use the pod's or the node's IAM role; see server.serviceAccountAnnotations.
   s3Secret: ""
   # Optional: a Secret whose entry `kafka.properties` has librdkafka's TLS and SASL properties. Mounted at /etc/belfry/kafka.
   kafkaSecret: ""

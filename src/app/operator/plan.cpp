@@ -21,9 +21,11 @@ std::span<const Server> current_servers(const Observation& cluster) {
 /// Why the first `count` servers, apart from one, are not all healthy. Empty if they are.
 std::string first_problem(const Observation& cluster, size_t count, size_t except) {
     if (!cluster.quorum) return "the cluster has no leader";
+    // One of an even number of servers never votes.
+    const bool has_spare = cluster.replicas % 2 == 0 && cluster.quorum->voters + 1 == cluster.replicas;
     for (size_t ordinal = 0; ordinal < count; ++ordinal) {
         const Server& server = cluster.servers[ordinal];
-        if (ordinal == except || server.healthy()) continue;
+        if (ordinal == except || server.healthy() || (has_spare && server.is_caught_up())) continue;
         return fmt::format("{} {}", server.name, server.running ? "has not caught up" : "is not running");
     }
     return cluster.quorum->topics_have_leader ? "" : "the topic log has no leader";

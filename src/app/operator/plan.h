@@ -7,7 +7,7 @@
 
 namespace belfry::reconcile {
 
-inline constexpr size_t REPLICAS_MAX = 5;
+inline constexpr size_t REPLICAS_MAX = 64;
 
 enum class Claim { none, present, deleting, lost };
 
@@ -27,7 +27,8 @@ struct Server {
     bool leader = false;
     bool reachable = false;  // from the leader
 
-    [[nodiscard]] bool healthy() const { return !terminating && writable && voter && reachable; }
+    [[nodiscard]] bool is_caught_up() const { return !terminating && writable && reachable; }
+    [[nodiscard]] bool healthy() const { return is_caught_up() && voter; }
 };
 
 /// What the leader reports.
@@ -41,7 +42,7 @@ struct Observation {
     size_t desired_replicas = 1;
     size_t replicas = 1;           // of the StatefulSet
     bool revision_known = true;    // the StatefulSet controller has seen the current template
-    std::vector<Server> servers;   // by ordinal; `REPLICAS_MAX` entries
+    std::vector<Server> servers;   // by ordinal; at least as many as there are or will be
     std::optional<Quorum> quorum;  // empty if no leader responded
 };
 

@@ -120,6 +120,10 @@ Status Reconciler::observe(Pass& pass) const {
     const std::string revision = set.get("status").string_or("updateRevision", "");
 
     for (size_t ordinal = 0; ordinal < REPLICAS_MAX; ++ordinal) {
+        // A scale-down leaves pods and volumes behind the last server.
+        if (ordinal > std::max({size_t{4}, cluster.replicas, cluster.desired_replicas}) && pass.pods.back().is_null() &&
+            pass.claims.back().is_null())
+            break;
         const std::string name = fmt::format("{}-{}", options_.name, ordinal);
         const JsonView pod = TRY(api_.get(path(CORE_API, "pods", name)));
         const JsonView claim = TRY(api_.get(path(CORE_API, "persistentvolumeclaims", "data-" + name)));
@@ -133,7 +137,7 @@ Status Reconciler::observe(Pass& pass) const {
                                    .outdated = !pod.is_null() && own_revision != revision,
                                    .running = condition_of(pod, "Ready").string_or("status", "") == "True"});
     }
-    for (size_t ordinal = 0; ordinal < REPLICAS_MAX; ++ordinal)
+    for (size_t ordinal = 0; ordinal < cluster.servers.size(); ++ordinal)
         probe(pass, ordinal);
     return {};
 }

@@ -181,3 +181,12 @@ TEST_CASE("no combination of failures makes the operator stop a voter that the q
         REQUIRE_FALSE(cluster.servers[step.ordinal].leader);
     }
 }
+
+TEST_CASE("the operator does not wait for the sixth server to vote") {
+    Observation cluster = outdated_cluster(6);
+    cluster.servers[5].voter = false;
+    cluster.quorum = Quorum{5, 5};
+    CHECK(next_step(cluster).action == Action::delete_pod);
+    cluster.servers[5].outdated = cluster.servers[5].writable = false;
+    CHECK(next_step(cluster).action == Action::wait);
+}

@@ -33,7 +33,10 @@ spec:
                 replicas:
                   description: The number of servers.
                   type: integer
-                  enum: [1, 3, 5]
+                  minimum: 1
+                  maximum: 64
+                  x-kubernetes-validations:
+                    - {rule: self != 2, message: two servers tolerate no failure; use 1 or at least 3}
                 storage:
                   description: The volume of each server.
                   type: object

@@ -89,7 +89,7 @@ projected:
 {{- $secrets = merge $secrets (dict "s3" .Values.shards.s3Secret "kafka" .Values.shards.kafkaSecret) }}
 {{- end }}
 {{- include "belfry.podStart" (list . "server") }}
-  terminationGracePeriodSeconds: 60
+  terminationGracePeriodSeconds: {{ ternary 60 120 (empty .Values.shards.enabled) }}
   securityContext: {{- include "belfry.unprivilegedPod" . | nindent 4 }}
   affinity:
     podAntiAffinity:

@@ -1,6 +1,6 @@
 {{/* The [shards] section as environment variables. */}}
 {{- define "belfry.shardEnv" -}}
-{{- range $value := list "brokers" "bucket" "s3Secret" }}
+{{- range $value := list "brokers" "bucket" }}
 {{- if not (get $ $value) }}
 {{- fail (printf "shards.enabled requires shards.%s" $value) }}
 {{- end }}
@@ -13,7 +13,9 @@
 - {name: BELFRY_SHARDS__COUNT, value: {{ .count | quote }}}
 - {name: BELFRY_SHARDS__ENDPOINT, value: {{ .endpoint | quote }}}
 - {name: BELFRY_SHARDS__REGION, value: {{ .region | quote }}}
+{{- if .s3Secret }}
 - {name: BELFRY_SHARDS__CREDENTIALS_FILE, value: /etc/belfry/s3/credentials}
+{{- end }}
 {{- if .kafkaSecret }}
 - {name: BELFRY_SHARDS__PROPERTIES, value: /etc/belfry/kafka/kafka.properties}
 {{- end }}

@@ -72,7 +72,7 @@ subjects:
 {{- $name := include "belfry.name" . }}
 {{- $pods := list }}
 {{- $claims := list }}
-{{- range $ordinal := until 5 }}
+{{- range $ordinal := until 64 }}
 {{- $pods = append $pods (printf "%s-%d" $name $ordinal) }}
 {{- $claims = append $claims (printf "data-%s-%d" $name $ordinal) }}
 {{- end -}}
@@ -94,6 +94,9 @@ kind: ServiceAccount
 metadata:
   name: {{ include "belfry.name" $ }}-{{ $component }}
   labels: {{- include "belfry.labels" (list $ $component) | nindent 4 }}
+  {{- with and (eq $component "server") $.Values.server.serviceAccountAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 {{- $namespace := ternary $.Release.Namespace "" (eq $component "operator") }}
 {{- include "belfry.grant" (list $ $component $namespace (include (printf "belfry.%sRules" $component) $)) }}
 {{- end }}

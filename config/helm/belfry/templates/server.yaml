@@ -1,7 +1,7 @@
 {{- $name := include "belfry.name" . }}
 {{- $labels := include "belfry.labels" (list . "server") }}
-{{- if not (has (int .Values.replicas) (list 1 3 5)) }}
-{{- fail "replicas must be 1, 3 or 5" }}
+{{- if not (has (int .Values.replicas) (ternary (append (untilStep 3 65 1) 1) (list 1 3 5) (not (empty .Values.shards.enabled)))) }}
+{{- fail "replicas must be 1, 3 or 5, or from 3 to 64 with shards.enabled" }}
 {{- end }}
 {{- include "belfry.checkShardChange" . }}
 {{- if not .Values.operator.enabled }}
