@@ -49,12 +49,14 @@ Result<Credentials> CredentialSource::load() const {
     } else if (uses_role(*this)) {
         Result<Credentials> loaded = role->load();
         if (!loaded.ok() && loaded.error().code == Code::invalid)
-            return make_error(Code::invalid, "no S3 credentials: {}; {}", loaded.error().message, missing_file_hint);
+            return make_error(
+                Code::invalid, "no AWS credentials: {}; {}", loaded.error().message,
+                role->is_configured() ? "check the role's trust policy and the token" : missing_file_hint);
         out = TRY(std::move(loaded));
     } else {
         const Result<std::string> text = read_text(file, CREDENTIALS_BYTES_MAX);
         if (!text.ok())
-            return make_error(Code::invalid, "no S3 credentials: {}; {}", text.error().message, missing_file_hint);
+            return make_error(Code::invalid, "no AWS credentials: {}; {}", text.error().message, missing_file_hint);
         out = TRY(parse_credentials(*text, profile).context("S3 credentials file {}", file));
     }
     if (has_control_character(out.access_key_id + out.secret_access_key + out.session_token))

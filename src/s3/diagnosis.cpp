@@ -67,8 +67,8 @@ Error diagnose_response(const http::FetchResponse& response,
     if (is_one_of(code, {"ExpiredToken", "InvalidToken", "TokenRefreshRequired"}))
         return make_error(Code::invalid, "the session token is invalid or expired ({}): check {}", summary, source);
     if (status == 401 || status == 403)
-        return make_error(Code::invalid, "access denied ({}): check the bucket policy and the permissions of {}",
-                          detail, source);
+        return make_error(Code::invalid, "access denied ({}): check the bucket policy{} and the permissions of {}",
+                          detail, options.kms_key_id.empty() ? "" : ", the KMS key " + options.kms_key_id, source);
     if (code.empty())
         return make_error(Code::invalid, "{} did not respond like an S3 server ({}): check {} and {}",
                           options.bucket_url.authority(), summary, names.endpoint, names.addressing);

@@ -99,7 +99,8 @@ Result<CredentialSource> find_credentials(const Settings& settings,
     }
     if (const std::string home = environment("HOME"); out.file.empty() && !home.empty())
         out.file = home + "/.aws/credentials";
-    if (out.file.empty() && !out.role) return make_error(Code::invalid, "no S3 credentials: {}", out.missing_file_hint);
+    if (out.file.empty() && !out.role)
+        return make_error(Code::invalid, "no AWS credentials: {}", out.missing_file_hint);
     return out;
 }
 

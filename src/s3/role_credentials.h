@@ -32,6 +32,8 @@ class RoleCredentials {
     /// Renews them before they expire, and returns the previous ones while that fails.
     [[nodiscard]] Result<Credentials> load();
     [[nodiscard]] std::string describe() const;
+    /// By the platform's variables. The instance role is only a fallback.
+    [[nodiscard]] bool is_configured() const { return source_ != Source::instance; }
 
     static constexpr int64_t RENEWAL_MS = 240'000;  // before the expiry; EC2 has new ones five minutes before it
     static constexpr int64_t RETRY_MS = 2'000;

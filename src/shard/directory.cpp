@@ -41,7 +41,7 @@ class Rendezvous {
 std::string NodeReport::encode() const {
     std::vector<ShardStage> stages;
     std::ranges::transform(shards, std::back_inserter(stages), &ShardReport::stage);
-    return to_wire(name, shards, is_blocked, kafka, stages, readers, duty, fitness);
+    return to_wire(name, shards, is_blocked, kafka, stages, readers, duty, fitness, unfit_reason, checkpoint_offsets);
 }
 
 Result<NodeReport> NodeReport::decode(std::string_view bytes) {
@@ -49,7 +49,7 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
     WireReader in(bytes);
     TRY(in.read(out.name, out.shards, out.is_blocked, out.kafka));
     std::vector<ShardStage> stages;
-    if (!in.done()) TRY(in.read(stages, out.readers, out.duty, out.fitness));
+    if (!in.done()) TRY(in.read(stages, out.readers, out.duty, out.fitness, out.unfit_reason, out.checkpoint_offsets));
     for (size_t i = 0; i < std::min(stages.size(), out.shards.size()); ++i)
         out.shards[i].stage = stages[i];
     return out;
@@ -206,6 +206,23 @@ std::map<cluster::NodeId, std::string> ShardDirectory::nodes_with(KafkaReach rea
     const std::lock_guard lock(mutex_);
     for (const auto& [node, received] : nodes_)
         if (received.report.kafka == reach) out[node] = received.report.name;
+    return out;
+}
+
+std::map<cluster::NodeId, NodeReport> ShardDirectory::unfit_nodes() const {
+    std::map<cluster::NodeId, NodeReport> out;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_)
+        if (!received.report.unfit_reason.empty()) out[node] = received.report;
+    return out;
+}
+
+int64_t ShardDirectory::wanted_checkpoint_offset(uint32_t shard) const {
+    int64_t out = 0;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, received] : nodes_)
+        if (const std::vector<int64_t>& offsets = received.report.checkpoint_offsets; shard < offsets.size())
+            out = std::max(out, offsets[shard]);
     return out;
 }
 

@@ -71,6 +71,8 @@ struct NodeReport {
     std::vector<ShardReport> readers = {};  // one that is open has caught up
     NodeDuty duty = NodeDuty::unknown;
     NodeFitness fitness = NodeFitness::untested;
+    std::string unfit_reason = {};                 // why it takes no shards although it reaches Kafka
+    std::vector<int64_t> checkpoint_offsets = {};  // by shard: what it waits for the owners to upload
 
     [[nodiscard]] std::string encode() const;
     [[nodiscard]] static Result<NodeReport> decode(std::string_view bytes);
@@ -118,6 +120,10 @@ class ShardDirectory {
     [[nodiscard]] forward::SlowestProgress slowest_progress(std::string_view consumer) const;
     /// Their names, by ID.
     [[nodiscard]] std::map<cluster::NodeId, std::string> nodes_with(KafkaReach reach) const;
+    /// Those with an `unfit_reason`.
+    [[nodiscard]] std::map<cluster::NodeId, NodeReport> unfit_nodes() const;
+    /// The highest that any node waits for; 0 if none does.
+    [[nodiscard]] int64_t wanted_checkpoint_offset(uint32_t shard) const;
     [[nodiscard]] bool is_blocked(cluster::NodeId node) const;
     /// One that has not expired.
     [[nodiscard]] bool has_report_of(cluster::NodeId node) const;

@@ -236,7 +236,9 @@ Status ShardOwner::serve(ShardConsumer& consumer, Checkpoints& checkpoints) {
             progress.offset > checkpoints.state().offset &&
             (progress.has_failed ? progress.is_at_gap : has_topic_problem && !has_saved_during_problem);
         if (progress.has_failed && !is_urgent) continue;  // the bucket stays as it is until an operator decides
-        const bool is_due = is_urgent || was_reassigned_ || now_ms >= due_ms ||
+        const int64_t wanted = wanted_offset_;
+        const bool is_due = is_urgent || (checkpoints.state().offset < wanted && wanted <= progress.offset) ||
+                            was_reassigned_ || now_ms >= due_ms ||
                             progress.bytes - saved_bytes >= config_.checkpoint_bytes ||
                             is_due_by_retention(consumer.store());
         if (goes_on && (!is_due || now_ms < earliest_ms)) continue;

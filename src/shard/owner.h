@@ -73,6 +73,8 @@ class ShardOwner {
     [[nodiscard]] std::optional<ShardReport> reader_report() const;
     /// The owner cannot open the shard, or write its checkpoint.
     [[nodiscard]] bool is_failing() const;
+    /// A checkpoint is due once the records before this offset are applied, unless the last one has them.
+    void want_checkpoint(int64_t offset) { wanted_offset_ = offset; }
 
     /// Below a shard's directory.
     static constexpr std::string_view LOCAL_CHECKPOINT = "checkpoint";
@@ -116,6 +118,7 @@ class ShardOwner {
     const std::string directory_;
     const EventFlag aborted_;  // cancels the requests of this thread
     std::atomic<bool> is_assigned_{false};
+    std::atomic<int64_t> wanted_offset_{0};
     std::atomic<bool> was_reassigned_{false};  // another node may have claimed the shard in between
     std::atomic<uint64_t> cached_bytes_{0};
 

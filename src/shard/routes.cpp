@@ -18,8 +18,10 @@ struct ShardRouteParts {
 };
 
 std::string_view state_of(const ShardNode::ShardFacts& shard) {
+    if (shard.owner && shard.owner->report.is_open) return "serving";
+    if (shard.reader && shard.reader->report.is_open && (!shard.owner || shard.owner->report.error.empty()))
+        return "moving";
     if (!shard.owner) return "unassigned";
-    if (shard.owner->report.is_open) return "serving";
     return shard.owner->report.error.empty() ? "opening" : "failed";
 }
 
@@ -74,6 +76,12 @@ Result<http::Response> post_adoption(const ShardRouteParts& parts, const http::R
     return get_shards(parts, request);
 }
 
+Result<http::Response> post_checkpoint(const ShardRouteParts& parts, const http::Request& request) {
+    if (parts.node == nullptr) return make_error(Code::invalid, "sharded mode is off");
+    TRY(parts.node->checkpoint_all());
+    return get_shards(parts, request);
+}
+
 Result<http::Response> get_object(const ShardRouteParts& parts, const http::Request& request) {
     if (parts.node == nullptr) return make_error(Code::invalid, "sharded mode is off");
     const std::string key(request.param("key").value_or(""));
@@ -96,6 +104,7 @@ void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock)
     http::add_routes<ShardRouteParts>(
         router, {node, clock},
         {{"GET", std::string(SHARDS_PATH), "server.manage", get_shards, {.allows_stale_credentials = true}},
+         {"POST", std::string(SHARDS_PATH) + "/checkpoint", "server.manage", post_checkpoint},
          {"GET", std::string(SHARDS_PATH) + "/object", "server.manage", get_object},
          {"POST", std::string(SHARDS_PATH) + "/adopt", "server.manage", post_adoption}});
 }
@@ -130,7 +139,9 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
     if (failing_readers > 0)
         report(false, fmt::format("The standby of {} is failing", plural(failing_readers, "shard")));
-    if (!facts.problems.empty())
+    for (const std::string& name : facts.unfit_nodes)
+        report(true, name + " takes no shards, because it cannot use the bucket or its disk");
+    if (facts.problems.size() > facts.unfit_nodes.size())
         report(facts.problems.front().is_error,
                "The shards' Kafka topic, their bucket or a connection to them has a problem");
     if (std::string problem = node.span_metric_feed().problem(); !problem.empty())

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/number.h"
+#include "base/scope_exit.h"
 #include "cluster/config_files.h"
 #include "datapath/snapshot_files.h"
 #include "http/server.h"
@@ -302,10 +303,13 @@ void ShardNode::tick_report() {
     {
         const std::lock_guard lock(mutex_);
         for (const auto& [shard, owner] : owners_) {
+            owner->want_checkpoint(directory_.wanted_checkpoint_offset(shard));
             if (owner->is_owner()) report.shards.push_back(owner->report());
             if (std::optional<ShardReport> reader = owner->reader_report())
                 report.readers.push_back(*std::move(reader));
         }
+        report.unfit_reason = is_rejected_ ? join_error_ : unfit_reason_;
+        report.checkpoint_offsets = checkpoint_offsets_;
         report.duty = is_leaving_                         ? NodeDuty::leaving
                       : group_ && !group_->is_suspended() ? NodeDuty::ready
                                                           : NodeDuty::unready;
@@ -319,7 +323,8 @@ void ShardNode::tick_report() {
     shard_cache_bytes.set(static_cast<double>(cached_bytes));
     const int64_t failing =
         std::ranges::count_if(report.shards, [](const ShardReport& shard) { return !shard.error.empty(); });
-    shards_failing.set(static_cast<double>(std::max<int64_t>(failing, topic_->write_problem().empty() ? 0 : 1)));
+    shards_failing.set(static_cast<double>(
+        std::max<int64_t>(failing, topic_->write_problem().empty() && report.unfit_reason.empty() ? 0 : 1)));
     shards_owned.set(static_cast<double>(std::ranges::count(report.shards, true, &ShardReport::is_open)));
     if (parts_.links != nullptr) {
         const std::string message = report.encode();
@@ -457,6 +462,32 @@ Result<std::shared_ptr<datapath::DataPath>> ShardNode::find_data_path(uint32_t s
     return DataPathPtr(consumer, &consumer->store().path());
 }
 
+Status ShardNode::checkpoint_all() {
+    constexpr int64_t WAIT_MS = 10'000;
+    constexpr int64_t POLL_MS = 100;
+    const int64_t began_ms = parts_.clock.monotonic_ms();
+    (void)TRY(topic_->facts());
+    const std::vector<int64_t> ends = TRY(topic_->end_offsets(began_ms));
+    const auto ask_for = [this](const std::vector<int64_t>& offsets) {
+        const std::lock_guard lock(mutex_);
+        checkpoint_offsets_ = offsets;
+    };
+    const ScopeExit withdraw([&] { ask_for({}); });
+    for (const uint32_t shard : all_shards()) {
+        const auto is_saved = [&] {
+            const std::optional<ShardDirectory::Entry> owner = directory_.find(shard);
+            return owner && owner->report.checkpoint_offset >= ends[shard];
+        };
+        while (!is_saved()) {
+            ask_for(ends);
+            if (parts_.clock.monotonic_ms() - began_ms > WAIT_MS || owner_parts_.stopped->wait(POLL_MS))
+                return make_error(Code::timeout, "shard {} has no current checkpoint; see `belfry shards status`",
+                                  shard);
+        }
+    }
+    return {};
+}
+
 Result<std::string> ShardNode::read_object(const std::string& key, const s3::ByteRange& range) const {
     s3::Options options = bucket_;
     options.attempts_max = std::min<uint64_t>(options.attempts_max, 6);
@@ -485,12 +516,15 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
         if (!problem.empty()) out.problems.push_back({true, problem});
     {
         const std::lock_guard lock(mutex_);
-        if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty())
+        if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty() && !is_rejected_)
             out.problems.push_back({false, (group_ ? "consumer group: " : "this node takes no shards: ") + problem});
-        if (!unfit_reason_.empty())
-            out.problems.push_back({true, "this node has returned its shards: " + unfit_reason_});
-        else if (group_ && group_->is_suspended() && !is_leaving_ && kafka_reach_ != KafkaReach::cut_off)
+        if (unfit_reason_.empty() && group_ && group_->is_suspended() && !is_leaving_ &&
+            kafka_reach_ != KafkaReach::cut_off)
             out.problems.push_back({false, "this node takes no shards: it cannot reach the leader"});
+    }
+    for (const auto& [node, report] : directory_.unfit_nodes()) {
+        const std::string& name = out.unfit_nodes.emplace_back(fmt::format("{} (node {})", report.name, node));
+        out.problems.push_back({true, fmt::format("{} takes no shards: {}", name, report.unfit_reason)});
     }
     for (const auto& [node, name] : directory_.nodes_with(KafkaReach::cut_off))
         out.problems.push_back({true, fmt::format("{} (node {}) cannot reach all Kafka brokers", name, node)});

@@ -69,6 +69,8 @@ class ShardNode {
     [[nodiscard]] const ShardedMetrics& metrics() const { return metrics_; }
     [[nodiscard]] const s3::Options& bucket() const { return bucket_; }
     /// A range of an object below `shards/` in the bucket, for a backup.
+    /// Has the owners upload all that was acknowledged. `timeout` if that takes long; they go on with it.
+    [[nodiscard]] Status checkpoint_all();
     [[nodiscard]] Result<std::string> read_object(const std::string& key, const s3::ByteRange& range) const;
     [[nodiscard]] LeaderTasks& tasks() { return tasks_; }
     [[nodiscard]] std::set<cluster::NodeId> holders() const { return directory_.holders(); }
@@ -87,6 +89,7 @@ class ShardNode {
         std::optional<ShardDirectory::Entry> reader = {};
     };
     struct Facts {
+        std::vector<std::string> unfit_nodes;  // their names and numbers
         std::vector<ShardFacts> shards;
         std::optional<Adoption> adoption;
         ShardFacts adopted;
@@ -126,6 +129,8 @@ class ShardNode {
     [[nodiscard]] std::string instance_prefix() const;
     void suspend_while_partitioned(ShardGroup& group, bool is_topic_usable);
     void check_kafka_reach(bool is_topic_usable);
+    /// If this node is the leader, to one that can write to the shards.
+    void step_down(std::string_view reason);
     /// Sets `unfit_reason_` while other nodes would do better with this one's shards.
     void check_fitness();
     void on_assignment(ShardGroup::Change change, const std::vector<uint32_t>& shards);
@@ -194,6 +199,8 @@ class ShardNode {
     std::shared_ptr<ShardGroup> group_;
     std::string join_error_;
     std::string unfit_reason_;
+    bool is_rejected_ = false;                 // `join_error_` is the bucket's, and no outage
+    std::vector<int64_t> checkpoint_offsets_;  // while `checkpoint_all` waits
 
     ReadServer read_server_{parts_.clock, parts_.config.query,
                             [this](uint32_t shard, int64_t offset) { return find_data_path(shard, offset); }};

@@ -100,10 +100,13 @@ void ShardNode::tick_topic() {
     }
     if (may_join.ok() || may_join.error().code == Code::conflict) topic_->set_foreign(!may_join.ok());
     if (may_join.ok()) topic_->set_verified();
-    if (!may_join.ok() && may_join.error().code == Code::invalid) trusts_peers_from_ms_ = INT64_MAX;
+    const bool is_rejected = members.ok() && !may_join.ok() && may_join.error().code == Code::invalid;
+    if (is_rejected) trusts_peers_from_ms_ = INT64_MAX;
+    if (is_rejected && !topic_->check_writable().ok()) step_down(may_join.error().message);
     if (may_join.ok() && cut_off_since_ms_)
         may_join = make_error(Code::unavailable, "it cannot reach all Kafka brokers");
     lock.lock();
+    is_rejected_ = is_rejected;
     if (!may_join.ok()) {
         const bool is_new = std::exchange(join_error_, may_join.error().message) != may_join.error().message;
         lock.unlock();
@@ -217,12 +220,18 @@ void ShardNode::check_kafka_reach(bool is_topic_usable) {
     const int64_t now_ms = parts_.clock.monotonic_ms();
     cut_off_since_ms_ = cut_off_since_ms_.value_or(now_ms);
     kafka_reach_ = now_ms - *cut_off_since_ms_ < CUT_OFF_MS ? KafkaReach::uncertain : KafkaReach::cut_off;
-    if (kafka_reach_ != KafkaReach::cut_off || parts_.leader() != self_) return;
+    if (kafka_reach_ == KafkaReach::cut_off) step_down("it cannot reach Kafka");
+}
+
+void ShardNode::step_down(std::string_view reason) {
+    const auto others = reader_.peers_with(KafkaReach::complete);
+    if (others.empty() || parts_.leader() != self_) return;
     // In turn, because a node with a full disk hands the leadership back.
     const auto next = others.upper_bound(last_successor_);
     last_successor_ = (next != others.end() ? next : others.begin())->first;
     if (parts_.move_leadership(last_successor_).ok())
-        log_warn("shard", "transferred leadership, because this node cannot reach Kafka", {{"node", last_successor_}});
+        log_warn("shard", "transferred leadership, because this node cannot write to the shards",
+                 {{"node", last_successor_}, {"error", reason}});
 }
 
 }  // namespace belfry::shard

@@ -297,6 +297,21 @@ def test_a_release_becomes_sharded_and_survives_an_upgrade_and_a_lost_volume():
             until("the replacement owns a shard", lambda: len(owners()) == 3)
 
 
+def test_a_sharded_release_grows_to_six_servers_and_shrinks_again():
+    with cluster(nodes=6) as release, shard_backends(release) as (_, sharded):
+        check("replicas must be" in release.try_upgrade({"replicas": 6}).stderr, "six servers without shards")
+        role = {"server.serviceAccountAnnotations.role": "belfry"}
+        release.upgrade({"replicas": 3, "operator.enabled": "true", "agent.enabled": "false", **sharded, **role})
+        release.await_state("UpToDate")
+        account = release.api.call("GET", f"{CORE}/serviceaccounts/belfry-server")
+        check(account["metadata"]["annotations"]["role"] == "belfry", account)
+        with no_write_is_lost(release):
+            for replicas in (6, 3):
+                release.upgrade({"replicas": replicas})
+                status = release.await_state("UpToDate")
+                check([m["pod"] for m in status["members"]] == [f"belfry-{n}" for n in range(replicas)], str(status))
+
+
 def test_the_api_server_accepts_the_chart_with_every_option():
     """Without nodes, so the agents with capture never start."""
     with cluster(nodes=0) as release:

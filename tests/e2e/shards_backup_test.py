@@ -114,7 +114,6 @@ def check_a_running_cluster_is_backed_up_and_restored_elsewhere(backends):
         node, load = cluster.nodes[1], NumberedLoad(cluster)
         load.advance(30)
         backed_up = load.count
-        wait_for_checkpoints(node)
         for words in (("shards", "verify"), ("backup", backup, "--shards")):
             status, output = run_command(env, *words, "--data", node.data)
             check(status == 0, output)
@@ -142,15 +141,13 @@ def test_a_running_cluster_is_backed_up_and_restored_elsewhere():
 
 
 def test_verification_names_a_corrupt_object_and_a_restore_replays_the_topic():
-    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1s")) as server:
+    with own_backends() as backends, Server(env=backends.env(count=1, checkpoint_interval="1h")) as server:
         env, objects = server.env, backends.bucket.objects
         backup, target = (env["BELFRY_SHARDS__BUCKET"] + end for end in ("-backup", "-restored"))
         wait_for_shards(server)
         write_line(server, "before")
-        wait_for_checkpoints(server)
         check(run_command(env, "backup", backup, "--shards", "--data", server.data)[0] == 0, "the backup")
         write_line(server, "after")
-        wait_for_checkpoints(server)
         for key in backends.bucket.keys(f"{backends.topic}/shards/0/"):
             if "/logs/" in key and key.endswith(".mdb"):
                 objects[key] = objects[key][:-1] + bytes([objects[key][-1] ^ 1])

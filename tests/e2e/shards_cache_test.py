@@ -168,6 +168,36 @@ def test_a_deletion_does_not_wait_for_the_bucket():
         check(server.query("later", NOW_S + 1) and not server.query("wide", NOW_S), "the series are deleted")
 
 
+def test_the_removal_of_the_demo_does_not_wait_for_the_bucket():
+    with own_backends() as backends, Server(env={**backends.env(count=1, cache_bytes=1), **QUICK_COMPACTION}) as server:
+
+        def traces(condition):
+            status, body = get(server, "/tempo/api/search", q=f"{{ {condition} }}", start=NOW_S - 600, end=NOW_S + 600)
+            return len(body["traces"]) if status == 200 else None
+
+        def send(trace, service, **more):
+            spans = [make_span(trace, 1, 0, "work", NOW_S * 10**9, 1)]
+            one = resource(service, spans)
+            one["resource"]["attributes"] += [attribute(*pair) for pair in more.items()]
+            check(send_spans(server, [one])[0] == 200, "a span")
+
+        wait_for_shards(server)
+        RandomDays(server)
+        send(10**6, "before", demo="true")
+        wait("compaction", lambda: (wait_for_checkpoints(server), is_compacted(backends))[1])
+        restart_without_files(server)
+        old = lambda key: (day := re.search(r"/part-(\d+)-", key)) and int(day[1]) < NOW_S // 86_400 - 1
+        backends.bucket.fault = lambda method, key: "fail" if method == "GET" and old(key) else None
+        check(server.request("DELETE", "/api/v1/belfry/demo", headers=server.admin())[0] < 300, "the removal")
+        send(10**6 + 1, "after", demo="true")
+        wait("a later span is applied", lambda: traces('resource.service.name = "after"') == 1)
+        backends.bucket.fault = lambda method, key: None
+        wait_for_checkpoints(server)
+        for _ in range(2):
+            check([traces(f'resource.service.name = "{name}"') for name in ("before", "after")] == [0, 1], "the spans")
+            restart_without_files(server)
+
+
 def test_a_cold_query_downloads_concurrently_and_outlasts_throttling():
     with own_backends() as backends, Server(env={**backends.env(count=1), **QUICK_COMPACTION}) as server:
         wait_for_shards(server)

@@ -56,7 +56,7 @@ class FaultyCluster:
 
 @contextlib.contextmanager
 def faulty_cluster(backends):
-    with BucketProxy(backends.bucket) as backends.bucket, backends.cluster() as cluster:
+    with BucketProxy(backends.bucket) as backends.bucket, backends.cluster(checkpoint_retention="2s") as cluster:
         rig = FaultyCluster(cluster, backends.bucket, f"{backends.topic}/shards/0/")
         yield rig
         rig.verify()

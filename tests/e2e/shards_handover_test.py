@@ -12,6 +12,7 @@ from harness import CONNECTION_ERRORS, Server, check
 from notify_test import Hook
 from ports import free_port
 from shards_rig import NumberedLoad, get, own_backends, shard_status, wait_for_balance
+from shards_test import status_text
 
 QUERIES = (
     ("/api/v1/query", {"query": "count(last_over_time(numbered[1h]))"}),
@@ -111,6 +112,11 @@ def check_a_rolling_restart_fails_no_query(backends):
         for node in cluster.nodes:
             queries.remove(node)
             check(node.stop(60) == 0, node.output[-20:])
+            other = cluster.alive()[0]
+            wait(
+                "the shards are moving", lambda: "moving" in {shard["state"] for shard in shard_status(other)["shards"]}
+            )
+            check(not status_text(other), "a handover is no failure")
             queries.add(node.start(wait_s=120))
             wait_for_balance(cluster)
 

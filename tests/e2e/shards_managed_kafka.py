@@ -43,18 +43,20 @@ def check_three_brokers_can_lose_one(backends, jars):
         for node, port in ports.items():
             wait_for(port, brokers[node])
         backends.brokers = ",".join(f"127.0.0.1:{port}" for port in ports.values())
-        with backends.cluster(session_timeout="30s") as cluster, under_load(cluster) as queries:
+        with backends.cluster(session_timeout="30s") as cluster, under_load(cluster, allows_failures=True) as queries:
             tool = ["java", "-cp", jars + "/*", "org.apache.kafka.tools.TopicCommand", "--describe"]
             tool += ["--bootstrap-server", backends.brokers, "--topic", "__consumer_offsets"]
             coordinator = int(re.search(rb"Leader: (\d)", subprocess.check_output(tool, stderr=subprocess.DEVNULL))[1])
             brokers[coordinator].kill()
             time.sleep(45)  # longer than the election and the group's session
             check(all(write_now(node) == 204 for node in cluster.nodes), "writes")
+            failures = len(queries.failures)
             node = cluster.nodes[2]
             queries.remove(node)
             node.stop(60)
             queries.add(node.start(wait_s=120))
             wait_for_balance(cluster)
+            check(len(queries.failures) == failures, f"after the election: {queries.failures[failures:]}")
 
 
 class TokenEndpoint(http.server.BaseHTTPRequestHandler):

@@ -123,9 +123,19 @@ Outcome told(const std::string& sentence, bool json, uint64_t bytes, size_t file
 Outcome with_corruption(Outcome outcome, const std::string& corrupt_files, int status) {
     if (corrupt_files.empty()) return outcome;
     outcome.status = status;
-    outcome.err =
+    outcome.err +=
         "belfry: these files were corrupt when the backup was taken; all other data is intact:\n" + corrupt_files;
     return outcome;
+}
+
+/// Returns a warning if the backup must use earlier checkpoints, which is better than none.
+std::string checkpoint_shards(const Remote& remote) {
+    constexpr int ATTEMPTS = 6;
+    const auto request = [&] { return remote.call("POST", fmt::format("{}/checkpoint", shard::SHARDS_PATH), "{}"); };
+    Result<JsonView> done = request();
+    for (int attempt = 1; attempt < ATTEMPTS && !done.ok(); ++attempt)
+        done = request();
+    return done.ok() ? "" : fmt::format("belfry: the backup lacks recent data: {}\n", done.error().message);
 }
 
 Outcome write_to_bucket(const config::CommandLine& line, const Remote& remote, bool& is_stale) {
@@ -133,6 +143,7 @@ Outcome write_to_bucket(const config::CommandLine& line, const Remote& remote, b
     if (!bucket.ok()) return failed(bucket.error());
     const Result<ShardSource> shards = line.with_shards ? open_shards(remote) : ShardSource();
     if (!shards.ok()) return failed(shards.error());
+    std::string warning = line.with_shards ? checkpoint_shards(remote) : "";
     const Result<UploadedBackup> backup = upload_backup(
         **bucket, system_clock(), [&](const auto& take) { return fetch(remote, is_stale, take); }, BACKUP_CHUNK_BYTES,
         line.with_shards ? &*shards : nullptr);
@@ -143,7 +154,8 @@ Outcome write_to_bucket(const config::CommandLine& line, const Remote& remote, b
     const std::string sentence = fmt::format("{} in {} files written to {} as backup {}; {} uploaded",
                                              format_size(static_cast<double>(backup->bytes)), backup->files, line.file,
                                              backup->id, format_size(static_cast<double>(backup->uploaded_bytes)));
-    return with_corruption({.out = (line.json ? json.take() : sentence) + "\n"}, backup->corrupt_files, 1);
+    return with_corruption({.out = (line.json ? json.take() : sentence) + "\n", .err = std::move(warning)},
+                           backup->corrupt_files, 1);
 }
 
 Outcome write_backup(const config::CommandLine& line, const Remote& remote, std::FILE* output, bool& is_stale) {

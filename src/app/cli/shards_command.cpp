@@ -41,7 +41,8 @@ Outcome shards_status_command(const config::CommandLine& line, const Remote& rem
     const JsonView shards = body->get("shards");
     const auto add = [&](const std::string& name, const JsonView& shard) {
         rows.push_back(shard_row(name, shard));
-        is_serving = is_serving && shard.string_or("state", "") == "serving";
+        is_serving =
+            is_serving && (shard.string_or("state", "") == "serving" || shard.string_or("state", "") == "moving");
         if (const std::string error = shard.string_or("error", ""); !error.empty())
             problems += fmt::format("Shard {}: {}\n", name, error);
         if (const std::string error = shard.get("reader").string_or("error", ""); !error.empty())

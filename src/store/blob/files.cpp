@@ -100,38 +100,38 @@ Status BlobStoreImpl::rewrite(bool all) {
 // The new version is still in the WAL, so a crash only means that this is done once more.
 Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) {
     const auto is_later = [&](const FileEntry& entry) { return entry.max_ms > time_ms; };  // only after a clock step
+    const kv::CachedPagesOnly no_downloads;
     // Waiting for a file that cannot be downloaded would stop the checkpoints of the whole shard.
     if (std::ranges::any_of(shelf_.view()->manifest.files, is_later) && !open_deferred(time_ms).ok()) return {};
     const std::shared_ptr<const BlobView> seen = shelf_.view();
     if (!has_unflushed_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
         return {};
-    const std::lock_guard lock(compaction_mutex_);
-    TRY(seal());
-    const auto is_kept = [&](std::string_view record) {
-        const auto blob = codec::read_blob_record(record);
-        return !blob || blob->time_ms <= time_ms || blob_id(blob->tenant, blob->key) != id;
-    };
-    for (const std::string& name : files_with_version_after(*shelf_.view(), id, time_ms))
-        TRY(merge_files({name}, is_kept, "erase"));
-    return {};
+    return erase_applied([this, id = std::string(id), time_ms](const std::set<std::string>& files) -> Status {
+        const auto is_kept = [&](std::string_view record) {
+            const auto blob = codec::read_blob_record(record);
+            return !blob || blob->time_ms <= time_ms || blob_id(blob->tenant, blob->key) != id;
+        };
+        for (const std::string& name : files_with_version_after(*shelf_.view(), id, time_ms))
+            if (files.contains(name)) TRY(merge_files({name}, is_kept, "erase"));
+        return {};
+    });
 }
 
 // The head is sealed first, so that all it concerns is in files. Until a later seal covers the record, a crash only means that
 // this is done once more.
 Status BlobStoreImpl::erase(std::string_view tenant, std::string_view key, std::string_view value, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    TRY(open_deferred(INT64_MIN));
-    const std::lock_guard lock(compaction_mutex_);
-    TRY(seal());
-    const auto is_erased = [&](std::string_view record) {
+    const auto is_erased = [tenant = std::string(tenant), key = std::string(key),
+                            value = std::string(value)](std::string_view record) {
         const auto blob = codec::read_blob_record(record);
         return blob && blob->tenant == tenant &&
-               std::find(blob->metadata.begin(), blob->metadata.end(), std::pair(key, value)) != blob->metadata.end();
+               std::ranges::count(blob->metadata, std::pair<std::string_view, std::string_view>(key, value)) > 0;
     };
-    const std::shared_ptr<const BlobView> seen = shelf_.view();
-    const auto is_kept = [&](std::string_view record) { return !is_erased(record); };
-    for (const auto& file : seen->files)
-        if (TRY(file->has_any(is_erased))) TRY(merge_files({file->name()}, is_kept, "erase"));
+    TRY(erase_applied([this, is_erased](const std::set<std::string>& files) -> Status {
+        for (const auto& file : shelf_.view()->select(files))
+            if (TRY(file->has_any(is_erased))) TRY(merge_files({file->name()}, std::not_fn(is_erased), "erase"));
+        return {};
+    }));
     pass(offset);
     return {};
 }

@@ -10,6 +10,7 @@
 #include "store/shelf/shelf.h"
 
 #include <atomic>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -57,11 +58,13 @@ class Lifecycle : public Api {
         TRY(open_deferred(INT64_MIN));
         TRY(seal());
         const std::unique_lock lock = lock_compaction();
+        TRY(run_pending_erasures());
         TRY(compact_flushed(true));
         return rewrite(true);
     }
     Status snapshot(const std::string& directory, bool with_head) final {
         const std::lock_guard lock(flush_mutex_);
+        if (!pending_erasures_.empty()) return make_error(Code::try_again, "a deletion is still rewriting files");
         if (with_head) TRY(flush());
         return shelf_.snapshot(directory);
     }
@@ -146,6 +149,11 @@ class Lifecycle : public Api {
     }
     /// For a deletion that cannot wait for compaction_mutex_: its holder publishes nothing. Under flush_mutex_.
     void outdate_compaction(bool is_outdated) { is_compaction_outdated_ = is_outdated; }
+    /// Rewrites those of the files that it concerns. Under compaction_mutex_; it may be repeated.
+    using Erasure = std::function<Status(const std::set<std::string>& files)>;
+    /// Runs it on the files with all that was applied. With an origin, the housekeeping does that, so that later records wait for
+    /// no download. Snapshots fail until then, because only a replay would repeat it.
+    [[nodiscard]] Status erase_applied(Erasure erasure);
     /// Calls `merge` until the files flushed so far are in parts. Under compaction_mutex_.
     [[nodiscard]] Status compact_flushed(bool everything);
     /// Replaces the inputs that `write` takes by the outputs that it adds. `adjust` may change the view just before they are
@@ -215,6 +223,10 @@ class Lifecycle : public Api {
         return is_compaction_outdated_ ? Status(make_error(Code::try_again, "a deletion has interrupted it"))
                                        : Status();
     }
+    /// Under compaction_mutex_.
+    [[nodiscard]] Status run_pending_erasures();
+    /// Those that were not flushed at or after this sequence number.
+    [[nodiscard]] std::set<std::string> files_before(uint64_t seq) const;
     [[nodiscard]] Status checkpoint();
     /// Publishes the outputs of a compaction that is `done`, or else removes them.
     [[nodiscard]] Status finish(const Compaction& job,
@@ -243,6 +255,9 @@ class Lifecycle : public Api {
     std::atomic<bool> is_disk_full_{false};
     std::atomic<bool> is_compaction_outdated_{false};  // changed under flush_mutex_
     std::atomic<uint64_t> disk_budget_bytes_{0};
+
+    // Under flush_mutex_, each with the next sequence number at its time. No compaction runs while there are any.
+    std::deque<std::pair<uint64_t, Erasure>> pending_erasures_;
 
     // under compaction_mutex_
     int64_t last_compaction_ms_;
@@ -301,8 +316,15 @@ Status Lifecycle<Api, View, Head>::maintain() {
     };
     housekeeping_.attempt("repair", repair, first_error);
     if (clock_.monotonic_ms() >= prefetch_from_ms_) housekeeping_.attempt("prefetch", prefetch, first_error);
-    if (deferred_.empty() && wants_compaction()) housekeeping_.attempt("fold", compact_due, first_error);
-    if (deferred_.empty()) housekeeping_.attempt("rewrite", rewrite_due, first_error);
+    bool may_compact = false;
+    const auto erase = [&]() -> Status {
+        TRY(run_pending_erasures());
+        may_compact = deferred_.empty();
+        return {};
+    };
+    housekeeping_.attempt("erase", erase, first_error);
+    if (may_compact && wants_compaction()) housekeeping_.attempt("fold", compact_due, first_error);
+    if (may_compact) housekeeping_.attempt("rewrite", rewrite_due, first_error);
     housekeeping_.attempt("retention", drop_expired, first_error);
     return first_error;
 }
@@ -447,6 +469,41 @@ Status Lifecycle<Api, View, Head>::compact_flushed(bool everything) {
         more = std::any_of(seen->manifest.files.begin(), seen->manifest.files.end(), is_left);
     }
     last_compaction_ms_ = clock_.monotonic_ms();
+    return {};
+}
+
+template <typename Api, typename View, typename Head>
+std::set<std::string> Lifecycle<Api, View, Head>::files_before(uint64_t seq) const {
+    std::set<std::string> out;
+    for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& file : seen->manifest.files)
+        if (file.kind != FileKind::seal || file.seq < seq) out.insert(file.name);
+    return out;
+}
+
+template <typename Api, typename View, typename Head>
+Status Lifecycle<Api, View, Head>::erase_applied(Erasure erasure) {
+    if (cycle_.origin == nullptr) {
+        const std::lock_guard lock(compaction_mutex_);
+        TRY(seal());
+        return erasure(files_before(next_seq_));
+    }
+    const std::lock_guard lock(flush_mutex_);
+    TRY(flush());
+    outdate_compaction(true);
+    pending_erasures_.emplace_back(next_seq_, std::move(erasure));
+    return {};
+}
+
+template <typename Api, typename View, typename Head>
+Status Lifecycle<Api, View, Head>::run_pending_erasures() {
+    for (std::unique_lock lock(flush_mutex_); !pending_erasures_.empty(); pending_erasures_.pop_front()) {
+        const auto [seq, erasure] = pending_erasures_.front();
+        outdate_compaction(false);
+        lock.unlock();
+        TRY(open_deferred(INT64_MIN));
+        TRY(erasure(files_before(seq)));
+        lock.lock();
+    }
     return {};
 }
 

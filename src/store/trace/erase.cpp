@@ -15,15 +15,23 @@ bool TraceStoreImpl::Erased::has(const model::SpanBatch& trace, const model::Spa
 
 Status TraceStoreImpl::erase(std::string_view tenant, std::string_view key, std::string_view value, uint64_t offset) {
     if (offset < applied_offset()) return {};
-    TRY(open_deferred(INT64_MIN));
-    const std::lock_guard lock(compaction_mutex_);
-    TRY(seal());
+    TRY(erase_applied(
+        [this, tenant = std::string(tenant), key = std::string(key), value = std::string(value)](const auto& files) {
+            return erase_from(files, {tenant, key, value});
+        }));
+    const std::lock_guard write_lock(write_mutex_);
+    set_applied(offset);
+    return {};
+}
+
+Status TraceStoreImpl::erase_from(const std::set<std::string>& files, const Erased& erased) {
+    const auto& [tenant, key, value] = erased;
     shelf_.crash_point("erase.sealed");
     const std::shared_ptr<const TraceView> v = shelf_.view();
-    const Erased erased{tenant, key, value};
     std::set<std::string> concerned;
     uint64_t concerned_bytes = 0;
     for (const FileEntry& entry : v->manifest.files) {
+        if (!files.contains(entry.name)) continue;
         const std::shared_ptr<const TraceFile> file = v->select({entry.name}).front();
         const auto place = file->find_tenant(tenant);
         if (!place) continue;
@@ -37,10 +45,7 @@ Status TraceStoreImpl::erase(std::string_view tenant, std::string_view key, std:
         TRY(merge_files(std::exchange(concerned, {}), "erase", &erased));
         concerned_bytes = 0;
     }
-    if (!concerned.empty()) TRY(merge_files(concerned, "erase", &erased));
-    const std::lock_guard write_lock(write_mutex_);
-    set_applied(offset);
-    return {};
+    return concerned.empty() ? Status() : merge_files(concerned, "erase", &erased);
 }
 
 }  // namespace belfry::store

@@ -77,6 +77,7 @@ class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> 
     Status rewrite(bool all) override;
     /// `erased` may be null.
     [[nodiscard]] Status merge_files(const std::set<std::string>& names, std::string_view work, const Erased* erased);
+    [[nodiscard]] Status erase_from(const std::set<std::string>& files, const Erased& erased);
     [[nodiscard]] Status write_parts(const TraceView& v, const Erased* erased, Compaction& job);
     [[nodiscard]] uint64_t rules_due(int32_t last_day) const;
     /// The file has no traces of rules with a retention up to this; 0 if that is unknown.

@@ -6,8 +6,9 @@ import { Glyph, type State } from '../../parts/state.tsx';
 import { narrow } from '../../state/theme.ts';
 import { serverNow } from '../../state/time.ts';
 
+const isServed = (s: Shard): boolean => s.state === 'serving' || s.state === 'moving';
 const stateOf = (s: Shard): State =>
-  s.state === 'opening' ? 'undet' : s.state === 'serving' && !s.error ? 'ok' : 'alarm';
+  s.state === 'opening' ? 'undet' : isServed(s) && !s.error ? 'ok' : 'alarm';
 const orDash = (value: number | undefined, show: (value: number) => string): string =>
   value === undefined ? '–' : show(value);
 const size = (bytes: number): string => fmt(bytes, 'bytes_si');
@@ -51,7 +52,7 @@ export function Shards({ all }: { all: ShardStatus }) {
       <header>
         <h2 id="shards">Shards</h2>
         <span class="sub">
-          {shards.filter((s) => s.state === 'serving').length} of {shards.length} serving
+          {shards.filter(isServed).length} of {shards.length} serving
         </span>
       </header>
       {all.problems.map((problem) => (
