@@ -120,7 +120,7 @@ std::vector<ShardDirectory::Entry> ShardDirectory::readers_of(uint32_t shard) co
         if (const ShardReport* report = report_of(received.report.readers, shard);
             report && is_heard_within(received, EXPIRY_MS))
             out.push_back({node, received.report.name, *report});
-    std::ranges::stable_partition(out, [](const Entry& entry) { return entry.report.is_open; });
+    std::stable_partition(out.begin(), out.end(), [](const Entry& entry) { return entry.report.is_open; });
     return out;
 }
 

@@ -139,8 +139,8 @@ void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
         report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
     if (failing_readers > 0)
         report(false, fmt::format("The standby of {} is failing", plural(failing_readers, "shard")));
-    for (const std::string& name : facts.unfit_nodes)
-        report(true, name + " takes no shards, because it cannot use the bucket or its disk");
+    for (const std::string& sentence : facts.unfit_nodes)
+        report(true, sentence);
     if (facts.problems.size() > facts.unfit_nodes.size())
         report(facts.problems.front().is_error,
                "The shards' Kafka topic, their bucket or a connection to them has a problem");

@@ -523,8 +523,12 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
             out.problems.push_back({false, "this node takes no shards: it cannot reach the leader"});
     }
     for (const auto& [node, report] : directory_.unfit_nodes()) {
-        const std::string& name = out.unfit_nodes.emplace_back(fmt::format("{} (node {})", report.name, node));
-        out.problems.push_back({true, fmt::format("{} takes no shards: {}", name, report.unfit_reason)});
+        const std::string what = fmt::format("{} (node {}) takes no shards", report.name, node);
+        out.problems.push_back({true, fmt::format("{}: {}", what, report.unfit_reason)});
+        out.unfit_nodes.push_back(fmt::format("{}{}, because {}", what, report.is_blocked ? " and rejects writes" : "",
+                                              report.unfit_reason.starts_with("shards.bucket")
+                                                  ? "it cannot use the bucket: check its credentials and its network"
+                                                  : report.unfit_reason.substr(0, report.unfit_reason.find(':'))));
     }
     for (const auto& [node, name] : directory_.nodes_with(KafkaReach::cut_off))
         out.problems.push_back({true, fmt::format("{} (node {}) cannot reach all Kafka brokers", name, node)});

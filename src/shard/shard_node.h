@@ -89,7 +89,7 @@ class ShardNode {
         std::optional<ShardDirectory::Entry> reader = {};
     };
     struct Facts {
-        std::vector<std::string> unfit_nodes;  // their names and numbers
+        std::vector<std::string> unfit_nodes;  // a sentence for each, which names no bucket
         std::vector<ShardFacts> shards;
         std::optional<Adoption> adoption;
         ShardFacts adopted;

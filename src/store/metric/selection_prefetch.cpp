@@ -53,7 +53,7 @@ Status StoreSelection::touch(const PartRef& ref, model::TimeRange range, ColumnC
     ReadCounts counts;
     model::SampleRecords records;
     if (part.meta.resolution_ms != 0)
-        return reader.read_records(ref.id, part.meta.resolution_ms, range, records, counts);
+        return reader.read_records(ref.id, static_cast<int64_t>(part.meta.resolution_ms), range, records, counts);
     if (segments_ && TRY(reader.summarize(ref.id, *segments_, range, records, counts))) return {};
     model::SampleColumns older;
     model::SampleColumns newer;

@@ -11,7 +11,7 @@ export type Agent = {
   scripts: boolean;
   /** It runs the uptime monitors that are assigned to it. */
   monitors: boolean;
-  state: 'healthy' | 'silent' | 'unknown';
+  state: "healthy" | "silent" | "unknown";
   outdated: boolean;
   address: string;
   registered_ms: number;
@@ -26,7 +26,7 @@ export type Agent = {
   rejected_items?: number;
   /** Why its data is missing or wrong. `state` covers only its heartbeats. A leader of an older release omits it. */
   issues?: {
-    kind: 'duplicate_name' | 'clock_skew' | 'delivery' | 'status' | 'rejected_data';
+    kind: "duplicate_name" | "clock_skew" | "delivery" | "status" | "rejected_data";
     message: string;
   }[];
   /** The message of the first issue. */
@@ -109,7 +109,7 @@ export type AlarmCondition = {
   period_s: number;
   times: number;
   deterministic: boolean;
-  join?: 'and' | 'or' | null;
+  join?: "and" | "or" | null;
 };
 
 export type AlarmCounts = {
@@ -196,7 +196,7 @@ export type AlarmDetail = {
     query: string;
     threshold: number | null;
     op: string;
-    language?: 'promql' | 'traceql' | 'logql';
+    language?: "promql" | "traceql" | "logql";
   } | null;
   words: string;
   siblings: {
@@ -208,7 +208,7 @@ export type AlarmDetail = {
 };
 
 export type AlarmEntity = {
-  type: 'service' | 'dependency' | 'host' | 'container' | 'pod' | 'workload';
+  type: "service" | "dependency" | "host" | "container" | "pod" | "workload";
   name: string;
   namespace: string;
   environment: string;
@@ -230,7 +230,7 @@ export type AlarmHistoryEntry = {
 
 export type AlarmIndicator = {
   key: string;
-  entity_type: 'service' | 'host';
+  entity_type: "service" | "host";
   title: string;
   /** With `none`, the threshold is fixed. */
   unit: string;
@@ -244,7 +244,7 @@ export type AlarmIndicator = {
 
 export type AlarmInsights = {
   /** `queued`: the first analysis is not ready. `none`: the alarm has not fired within the retention. */
-  status: 'ready' | 'queued' | 'failed' | 'disabled' | 'none';
+  status: "ready" | "queued" | "failed" | "disabled" | "none";
   /** Why there is no analysis. */
   error?: string;
   /** Newest first, including those of earlier times that it fired. */
@@ -254,7 +254,7 @@ export type AlarmInsights = {
 };
 
 /** `promql` is TraceQL, too: the text tells. */
-export type AlarmLanguage = 'monasca' | 'promql' | 'logql';
+export type AlarmLanguage = "monasca" | "promql" | "logql";
 
 export type AlarmList = {
   version: number;
@@ -268,14 +268,14 @@ export type AlarmNotification = {
   method: string;
   type: string;
   at_ms: number;
-  status: 'sent' | 'failed' | 'pending' | 'silenced';
+  status: "sent" | "failed" | "pending" | "silenced";
   detail?: string;
 };
 
 /** [from_ms, to_ms, state, reason] */
 export type AlarmSegment = [number, number, AlarmState, string];
 
-export type AlarmState = 'OK' | 'ALARM' | 'UNDETERMINED';
+export type AlarmState = "OK" | "ALARM" | "UNDETERMINED";
 
 export type AlarmStrips = {
   from_ms: number;
@@ -306,9 +306,9 @@ export type AnomalyMonitor = {
   name: string;
   query: string;
   /** `promql` includes TraceQL. */
-  language?: 'promql' | 'logql';
-  sensitivity?: 'low' | 'medium' | 'high';
-  tail?: 'two' | 'right' | 'left';
+  language?: "promql" | "logql";
+  sensitivity?: "low" | "medium" | "high";
+  tail?: "two" | "right" | "left";
   /** For notifications: seconds, bytes, bytes/s, ratio, percent or a suffix. Default: inferred. */
   unit?: string;
   alarm?: AnomalyAlarm | null;
@@ -327,7 +327,7 @@ export type AnomalySeries = {
   cycle: number;
   errors?: { [key: string]: number | null };
   /** What the default detector still lacks history for. With `range`, it cannot fire yet. */
-  learning?: 'range' | 'daily' | 'weekly' | null;
+  learning?: "range" | "daily" | "weekly" | null;
 } & {
   at_ms: number;
   level: string;
@@ -340,7 +340,7 @@ export type AnomalySeries = {
 };
 
 export type AnomalyStatus = {
-  health: 'unknown' | 'ok' | 'err';
+  health: "unknown" | "ok" | "err";
   last_error: string;
   series_count: number;
   weak: number;
@@ -391,10 +391,9 @@ export type ApplyResult = {
 
 export type Attribute = readonly [string, AttributeValue];
 
-export type AttributeValue =
-  string | number | boolean | null | readonly AttributeValue[] | { [key: string]: AttributeValue };
+export type AttributeValue = string | number | boolean | null | readonly AttributeValue[] | { [key: string]: AttributeValue };
 
-export type AuditCategory = 'login' | 'change' | 'denial' | 'capture';
+export type AuditCategory = "login" | "change" | "denial" | "capture";
 
 export type AuditEntry = {
   id: string;
@@ -484,7 +483,7 @@ export type BandSeries = {
     to_ms: number;
   }[];
   /** What the default detector still lacks history for. With `range`, it cannot fire yet. */
-  learning?: 'range' | 'daily' | 'weekly' | null;
+  learning?: "range" | "daily" | "weekly" | null;
 };
 
 export type BrowserSession = {
@@ -525,7 +524,7 @@ export type CaptureStatus = {
   table_bytes?: number;
   table_bytes_max?: number;
   scope?: string[];
-  detail?: 'metadata' | 'values';
+  detail?: "metadata" | "values";
 };
 
 export type Cardinality = {
@@ -584,7 +583,7 @@ export type ClusterNode = {
   node: number;
   name: string;
   address: string;
-  role: 'leader' | 'follower' | 'learner' | 'joining';
+  role: "leader" | "follower" | "learner" | "joining";
   answers: boolean;
   version?: string;
   /** Empty or absent before version 0.2.0. */
@@ -684,7 +683,7 @@ export type Delivery = {
   method_id: string;
   method: string;
   type: string;
-  status: 'sent' | 'failed' | 'pending' | 'silenced';
+  status: "sent" | "failed" | "pending" | "silenced";
   attempts: number;
   next_ms: number | null;
   code: number | null;
@@ -715,7 +714,7 @@ export type EntityDetail = Entity & {
   aliases: string[];
   selectors: EntitySelectors;
   relations: {
-    relation: 'runs_on' | 'runs' | 'calls' | 'called_by';
+    relation: "runs_on" | "runs" | "calls" | "called_by";
     entity: Entity;
   }[];
   /** Entities of the same type and name in other namespaces or environments. */
@@ -753,9 +752,9 @@ export type EntitySelectors = {
   alarms: { [key: string]: string };
 };
 
-export type EntitySignal = 'metrics' | 'logs' | 'traces' | 'capture';
+export type EntitySignal = "metrics" | "logs" | "traces" | "capture";
 
-export type EntityType = 'service' | 'dependency' | 'host' | 'container' | 'pod' | 'workload';
+export type EntityType = "service" | "dependency" | "host" | "container" | "pod" | "workload";
 
 export type ErrorDetail = ErrorGroup & {
   stacktrace: string;
@@ -793,7 +792,7 @@ export type ErrorList = {
 };
 
 export type ErrorResponse = {
-  status: 'error';
+  status: "error";
   errorType: string;
   error: string;
   code?: string;
@@ -801,20 +800,9 @@ export type ErrorResponse = {
   column?: number;
 };
 
-export type ErrorStatus = 'unresolved' | 'resolved' | 'ignored';
+export type ErrorStatus = "unresolved" | "resolved" | "ignored";
 
-export type EventKind =
-  | 'deployment'
-  | 'rollback'
-  | 'config'
-  | 'custom'
-  | 'reboot'
-  | 'oom_kill'
-  | 'restart'
-  | 'exception'
-  | 'regression'
-  | 'warning'
-  | 'kubernetes';
+export type EventKind = "deployment" | "rollback" | "config" | "custom" | "reboot" | "oom_kill" | "restart" | "exception" | "regression" | "warning" | "kubernetes";
 
 export type EventList = {
   /** Newest first. */
@@ -832,7 +820,7 @@ export type ExportDestination = {
 };
 
 export type FetchStart = {
-  from?: 'oldest' | 'newest';
+  from?: "oldest" | "newest";
   offset?: number;
   time_ms?: number;
 };
@@ -911,12 +899,12 @@ export type HostSeries = {
   values: (number | null)[];
 };
 
-export type HostUnit = 'ratio' | 'bytes' | 'bytes_per_s' | 'per_s' | 'count' | 'seconds';
+export type HostUnit = "ratio" | "bytes" | "bytes_per_s" | "per_s" | "count" | "seconds";
 
 export type Incident = {
   id: string;
   title: string;
-  status: 'open' | 'resolved';
+  status: "open" | "resolved";
   /** The highest of its alarms. */
   severity: Severity;
   started_ms: number;
@@ -961,7 +949,7 @@ export type IncidentList = {
 
 export type IncidentTimelineEntry = {
   at_ms: number;
-  kind: 'fired' | 'affected' | 'resolved' | 'acknowledged' | 'event' | 'cause';
+  kind: "fired" | "affected" | "resolved" | "acknowledged" | "event" | "cause";
   text: string;
   /** The page of the alarm or entity; may be empty. */
   path: string;
@@ -1016,7 +1004,7 @@ export type InsightEntity = {
 
 export type InsightEvidence = {
   summary: string;
-  language: 'promql' | 'logql' | 'traceql' | 'events';
+  language: "promql" | "logql" | "traceql" | "events";
   query: string;
   /** The page that shows it, with its time range. */
   path: string;
@@ -1047,7 +1035,7 @@ export type Insights = {
   /** The likeliest first. */
   causes: InsightCause[];
   not_examined: {
-    signal: 'traces' | 'logs' | 'metrics' | 'events';
+    signal: "traces" | "logs" | "metrics" | "events";
     reason: string;
   }[];
   warnings?: string[];
@@ -1062,11 +1050,11 @@ export type Invitation = {
   expires_ms: number;
 };
 
-export type KeyScope = 'ingest' | 'read' | 'admin';
+export type KeyScope = "ingest" | "read" | "admin";
 
 /** `kind`, `namespace` and `name` identify the involved object. */
 export type KubernetesEventDetail = {
-  severity: 'warning' | 'normal';
+  severity: "warning" | "normal";
   reason: string;
   kind: string;
   namespace: string;
@@ -1117,7 +1105,7 @@ export type MatchedSpan = {
 
 export type Matcher = {
   name: string;
-  op: '=' | '!=' | '=~' | '!~';
+  op: "=" | "!=" | "=~" | "!~";
   value: string;
 };
 
@@ -1158,7 +1146,7 @@ export type MethodType = {
 
 export type Metric = {
   name: string;
-  type: 'counter' | 'gauge' | 'histogram' | 'summary' | 'unknown' | string;
+  type: "counter" | "gauge" | "histogram" | "summary" | "unknown" | string;
   unit: string;
   help: string;
   series: number;
@@ -1183,7 +1171,7 @@ export type Minutes = number[];
 
 export type MonitorResult = {
   time_ms: number;
-  result: 'success' | 'failure';
+  result: "success" | "failure";
   reason: string;
   location?: string;
   duration_ms?: number;
@@ -1215,9 +1203,9 @@ export type MonitorSettings = {
   time_zone?: string;
 };
 
-export type MonitorType = 'http' | 'tcp' | 'ping' | 'certificate' | 'heartbeat';
+export type MonitorType = "http" | "tcp" | "ping" | "certificate" | "heartbeat";
 
-export type MonitorVerdict = 'up' | 'down' | 'unknown';
+export type MonitorVerdict = "up" | "down" | "unknown";
 
 export type Names = { [key: string]: string };
 
@@ -1231,7 +1219,7 @@ export type NewRecord = {
   time_ms?: number;
 };
 
-export type NoData = 'undetermined' | 'keep' | 'ok' | 'alarm';
+export type NoData = "undetermined" | "keep" | "ok" | "alarm";
 
 export type NotificationMethod = {
   id: string;
@@ -1432,7 +1420,7 @@ export type ResourceChange = {
   kind: string;
   tenant: string;
   name: string;
-  operation: 'created' | 'updated' | 'deleted' | 'unchanged' | 'kept';
+  operation: "created" | "updated" | "deleted" | "unchanged" | "kept";
   fields: {
     field: string;
     before: unknown;
@@ -1473,67 +1461,67 @@ export type ResourceProblem = {
 };
 
 export type Responses = {
-  'DELETE alarms/:id/ack': Alarm;
-  'DELETE alarms/:id/mute': Alarm;
-  'DELETE demo': Demo;
-  'DELETE resources/:kind/*name': ApplyResult;
-  'DELETE /api/v1/capture/recordings/:service': Recording;
-  'GET agents': AgentRegistry;
-  'GET alarm-definitions': {
+  "DELETE alarms/:id/ack": Alarm;
+  "DELETE alarms/:id/mute": Alarm;
+  "DELETE demo": Demo;
+  "DELETE resources/:kind/*name": ApplyResult;
+  "DELETE /api/v1/capture/recordings/:service": Recording;
+  "GET agents": AgentRegistry;
+  "GET alarm-definitions": {
     definitions: AlarmDefinition[];
   };
-  'GET alarm-definitions/:id': AlarmDefinition;
-  'GET alarm-indicators': {
+  "GET alarm-definitions/:id": AlarmDefinition;
+  "GET alarm-indicators": {
     indicators: AlarmIndicator[];
   };
-  'GET alarms': AlarmList;
-  'GET alarms/:id': AlarmDetail;
-  'GET alarms/:id/history': {
+  "GET alarms": AlarmList;
+  "GET alarms/:id": AlarmDetail;
+  "GET alarms/:id/history": {
     entries: AlarmHistoryEntry[];
   };
-  'GET alarms/:id/insights': AlarmInsights;
-  'GET alarms/strips': AlarmStrips;
-  'GET anomaly-monitors': {
+  "GET alarms/:id/insights": AlarmInsights;
+  "GET alarms/strips": AlarmStrips;
+  "GET anomaly-monitors": {
     monitors: AnomalyMonitor[];
     detectors: AnomalyDetector[];
   };
-  'GET anomaly-monitors/:id': AnomalyMonitor;
-  'GET audit': AuditPage;
-  'GET blobs': {
+  "GET anomaly-monitors/:id": AnomalyMonitor;
+  "GET audit": AuditPage;
+  "GET blobs": {
     blobs: SpanBlob[];
     more: number;
   };
-  'GET cardinality': Cardinality;
-  'GET dashboards': {
+  "GET cardinality": Cardinality;
+  "GET dashboards": {
     dashboards: DashboardHead[];
   };
-  'GET dashboards/:id': StoredDashboard;
-  'GET dashboards/:id/export': { [key: string]: unknown };
-  'GET dashboards/:id/versions': {
+  "GET dashboards/:id": StoredDashboard;
+  "GET dashboards/:id/export": { [key: string]: unknown };
+  "GET dashboards/:id/versions": {
     versions: DashboardHead[];
   };
-  'GET dashboards/:id/versions/:version': StoredDashboard;
-  'GET deliveries': {
+  "GET dashboards/:id/versions/:version": StoredDashboard;
+  "GET deliveries": {
     deliveries: Delivery[];
   };
-  'GET demo': Demo;
-  'GET diagnostics': {
+  "GET demo": Demo;
+  "GET diagnostics": {
     files: { [key: string]: string };
   };
-  'GET entities': EntityList;
-  'GET entities/aliases': {
+  "GET entities": EntityList;
+  "GET entities/aliases": {
     aliases: { [key: string]: string[] };
   };
-  'GET entities/lookup': EntityDetail;
-  'GET environments': {
+  "GET entities/lookup": EntityDetail;
+  "GET environments": {
     environments: string[];
     warnings?: string[];
   };
-  'GET errors': ErrorList;
-  'GET errors/:id': ErrorDetail;
-  'GET events': EventList;
-  'GET frame': Frame;
-  'GET functions': {
+  "GET errors": ErrorList;
+  "GET errors/:id": ErrorDetail;
+  "GET events": EventList;
+  "GET frame": Frame;
+  "GET functions": {
     functions: {
       name: string;
       kind: string;
@@ -1542,260 +1530,257 @@ export type Responses = {
       help: string;
     }[];
   };
-  'GET host/live': HostLive;
-  'GET incidents': IncidentList;
-  'GET incidents/:id': IncidentDetail;
-  'GET invitations': {
+  "GET host/live": HostLive;
+  "GET incidents": IncidentList;
+  "GET incidents/:id": IncidentDetail;
+  "GET invitations": {
     invitations: Invitation[];
   };
-  'GET keys': {
+  "GET keys": {
     keys: ApiKey[];
   };
-  'GET labels': {
+  "GET labels": {
     series: number;
     labels: LabelCount[];
   };
-  'GET members': {
+  "GET members": {
     tenant: string;
     members: TenantMember[];
   };
-  'GET metrics': Metrics;
-  'GET monitors': {
+  "GET metrics": Metrics;
+  "GET monitors": {
     monitors: UptimeMonitor[];
   };
-  'GET monitors/:id': UptimeMonitor;
-  'GET monitors/:id/results': {
+  "GET monitors/:id": UptimeMonitor;
+  "GET monitors/:id/results": {
     results: MonitorResult[];
     truncated: boolean;
   };
-  'GET nodes': ClusterNodes;
-  'GET notification-methods': {
+  "GET nodes": ClusterNodes;
+  "GET notification-methods": {
     methods: NotificationMethod[];
   };
-  'GET notification-methods/:id': NotificationMethod;
-  'GET notification-methods/types': {
+  "GET notification-methods/:id": NotificationMethod;
+  "GET notification-methods/types": {
     types: MethodType[];
   };
-  'GET openapi.json': { [key: string]: unknown };
-  'GET queue/groups': {
+  "GET openapi.json": { [key: string]: unknown };
+  "GET queue/groups": {
     groups: ConsumerGroup[];
   };
-  'GET queue/topics': {
+  "GET queue/topics": {
     topics: Topic[];
   };
-  'GET queue/topics/:topic': Topic;
-  'GET queue/topics/:topic/records': {
+  "GET queue/topics/:topic": Topic;
+  "GET queue/topics/:topic/records": {
     records: QueueRecord[];
     next: number[];
     truncated?: boolean;
   };
-  'GET queue/topics/:topic/transactions': {
+  "GET queue/topics/:topic/transactions": {
     transactions: TopicTransaction[];
     next?: unknown;
   };
-  'GET queue/topics/:topic/transactions/:id': TopicTransaction & {
+  "GET queue/topics/:topic/transactions/:id": TopicTransaction & {
     items: QueueRecord[];
     complete: boolean;
   };
-  'GET queue/transactions': {
+  "GET queue/transactions": {
     transactions: OpenTransaction[];
   };
-  'GET queue/transactions/:id': {
+  "GET queue/transactions/:id": {
     id: string;
     epoch: number;
     state: string;
     changed_ms: number;
     timeout_ms: number;
   };
-  'GET receivers': {
+  "GET receivers": {
     address: string;
     receivers: IngestionReceiver[];
   };
-  'GET resources': {
+  "GET resources": {
     kinds: ResourceKind[];
   };
-  'GET resources/:kind': {
+  "GET resources/:kind": {
     resources: Resource[];
     metadata: ResourceMetadata[];
   };
-  'GET resources/:kind/*name': {
+  "GET resources/:kind/*name": {
     resource: Resource;
     metadata: ResourceMetadata;
   };
-  'GET resources/schema': { [key: string]: unknown };
-  'GET routes': {
+  "GET resources/schema": { [key: string]: unknown };
+  "GET routes": {
     routes: RouteDescription[];
   };
-  'GET routing': Routing;
-  'GET rules': Rules;
-  'GET scrape': {
+  "GET routing": Routing;
+  "GET rules": Rules;
+  "GET scrape": {
     config_file: string;
     error: string;
     warnings: string[];
     pools: ScrapePool[];
   };
-  'GET scrape-jobs': {
+  "GET scrape-jobs": {
     jobs: ScrapeJob[];
   };
-  'GET scrape-jobs/found': {
+  "GET scrape-jobs/found": {
     found: FoundExporter[];
   };
-  'GET services': {
+  "GET services": {
     services: Service[];
     start_ms: number;
     end_ms: number;
   };
-  'GET services/:service/operations': {
+  "GET services/:service/operations": {
     service: string;
     operations: Operation[];
     start_ms: number;
     end_ms: number;
   };
-  'GET services/graph': ServiceGraph;
-  'GET session': Session;
-  'GET sessions': {
+  "GET services/graph": ServiceGraph;
+  "GET session": Session;
+  "GET sessions": {
     sessions: BrowserSession[];
   };
-  'GET shards': ShardStatus;
-  'GET silences': {
+  "GET shards": ShardStatus;
+  "GET silences": {
     silences: Silence[];
   };
-  'GET silences/:id': Silence;
-  'GET slos': {
+  "GET silences/:id": Silence;
+  "GET slos": {
     slos: Slo[];
   };
-  'GET slos/:name/budget': SloBudget;
-  'GET snapshots': {
+  "GET slos/:name/budget": SloBudget;
+  "GET snapshots": {
     snapshots: {
       name: string;
       bytes: number;
     }[];
   };
-  'GET status': ServerStatus;
-  'GET storage': StorageReport;
-  'GET storage/preview': StorageReport;
-  'GET traces': {
+  "GET status": ServerStatus;
+  "GET storage": StorageReport;
+  "GET storage/preview": StorageReport;
+  "GET traces": {
     traces: TraceRow[];
   } & TraceListing;
-  'GET traces/:id':
-    | TraceData
-    | TraceShape
-    | {
-        resourceSpans: unknown[];
-      };
-  'GET traces/:id/events': {
+  "GET traces/:id": TraceData | TraceShape | {
+    resourceSpans: unknown[];
+  };
+  "GET traces/:id/events": {
     count: number;
     events: PlacedEvent[];
   };
-  'GET traces/:id/find': {
+  "GET traces/:id/find": {
     spans: string[];
   };
-  'GET traces/attributes': {
+  "GET traces/attributes": {
     attributes: SpanCount[];
   };
-  'GET traces/attributes/:key/values': {
+  "GET traces/attributes/:key/values": {
     values: SpanCount[];
   };
-  'GET traces/calls': {
+  "GET traces/calls": {
     traces: number;
     complete_from_ms: number;
     left_out: number;
     calls: readonly MergedCall[];
   };
-  'GET traces/databases': {
+  "GET traces/databases": {
     databases: SpanGroup[];
     more: boolean;
   };
-  'GET traces/difference': TraceDifference;
-  'GET traces/exceptions': {
+  "GET traces/difference": TraceDifference;
+  "GET traces/exceptions": {
     exceptions: SpanGroup[];
     more: boolean;
   };
-  'GET traces/graph': OperationGraph;
-  'GET traces/operations': {
+  "GET traces/graph": OperationGraph;
+  "GET traces/operations": {
     operations: SpanCount[];
   };
-  'GET traces/outside': {
+  "GET traces/outside": {
     outside: SpanGroup[];
     more: boolean;
   };
-  'GET traces/overview': TraceOverview;
-  'GET traces/queues': {
+  "GET traces/overview": TraceOverview;
+  "GET traces/queues": {
     queues: SpanGroup[];
     more: boolean;
   };
-  'GET traces/services': {
+  "GET traces/services": {
     services: SpanCount[];
   };
-  'GET traces/spans': {
+  "GET traces/spans": {
     spans: SpanRow[];
   } & TraceListing;
-  'GET transforms': { [key: string]: unknown };
-  'GET users': {
+  "GET transforms": { [key: string]: unknown };
+  "GET users": {
     users: User[];
     roles: string[];
     effective_roles: string[];
   };
-  'GET /api/v1/capture/recordings/:service': Recording;
-  'GET /api/v1/capture/status': CaptureStatus;
-  'GET /api/v1/pxl/destinations': {
+  "GET /api/v1/capture/recordings/:service": Recording;
+  "GET /api/v1/capture/status": CaptureStatus;
+  "GET /api/v1/pxl/destinations": {
     destinations: ExportDestination[];
   };
-  'GET /api/v1/pxl/presets': {
+  "GET /api/v1/pxl/presets": {
     presets: SchedulePreset[];
   };
-  'GET /api/v1/pxl/schedules': {
+  "GET /api/v1/pxl/schedules": {
     schedules: Schedule[];
   };
-  'GET /api/v1/pxl/schedules/:id': Schedule;
-  'GET /api/v1/pxl/schema': PxlSchema;
-  'GET /api/v1/pxl/script': Script;
-  'GET /api/v1/pxl/scripts': {
+  "GET /api/v1/pxl/schedules/:id": Schedule;
+  "GET /api/v1/pxl/schema": PxlSchema;
+  "GET /api/v1/pxl/script": Script;
+  "GET /api/v1/pxl/scripts": {
     scripts: ScriptEntry[];
   };
-  'POST agents/data': {
+  "POST agents/data": {
     uplink: number;
     time_ms: number;
   };
-  'POST agents/heartbeat': {
+  "POST agents/heartbeat": {
     heartbeat_ms: number;
     monitors: { [key: string]: unknown }[];
   };
-  'POST alarm-definitions': AlarmDefinition;
-  'POST alarm-definitions/backtest': Backtest;
-  'POST alarm-definitions/check': DefinitionCheck;
-  'POST alarms/:id/ack': Alarm;
-  'POST alarms/:id/mute': Alarm;
-  'POST anomaly-monitors': AnomalyMonitor;
-  'POST anomaly-monitors/preview': BandPreview;
-  'POST dashboards': DashboardHead;
-  'POST demo': Demo;
-  'POST entities/resolve': {
+  "POST alarm-definitions": AlarmDefinition;
+  "POST alarm-definitions/backtest": Backtest;
+  "POST alarm-definitions/check": DefinitionCheck;
+  "POST alarms/:id/ack": Alarm;
+  "POST alarms/:id/mute": Alarm;
+  "POST anomaly-monitors": AnomalyMonitor;
+  "POST anomaly-monitors/preview": BandPreview;
+  "POST dashboards": DashboardHead;
+  "POST demo": Demo;
+  "POST entities/resolve": {
     results: Entity[][];
     warnings?: string[];
   };
-  'POST events': ChangeEvent;
-  'POST invitations': CreatedInvitation;
-  'POST invitations/accept': Session;
-  'POST invitations/inspect': Invitation;
-  'POST keys': {
+  "POST events": ChangeEvent;
+  "POST invitations": CreatedInvitation;
+  "POST invitations/accept": Session;
+  "POST invitations/inspect": Invitation;
+  "POST keys": {
     id: string;
     key: string;
     tenant: string;
   };
-  'POST login': Session;
-  'POST login_links': {
+  "POST login": Session;
+  "POST login_links": {
     token?: string;
     expires_ms?: number;
   };
-  'POST monitors': UptimeMonitor;
-  'POST monitors/backtest': Backtest & {
+  "POST monitors": UptimeMonitor;
+  "POST monitors/backtest": Backtest & {
     monitor?: string;
   };
-  'POST monitors/test': LocationResult;
-  'POST notification-methods': NotificationMethod;
-  'POST notification-methods/:id/test': ReceiverTest;
-  'POST queue/groups/:group/reset': {
+  "POST monitors/test": LocationResult;
+  "POST notification-methods": NotificationMethod;
+  "POST notification-methods/:id/test": ReceiverTest;
+  "POST queue/groups/:group/reset": {
     positions: {
       topic: string;
       partition: number;
@@ -1803,52 +1788,52 @@ export type Responses = {
       previous?: number | null;
     }[];
   };
-  'POST queue/topics': Topic;
-  'POST queue/topics/:topic/records': ProduceResult;
-  'POST queue/transactions/:id': {
+  "POST queue/topics": Topic;
+  "POST queue/topics/:topic/records": ProduceResult;
+  "POST queue/transactions/:id": {
     id: string;
     epoch: number;
     timeout_ms: number;
   };
-  'POST queue/transactions/:id/topics/:topic': ProduceResult;
-  'POST resources/apply': ApplyResult;
-  'POST scrape-jobs': ScrapeJob;
-  'POST shards/adopt': ShardStatus;
-  'POST shards/checkpoint': ShardStatus;
-  'POST silences': Silence;
-  'POST silences/match': SilenceMatch;
-  'POST users': User;
-  'POST /api/v1/insights': Insights;
-  'POST /api/v1/pxl': ScriptResult;
-  'POST /api/v1/pxl/schedules': Schedule;
-  'POST /api/v1/pxl/schedules/backtest': Backtest;
-  'PUT account/password': Session;
-  'PUT alarm-definitions/:id': AlarmDefinition;
-  'PUT anomaly-monitors/:id': AnomalyMonitor;
-  'PUT dashboards/:id': DashboardHead;
-  'PUT monitors/:id': UptimeMonitor;
-  'PUT notification-methods/:id': NotificationMethod;
-  'PUT resources/:kind/*name': ApplyResult;
-  'PUT routing': Routing;
-  'PUT scrape-jobs/:id': ScrapeJob;
-  'PUT silences/:id': Silence;
-  'PUT storage': StorageReport;
-  'PUT transforms': { [key: string]: unknown };
-  'PUT users/:name': User;
-  'PUT /api/v1/capture/recordings/:service': Recording;
-  'PUT /api/v1/pxl/schedules/:id': Schedule;
-  'PUT /api/v1/pxl/script': Script;
+  "POST queue/transactions/:id/topics/:topic": ProduceResult;
+  "POST resources/apply": ApplyResult;
+  "POST scrape-jobs": ScrapeJob;
+  "POST shards/adopt": ShardStatus;
+  "POST shards/checkpoint": ShardStatus;
+  "POST silences": Silence;
+  "POST silences/match": SilenceMatch;
+  "POST users": User;
+  "POST /api/v1/insights": Insights;
+  "POST /api/v1/pxl": ScriptResult;
+  "POST /api/v1/pxl/schedules": Schedule;
+  "POST /api/v1/pxl/schedules/backtest": Backtest;
+  "PUT account/password": Session;
+  "PUT alarm-definitions/:id": AlarmDefinition;
+  "PUT anomaly-monitors/:id": AnomalyMonitor;
+  "PUT dashboards/:id": DashboardHead;
+  "PUT monitors/:id": UptimeMonitor;
+  "PUT notification-methods/:id": NotificationMethod;
+  "PUT resources/:kind/*name": ApplyResult;
+  "PUT routing": Routing;
+  "PUT scrape-jobs/:id": ScrapeJob;
+  "PUT silences/:id": Silence;
+  "PUT storage": StorageReport;
+  "PUT transforms": { [key: string]: unknown };
+  "PUT users/:name": User;
+  "PUT /api/v1/capture/recordings/:service": Recording;
+  "PUT /api/v1/pxl/schedules/:id": Schedule;
+  "PUT /api/v1/pxl/script": Script;
 };
 
 export type RouteDescription = {
   method: string;
   path: string;
-  access: 'open' | 'ingest' | 'read' | 'edit' | 'change';
+  access: "open" | "ingest" | "read" | "edit" | "change";
   action: string;
   action_description: string;
-  scope: 'tenant' | 'default_tenant' | 'installation';
-  credential: 'none' | 'token' | 'unless_local' | 'always';
-  placement: 'any_node' | 'leader' | 'this_node';
+  scope: "tenant" | "default_tenant" | "installation";
+  credential: "none" | "token" | "unless_local" | "always";
+  placement: "any_node" | "leader" | "this_node";
 };
 
 export type Routing = {
@@ -1858,17 +1843,14 @@ export type Routing = {
   receivers?: string[];
   from_file?: boolean;
   warnings?: string[];
-  error:
-    | null
-    | string
-    | {
-        message: string;
-        line?: number | null;
-      };
+  error: null | string | {
+    message: string;
+    line?: number | null;
+  };
 };
 
 export type Rule = {
-  type: 'alerting' | 'recording';
+  type: "alerting" | "recording";
   name: string;
   expr: string;
   line: number;
@@ -1877,7 +1859,7 @@ export type Rule = {
   labels: { [key: string]: string };
   annotations: { [key: string]: string };
   state: RuleState;
-  health: 'ok' | 'err' | 'unknown';
+  health: "ok" | "err" | "unknown";
   last_error: string;
   duration_s: number;
   samples: number;
@@ -1907,7 +1889,7 @@ export type RuleGroup = {
   rules: Rule[];
 };
 
-export type RuleState = 'inactive' | 'pending' | 'firing';
+export type RuleState = "inactive" | "pending" | "firing";
 
 export type Rules = {
   now_ms: number;
@@ -1939,7 +1921,7 @@ export type SchedulePreset = {
 };
 
 export type ScheduleRun = {
-  outcome: 'ok' | 'incomplete' | 'retrying' | 'skipped';
+  outcome: "ok" | "incomplete" | "retrying" | "skipped";
   message: string;
   from_ms: number;
   to_ms: number;
@@ -2006,10 +1988,9 @@ export type ScrapePool = {
   dropped: number;
 };
 
-export type Script = ScriptEntry &
-  ScriptSource & {
-    version?: number;
-  };
+export type Script = ScriptEntry & ScriptSource & {
+  version?: number;
+};
 
 export type ScriptEntry = {
   name: string;
@@ -2059,14 +2040,14 @@ export type ServerLogLine = {
 export type ServerStatus = {
   now_ms: number;
   judgement: {
-    state: 'ok' | 'warn' | 'error';
+    state: "ok" | "warn" | "error";
     sentence: string;
   };
   /** Absent in the response of an older cluster node. */
   checks?: {
     id: string;
     title: string;
-    level: 'ok' | 'notice' | 'warning' | 'error';
+    level: "ok" | "notice" | "warning" | "error";
     findings: string[];
     what_to_do: string;
   }[];
@@ -2116,7 +2097,7 @@ export type ServerStatus = {
     free_bytes: number;
     belfry_bytes: number;
     days_to_full: number | null;
-    guard: 'ok' | 'low' | 'full';
+    guard: "ok" | "low" | "full";
   };
   memory: {
     rss_bytes: number;
@@ -2155,11 +2136,10 @@ export type ServerStatus = {
   }[];
 };
 
-export type Service = CallStats &
-  ServiceScope & {
-    /** '' for spans that name no service, and for services beyond the limit of trends. */
-    name: string;
-  };
+export type Service = CallStats & ServiceScope & {
+  /** '' for spans that name no service, and for services beyond the limit of trends. */
+  name: string;
+};
 
 /** An edge without calls stands for captured connections that are encrypted or of an unsupported protocol. */
 export type ServiceEdge = CallStats & {
@@ -2168,7 +2148,7 @@ export type ServiceEdge = CallStats & {
   /** The `id` of each end's node. */
   client_id: string;
   server_id: string;
-  type: 'call' | 'message' | 'database';
+  type: "call" | "message" | "database";
 };
 
 export type ServiceGraph = {
@@ -2178,13 +2158,12 @@ export type ServiceGraph = {
   end_ms?: number;
 };
 
-export type ServiceNode = CallStats &
-  ServiceScope & {
-    /** Unique in a graph, unlike the name. */
-    id: string;
-    name: string;
-    kind: 'service' | 'user' | 'outside' | 'database' | 'queue';
-  };
+export type ServiceNode = CallStats & ServiceScope & {
+  /** Unique in a graph, unlike the name. */
+  id: string;
+  name: string;
+  kind: "service" | "user" | "outside" | "database" | "queue";
+};
 
 export type ServicePart = {
   name: string;
@@ -2204,26 +2183,26 @@ export type ServiceScope = {
 export type Session = {
   authenticated: boolean;
   user: string | null;
-  role: 'admin' | 'editor' | 'read' | 'ingest' | 'none';
+  role: "admin" | "editor" | "read" | "ingest" | "none";
   tenant: string;
   csrf: string | null;
-  auth: 'on' | 'off';
+  auth: "on" | "off";
   anonymous_read: boolean;
   /** What the caller may do in this tenant. */
   actions: string[];
   /** The name of the single sign-on provider, if there is one. */
   sso?: string;
   /** Both are absent for a key or a login link. */
-  account?: 'local' | 'sso';
+  account?: "local" | "sso";
   tenants?: string[];
 };
 
-export type Severity = 'LOW' | 'MEDIUM' | 'HIGH' | 'CRITICAL';
+export type Severity = "LOW" | "MEDIUM" | "HIGH" | "CRITICAL";
 
 export type Shard = {
-  shard: number | 'adopted';
+  shard: number | "adopted";
   /** A `moving` shard is served by its reader until an owner has opened it. */
-  state: 'serving' | 'moving' | 'opening' | 'failed' | 'unassigned';
+  state: "serving" | "moving" | "opening" | "failed" | "unassigned";
   node?: number;
   owner?: string;
   error?: string;
@@ -2238,7 +2217,7 @@ export type Shard = {
   reader?: {
     node: number;
     name: string;
-    state: 'serving' | 'opening' | 'failed';
+    state: "serving" | "opening" | "failed";
     error?: string;
   };
 };
@@ -2250,7 +2229,7 @@ export type ShardStatus = {
   /** The data from before sharding. */
   adopted?: {
     /** A `moving` shard is served by its reader until an owner has opened it. */
-    state: 'serving' | 'moving' | 'opening' | 'failed' | 'unassigned';
+    state: "serving" | "moving" | "opening" | "failed" | "unassigned";
     node?: number;
     owner?: string;
     error?: string;
@@ -2265,7 +2244,7 @@ export type ShardStatus = {
     reader?: {
       node: number;
       name: string;
-      state: 'serving' | 'opening' | 'failed';
+      state: "serving" | "opening" | "failed";
       error?: string;
     };
   };
@@ -2285,7 +2264,7 @@ export type Silence = {
   ends_ms: number;
   created_by: string;
   comment: string;
-  status: 'active' | 'pending' | 'expired';
+  status: "active" | "pending" | "expired";
   alarms: number;
 };
 
@@ -2451,7 +2430,7 @@ export type StorageReport = {
   captured_bytes: number;
   /** The size that the stores can grow to. */
   capacity_bytes: number;
-  limited_by: 'budget' | 'disk';
+  limited_by: "budget" | "disk";
   /** Missing until the growth is known. */
   days_that_fit?: number;
 };
@@ -2469,7 +2448,7 @@ export type StoreStatus = {
 };
 
 export type StoreUsage = {
-  id: 'metrics' | 'traces' | 'logs' | 'blobs';
+  id: "metrics" | "traces" | "logs" | "blobs";
   bytes: number;
   /** An estimate of what the retention and the disk budget delete. */
   excess_bytes: number;
@@ -2490,7 +2469,7 @@ export type TenantMember = {
   read_only_reason: string;
 };
 
-export type TenantRole = 'viewer' | 'editor' | 'tenant-admin';
+export type TenantRole = "viewer" | "editor" | "tenant-admin";
 
 /** Unix seconds or RFC 3339. */
 export type TimeRangeQuery = {
@@ -2536,7 +2515,7 @@ export type TraceData = {
 };
 
 export type TraceDifference = Shares & {
-  of: 'traces' | 'spans';
+  of: "traces" | "spans";
   /** Older ones were not compared: there are too many. */
   complete_from_ms: number;
   fields: readonly FieldShares[];
@@ -2598,12 +2577,12 @@ export type TraceShape = {
   links: readonly (readonly [number, string, string])[];
 };
 
-export type TraceSort = 'newest' | 'oldest' | 'duration' | 'spans' | 'errors';
+export type TraceSort = "newest" | "oldest" | "duration" | "spans" | "errors";
 
 export type UptimeMonitor = MonitorSettings & {
   id: string;
   status: {
-    state: MonitorVerdict | 'paused';
+    state: MonitorVerdict | "paused";
     reason: string;
     /** Only editors and admins receive it. */
     ping_path?: string;
@@ -2648,6 +2627,6 @@ export type WalConsumer = {
   end: number;
   behind: number;
   lag_ms: number;
-  state: 'in_step' | 'behind' | 'stopped';
+  state: "in_step" | "behind" | "stopped";
   error?: string;
 };
