@@ -1,5 +1,6 @@
 """Versions, crash reports and support bundles."""
 import glob
+import ctypes
 import io
 import json
 import os
@@ -37,7 +38,8 @@ def get(server, path):
 
 def crash(server, number):
     resource.prlimit(server.process.pid, resource.RLIMIT_CORE, (0, 0))
-    server.process.send_signal(number)
+    # To the main thread. While that creates a thread, it blocks all signals, and another one would take this one.
+    check(ctypes.CDLL(None).tgkill(server.process.pid, server.process.pid, int(number)) == 0, "tgkill")
     check(server.process.wait(60) == -number, f"exit status {server.process.returncode}")
     wait("the report is printed", lambda: any("addr2line" in line for line in server.output))
 
