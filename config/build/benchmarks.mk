@@ -172,6 +172,11 @@ bench-shards: release
 bench-shards-cold: release
 	@BELFRY=build/release/belfry python3 -B tests/bench/shards_cold.py
 
+## bench-shards-leader: the leader's CPU time for scrapes and rules, with and without shards.delegate
+.PHONY: bench-shards-leader
+bench-shards-leader: release
+	@BELFRY=build/release/belfry python3 -B tests/bench/shards_leader.py
+
 ## bench-month: queries over a month and a year of metrics beside VictoriaMetrics, 5 GiB of logs, a week of traces,
 ##   the cost of span metrics, and every page at 30 and 90 days; needs Go
 .PHONY: bench-month

@@ -347,8 +347,17 @@ def test_the_bucket_of_the_shards_rejects_writes(site):
 
 
 @drill(step_s=1)
-def test_a_shard_reaches_its_series_limit(site):
+def test_a_tenant_reaches_its_series_limit_on_shards(site):
     with sharded(site, "metric.max_series_per_metric=500"):
+        explode_cardinality(site)
+        fired = site.expect({"Belfry: samples are refused": "series limit"}, within_s=360)
+        del site.routines["sender"]
+        site.expect_resolved(*fired, within_s=780)
+
+
+@drill(step_s=1)
+def test_a_shard_reaches_its_series_limit(site):
+    with sharded(site, "metric.max_series=4000"):
         explode_cardinality(site)
         fired = site.expect({"Shard is dropping samples": "dropped"})
         del site.routines["sender"]
