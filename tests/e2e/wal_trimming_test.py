@@ -12,6 +12,7 @@ from logs_test import AS_JSON
 
 def test_one_unflushed_blob_does_not_pin_flushed_spans():
     env = {**QUIET, "BELFRY_TRACE__SEAL_INTERVAL": "1s", "BELFRY_QUEUE__TRIM_BYTES": "64KiB"}
+    env["BELFRY_METRIC__SEAL_INTERVAL"] = "1s"  # or span metrics that are written meanwhile would pin the segment too
     with Server(env=env) as server:
         check(server.request("POST", "/api/v1/belfry/blobs/one", "body")[0] == 204, "the blob is accepted")
         common = {"traceId": "1" * 32, "name": "pay", "timestamp": time.time_ns() // 1000, "duration": 1}
