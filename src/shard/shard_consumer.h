@@ -29,7 +29,7 @@ class ShardConsumer {
 
     /// Releases the partition. Reads that are running can finish. One thread.
     void stop();
-    /// For good.
+    /// Permanently.
     void stop_compaction() const;
 
     /// Waits briefly for what a query would need, unless it has succeeded before. One thread.

@@ -140,7 +140,7 @@ class ShardNode {
     [[nodiscard]] bool owns_shards() const;
     /// `own` is this node's reader.
     [[nodiscard]] bool needs_reader(uint32_t shard, const std::optional<ShardReport>& own) const;
-    /// Gives up all shards for good. They serve until other nodes do.
+    /// Releases all shards permanently. This node serves them until others do.
     void leave();
     [[nodiscard]] ShardFacts facts_of(uint32_t shard) const;
     [[nodiscard]] static std::vector<uint32_t> with_adopted(std::vector<uint32_t> shards);
