@@ -191,6 +191,7 @@ def test_the_removal_of_the_demo_does_not_wait_for_the_bucket():
         check(server.request("DELETE", "/api/v1/belfry/demo", headers=server.admin())[0] < 300, "the removal")
         send(10**6 + 1, "after", demo="true")
         wait("a later span is applied", lambda: traces('resource.service.name = "after"') == 1)
+        check(traces('resource.service.name = "before"') == 0, "the deleted span is hidden before its rewrite")
         backends.bucket.fault = lambda method, key: None
         wait_for_checkpoints(server)
         for _ in range(2):

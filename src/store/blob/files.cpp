@@ -106,15 +106,19 @@ Status BlobStoreImpl::drop_versions_after(std::string_view id, int64_t time_ms) 
     const std::shared_ptr<const BlobView> seen = shelf_.view();
     if (!has_unflushed_version_after(*seen, id, time_ms) && files_with_version_after(*seen, id, time_ms).empty())
         return {};
-    return erase_applied([this, id = std::string(id), time_ms](const std::set<std::string>& files) -> Status {
-        const auto is_kept = [&](std::string_view record) {
-            const auto blob = codec::read_blob_record(record);
-            return !blob || blob->time_ms <= time_ms || blob_id(blob->tenant, blob->key) != id;
-        };
-        for (const std::string& name : files_with_version_after(*shelf_.view(), id, time_ms))
-            if (files.contains(name)) TRY(merge_files({name}, is_kept, "erase"));
-        return {};
-    });
+    const auto is_outdated = [id = std::string(id), time_ms](std::string_view record) {
+        const auto blob = codec::read_blob_record(record);
+        return blob && blob->time_ms > time_ms && blob_id(blob->tenant, blob->key) == id;
+    };
+    return erase_applied({is_outdated, [this, id = std::string(id), time_ms](const BlobFile& file) -> Result<bool> {
+                              return files_with_version_after(*shelf_.view(), id, time_ms).contains(file.name());
+                          }});
+}
+
+Status BlobStoreImpl::erase_from(const PendingDeletion<ErasedBlobs>& deletion) {
+    for (const auto& file : shelf_.view()->select(deletion.files))
+        if (TRY(deletion.what.is_in(*file))) TRY(merge_files({file->name()}, std::not_fn(deletion.what.has), "erase"));
+    return {};
 }
 
 // The head is sealed first, so that all it concerns is in files. Until a later seal covers the record, a crash only means that
@@ -127,11 +131,8 @@ Status BlobStoreImpl::erase(std::string_view tenant, std::string_view key, std::
         return blob && blob->tenant == tenant &&
                std::ranges::count(blob->metadata, std::pair<std::string_view, std::string_view>(key, value)) > 0;
     };
-    TRY(erase_applied([this, is_erased](const std::set<std::string>& files) -> Status {
-        for (const auto& file : shelf_.view()->select(files))
-            if (TRY(file->has_any(is_erased))) TRY(merge_files({file->name()}, std::not_fn(is_erased), "erase"));
-        return {};
-    }));
+    const auto is_in = [is_erased](const BlobFile& file) { return file.has_any(is_erased); };
+    TRY(erase_applied({is_erased, is_in}));
     pass(offset);
     return {};
 }

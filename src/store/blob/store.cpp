@@ -66,9 +66,10 @@ void BlobStoreImpl::pass(uint64_t offset) {
 
 // ---------------------------------------------------------------- reading
 
-Result<std::optional<BlobStoreImpl::Held>> BlobStoreImpl::newest(const BlobView& seen,
+Result<std::optional<BlobStoreImpl::Held>> BlobStoreImpl::newest(const Readable& readable,
                                                                  std::string_view id,
                                                                  const ReadContext& context) {
+    const BlobView& seen = *readable.view;
     for (auto head = seen.epochs.rbegin(); head != seen.epochs.rend(); ++head) {
         const std::shared_lock lock((*head)->mutex);
         const auto at = (*head)->blobs.find(id);
@@ -78,7 +79,8 @@ Result<std::optional<BlobStoreImpl::Held>> BlobStoreImpl::newest(const BlobView&
     BlobRecords found;
     for (const auto& file : seen.files) {
         const auto record = file->find(id);
-        if (record && *record) keep_newest(found, id, **record);
+        const auto hides = [&](const auto& one) { return one.files.contains(file->name()) && one.what.has(**record); };
+        if (record && *record && std::ranges::none_of(readable.deletions, hides)) keep_newest(found, id, **record);
         if (record) continue;
         TRY(context.skip(file->name(), "blob", record.error()));
         return std::optional(Held{.is_corrupt = true});  // another file may have only an outdated version
@@ -91,11 +93,11 @@ Status BlobStoreImpl::find(std::string_view tenant,
                            std::string_view key,
                            const Visit& visit,
                            const ReadContext& caller) const {
-    TRY(open_deferred(INT64_MIN));
-    const std::shared_ptr<const BlobView> seen = shelf_.view();
+    const Readable readable = TRY(begin_read(INT64_MIN));
+    const std::shared_ptr<const BlobView>& seen = readable.view;
     const ReadContext context = observed(caller);
     TRY(context.report_losses(seen->manifest, INT64_MIN, INT64_MAX));
-    const std::optional<Held> held = TRY(newest(*seen, blob_id(tenant, key), context));
+    const std::optional<Held> held = TRY(newest(readable, blob_id(tenant, key), context));
     if (!held) return make_error(Code::not_found, "blob {} not found", key);
     if (held->is_corrupt) return make_error(Code::damaged, "blob {} is corrupt", key);
     return visit(TRY(codec::read_blob_record(held->bytes)));
@@ -105,8 +107,8 @@ Status BlobStoreImpl::of_trace(std::string_view tenant,
                                const model::TraceId& trace_id,
                                const Visit& visit,
                                const ReadContext& caller) const {
-    TRY(open_deferred(INT64_MIN));
-    const std::shared_ptr<const BlobView> seen = shelf_.view();
+    const Readable readable = TRY(begin_read(INT64_MIN));
+    const std::shared_ptr<const BlobView>& seen = readable.view;
     const ReadContext context = observed(caller);
     TRY(context.report_losses(seen->manifest, INT64_MIN, INT64_MAX));
     std::set<std::string> ids;
@@ -119,7 +121,7 @@ Status BlobStoreImpl::of_trace(std::string_view tenant,
     for (const auto& file : seen->files)
         TRY(file->add_ids_of(trace_id, ids));
     for (const std::string& id : ids) {
-        const std::optional<Held> held = TRY(newest(*seen, id, context));
+        const std::optional<Held> held = TRY(newest(readable, id, context));
         if (!held || held->is_corrupt) continue;
         const codec::BlobRecord blob = TRY(codec::read_blob_record(held->bytes));
         // one that came later under this key may be of another trace

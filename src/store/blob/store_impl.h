@@ -15,7 +15,12 @@ namespace belfry::store {
 
 using BlobView = FileView<BlobHead, BlobFile>;
 
-class BlobStoreImpl final : public Lifecycle<BlobStore, BlobView, BlobHead> {
+struct ErasedBlobs {
+    BlobFile::Wanted has;
+    std::function<Result<bool>(const BlobFile& file)> is_in;
+};
+
+class BlobStoreImpl final : public Lifecycle<BlobStore, BlobView, BlobHead, ErasedBlobs> {
   public:
     BlobStoreImpl(FileSystem& files, Clock& clock, Options options);
 
@@ -39,7 +44,7 @@ class BlobStoreImpl final : public Lifecycle<BlobStore, BlobView, BlobHead> {
         std::string_view bytes;
         bool is_corrupt = false;  // and there are no bytes
     };
-    [[nodiscard]] static Result<std::optional<Held>> newest(const BlobView& seen,
+    [[nodiscard]] static Result<std::optional<Held>> newest(const Readable& readable,
                                                             std::string_view id,
                                                             const ReadContext& context);
 
@@ -57,6 +62,7 @@ class BlobStoreImpl final : public Lifecycle<BlobStore, BlobView, BlobHead> {
     [[nodiscard]] Status merge_files(const std::set<std::string>& names,
                                      const BlobFile::Wanted& wanted,
                                      std::string_view work);
+    Status erase_from(const PendingDeletion<ErasedBlobs>& deletion) override;
     /// Versions in files are ordered by time, so one from before the clock was set back would hide its replacement.
     [[nodiscard]] Status drop_versions_after(std::string_view id, int64_t time_ms);
     [[nodiscard]] Result<FileEntry> write_file(const BlobRecords& records, uint64_t seq);

@@ -7,6 +7,7 @@
 #include "store/shelf/deferred_files.h"
 #include "store/shelf/folding.h"
 #include "store/shelf/housekeeping.h"
+#include "store/shelf/pending_deletion.h"
 #include "store/shelf/shelf.h"
 
 #include <atomic>
@@ -14,6 +15,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <variant>
 
 namespace belfry::store {
 
@@ -39,12 +41,13 @@ struct HeadLoad {
 
 /// The life cycle of every store: recovery, flush, backpressure, compaction, retention, snapshots, scrubbing and repair. A store
 /// derives from it and supplies its head and its file format. `Api` derives from `Store`; `FileView` shows what a `View` needs.
+/// `Deleted` describes what `erase_applied` removes.
 ///
 /// Locks, in the order in which they are taken:
 ///   compaction_mutex_   one compaction, repair or retention at a time; flushes, writers and readers never wait for it
 ///   flush_mutex_        one flush or change of the view at a time
 ///   write_mutex_        writes against the rotation of the head
-template <typename Api, typename View, typename Head>
+template <typename Api, typename View, typename Head, typename Deleted = std::monostate>
 class Lifecycle : public Api {
   public:
     uint64_t applied_offset() const final { return applied_offset_.load(std::memory_order_acquire); }
@@ -127,6 +130,8 @@ class Lifecycle : public Api {
     [[nodiscard]] virtual Status merge(bool everything) = 0;
     /// Rewrites parts for retention rules and deletions: all that are due, or the next one. Under compaction_mutex_.
     [[nodiscard]] virtual Status rewrite(bool all) = 0;
+    /// Rewrites those of the files that the deletion concerns. Under compaction_mutex_; it may be repeated.
+    [[nodiscard]] virtual Status erase_from(const PendingDeletion<Deleted>& /*deletion*/) { return {}; }
     /// Opens a file of the manifest at the start.
     [[nodiscard]] virtual Status recover_file(const FileEntry& entry, View& next) { return open_file(entry, next); }
 
@@ -149,11 +154,15 @@ class Lifecycle : public Api {
     }
     /// For a deletion that cannot wait for compaction_mutex_: its holder publishes nothing. Under flush_mutex_.
     void outdate_compaction(bool is_outdated) { is_compaction_outdated_ = is_outdated; }
-    /// Rewrites those of the files that it concerns. Under compaction_mutex_; it may be repeated.
-    using Erasure = std::function<Status(const std::set<std::string>& files)>;
-    /// Runs it on the files with all that was applied. With an origin, the housekeeping does that, so that later records wait for
-    /// no download. Snapshots fail until then, because only a replay would repeat it.
-    [[nodiscard]] Status erase_applied(Erasure erasure);
+    /// Calls `erase_from` on the files with all that was applied. With an origin, the housekeeping does that, so that later records
+    /// wait for no download. Snapshots fail until then, because only a replay would repeat it.
+    [[nodiscard]] Status erase_applied(Deleted what);
+    struct Readable {
+        std::shared_ptr<const View> view;
+        std::vector<PendingDeletion<Deleted>> deletions;
+    };
+    /// For the reads of a store that uses `erase_applied`. Not under flush_mutex_ or write_mutex_.
+    [[nodiscard]] Result<Readable> begin_read(int64_t from_ms) const;
     /// Calls `merge` until the files flushed so far are in parts. Under compaction_mutex_.
     [[nodiscard]] Status compact_flushed(bool everything);
     /// Replaces the inputs that `write` takes by the outputs that it adds. `adjust` may change the view just before they are
@@ -182,7 +191,7 @@ class Lifecycle : public Api {
     Shelf<View> shelf_;
     Housekeeping housekeeping_;
     std::mutex compaction_mutex_;
-    std::mutex flush_mutex_;
+    mutable std::mutex flush_mutex_;
     std::mutex write_mutex_;  // guards live_
     std::shared_ptr<Head> live_;
     // NOLINTEND(readability-identifier-naming)
@@ -257,7 +266,8 @@ class Lifecycle : public Api {
     std::atomic<uint64_t> disk_budget_bytes_{0};
 
     // Under flush_mutex_, each with the next sequence number at its time. No compaction runs while there are any.
-    std::deque<std::pair<uint64_t, Erasure>> pending_erasures_;
+    std::deque<std::pair<uint64_t, Deleted>> pending_erasures_;
+    std::atomic<bool> has_pending_erasures_{false};  // spares reads the lock
 
     // under compaction_mutex_
     int64_t last_compaction_ms_;
@@ -270,8 +280,8 @@ class Lifecycle : public Api {
     std::optional<Frozen> frozen_;
 };
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::recover() {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::recover() {
     live_ = new_head();
     View first;
     first.epochs.push_back(live_);
@@ -286,8 +296,8 @@ Status Lifecycle<Api, View, Head>::recover() {
     return {};
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::maintain() {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::maintain() {
     Status first_error;
     flush_if_due(first_error);
     const std::unique_lock lock = lock_compaction();
@@ -329,8 +339,8 @@ Status Lifecycle<Api, View, Head>::maintain() {
     return first_error;
 }
 
-template <typename Api, typename View, typename Head>
-int64_t Lifecycle<Api, View, Head>::kept_now_ms() const {
+template <typename Api, typename View, typename Head, typename Deleted>
+int64_t Lifecycle<Api, View, Head, Deleted>::kept_now_ms() const {
     if (uses_clock_for_retention_ || is_disk_full_) return clock_.settled_ms();
     const std::shared_ptr<const View> seen = shelf_.view();
     int64_t newest_ms = INT64_MIN;
@@ -339,8 +349,8 @@ int64_t Lifecycle<Api, View, Head>::kept_now_ms() const {
     return store::kept_now_ms(clock_, seen->manifest.files, newest_ms);
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::evict_parts(const std::set<std::string>& names) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::evict_parts(const std::set<std::string>& names) {
     const auto run = [&]() -> Status {
         if (names.empty()) return {};
         const std::lock_guard compaction_lock(compaction_mutex_);
@@ -365,8 +375,8 @@ Status Lifecycle<Api, View, Head>::evict_parts(const std::set<std::string>& name
 
 // ---------------------------------------------------------------- flush
 
-template <typename Api, typename View, typename Head>
-Result<std::unique_lock<std::mutex>> Lifecycle<Api, View, Head>::begin_write() {
+template <typename Api, typename View, typename Head, typename Deleted>
+Result<std::unique_lock<std::mutex>> Lifecycle<Api, View, Head, Deleted>::begin_write() {
     std::unique_lock lock(write_mutex_);
     if (!has_two_full_heads()) return lock;
     lock.unlock();
@@ -379,8 +389,8 @@ Result<std::unique_lock<std::mutex>> Lifecycle<Api, View, Head>::begin_write() {
                       (frozen_bytes_ + load_of(*live_).memory_bytes) >> 20, cycle_.folder.holds, cycle_.head_bytes_key);
 }
 
-template <typename Api, typename View, typename Head>
-void Lifecycle<Api, View, Head>::flush_if_due(Status& first_error) {
+template <typename Api, typename View, typename Head, typename Deleted>
+void Lifecycle<Api, View, Head, Deleted>::flush_if_due(Status& first_error) {
     const std::lock_guard lock(flush_mutex_);
     {
         const std::lock_guard write_lock(write_mutex_);
@@ -396,8 +406,8 @@ void Lifecycle<Api, View, Head>::flush_if_due(Status& first_error) {
 }
 
 // The head of a failed attempt is written first, and no other is frozen until then, so that failures do not pile up heads.
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::flush() {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::flush() {
     for (const uint64_t wanted = applied_offset(); covered_offset() < wanted;) {
         if (!frozen_) freeze();
         const int64_t start_ns = clock_.monotonic_ns();
@@ -414,8 +424,8 @@ Status Lifecycle<Api, View, Head>::flush() {
     return {};
 }
 
-template <typename Api, typename View, typename Head>
-void Lifecycle<Api, View, Head>::freeze() {
+template <typename Api, typename View, typename Head, typename Deleted>
+void Lifecycle<Api, View, Head, Deleted>::freeze() {
     const std::lock_guard lock(write_mutex_);
     std::shared_ptr<Head> head = std::exchange(live_, new_head());
     const HeadLoad load = load_of(*head);
@@ -426,8 +436,8 @@ void Lifecycle<Api, View, Head>::freeze() {
     shelf_.swap(std::move(next));
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::write_frozen() {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::write_frozen() {
     View next = *shelf_.view();
     next.manifest.covered_offset = frozen_->covered_offset;
     next.manifest.next_seq = next_seq_;
@@ -444,8 +454,8 @@ Status Lifecycle<Api, View, Head>::write_frozen() {
 
 // ---------------------------------------------------------------- compaction
 
-template <typename Api, typename View, typename Head>
-bool Lifecycle<Api, View, Head>::wants_compaction() {
+template <typename Api, typename View, typename Head, typename Deleted>
+bool Lifecycle<Api, View, Head, Deleted>::wants_compaction() {
     uint64_t bytes = 0;
     uint64_t items = 0;
     size_t small_files = 0;
@@ -459,8 +469,8 @@ bool Lifecycle<Api, View, Head>::wants_compaction() {
                          retention_needs_compaction(shelf_.view()->manifest.files, retention(), kept_now_ms()));
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::compact_flushed(bool everything) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::compact_flushed(bool everything) {
     const uint64_t end_seq = next_seq_;
     const auto is_left = [&](const FileEntry& file) { return file.kind == FileKind::seal && file.seq < end_seq; };
     for (bool more = true; more;) {
@@ -472,44 +482,59 @@ Status Lifecycle<Api, View, Head>::compact_flushed(bool everything) {
     return {};
 }
 
-template <typename Api, typename View, typename Head>
-std::set<std::string> Lifecycle<Api, View, Head>::files_before(uint64_t seq) const {
+template <typename Api, typename View, typename Head, typename Deleted>
+std::set<std::string> Lifecycle<Api, View, Head, Deleted>::files_before(uint64_t seq) const {
     std::set<std::string> out;
     for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& file : seen->manifest.files)
         if (file.kind != FileKind::seal || file.seq < seq) out.insert(file.name);
     return out;
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::erase_applied(Erasure erasure) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::erase_applied(Deleted what) {
     if (cycle_.origin == nullptr) {
         const std::lock_guard lock(compaction_mutex_);
         TRY(seal());
-        return erasure(files_before(next_seq_));
+        return erase_from({std::move(what), files_before(next_seq_)});
     }
     const std::lock_guard lock(flush_mutex_);
     TRY(flush());
     outdate_compaction(true);
-    pending_erasures_.emplace_back(next_seq_, std::move(erasure));
+    pending_erasures_.emplace_back(next_seq_, std::move(what));
+    has_pending_erasures_ = true;
+    shelf_.changes().record(INT64_MIN, INT64_MAX);
     return {};
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::run_pending_erasures() {
-    for (std::unique_lock lock(flush_mutex_); !pending_erasures_.empty(); pending_erasures_.pop_front()) {
-        const auto [seq, erasure] = pending_erasures_.front();
+template <typename Api, typename View, typename Head, typename Deleted>
+auto Lifecycle<Api, View, Head, Deleted>::begin_read(int64_t from_ms) const -> Result<Readable> {
+    TRY(open_deferred(from_ms));
+    if (!has_pending_erasures_) return Readable{shelf_.view(), {}};
+    const std::lock_guard lock(flush_mutex_);
+    Readable out{shelf_.view(), {}};
+    for (const auto& [seq, what] : pending_erasures_)
+        out.deletions.push_back({what, files_before(seq)});
+    return out;
+}
+
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::run_pending_erasures() {
+    std::unique_lock lock(flush_mutex_);
+    for (; !pending_erasures_.empty(); pending_erasures_.pop_front()) {
+        auto [seq, what] = pending_erasures_.front();
         outdate_compaction(false);
         lock.unlock();
         TRY(open_deferred(INT64_MIN));
-        TRY(erasure(files_before(seq)));
+        TRY(erase_from({std::move(what), files_before(seq)}));
         lock.lock();
     }
+    if (has_pending_erasures_.exchange(false)) shelf_.changes().record(INT64_MIN, INT64_MAX);
     return {};
 }
 
 // A compaction may take minutes, during which more data arrives than fits in memory.
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::checkpoint() {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::checkpoint() {
     const int64_t now_ms = clock_.monotonic_ms();
     if (now_ms - last_checkpoint_ms_ >= CHECKPOINT_MS) {
         last_checkpoint_ms_ = now_ms;
@@ -521,10 +546,11 @@ Status Lifecycle<Api, View, Head>::checkpoint() {
     return check_running();
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::replace_files(std::string_view work,
-                                                 const std::function<Status(Compaction& job)>& write,
-                                                 const std::function<void(View& next, const Compaction& job)>& adjust) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::replace_files(
+    std::string_view work,
+    const std::function<Status(Compaction& job)>& write,
+    const std::function<void(View& next, const Compaction& job)>& adjust) {
     const auto verify = [this](const std::string& name) -> Status {
         if (TRY(verify_and_repair(name))) return {};
         return make_error(Code::damaged, "{} is corrupt and was quarantined", name);
@@ -542,11 +568,12 @@ Status Lifecycle<Api, View, Head>::replace_files(std::string_view work,
     return done;
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::finish(const Compaction& job,
-                                          std::string_view work,
-                                          Status done,
-                                          const std::function<void(View& next, const Compaction& job)>& adjust) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::finish(
+    const Compaction& job,
+    std::string_view work,
+    Status done,
+    const std::function<void(View& next, const Compaction& job)>& adjust) {
     const std::lock_guard lock(flush_mutex_);
     View next = *shelf_.view();  // with what was flushed and deleted meanwhile
     if (done) done = check_current();
@@ -577,8 +604,8 @@ Status Lifecycle<Api, View, Head>::finish(const Compaction& job,
 
 // ---------------------------------------------------------------- cached files
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::open_file(const FileEntry& entry, View& next) const {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::open_file(const FileEntry& entry, View& next) const {
     kv::Origin* const origin = is_in_span(entry.kind) ? cycle_.origin : nullptr;
     TRY(next.open(shelf_.directory(), entry, origin));
     if (origin == nullptr) return {};
@@ -586,8 +613,8 @@ Status Lifecycle<Api, View, Head>::open_file(const FileEntry& entry, View& next)
     return {};
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::open_placeholder(const FileEntry& entry) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::open_placeholder(const FileEntry& entry) {
     Status fetched = download_index(entry);
     const std::lock_guard lock(flush_mutex_);
     View next = *shelf_.view();
@@ -601,8 +628,8 @@ Status Lifecycle<Api, View, Head>::open_placeholder(const FileEntry& entry) {
     return {};
 }
 
-template <typename Api, typename View, typename Head>
-std::vector<std::shared_ptr<const kv::CachedFile>> Lifecycle<Api, View, Head>::cached_files() const {
+template <typename Api, typename View, typename Head, typename Deleted>
+std::vector<std::shared_ptr<const kv::CachedFile>> Lifecycle<Api, View, Head, Deleted>::cached_files() const {
     std::vector<std::shared_ptr<const kv::CachedFile>> out;
     for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& entry : seen->manifest.files)
         if (const kv::ReadFile* file = seen->find(entry.name); file != nullptr && file->cached())
@@ -610,8 +637,8 @@ std::vector<std::shared_ptr<const kv::CachedFile>> Lifecycle<Api, View, Head>::c
     return out;
 }
 
-template <typename Api, typename View, typename Head>
-Result<bool> Lifecycle<Api, View, Head>::evict_file(const kv::CachedFile& file) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Result<bool> Lifecycle<Api, View, Head, Deleted>::evict_file(const kv::CachedFile& file) {
     const std::unique_lock compaction_lock(compaction_mutex_, std::try_to_lock);
     if (!compaction_lock) return false;
     const std::lock_guard lock(flush_mutex_);
@@ -627,8 +654,8 @@ Result<bool> Lifecycle<Api, View, Head>::evict_file(const kv::CachedFile& file) 
 
 // ---------------------------------------------------------------- corruption
 
-template <typename Api, typename View, typename Head>
-ReadContext Lifecycle<Api, View, Head>::observed(const ReadContext& caller) const {
+template <typename Api, typename View, typename Head, typename Deleted>
+ReadContext Lifecycle<Api, View, Head, Deleted>::observed(const ReadContext& caller) const {
     ReadContext out = caller;
     out.on_damage = [this, tell = caller.on_damage](const Damage& damage) -> Status {
         if (damage.effect != Damage::Effect::lost) corrupt_.report(damage);
@@ -639,8 +666,8 @@ ReadContext Lifecycle<Api, View, Head>::observed(const ReadContext& caller) cons
     return out;
 }
 
-template <typename Api, typename View, typename Head>
-Result<bool> Lifecycle<Api, View, Head>::verify_and_repair(const std::string& name) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Result<bool> Lifecycle<Api, View, Head, Deleted>::verify_and_repair(const std::string& name) {
     const kv::Pace pace = [this](uint64_t) { return checkpoint(); };
     if (cycle_.origin != nullptr) {
         Status fetched = kv::fetch_missing_pages(shelf_.path(name), *cycle_.origin, pace);
@@ -665,8 +692,8 @@ Result<bool> Lifecycle<Api, View, Head>::verify_and_repair(const std::string& na
     return true;
 }
 
-template <typename Api, typename View, typename Head>
-Status Lifecycle<Api, View, Head>::scrub(const std::function<void(uint64_t bytes)>& throttle) {
+template <typename Api, typename View, typename Head, typename Deleted>
+Status Lifecycle<Api, View, Head, Deleted>::scrub(const std::function<void(uint64_t bytes)>& throttle) {
     const kv::Pace pace = [&](uint64_t bytes) {
         if (throttle) throttle(bytes);
         stats_.scrubbed_bytes.add(bytes);

@@ -19,14 +19,14 @@ std::string_view root_service_of(const model::SpanBatch& trace) {
     return {};
 }
 
+}  // namespace
+
 void count_and_clear(SpanRows& rows, SeenCounts& names) {
     std::vector<uint32_t> spans(rows.table().spans.size());
     std::iota(spans.begin(), spans.end(), 0);
     names.add(rows.table(), spans);
     rows.clear();
 }
-
-}  // namespace
 
 std::optional<int64_t> retention_ms_of(const model::SpanBatch& trace,
                                        std::string_view tenant,

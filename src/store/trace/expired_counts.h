@@ -17,6 +17,9 @@ namespace belfry::store {
                                                      std::string_view tenant,
                                                      std::span<const TraceRetentionRule> rules);
 
+/// Adds the names of all these spans.
+void count_and_clear(SpanRows& rows, SeenCounts& names);
+
 /// What queries have counted of each file's expired traces, so that they only read what has expired since. Any thread.
 class ExpiredCountCache {
   public:

@@ -182,7 +182,7 @@ class TraceStoreImpl::PartWriter {
     std::vector<uint64_t> hashes_;  // of a block's texts
 };
 
-Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Compaction& job) {
+Status TraceStoreImpl::write_parts(const TraceView& v, const ErasedSpans* erased, Compaction& job) {
     const TraceView::Files inputs = v.select(job.inputs());
     TraceView others = v;
     others.leave_out(job.inputs());
@@ -247,7 +247,9 @@ Status TraceStoreImpl::write_parts(const TraceView& v, const Erased* erased, Com
     return {};
 }
 
-Status TraceStoreImpl::merge_files(const std::set<std::string>& names, std::string_view work, const Erased* erased) {
+Status TraceStoreImpl::merge_files(const std::set<std::string>& names,
+                                   std::string_view work,
+                                   const ErasedSpans* erased) {
     return replace_files(work, [&](Compaction& job) -> Status {
         const std::shared_ptr<const TraceView> v = shelf_.view();
         TRY(job.take(v->manifest.files, names));

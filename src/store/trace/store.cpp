@@ -134,14 +134,15 @@ Status TraceStoreImpl::find(std::string_view tenant,
                             const Meter& meter,
                             const Visit& visit,
                             const ReadContext& caller) const {
-    TRY(open_deferred(INT64_MIN));
-    const std::shared_ptr<const TraceView> v = shelf_.view();
+    const Readable readable = TRY(begin_read(INT64_MIN));
+    const std::shared_ptr<const TraceView>& v = readable.view;
+    HiddenSpans hidden(readable.deletions, v->files, tenant);
     const ReadContext context = observed(caller);
     TraceMerge merge({v->files, v->epochs}, tenant, meter, context, &spare_blocks_);
     const model::SpanBatch& trace = *TRY(merge.find(id));
     // The spans of a trace can be days apart, so any lost file may have had some.
     TRY(context.report_losses(v->manifest, INT64_MIN, INT64_MAX));
-    visit(is_expired(tenant, trace, kept_now_ms()) ? model::SpanBatch() : trace);
+    visit(is_expired(tenant, trace, kept_now_ms()) ? model::SpanBatch() : hidden.remove_from(trace));
     return {};
 }
 
@@ -150,8 +151,9 @@ Status TraceStoreImpl::scan(std::string_view tenant,
                             const Meter& meter,
                             const VisitNext& visit,
                             const ReadContext& caller) const {
-    TRY(open_deferred(scan.from_ns / MS_NS));
-    const std::shared_ptr<const TraceView> v = shelf_.view();
+    const Readable readable = TRY(begin_read(scan.from_ns / MS_NS));
+    const std::shared_ptr<const TraceView>& v = readable.view;
+    HiddenSpans hidden(readable.deletions, v->files, tenant);
     const int64_t now_ms = kept_now_ms();
     const ReadContext context = observed(caller);
     TraceMerge merge({v->files, v->epochs}, tenant, meter, context, &spare_blocks_);
@@ -165,11 +167,13 @@ Status TraceStoreImpl::scan(std::string_view tenant,
             return !is_expired(tenant, trace, now_ms) && (!scan.filter || scan.filter(trace));
         };
     }
-    if (!scan.whole_traces && !scan.needs.events && !has_rules)
+    hidden.add_needs(wanted.needs);
+    if (!scan.whole_traces && !scan.needs.events && !has_rules && hidden.empty())
         return merge.scan_spans(wanted, [&](const model::SpanBatch& spans) -> Result<bool> { return visit(spans); });
     return merge.scan(wanted, TraceMerge::Order::newest_first,
                       [&](const model::SpanBatch& trace, bool) -> Result<bool> {
-                          return is_expired(tenant, trace, now_ms) || visit(trace);
+                          const model::SpanBatch& rest = hidden.remove_from(trace);
+                          return rest.spans.empty() || is_expired(tenant, trace, now_ms) || visit(rest);
                       });
 }
 
@@ -204,8 +208,9 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
                                         int64_t from_ns,
                                         int64_t to_ns,
                                         const ReadContext& caller) const {
-    TRY(open_deferred(from_ns / MS_NS));
-    const std::shared_ptr<const TraceView> v = shelf_.view();
+    const Readable readable = TRY(begin_read(from_ns / MS_NS));
+    const std::shared_ptr<const TraceView>& v = readable.view;
+    const HiddenSpans hidden(readable.deletions, v->files, tenant);
     const ReadContext context = observed(caller);
     TRY(report_losses(context, v->manifest, from_ns, to_ns));
     SeenCounts out;
@@ -236,6 +241,7 @@ Result<SeenCounts> TraceStoreImpl::seen(std::string_view tenant,
             TRY(context.skip(file->name(), fmt::format("tenant {} names", *place), names.error()));
             continue;
         }
+        names->subtract(TRY(hidden.count_in(file, *names, context)));
         names->subtract(TRY(expired.of_file(file, applied_retention_ms(v->manifest, file->name()), expired_counts_)));
         TRY(add(*names));
     }

@@ -3,6 +3,7 @@
 #include "store/shelf/file_view.h"
 #include "store/shelf/lifecycle.h"
 #include "store/trace/expired_counts.h"
+#include "store/trace/hidden_spans.h"
 #include "store/trace/span_epoch.h"
 #include "store/trace/trace_file.h"
 #include "store/trace/trace_merge.h"
@@ -18,7 +19,7 @@ namespace belfry::store {
 
 using TraceView = FileView<SpanEpoch, TraceFile>;
 
-class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> {
+class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch, ErasedSpans> {
   public:
     TraceStoreImpl(FileSystem& files, Clock& clock, Options options);
 
@@ -64,21 +65,15 @@ class TraceStoreImpl final : public Lifecycle<TraceStore, TraceView, SpanEpoch> 
     /// Marks traces of the batch that older files and heads have spans of, too.
     void mark_joined(const TraceView& v, SpanRows& rows, std::string_view tenant, size_t first_trace) const;
 
-    /// Spans that a rewrite leaves out: `key` = `value` in their resource.
-    struct Erased {
-        std::string_view tenant;
-        std::string_view key;
-        std::string_view value;
-        [[nodiscard]] bool has(const model::SpanBatch& trace, const model::Span& span) const;
-    };
-
     // fold.cpp
     Status merge(bool everything) override;
     Status rewrite(bool all) override;
     /// `erased` may be null.
-    [[nodiscard]] Status merge_files(const std::set<std::string>& names, std::string_view work, const Erased* erased);
-    [[nodiscard]] Status erase_from(const std::set<std::string>& files, const Erased& erased);
-    [[nodiscard]] Status write_parts(const TraceView& v, const Erased* erased, Compaction& job);
+    [[nodiscard]] Status merge_files(const std::set<std::string>& names,
+                                     std::string_view work,
+                                     const ErasedSpans* erased);
+    Status erase_from(const PendingDeletion<ErasedSpans>& deletion) override;
+    [[nodiscard]] Status write_parts(const TraceView& v, const ErasedSpans* erased, Compaction& job);
     [[nodiscard]] uint64_t rules_due(int32_t last_day) const;
     /// The file has no traces of rules with a retention up to this; 0 if that is unknown.
     [[nodiscard]] int64_t applied_retention_ms(const Manifest& manifest, const std::string& file) const;

@@ -1,5 +1,6 @@
 #include "store/blob/blob_store.h"
 
+#include "support/empty_origin.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -17,13 +18,15 @@ struct Fixture {
     TempDir dir;
     ManualClock clock{NOW_MS};
     store::BlobStoreConfig config;
+    tests::EmptyOrigin empty_origin;
+    kv::Origin* origin = nullptr;
     std::unique_ptr<store::BlobStore> store;
     uint64_t offset = 0;
 
     Fixture() { reopen(); }
     void reopen() {
         store.reset();
-        store = std::move(store::BlobStore::open(real_file_system(), clock, {dir.path(), config, {}})).value();
+        store = std::move(store::BlobStore::open(real_file_system(), clock, {dir.path(), config, {}, origin})).value();
         offset = store->applied_offset();
     }
     void put(const std::string& key, std::string content, uint8_t trace = 0, const std::string& tenant = "t") {
@@ -184,6 +187,11 @@ TEST_CASE("a burst larger than the size limit keeps its newest blobs") {
 
 TEST_CASE("a deletion removes the blobs with that pair that came before, of its tenant") {
     Fixture f;
+    SUBCASE("at once") {}
+    SUBCASE("with an origin, where the rewrite comes later") {
+        f.origin = &f.empty_origin;
+        f.reopen();
+    }
     f.put("demo 1", "x", 7);
     f.put("real 1", "x", 7);
     REQUIRE(f.store->seal().ok());
@@ -198,7 +206,7 @@ TEST_CASE("a deletion removes the blobs with that pair that came before, of its 
         CHECK(f.get("demo 3", "other") == "x");
         CHECK(f.get("demo 4") == "x");
         CHECK(f.of_trace(7) == Keys{"real 1"});
-        REQUIRE(f.store->seal().ok());
+        REQUIRE((f.origin != nullptr ? f.store->compact() : f.store->seal()).ok());
         f.reopen();
     }
 }

@@ -1,4 +1,5 @@
 #include "store/trace/trace_store.h"
+#include "support/empty_origin.h"
 #include "support/temp_dir.h"
 #include "support/trace_store_model.h"
 
@@ -85,4 +86,51 @@ TEST_CASE(
     CHECK(owners_of(*store, "t", 1).empty());
     CHECK(store->services("t", INT64_MIN, INT64_MAX)->empty());
     CHECK(owners_of(*store, "other", 3) == "ab");
+}
+
+TEST_CASE("with an origin, every read hides deleted spans before their files are rewritten") {
+    const TempDir dir;
+    ManualClock clock(NOW_MS);
+    tests::EmptyOrigin origin;
+    const auto store = store::TraceStore::open(real_file_system(), clock, {dir.path(), {}, {}, &origin}).value();
+    REQUIRE(store->apply("t", two_owners(1).batch, 0).ok());
+    REQUIRE(store->compact().ok());
+    REQUIRE(store->apply("t", two_owners(2).batch, 1).ok());
+    REQUIRE(store->apply("other", two_owners(2).batch, 2).ok());
+    const model::Revision before = store->changes_since({}).revision;
+    REQUIRE(store->erase("t", "owner", "a", 3).ok());
+    CHECK_FALSE(store->changes_since(before).ranges.empty());
+    REQUIRE(store->apply("t", two_owners(3).batch, 4).ok());
+    REQUIRE(store->seal().ok());
+    REQUIRE(store->apply("t", two_owners(4).batch, 5).ok());
+    REQUIRE(store->erase("other", "owner", "a", 6).ok());
+    REQUIRE(store->erase("other", "owner", "b", 7).ok());
+
+    const auto scanned_spans = [&](std::string_view tenant, bool whole_traces) {
+        const model::SpanNeeds needs{.ids = false, .events = false, .keys = std::vector<std::string>()};
+        const model::TraceScan scan{.from_ns = 0, .to_ns = INT64_MAX, .needs = needs, .whole_traces = whole_traces};
+        size_t count = 0;
+        const auto visit = [&](const model::SpanBatch& batch) {
+            CHECK_FALSE(batch.spans.empty());
+            count += batch.spans.size();
+            return true;
+        };
+        REQUIRE(store->scan(tenant, scan, nullptr, visit).ok());
+        return count;
+    };
+    for (const bool is_rewritten : {false, true}) {
+        CAPTURE(is_rewritten);
+        if (is_rewritten) REQUIRE(store->compact().ok());
+        CHECK(owners_of(*store, "t", 1) == "b");
+        CHECK(owners_of(*store, "t", 2) == "b");
+        CHECK(owners_of(*store, "t", 3) == "ab");
+        CHECK(owners_of(*store, "t", 4) == "ab");
+        CHECK(owners_of(*store, "other", 2).empty());
+        for (const bool whole_traces : {false, true}) {
+            CHECK(scanned_spans("t", whole_traces) == 6);
+            CHECK(scanned_spans("other", whole_traces) == 0);
+        }
+        CHECK(store->services("t", INT64_MIN, INT64_MAX)->begin()->second == 6);
+        CHECK(store->services("other", INT64_MIN, INT64_MAX)->empty());
+    }
 }
