@@ -24,7 +24,8 @@ struct RejectionReason {
 // A rejection's own message can quote any tenant's data, so findings use these texts.
 constexpr RejectionReason REJECTION_REASONS[] = {
     {"series_limit",
-     "a series limit has been reached (metric.max_series or the memory budget); the Cardinality page shows the cause",
+     "a series limit has been reached (metric.max_series, a tenant's limit or the memory budget); the Cardinality page "
+     "shows the cause",
      600'000},
     {"keys_limit", "it has too many combinations of name and tags (statsd.keys_max)"},
     {"delta_streams", "it has too many streams with delta temporality (otlp.delta_streams_max)"},

@@ -133,8 +133,10 @@ std::string checkpoint_shards(const Remote& remote) {
     constexpr int ATTEMPTS = 6;
     const auto request = [&] { return remote.call("POST", fmt::format("{}/checkpoint", shard::SHARDS_PATH), "{}"); };
     Result<JsonView> done = request();
-    for (int attempt = 1; attempt < ATTEMPTS && !done.ok(); ++attempt)
+    for (int attempt = 1; attempt < ATTEMPTS && !done.ok() && done.error().code != Code::invalid; ++attempt) {
+        if (attempt == 1) fmt::print(stderr, "Waiting for checkpoints: {}\n", done.error().message);
         done = request();
+    }
     return done.ok() ? "" : fmt::format("belfry: the backup lacks recent data: {}\n", done.error().message);
 }
 

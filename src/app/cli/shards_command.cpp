@@ -15,17 +15,19 @@ std::vector<std::string> shard_row(const std::string& name, const JsonView& shar
     const int64_t age_ms = shard.int_or("checkpoint_age_ms", -1);
     const JsonView reader = shard.get("reader");
     const std::string reader_state = reader.string_or("state", "");
+    const bool is_moving = shard.string_or("state", "") == "moving";
     return {name,
-            shard.string_or("state", ""),
+            is_moving ? "moving, served by " + reader.string_or("name", "") : shard.string_or("state", ""),
             shard.get("node").is_null()
                 ? "-"
                 : fmt::format("{} (node {})", shard.string_or("owner", ""), shard.int_or("node", 0)),
             lag < 0 ? "-" : std::to_string(lag),
             age_ms < 0 ? "-" : format_duration_ms(age_ms - age_ms % 1'000) + " ago",
             age_ms < 0 ? "-" : format_size(static_cast<double>(shard.int_or("stored_bytes", 0))),
-            reader.is_null() ? "-"
-                             : fmt::format("{} (node {}){}", reader.string_or("name", ""), reader.int_or("node", 0),
-                                           reader_state == "serving" ? "" : ", " + reader_state)};
+            reader.is_null() || is_moving
+                ? "-"
+                : fmt::format("{} (node {}){}", reader.string_or("name", ""), reader.int_or("node", 0),
+                              reader_state == "serving" ? "" : ", " + reader_state)};
 }
 
 }  // namespace

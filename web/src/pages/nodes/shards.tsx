@@ -17,8 +17,10 @@ const COLUMNS: [title: string, show: (s: Shard) => string][] = [
   ['Owner', (s) => orDash(s.node, (node) => `${s.owner} (node ${node})`)],
   [
     'Standby',
-    ({ reader }) =>
-      reader ? `${reader.name} (${reader.state === 'serving' ? 'ready' : reader.state})` : '–',
+    ({ reader, state }) =>
+      reader && state !== 'moving'
+        ? `${reader.name} (${reader.state === 'serving' ? 'ready' : reader.state})`
+        : '–',
   ],
   ['Consumer lag', (s) => orDash(s.lag_records, (n) => (n ? plural(n, 'record') : 'none'))],
   [
@@ -33,7 +35,10 @@ const Title = ({ s }: { s: Shard }) => (
   <>
     <span class="nd">
       <Glyph s={stateOf(s)} />
-      Shard {s.shard} <span class="dim">{s.state}</span>
+      Shard {s.shard}{' '}
+      <span class="dim">
+        {s.state === 'moving' ? `moving, served by ${s.reader?.name}` : s.state}
+      </span>
     </span>
     {s.error && <span class="blk small c-warn break">{s.error}</span>}
   </>
