@@ -129,7 +129,7 @@ $(OLD_TREE)/build/dev/belfry: | dev-deps $(BUILT_LIBRARIES) web/node_modules/.pa
 .PHONY: runbook-test
 runbook-test: release test-deps $(BELFRY_OLD)
 	@BELFRY=build/release/belfry BELFRY_OLD=$(BELFRY_OLD) python3 tests/e2e/run.py \
-	  cluster_upgrade_test cluster_hosts_test cluster_outage_test $(call report,runbook)
+	  cluster_upgrade_test shards_upgrade_test cluster_hosts_test cluster_outage_test $(call report,runbook)
 
 ## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
 .PHONY: any-node

@@ -25,6 +25,7 @@ BY_NAME = (
     "drills_slos_test",
     "floods_test",
     "cluster_upgrade_test",
+    "shards_upgrade_test",
     "cluster_hosts_test",
     "cluster_outage_test",
     "container_test",
