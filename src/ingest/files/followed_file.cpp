@@ -232,15 +232,21 @@ bool FollowedFile::begins_with(const FilePosition& position) const {
     return begin.ok() && begin->size() == position.begin_bytes && hash64(*begin) == position.begin_hash;
 }
 
+bool FollowedFile::matches_end_of(const FilePosition& position) const {
+    const uint64_t count = std::max<uint64_t>(position.end_bytes, 1);
+    // Reading one more byte shows whether a compressed file continues.
+    const Result<std::string> last = bytes_at(position.offset - count, count + 1);
+    if (!last.ok() || last->size() < count) return false;
+    return position.end_bytes == 0 || hash64(std::string_view(*last).substr(0, count)) == position.end_hash;
+}
+
 bool FollowedFile::is_unchanged() const {
     if (!begins_with(position_)) return false;
     if (depends_on_first_lines(position_)) {
         const Result<std::string> text = bytes_at(0, HASHED_BYTES_MAX);
         if (text.ok() && position_.has_other_lines(line_hashes_of(*text))) return false;
     }
-    if (position_.end_bytes == 0) return true;
-    const Result<std::string> last = bytes_at(position_.offset - position_.end_bytes, position_.end_bytes);
-    return last.ok() && hash64(*last) == position_.end_hash;
+    return position_.end_bytes == 0 || matches_end_of(position_);
 }
 
 FilePosition FollowedFile::fingerprint() const {
@@ -266,13 +272,9 @@ bool FollowedFile::resume(const FilePosition& position) {
     if (position.is_complete()) {
         if (!unpacked_ || position.end_hash != trailer_hash(fd_, look_.size, position.end_bytes)) return false;
     } else if (position.offset > 0) {
-        // the byte behind tells whether a compressed text goes on
-        const uint64_t count = std::max<uint64_t>(position.end_bytes, 1);
-        const Result<std::string> last = bytes_at(position.offset - count, count + 1);
+        const bool matches = matches_end_of(position);
         if (unpacked_) size_ = unpacked_->size();
-        if (!last.ok() || last->size() < count) return false;
-        if (position.end_bytes > 0 && hash64(std::string_view(*last).substr(0, count)) != position.end_hash)
-            return false;
+        if (!matches) return false;
     }
     std::string line_hashes = position_.line_hashes;  // the file may have grown since `position`
     position_ = position;

@@ -158,6 +158,8 @@ class FollowedFile {
     explicit FollowedFile(int fd) : fd_(fd) {}
     /// Whether both ends of what was read are still there. The start alone can be a repeated header, or zeros.
     [[nodiscard]] bool is_unchanged() const;
+    /// Whether the file has the bytes that precede `position`, whose offset is above 0.
+    [[nodiscard]] bool matches_end_of(const FilePosition& position) const;
     /// The size without padding. `is_same_extent`: the file was neither resized nor rewritten since the last look.
     [[nodiscard]] uint64_t written_size(bool is_same_extent);
     /// Up to `count` bytes from the start, without padding.
