@@ -212,7 +212,7 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
     if (const auto id = request.param("traceId"); id && !id->empty())
         TRY(read_trace(parts, request, *id, Form::merged, write));
     else
-        TRY(search_traces(parts, request, TRY(read_search(request.query, "limit", 0, TRY(known_names(parts, request)))),
+        TRY(search_traces(parts, request, TRY(read_search(request.query, "limit", 0, known_names(parts, request))),
                           write));
     json.end_array();
     return http::json_response(json.take());
@@ -221,9 +221,8 @@ Answer search(const TraceApiParts& parts, const http::Request& request) {
 Answer timeline(const TraceApiParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_array();
-    for (const TraceCount& one :
-         TRY(count_traces(parts, request,
-                          TRY(read_search(request.query, "granularity", MINUTE_US, TRY(known_names(parts, request)))))))
+    for (const TraceCount& one : TRY(count_traces(
+             parts, request, TRY(read_search(request.query, "granularity", MINUTE_US, known_names(parts, request))))))
         json.begin_object().field("x", one.begin_us).field("y", one.traces).end_object();
     json.end_array();
     return http::json_response(json.take());

@@ -37,7 +37,7 @@ void join(std::string& to, std::string_view with, std::string_view more) {
 }
 
 /// `same_span`: what one span must meet, else a search of whole traces. "" asks for nothing.
-std::string read_tree(std::string_view message, bool same_span, int depth, const KnownNames& known, bool& ok) {
+Result<std::string> read_tree(std::string_view message, bool same_span, int depth, const KnownNames& known, bool& ok) {
     std::string_view with = " && ";
     std::vector<std::string_view> operands;
     ProtoReader reader(message);
@@ -49,12 +49,12 @@ std::string read_tree(std::string_view message, bool same_span, int depth, const
     ok &= reader.ok() && depth < DEPTH_MAX;
     std::string out;
     for (const std::string_view operand : operands) {
-        if (!ok) return {};
+        if (!ok) return std::string();
         ProtoReader one(operand);
         while (one.next()) {
             std::string condition;
-            if (one.field() == 1) condition = condition_of(read_field(one.bytes(), ok), known);
-            if (one.field() == 2) condition = read_tree(one.bytes(), true, depth + 1, known, ok);
+            if (one.field() == 1) condition = TRY(condition_of(read_field(one.bytes(), ok), known));
+            if (one.field() == 2) condition = TRY(read_tree(one.bytes(), true, depth + 1, known, ok));
             if (condition.empty()) continue;
             join(out, with, same_span ? "(" + condition + ")" : "{ " + condition + " }");
         }
@@ -69,13 +69,14 @@ bool is(std::string_view name, std::string_view wanted) {
 
 }  // namespace
 
-std::string condition_of(const Field& field, const KnownNames& known) {
-    if (field.value.empty()) return {};
+Result<std::string> condition_of(const Field& field, const KnownNames& known) {
+    if (field.value.empty()) return std::string();
     const std::string_view comparison = OPERATORS[static_cast<size_t>(field.comparison)];
     std::string quoted;
     query::append_quoted(quoted, field.value);
-    const auto of_name = [&](std::string_view name, const std::vector<query::TraceSource::Seen>& seen) {
-        const std::string is_equal = api::is_one_of(name, api::spellings(seen, field.value));
+    const auto of_name = [&](std::string_view name, const LazyNames& seen) -> Result<std::string> {
+        if (!seen.names) seen.names = TRY(seen.read());
+        const std::string is_equal = api::is_one_of(name, api::spellings(*seen.names, field.value));
         if (field.comparison == Comparison::equal) return is_equal;
         return field.comparison == Comparison::not_equal ? "!" + is_equal
                                                          : fmt::format("{} {} {}", name, comparison, quoted);
@@ -103,11 +104,11 @@ Result<Search> read_search(std::string_view message, const KnownNames& known) {
     ProtoReader reader(message);
     while (reader.next()) {
         switch (reader.field()) {
-            case 1: join(fields, " && ", condition_of(read_field(reader.bytes(), ok), known)); break;
+            case 1: join(fields, " && ", TRY(condition_of(read_field(reader.bytes(), ok), known))); break;
             case 2: out.from_us = reader.int64(); break;
             case 3: out.to_us = reader.int64(); break;
             case 4: out.number = reader.int64(); break;
-            case 5: tree = read_tree(reader.bytes(), false, 0, known, ok); break;
+            case 5: tree = TRY(read_tree(reader.bytes(), false, 0, known, ok)); break;
             default: break;
         }
     }
@@ -144,7 +145,7 @@ Status add_span_filters(std::string_view text, const KnownNames& known, std::str
         for (const std::string& name : filter->keys()) {
             const JsonView value = filter->get(name);
             const auto string = value.as_string();
-            join(conditions, " && ", condition_of(field_of(name, string ? *string : value.dump()), known));
+            join(conditions, " && ", TRY(condition_of(field_of(name, string ? *string : value.dump()), known)));
         }
         if (!conditions.empty()) join(to, " && ", "{ " + conditions + " }");
     }
@@ -167,7 +168,7 @@ Result<Search> read_search(const http::Params& query,
             continue;
         }
         if (std::find(std::begin(RESERVED), std::end(RESERVED), name) == std::end(RESERVED)) {
-            if (const std::string one = condition_of(field_of(name, value), known); !one.empty())
+            if (const std::string one = TRY(condition_of(field_of(name, value), known)); !one.empty())
                 join(filters, " && ", "{ " + one + " }");
             continue;
         }

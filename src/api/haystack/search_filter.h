@@ -5,6 +5,8 @@
 #include "query/trace_source.h"
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,13 +29,19 @@ struct Field {
     std::string value;
     Comparison comparison = Comparison::equal;
 };
+/// Read once, and only if a search filters by such a name.
+struct LazyNames {
+    using Names = std::vector<query::TraceSource::Seen>;
+    std::function<Result<Names>()> read = [] { return Names(); };
+    mutable std::optional<Names> names = {};
+};
 /// Haystack ignores the case of these names.
 struct KnownNames {
-    std::vector<query::TraceSource::Seen> services;
-    std::vector<query::TraceSource::Seen> operations;
+    LazyNames services;
+    LazyNames operations;
 };
 /// The condition that a span meets; "" for a field without a value, which asks for nothing.
-[[nodiscard]] std::string condition_of(const Field& field, const KnownNames& known = {});
+[[nodiscard]] Result<std::string> condition_of(const Field& field, const KnownNames& known);
 
 struct Search {
     std::string query = "{ true }";

@@ -106,11 +106,16 @@ Result<std::vector<TraceCount>> count_traces(const TraceApiParts& parts,
     return out;
 }
 
-Result<KnownNames> known_names(const TraceApiParts& parts, const http::Request& request) {
+KnownNames known_names(const TraceApiParts& parts, const http::Request& request) {
     KnownNames out;
-    query::Context context = api::query_context(request, parts.limits, parts.clock);
-    out.services = TRY(parts.source.services(context, INT64_MIN, INT64_MAX));
-    out.operations = TRY(parts.source.operations(context, "", INT64_MIN, INT64_MAX));
+    out.services.read = [&parts, &request] {
+        query::Context context = api::query_context(request, parts.limits, parts.clock);
+        return parts.source.services(context, INT64_MIN, INT64_MAX);
+    };
+    out.operations.read = [&parts, &request] {
+        query::Context context = api::query_context(request, parts.limits, parts.clock);
+        return parts.source.operations(context, "", INT64_MIN, INT64_MAX);
+    };
     return out;
 }
 
@@ -217,8 +222,7 @@ Answer get_raw_span(const Asked& call) {
 
 Answer search(const Asked& call) {
     std::string out;
-    TRY(search_traces(call.parts, call.request,
-                      TRY(read_search(call.message, TRY(known_names(call.parts, call.request)))),
+    TRY(search_traces(call.parts, call.request, TRY(read_search(call.message, known_names(call.parts, call.request))),
                       [&](const WireTrace& trace) {
                           const std::string message = encode_trace(trace);
                           ProtoWriter(out).bytes(1, message);
@@ -231,7 +235,7 @@ Answer search(const Asked& call) {
 Answer get_trace_counts(const Asked& call) {
     std::string out;
     for (const TraceCount& one : TRY(count_traces(
-             call.parts, call.request, TRY(read_search(call.message, TRY(known_names(call.parts, call.request))))))) {
+             call.parts, call.request, TRY(read_search(call.message, known_names(call.parts, call.request)))))) {
         std::string count;
         ProtoWriter(count).int64(1, one.begin_us);
         ProtoWriter(count).varint(2, one.traces);

@@ -46,7 +46,8 @@ struct TraceCount {
 /// All that can be searched for, beside serviceName, operationName and duration.
 [[nodiscard]] Result<std::vector<std::string>> field_names(const api::TraceApiParts& parts,
                                                            const http::Request& request);
-[[nodiscard]] Result<KnownNames> known_names(const api::TraceApiParts& parts, const http::Request& request);
+/// The arguments must outlive the result.
+[[nodiscard]] KnownNames known_names(const api::TraceApiParts& parts, const http::Request& request);
 /// `service`: "" for those of all.
 [[nodiscard]] Result<std::vector<std::string>> field_values(const api::TraceApiParts& parts,
                                                             const http::Request& request,

@@ -42,4 +42,21 @@ TEST_CASE("a search that has no TraceQL equivalent is rejected with the reason")
     CHECK(response.body.find(no_name) != std::string::npos);
 }
 
+TEST_CASE("a Haystack search reads a name list once, and only for a filter by such a name") {
+    int reads = 0;
+    haystack::KnownNames known;
+    known.services.read = [&] {
+        ++reads;
+        return haystack::LazyNames::Names();
+    };
+    known.operations.read = []() -> Result<haystack::LazyNames::Names> {
+        return make_error(Code::unavailable, "down");
+    };
+    CHECK(haystack::read_search(search_with(1, "error", "true"), known).ok());
+    CHECK(reads == 0);
+    CHECK(haystack::read_search(search_with(1, "serviceName", "a") + search_with(1, "serviceName", "b"), known).ok());
+    CHECK(reads == 1);
+    CHECK(haystack::read_search(search_with(1, "operationName", "a"), known).error().code == Code::unavailable);
+}
+
 }  // namespace belfry::jaeger
