@@ -20,13 +20,20 @@ export interface Queue {
 
 const ROOT = '/api/v1/belfry/queue/';
 
-export const getQueue = async (signal?: AbortSignal): Promise<Queue> => {
-  const [t, g, x] = await Promise.all([
+export const getTopicsAndGroups = async (signal?: AbortSignal) => {
+  const [t, g] = await Promise.all([
     get<Responses['GET queue/topics']>(ROOT + 'topics', signal),
     get<Responses['GET queue/groups']>(ROOT + 'groups', signal),
+  ]);
+  return { ...t, ...g };
+};
+
+export const getQueue = async (signal?: AbortSignal): Promise<Queue> => {
+  const [q, x] = await Promise.all([
+    getTopicsAndGroups(signal),
     get<Responses['GET queue/transactions']>(ROOT + 'transactions', signal),
   ]);
-  return { ...t, ...g, ...x };
+  return { ...q, ...x };
 };
 
 export const getRecords = async (

@@ -5,7 +5,7 @@ import { isLogView, listStored } from '../api/dashboards.ts';
 import { listEntities } from '../api/entities.ts';
 import { getLabels } from '../api/metrics.ts';
 import { labelNames, labelValues } from '../api/prom.ts';
-import { getQueue } from '../api/queue.ts';
+import { getTopicsAndGroups } from '../api/queue.ts';
 import { can, canSignIn, session } from '../api/session.ts';
 import { servicesSeen } from '../api/traces.ts';
 import { forText, WORD } from '../lib/alarm_words.ts';
@@ -252,7 +252,8 @@ export function Finder({ onDone, autofocus }: { onDone: () => void; autofocus?: 
       : null,
     [text.trim(), !typed],
   ).value.data?.entities;
-  const queue = useAsk(searching && !typed ? getQueue : null, [searching && !typed]).value.data;
+  const queue = useAsk(searching && !typed ? getTopicsAndGroups : null, [searching && !typed]).value
+    .data;
   const matchers = filterMatchers(),
     match = matchers && `{${matchers}}`;
   const counted = useAsk(
