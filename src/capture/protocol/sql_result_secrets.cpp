@@ -36,8 +36,16 @@ bool precedes_query(const SqlToken& token) {
 
 bool selects_renamed_secret(std::string_view sql) {
     std::vector<SqlLevel> levels(1);
-    const bool has_sessions = names_secret_table(sql, SqlDialect::pgsql, is_session_table);
-    const bool has_secret_table = has_sessions || names_secret_table(sql, SqlDialect::pgsql);
+    bool has_sessions = false;
+    bool has_secret_table = false;
+    SqlTableList tables;
+    std::string_view rest = sql;
+    for (SqlToken token;
+         !has_sessions && (token = next_sql_token(rest, SqlDialect::pgsql)).kind != SqlToken::Kind::end;) {
+        if (token.kind == SqlToken::Kind::comment || !tables.contains(token)) continue;
+        has_sessions = is_session_table(token.text);
+        has_secret_table = has_secret_table || has_sessions || is_secret_name(token.text);
+    }
     for (SqlToken token, previous; (token = next_sql_token(sql, SqlDialect::pgsql)).kind != SqlToken::Kind::end;
          previous = token) {
         SqlLevel& level = levels.back();

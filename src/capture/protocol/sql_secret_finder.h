@@ -99,12 +99,10 @@ class SqlTableList {
     bool after_start_ = false;
 };
 
-[[nodiscard]] inline bool names_secret_table(std::string_view sql,
-                                             SqlDialect dialect,
-                                             bool (*matches)(std::string_view) = is_secret_name) {
+[[nodiscard]] inline bool names_secret_table(std::string_view sql, SqlDialect dialect) {
     SqlTableList tables;
     for (SqlToken token; (token = next_sql_token(sql, dialect)).kind != SqlToken::Kind::end;)
-        if (token.kind != SqlToken::Kind::comment && tables.contains(token) && matches(token.text)) return true;
+        if (token.kind != SqlToken::Kind::comment && tables.contains(token) && is_secret_name(token.text)) return true;
     return false;
 }
 
