@@ -46,22 +46,30 @@ bool has_exception_symbol(Elf* elf) {
     return false;
 }
 
-Result<bool> elf_file_matches(const std::string& path, bool (*predicate)(Elf*)) {
+struct UretprobeHazards {
+    bool go = false;
+    bool exceptions = false;
+};
+
+Result<UretprobeHazards> find_hazards(const std::string& path, bool checks_exceptions) {
     const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0) return errno_error("open the executable", errno);
     elf_version(EV_CURRENT);
     Elf* elf = elf_begin(fd, ELF_C_READ, nullptr);
     const bool readable = elf != nullptr && elf_kind(elf) == ELF_K_ELF;
-    const bool matches = readable && predicate(elf);
+    UretprobeHazards found{.go = readable && has_go_section(elf)};
+    found.exceptions = readable && checks_exceptions && !found.go && has_exception_symbol(elf);
     elf_end(elf);
     ::close(fd);
     if (!readable) return make_error(Code::invalid, "the executable is not a readable ELF file");
-    return matches;
+    return found;
 }
 
-Status reject_elf_if(const std::string& path, bool (*is_unsafe)(Elf*), std::string_view reason) {
-    if (TRY(elf_file_matches(path, is_unsafe))) return make_error(Code::invalid, "{}", reason);
-    return {};
+Status reject_hazards(const UretprobeHazards& found) {
+    if (found.go) return make_error(Code::invalid, "it is a Go program, which a uretprobe would crash");
+    if (!found.exceptions) return {};
+    return make_error(Code::invalid,
+                      "the file uses C++ exceptions, and one that passed a uretprobe would abort the process");
 }
 
 [[gnu::noinline]] void uretprobe_canary() {
@@ -98,21 +106,16 @@ Result<uint64_t> canary_file_offset() {
 }  // namespace
 
 Status check_process_allows_uretprobes(uint32_t pid) {
-    return check_file_allows_uretprobes(fmt::format("/proc/{}/exe", pid));
+    return reject_hazards(TRY(find_hazards(fmt::format("/proc/{}/exe", pid), false)));
 }
 
 Status check_file_allows_uretprobes(const std::string& path) {
-    return reject_elf_if(path, has_go_section, "it is a Go program, which a uretprobe would crash");
+    return reject_hazards(TRY(find_hazards(path, true)));
 }
 
 bool is_go_file(const std::string& path) {
-    const Result<bool> found = elf_file_matches(path, has_go_section);
-    return found.ok() && *found;
-}
-
-Status check_file_has_no_exceptions(const std::string& path) {
-    return reject_elf_if(path, has_exception_symbol,
-                         "the file uses C++ exceptions, and one that passed a uretprobe would abort the process");
+    const Result<UretprobeHazards> found = find_hazards(path, false);
+    return found.ok() && found->go;
 }
 
 Status check_kernel_allows_uretprobes(const BpfObject& object, const char* program) {

@@ -68,7 +68,6 @@ Result<UniqueFd> UserProbes::attach(const Site& site) const {
     if (target.on_return) {
         TRY(capture::check_process_allows_uretprobes(site.pid));
         TRY(capture::check_file_allows_uretprobes(target.path));
-        TRY(capture::check_file_has_no_exceptions(target.path));
     }
     Result<UniqueFd> link = attach_user_probe(target, probe.program_fd);
     if (link.ok() || link.error().code != Code::not_found) return link;
