@@ -298,9 +298,7 @@ Status IdReader::records(uint32_t id, std::vector<std::string_view>& out) {
     if (!inside) {
         if (!cursor_) {
             auto opened = file_.cursor(table_);
-            if (!opened)
-                return context_.skip(std::string_view(file_.path()).substr(file_.path().rfind('/') + 1), "index",
-                                     opened.error());
+            if (!opened) return context_.skip(file_.name(), "index", opened.error());
             cursor_.emplace(*std::move(opened));
         }
         // The last block that begins below the id may end with it; else the first that begins with it.

@@ -1,11 +1,13 @@
 #include "store/metric/block.h"
 
+#include "store/kv/format.h"
 #include "store/metric/metric_store.h"
 #include "support/temp_dir.h"
 
 #include <doctest/doctest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <random>
 
@@ -75,6 +77,34 @@ TEST_CASE("compressed and plain blocks return every record, in any order of read
         }
         CHECK(wrong == 0);
     }
+}
+
+TEST_CASE("a read by ID reports and skips an index that became corrupt after the file was opened") {
+    const tests::TempDir dir;
+    const std::string path = dir.path() + "/blocks.mdb";
+    const std::vector<std::string> tables = {"by_id"};
+    {
+        kv::Builder builder = kv::Builder::create(path, tables).value();
+        BlockWriter writer(builder, 0, BlockWriter::Kind::by_id, 4, 256);
+        REQUIRE((writer.add(1, "record").ok() && writer.finish().ok() && builder.finish().ok()));
+    }
+    const auto file = kv::ReadFile::open(path, tables, 0).value();
+    constexpr size_t LAST_PAGE_OFFSET = 136;  // of `mm_last_pg` in LMDB's two meta pages
+    for (const size_t page : {0U, 1U})
+        std::fstream(path, std::ios::in | std::ios::out | std::ios::binary)
+            .seekp(static_cast<std::streamoff>(page * kv::PAGE_BYTES + LAST_PAGE_OFFSET))
+            .write("\x7f\x7f\x7f\x7f", 4);
+    std::vector<std::string_view> found;
+    CHECK(IdReader(*file, 0, ReadContext::strict()).records(1, found).error().code == Code::corrupt);
+    std::string skipped;
+    ReadContext tolerant;
+    tolerant.on_damage = [&](const Damage& damage) {
+        skipped = fmt::format("{} {}", damage.file, damage.block);
+        return Status();
+    };
+    CHECK(IdReader(*file, 0, tolerant).records(1, found).ok());
+    CHECK(found.empty());
+    CHECK(skipped == "blocks.mdb index");
 }
 
 TEST_CASE("metric files of version 2 with compressed blocks are readable, and idle series take little space") {
