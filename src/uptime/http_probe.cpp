@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint64_t BODY_BYTES_MAX = 64ULL << 20;
 constexpr uint64_t CHECKED_BYTES_MAX = 4ULL << 20;
+constexpr size_t SHORT_STREAM_BYTES = 16 << 10;
 
 void add_default_header(http::FetchRequest& request, std::string_view name, std::string_view value) {
     if (std::none_of(request.headers.begin(), request.headers.end(),
@@ -78,6 +79,15 @@ Result<http::FetchResponse> probe_exchange(Clock& clock,
     uint64_t received_bytes = 0;
     bool is_stream = false;
     bool has_verdict = false;
+    size_t searched_bytes = 0;
+    // Searching a long stream after every chunk would take quadratic time.
+    const auto stream_matches = [&](std::string_view part) {
+        const size_t size = seen.body.size();
+        if (size > SHORT_STREAM_BYTES && size < searched_bytes + searched_bytes / 8 && !pattern->found_in(part))
+            return false;
+        searched_bytes = size;
+        return pattern->found_in(seen.body);
+    };
     request.timeout_ms = request.connect_timeout_ms = deadline_ms - clock.monotonic_ms();
     request.check_head = [&](const http::FetchResponse& head) {
         seen = head;
@@ -89,13 +99,14 @@ Result<http::FetchResponse> probe_exchange(Clock& clock,
         if (pattern) seen.body += part;
         received_bytes += part.size();
         has_verdict = received_bytes >= (pattern && !is_stream ? BODY_BYTES_MAX : CHECKED_BYTES_MAX) ||
-                      (is_stream && pattern && pattern->found_in(seen.body));
+                      (is_stream && pattern && stream_matches(part));
         // A fast download never has to wait, so it yields to the other fibers here.
         if (fiber_poll(nullptr, 0, 0) < 0 && errno == ECANCELED) return false;
         return !has_verdict && clock.monotonic_ms() < deadline_ms;
     };
     Result<http::FetchResponse> response = connection.send(request);
     if (seen.status == 0) return response;
+    if (is_stream && pattern && searched_bytes < seen.body.size() && pattern->found_in(seen.body)) return seen;
     if (clock.monotonic_ms() >= deadline_ms) return make_error(Code::timeout, "timed out reading the response");
     if (response.ok() || has_verdict) return seen;
     return response;

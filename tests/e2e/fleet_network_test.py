@@ -9,6 +9,7 @@ import ssl
 import subprocess
 import tempfile
 import threading
+import time
 import urllib.error
 import urllib.request
 
@@ -117,7 +118,11 @@ def test_monitors_handle_event_streams_and_latin_1_pages():
             self.send_header("Content-Type", types.get(self.path, "text/event-stream"))
             self.end_headers()
             with contextlib.suppress(OSError):
-                if self.path != "/idle":
+                if self.path == "/long":
+                    for chunk in (b"data: waiting\n\n" * 10_000, b"data: rea", b"dy\n\n"):
+                        self.wfile.write(chunk)
+                        time.sleep(0.05)  # so that the keyword spans two reads
+                elif self.path != "/idle":
                     self.wfile.write("data: Menü ready\n\n".encode("latin-1"))
                 if not self.path.endswith("declared"):
                     self.rfile.read()
@@ -132,6 +137,7 @@ def test_monitors_handle_event_streams_and_latin_1_pages():
                 ("down", {"target": site + "/declared", "keyword": "Menö"}),
                 ("up", {"target": site + "/idle"}),
                 ("up", {"target": site + "/events", "keyword": "ready"}),
+                ("up", {"target": site + "/long", "keyword": "ready", "interval_ms": 3000, "timeout_ms": 2000}),
                 ("down", {"target": site + "/events", "keyword": "absent", "timeout_ms": 300}),
                 ("down", {"target": site + "/stuck", "timeout_ms": 300}),
             ],
