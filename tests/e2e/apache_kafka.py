@@ -53,6 +53,13 @@ def restart_kafka(jars, data):
     return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
+def group_state(jars, brokers, group):
+    """The state of a consumer group and its member count, such as ["Stable", "3"]."""
+    command = ["java", "-cp", jars + "/*", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"]
+    command += ["--bootstrap-server", brokers, "--describe", "--group", group, "--state"]
+    return subprocess.run(command, capture_output=True, text=True).stdout.split()[-2:]
+
+
 def wait_for(port, server):
     def connect():
         check(server.poll() is None, "the server exited")

@@ -28,7 +28,7 @@ import shards_outages
 import shards_partition
 import shards_test
 import shards_thresholds_test
-from apache_kafka import start_kafka, wait_for
+from apache_kafka import group_state, start_kafka, wait_for
 from cluster_test import wait
 from fake_bucket import BUCKET
 from harness import Failure, Server, check, freeze
@@ -199,11 +199,9 @@ def check_recovery_from_an_empty_broker(backends, jars):
         wait_for(KAFKA_PORT, kafka)
         for node in cluster.nodes:
             node.process.send_signal(signal.SIGCONT)
-        tool = ["java", "-cp", jars + "/*", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"]
-        tool += ["--bootstrap-server", backends.brokers, "--describe", "--group", backends.topic, "--state"]
         # Clients that rejoin before they learn of the missing topic get an empty assignment. The others do not rejoin.
         with contextlib.suppress(Failure):
-            wait("an empty assignment", lambda: b"Stable" in subprocess.run(tool, capture_output=True).stdout, 40)
+            wait("an empty assignment", lambda: "Stable" in group_state(jars, backends.brokers, backends.topic), 40)
         wait("the shards stay open", lambda: all(s["state"] == "serving" for s in shard_status(server)["shards"]))
         restart_all(cluster, BELFRY_SHARDS__ACCEPT_DATA_LOSS="true")
         wait_for_balance(cluster)
@@ -233,7 +231,9 @@ def main(weed, jars, rounds=20, only=""):
         "checkpoint freezes": shards_checkpoint_faults.check_an_owner_that_wakes_up_damages_nothing,
         "lost responses": shards_checkpoint_faults.check_a_lost_response_damages_nothing,
         "ignored conditions": shards_checkpoint_faults.check_a_bucket_that_ignores_conditions_is_refused,
-        "reassignment": shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it,
+        "reassignment": functools.partial(
+            shards_outages.check_a_fenced_owner_claims_a_shard_that_returns_to_it, jars=jars
+        ),
         "partition": shards_partition.check_an_isolated_node_hands_its_shards_to_the_majority,
         "late request": shards_partition.check_a_request_that_timed_out_is_not_retransmitted,
         "late deletion": shards_partition.check_a_failed_deletion_does_not_outlast_its_retry,
@@ -243,7 +243,7 @@ def main(weed, jars, rounds=20, only=""):
         "lost packets at all nodes": shards_partition.check_nothing_moves_if_all_nodes_lose_large_packets,
         "alarms": shards_outages.check_alarms_notify_once_and_outlast_a_missing_shard,
         "span metric alarms": shards_thresholds_test.check_alarms_get_merged_span_metrics,
-        "Kafka outage": shards_outages.check_minutes_without_kafka,
+        "Kafka outage": lambda backends: shards_outages.check_minutes_without_kafka(backends, jars),
         "disk cache": shards_cache_test.check_data_beyond_the_cache_is_queried_whole,
         "adoption": shards_adoption_test.check_a_cluster_moves_its_data_to_the_bucket,
         "releases": shards_adoption_test.check_a_cluster_adopts_every_release,

@@ -3,6 +3,7 @@ import signal
 import time
 
 import alarms_test
+from apache_kafka import group_state
 from cluster_test import wait
 from harness import check, freeze
 from notify_test import Hook
@@ -10,7 +11,7 @@ from shards_rig import NumberedLoad, restart_all, shard_status, wait_for_balance
 from shards_test import restart_without_shard_files, write_now
 
 
-def check_minutes_without_kafka(backends):
+def check_minutes_without_kafka(backends, jars):
     with backends.cluster() as cluster:
         load = NumberedLoad(cluster)
         load.advance()
@@ -35,7 +36,7 @@ def check_minutes_without_kafka(backends):
             wait("every node accepts writes again", lambda: write_now(node) == 204)
         load.advance()
         load.stop()
-        time.sleep(20)  # the members rejoin one after the other
+        wait("all members rejoin", lambda: group_state(jars, backends.brokers, backends.topic) == ["Stable", "3"], 120)
         wait_for_balance(cluster)
         check(states() == ["ALARM"] * 2, states())
         restart_all(cluster)
@@ -88,7 +89,7 @@ def check_alarms_notify_once_and_outlast_a_missing_shard(backends):
     hook.stop()
 
 
-def check_a_fenced_owner_claims_a_shard_that_returns_to_it(backends):
+def check_a_fenced_owner_claims_a_shard_that_returns_to_it(backends, jars):
     with backends.cluster(count=3, checkpoint_interval="1h") as cluster:
         *others, node = cluster.nodes
 
@@ -101,6 +102,6 @@ def check_a_fenced_owner_claims_a_shard_that_returns_to_it(backends):
         claimed = epochs(others[0])
         for other in others:
             other.kill()
-        time.sleep(7)  # their sessions expire
+        wait("their sessions expire", lambda: group_state(jars, backends.brokers, backends.topic) == ["Empty", "0"])
         node.process.send_signal(signal.SIGCONT)
         wait("a new epoch of every shard", lambda: all(new > old for new, old in zip(epochs(node), claimed)))
