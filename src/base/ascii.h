@@ -1,9 +1,14 @@
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
 namespace belfry {
+
+[[nodiscard]] inline bool is_ascii(std::string_view text) {
+    return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+}
 
 // Only the letters of ASCII have cases here, whatever the locale; all other bytes stay as they are.
 

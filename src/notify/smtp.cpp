@@ -36,10 +36,6 @@ bool is_safe(std::string_view address) {
     });
 }
 
-bool is_ascii(std::string_view text) {
-    return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-}
-
 /// What a server says to no (5xx) it will say again; the rest may pass (RFC 5321, 4.2.1).
 Error refused(std::string_view what, int code, std::string_view text) {
     return make_error(code / 100 == 5 ? Code::invalid : Code::unavailable, "{}{}{} {}", what, what.empty() ? "" : ": ",

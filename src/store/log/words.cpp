@@ -340,10 +340,6 @@ WantedWords words_of(std::string_view part) {
     return out;
 }
 
-bool is_ascii(std::string_view text) {
-    return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-}
-
 WantedWords words_in_any_case(std::string_view part) {
     WantedWords out;
     const std::string lowered = lower(part);

@@ -79,8 +79,6 @@ class WordSet {
     bool knows_addresses_ = false;
 };
 
-[[nodiscard]] bool is_ascii(std::string_view text);
-
 /// What every line with a certain text in it has.
 struct WantedWords {
     struct Letters {
