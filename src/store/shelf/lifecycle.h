@@ -224,7 +224,8 @@ class Lifecycle : public Api {
     void freeze();
     [[nodiscard]] Status write_frozen();
     void flush_if_due(Status& first_error);
-    [[nodiscard]] bool wants_compaction();
+    enum class CompactionCause : uint8_t { none, routine, retention };
+    [[nodiscard]] CompactionCause compaction_cause();
     [[nodiscard]] Status check_running() const {
         return housekeeping_.stopped() ? Status(make_error(Code::unavailable, "the store is shutting down")) : Status();
     }
@@ -313,8 +314,9 @@ Status Lifecycle<Api, View, Head, Deleted>::maintain() {
         return {};
     };
     const auto prefetch = [&] { return deferred_.open_from(INT64_MIN, PREFETCH_FILES); };
+    CompactionCause cause = CompactionCause::none;
     const auto compact_due = [&] {
-        is_routine_ = !retention_needs_compaction(shelf_.view()->manifest.files, retention(), kept_now_ms());
+        is_routine_ = cause == CompactionCause::routine;
         Status done = compact_flushed(false);
         is_routine_ = false;
         return done;
@@ -333,7 +335,8 @@ Status Lifecycle<Api, View, Head, Deleted>::maintain() {
         return {};
     };
     housekeeping_.attempt("erase", erase, first_error);
-    if (may_compact && wants_compaction()) housekeeping_.attempt("fold", compact_due, first_error);
+    if (may_compact) cause = compaction_cause();
+    if (cause != CompactionCause::none) housekeeping_.attempt("fold", compact_due, first_error);
     if (may_compact) housekeeping_.attempt("rewrite", rewrite_due, first_error);
     housekeeping_.attempt("retention", drop_expired, first_error);
     return first_error;
@@ -455,7 +458,7 @@ Status Lifecycle<Api, View, Head, Deleted>::write_frozen() {
 // ---------------------------------------------------------------- compaction
 
 template <typename Api, typename View, typename Head, typename Deleted>
-bool Lifecycle<Api, View, Head, Deleted>::wants_compaction() {
+auto Lifecycle<Api, View, Head, Deleted>::compaction_cause() -> CompactionCause {
     uint64_t bytes = 0;
     uint64_t items = 0;
     size_t small_files = 0;
@@ -464,9 +467,12 @@ bool Lifecycle<Api, View, Head, Deleted>::wants_compaction() {
         items += file.kind == FileKind::seal ? file.items : 0;
         small_files += file.kind == FileKind::seal && file.bytes < SMALL_FLUSH_BYTES ? 1 : 0;
     }
-    return bytes > 0 && (clock_.monotonic_ms() - last_compaction_ms_ >= cycle_.compaction_interval_ms ||
-                         bytes > part_bytes_max() || small_files >= SMALL_FLUSHES_MAX || is_compaction_due(items) ||
-                         retention_needs_compaction(shelf_.view()->manifest.files, retention(), kept_now_ms()));
+    if (bytes == 0) return CompactionCause::none;
+    const bool is_due = clock_.monotonic_ms() - last_compaction_ms_ >= cycle_.compaction_interval_ms ||
+                        bytes > part_bytes_max() || small_files >= SMALL_FLUSHES_MAX || is_compaction_due(items);
+    if (retention_needs_compaction(shelf_.view()->manifest.files, retention(), kept_now_ms()))
+        return CompactionCause::retention;
+    return is_due ? CompactionCause::routine : CompactionCause::none;
 }
 
 template <typename Api, typename View, typename Head, typename Deleted>
