@@ -122,6 +122,7 @@ std::vector<http::Request> grpc_requests() {
         proto_field(1, "abababababababab"),
         proto_field(1, "{} | rate()") + proto_number(2, START_S * 1'000'000'000) +
             proto_number(3, END_S * 1'000'000'000),
+        proto_number(2, START_S * 1'000'000) + proto_number(3, END_S * 1'000'000) + proto_number(4, 60'000'000),
     };
     std::vector<http::Request> out;
     for (const std::string& message : messages) {
