@@ -117,12 +117,14 @@ std::vector<http::Request> http_requests() {
 std::vector<http::Request> grpc_requests() {
     constexpr uint64_t END_S = tests::StoredSources::NOW_MS / 1'000;
     constexpr uint64_t START_S = END_S - 1'000;
+    const std::string haystack_search = proto_number(2, START_S * 1'000'000) + proto_number(3, END_S * 1'000'000);
     const std::vector<std::string> messages = {
         "",
         proto_field(1, "abababababababab"),
         proto_field(1, "{} | rate()") + proto_number(2, START_S * 1'000'000'000) +
             proto_number(3, END_S * 1'000'000'000),
-        proto_number(2, START_S * 1'000'000) + proto_number(3, END_S * 1'000'000) + proto_number(4, 60'000'000),
+        haystack_search + proto_number(4, 10),          // a limit
+        haystack_search + proto_number(4, 60'000'000),  // an interval
     };
     std::vector<http::Request> out;
     for (const std::string& message : messages) {

@@ -11,7 +11,6 @@
 #include "store/shelf/shelf.h"
 
 #include <atomic>
-#include <deque>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -235,8 +234,7 @@ class Lifecycle : public Api {
     }
     /// Under compaction_mutex_.
     [[nodiscard]] Status run_pending_erasures();
-    /// Those that were not flushed at or after this sequence number.
-    [[nodiscard]] std::set<std::string> files_before(uint64_t seq) const;
+    [[nodiscard]] std::set<std::string> file_names() const;
     [[nodiscard]] Status checkpoint();
     /// Publishes the outputs of a compaction that is `done`, or else removes them.
     [[nodiscard]] Status finish(const Compaction& job,
@@ -266,8 +264,8 @@ class Lifecycle : public Api {
     std::atomic<bool> is_compaction_outdated_{false};  // changed under flush_mutex_
     std::atomic<uint64_t> disk_budget_bytes_{0};
 
-    // Under flush_mutex_, each with the next sequence number at its time. No compaction runs while there are any.
-    std::deque<std::pair<uint64_t, Deleted>> pending_erasures_;
+    // Under flush_mutex_. While there are any, the only compactions are their own rewrites.
+    std::vector<PendingDeletion<Deleted>> pending_erasures_;
     std::atomic<bool> has_pending_erasures_{false};  // spares reads the lock
 
     // under compaction_mutex_
@@ -489,10 +487,10 @@ Status Lifecycle<Api, View, Head, Deleted>::compact_flushed(bool everything) {
 }
 
 template <typename Api, typename View, typename Head, typename Deleted>
-std::set<std::string> Lifecycle<Api, View, Head, Deleted>::files_before(uint64_t seq) const {
+std::set<std::string> Lifecycle<Api, View, Head, Deleted>::file_names() const {
     std::set<std::string> out;
     for (const std::shared_ptr<const View> seen = shelf_.view(); const FileEntry& file : seen->manifest.files)
-        if (file.kind != FileKind::seal || file.seq < seq) out.insert(file.name);
+        out.insert(file.name);
     return out;
 }
 
@@ -501,12 +499,12 @@ Status Lifecycle<Api, View, Head, Deleted>::erase_applied(Deleted what) {
     if (cycle_.origin == nullptr) {
         const std::lock_guard lock(compaction_mutex_);
         TRY(seal());
-        return erase_from({std::move(what), files_before(next_seq_)});
+        return erase_from({std::move(what), file_names()});
     }
     const std::lock_guard lock(flush_mutex_);
     TRY(flush());
     outdate_compaction(true);
-    pending_erasures_.emplace_back(next_seq_, std::move(what));
+    pending_erasures_.push_back({std::move(what), file_names()});
     has_pending_erasures_ = true;
     shelf_.changes().record(INT64_MIN, INT64_MAX);
     return {};
@@ -517,21 +515,18 @@ auto Lifecycle<Api, View, Head, Deleted>::begin_read(int64_t from_ms) const -> R
     TRY(open_deferred(from_ms));
     if (!has_pending_erasures_) return Readable{shelf_.view(), {}};
     const std::lock_guard lock(flush_mutex_);
-    Readable out{shelf_.view(), {}};
-    for (const auto& [seq, what] : pending_erasures_)
-        out.deletions.push_back({what, files_before(seq)});
-    return out;
+    return Readable{shelf_.view(), pending_erasures_};
 }
 
 template <typename Api, typename View, typename Head, typename Deleted>
 Status Lifecycle<Api, View, Head, Deleted>::run_pending_erasures() {
     std::unique_lock lock(flush_mutex_);
-    for (; !pending_erasures_.empty(); pending_erasures_.pop_front()) {
-        auto [seq, what] = pending_erasures_.front();
+    for (; !pending_erasures_.empty(); pending_erasures_.erase(pending_erasures_.begin())) {
+        const PendingDeletion<Deleted> deletion = pending_erasures_.front();
         outdate_compaction(false);
         lock.unlock();
         TRY(open_deferred(INT64_MIN));
-        TRY(erase_from({std::move(what), files_before(seq)}));
+        TRY(erase_from(deletion));
         lock.lock();
     }
     if (has_pending_erasures_.exchange(false)) shelf_.changes().record(INT64_MIN, INT64_MAX);
@@ -595,6 +590,8 @@ Status Lifecycle<Api, View, Head, Deleted>::finish(
     for (const FileEntry& output : job.outputs()) {
         stats_.bytes_written.add(output.bytes);
         next.manifest.files.push_back(output);
+        for (PendingDeletion<Deleted>& deletion : pending_erasures_)
+            deletion.files.insert(output.name);
     }
     next.manifest.next_seq = next_seq_;
     next.leave_out(job.inputs());
