@@ -3,11 +3,8 @@
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/number.h"
-#include "base/plural.h"
 #include "http/route_table.h"
 #include "shard/shard_node.h"
-
-#include <set>
 
 namespace belfry::shard {
 namespace {
@@ -107,66 +104,6 @@ void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock)
          {"POST", std::string(SHARDS_PATH) + "/checkpoint", "server.manage", post_checkpoint},
          {"GET", std::string(SHARDS_PATH) + "/object", "server.manage", get_object},
          {"POST", std::string(SHARDS_PATH) + "/adopt", "server.manage", post_adoption}});
-}
-
-void add_shard_status(const ShardNode& node, api::StatusFacts& out) {
-    ShardNode::Facts facts = node.facts(false);
-    if (facts.adoption && facts.adoption->stage != Adoption::Stage::uploading) facts.shards.push_back(facts.adopted);
-    size_t unavailable = 0;
-    size_t failing = 0;
-    size_t failing_readers = 0;
-    uint64_t bytes = 0;
-    std::set<std::string> lossy_destinations;
-    for (const ShardNode::ShardFacts& shard : facts.shards) {
-        const bool has_stopped = shard.owner && shard.owner->report.stage == ShardStage::stopped;
-        const bool is_read = shard.reader && shard.reader->report.is_open && !has_stopped;
-        if (!is_read && (!shard.owner || !shard.owner->report.is_open))
-            ++unavailable;
-        else if (shard.owner && !shard.owner->report.error.empty())
-            ++failing;
-        if (shard.reader && !shard.reader->report.error.empty()) ++failing_readers;
-        if (!shard.owner) continue;
-        bytes += shard.owner->report.stored_bytes;
-        for (const DestinationReport& destination : shard.owner->report.destinations)
-            if (destination.has_recent_loss) lossy_destinations.insert(destination.consumer);
-    }
-    const auto report = [&](bool is_error, const std::string& what) {
-        out.problems.push_back({is_error, what + "; see `belfry shards status`.", model::HealthCheck::shards});
-    };
-    if (unavailable > 0)
-        report(true, fmt::format("Queries fail because of {}", plural(unavailable, "unavailable shard")));
-    if (failing > 0)
-        report(true, fmt::format("Storage, ingestion or forwarding is failing in {}", plural(failing, "shard")));
-    if (failing_readers > 0)
-        report(false, fmt::format("The standby of {} is failing", plural(failing_readers, "shard")));
-    for (const std::string& sentence : facts.unfit_nodes)
-        report(true, sentence);
-    if (facts.problems.size() > facts.unfit_nodes.size())
-        report(facts.problems.front().is_error,
-               "The shards' Kafka topic, their bucket or a connection to them has a problem");
-    if (std::string problem = node.span_metric_feed().problem(); !problem.empty())
-        out.problems.push_back({true, std::move(problem), model::HealthCheck::shards});
-    // A shard error would hide a warning. The error of another health check must not make this one fail.
-    const auto is_shard_error = [](const api::ProblemFacts& problem) {
-        return problem.is_error && problem.check == model::HealthCheck::shards;
-    };
-    if (facts.has_ingestion_gap)
-        out.problems.push_back(
-            {std::ranges::any_of(out.problems, is_shard_error),
-             "Ingestion was blocked, so for some minutes alarms neither resolve nor fire on missing data.",
-             model::HealthCheck::shards});
-    for (const std::string& name : lossy_destinations)
-        out.problems.push_back(
-            {.sentence =
-                 fmt::format("Some data of \"{}\" was discarded in the last hour; see the logs of the nodes.", name),
-             .check = model::HealthCheck::shards,
-             .alerts = true});
-    out.stores.push_back(
-        {.id = "shards",
-         .title = "Shards",
-         .bytes = bytes,
-         .kept = "as above",
-         .detail = fmt::format("{} in the bucket, on all nodes together", plural(facts.shards.size(), "shard"))});
 }
 
 }  // namespace belfry::shard

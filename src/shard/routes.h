@@ -1,6 +1,6 @@
 #pragma once
 
-#include "api/belfry/status_sources.h"
+#include "base/clock.h"
 #include "http/router.h"
 
 #include <string_view>
@@ -13,7 +13,5 @@ inline constexpr std::string_view SHARDS_PATH = "/api/v1/belfry/shards";
 
 /// `GET /api/v1/belfry/shards`, `GET .../object` and `POST .../adopt`. `node` is null without sharded mode; both outlive the router.
 void add_shard_routes(http::Router& router, ShardNode* node, const Clock& clock);
-/// For the status page, which every tenant can read.
-void add_shard_status(const ShardNode& node, api::StatusFacts& out);
 
 }  // namespace belfry::shard

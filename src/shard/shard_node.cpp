@@ -9,6 +9,7 @@
 #include "http/url.h"
 #include "shard/bucket_markers.h"
 #include "shard/stats.h"
+#include "shard/status.h"
 
 #include <numeric>
 
@@ -514,6 +515,7 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
     const Result<ShardTopic::Facts> topic = topic_->facts();
     for (const std::string& problem : {topic_->problem(), topic_->write_problem()})
         if (!problem.empty()) out.problems.push_back({true, problem});
+    out.are_writes_failing = !out.problems.empty() || writer_.is_blocked();
     {
         const std::lock_guard lock(mutex_);
         if (const std::string problem = group_ ? group_->problem() : join_error_; !problem.empty() && !is_rejected_)
@@ -524,14 +526,16 @@ ShardNode::Facts ShardNode::facts(bool with_lag) const {
     }
     for (const auto& [node, report] : directory_.unfit_nodes()) {
         const std::string what = fmt::format("{} (node {}) takes no shards", report.name, node);
-        out.problems.push_back({true, fmt::format("{}: {}", what, report.unfit_reason)});
-        out.unfit_nodes.push_back(fmt::format("{}{}, because {}", what, report.is_blocked ? " and rejects writes" : "",
-                                              report.unfit_reason.starts_with("shards.bucket")
-                                                  ? "it cannot use the bucket: check its credentials and its network"
-                                                  : report.unfit_reason.substr(0, report.unfit_reason.find(':'))));
+        out.problems.push_back(
+            {.is_error = true, .sentence = fmt::format("{}: {}", what, report.unfit_reason), .subject = report.name});
+        out.node_faults.push_back(fmt::format("{}{}: {}.", what, report.is_blocked ? " and rejects writes" : "",
+                                              public_cause(report.unfit_reason)));
     }
-    for (const auto& [node, name] : directory_.nodes_with(KafkaReach::cut_off))
-        out.problems.push_back({true, fmt::format("{} (node {}) cannot reach all Kafka brokers", name, node)});
+    for (const auto& [node, name] : directory_.nodes_with(KafkaReach::cut_off)) {
+        const std::string what = fmt::format("{} (node {}) cannot reach all Kafka brokers", name, node);
+        out.problems.push_back({.is_error = true, .sentence = what, .subject = name});
+        out.node_faults.push_back(what + ".");
+    }
     if (const Status fresh = writer_.check_checkpoint_age(0.25); topic.ok() && !fresh.ok())
         out.problems.push_back({true, fresh.error().message});
     const auto ends =

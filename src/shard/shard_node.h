@@ -89,13 +89,14 @@ class ShardNode {
         std::optional<ShardDirectory::Entry> reader = {};
     };
     struct Facts {
-        std::vector<std::string> unfit_nodes;  // a sentence for each, which names no bucket
+        std::vector<std::string> node_faults;  // those of `problems` with a subject, for any user
         std::vector<ShardFacts> shards;
         std::optional<Adoption> adoption;
         ShardFacts adopted;
         std::vector<api::ProblemFacts> problems;  // may name brokers and buckets
         bool has_single_replica = false;
         bool has_ingestion_gap = false;
+        bool are_writes_failing = false;
     };
     /// `with_lag` asks Kafka for the end offsets.
     [[nodiscard]] Facts facts(bool with_lag) const;

@@ -279,13 +279,11 @@ def test_the_backlog_of_an_agent_overflows(site):
     site.expect({"Belfry: an agent's backlog has overflowed": "web-1 has dropped its oldest unsent data"})
 
 
-def install_cluster(site):
-    secret = f"cluster.secret_file={site.directory}/secret"
+def install_cluster(site, size=3, host_setting="host.enabled=false"):
+    settings = [f"cluster.secret_file={site.directory}/secret", host_setting]
     nodes = [
-        site.belfry(
-            f"node-{n}", 2352 + n, secret, "host.enabled=false", *["cluster.join=127.0.0.1:2353"] * (n > 1)
-        ).start(60)
-        for n in (1, 2, 3)
+        site.belfry(f"node-{n}", 2352 + n, *settings, *["cluster.join=127.0.0.1:2353"] * (n > 1)).start(60)
+        for n in range(1, size + 1)
     ]
     wait("three voters", lambda: json.loads(nodes[0].request("GET", "/api/v1/belfry/nodes")[1])["voters"] == 3)
     wait("a leader", lambda: nodes[0].request("GET", "/-/writable")[0] == 200)
@@ -303,6 +301,21 @@ def test_a_cluster_loses_a_node_and_then_its_quorum(site):
     fired |= site.expect({"Cluster has no leader": "Unreachable: node 2.*node 3"})
     start_together([second, third])
     site.expect_resolved(*fired)
+
+
+@drill(step_s=0.2)
+def test_a_removed_cluster_node_is_not_down(site):
+    install_cluster(site, 4, "host.instance=")
+    name = site.call("GET", "nodes")["nodes"][3]["name"]
+    hosts = lambda: [
+        a["labels"]["instance"] for a in site.call("GET", "alarms?limit=1000")["alarms"] if a["name"] == "Host is down"
+    ]
+    site.run(120, lambda: len(hosts()) == 4)
+    check(name in hosts(), hosts())
+    site.call("DELETE", "nodes/4")
+    site.run(240, lambda: name not in hosts())
+    check(len(hosts()) == 3, hosts())
+    site.stay_silent(15)
 
 
 @drill(step_s=0.1)
@@ -337,13 +350,29 @@ def sharded(site, *settings):
 @drill(step_s=1)
 def test_the_bucket_of_the_shards_rejects_writes(site):
     with sharded(site) as bucket:
-        for is_backup, subjects in (True, {"Belfry: backups fail": "backup"}), (False, {"Shard is failing": "shard"}):
+        for is_backup, subjects in (True, {"Belfry: backups fail": "backup"}), (
+            False,
+            {"Shard is failing": "1 shard on .*bucket.*HTTP 503 SlowDown"},
+        ):
             bucket.fault = (
                 lambda method, key: "throttle" if method == "PUT" and ("cluster-backups" in key) == is_backup else None
             )
             fired = site.expect(subjects, within_s=480)
             bucket.fault = lambda method, key: None
             site.expect_resolved(*fired, within_s=480)
+
+
+@drill(step_s=1)
+def test_the_broker_of_the_shards_stops(site):
+    with sharded(site):
+        broker = site.processes[-1]
+        check(site.call("GET", "status")["pipeline"]["received"]["refused_last_hour"] == 0, "the start rejects nothing")
+        broker.stop()
+        fired = site.expect({"Shard is failing": "Writes are failing: Kafka"}, within_s=240)
+        site.stay_silent(120)
+        broker.start(60)
+        site.expect_resolved(*fired, within_s=480)
+        site.stay_silent(420)
 
 
 @drill(step_s=1)

@@ -373,7 +373,7 @@ def test_a_node_that_cannot_write_to_the_bucket_takes_no_shards():
         check(write_now(broken) == 503 == broken.request("GET", "/-/writable")[0], "it acknowledges no write")
         check("(node 3) takes no shards: shards.bucket" in status_text(healthy), "the others name it and the cause")
         health = healthy.request("GET", "/api/v1/belfry/status")[1]
-        check(b"(node 3) takes no shards" in health and b"check its credentials" in health, health)
+        check(b"(node 3) takes no shards" in health and b"bucket (shards.bucket)" in health, health)
         check(broken.counter("belfry_shards_failing") == 1, "it counts as failing")
         cluster.command(healthy, "cluster", "move-leader", "3")
         wait(

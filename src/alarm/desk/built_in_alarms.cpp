@@ -287,7 +287,7 @@ constexpr ReadyMade TABLE[] = {
      .name = "Shard is dropping samples",
      .expression = "sum by (instance) (increase(belfry_shard_rejected_samples_total[10m])) > 0",
      .severity = Severity::high,
-     .summary = "Shards dropped {{ $value | humanize }} acknowledged samples in the last 10 minutes",
+     .summary = "Shards dropped about {{ $value | printf \"%.0f\" }} acknowledged samples in the last 10 minutes",
      .what_to_do =
          "The Cardinality page shows which series limit was reached. Raise it, or drop the label that causes it."},
     {.key = "scrape_target_down",

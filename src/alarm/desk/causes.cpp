@@ -185,16 +185,17 @@ class Causes::Index {
         return is_rejected && (is_early || is_covered(down, host, "*belfry_refused"));
     }
 
-    /// `key` names the cause. With a leading "*", the cause may be on any host.
+    /// `key` names the cause. With a leading "*", the cause may be on any host. With ":subject", it explains only that subject.
     [[nodiscard]] bool is_covered(const ReviewedAlarm& effect, const std::string& host, std::string_view key) const {
+        if (const size_t colon = key.find(':'); colon != std::string_view::npos)
+            return effect.labels.get("subject") == key.substr(colon + 1) &&
+                   is_covered(effect, host, key.substr(0, colon));
         const bool is_global = key.starts_with('*');
         const BuiltIn* cause = cause_for(key.substr(is_global ? 1 : 0), effect);
         if (cause == nullptr) return false;
         // A host's full disk explains a fault of Belfry only if Belfry has run short of space too.
         if (key == "host_disk_space" && effect.labels.get("mountpoint").empty() && !has_alarm("belfry_disk", host))
             return false;
-        // A full budget explains only the rejection of series.
-        if (key == "belfry_cardinality" && effect.labels.get("subject") != "series_limit") return false;
         // What still worked when its host was declared down has failed for another reason.
         const int64_t window_ms = key == HOST_DOWN ? 0 : COINCIDENCE_MS;
         const auto any_explains = [&](auto range) {

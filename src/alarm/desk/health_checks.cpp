@@ -136,12 +136,13 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .scope = HealthScope::shards,
      .alarm_key = "shard_failing",
      .alarm_name = "Shard is failing",
-     .for_ms = 180'000,
-     .covered_by = "*cluster_node_down *shard_rejected_samples",
+     .for_ms = 120'000,  // before the alarms that it covers
+     .covered_by = "*shard_rejected_samples:dropped_samples",
      .page = "/nodes",
      .failure = "has a shard that is unavailable or failing",
-     .what_to_do = "`belfry shards status` shows the error. Writes are rejected once a checkpoint is older than half "
-                   "of the Kafka topic's retention."},
+     .what_to_do =
+         "The Nodes page and `belfry shards status` show administrators the whole error. Without checkpoints, "
+         "writes are rejected after half of the Kafka topic's retention."},
     {.check = model::HealthCheck::topics,
      .id = "topics",
      .title = "Topics",
@@ -208,8 +209,8 @@ constexpr HealthCheckSpec HEALTH_CHECKS[] = {
      .alarm_name = "Belfry: samples are refused",
      .severity = model::Severity::medium,
      .for_ms = 180'000,
-     .covered_by =
-         "belfry_disk host_disk_space belfry_storage belfry_stopped belfry_clock belfry_cardinality *shard_failing",
+     .covered_by = "belfry_disk host_disk_space belfry_storage belfry_stopped belfry_clock "
+                   "belfry_cardinality:series_limit *shard_failing",
      .failure = "is rejecting data",
      .what_to_do = "The Rejected panel of the Status page shows the error returned to the client."},
     {.check = model::HealthCheck::cardinality,

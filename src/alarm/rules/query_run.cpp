@@ -521,7 +521,12 @@ void QueryRun::evaluate_once(int64_t at_ms, const LiveSnapshot* snapshot) {
     if (stopped_.load()) return;
     const bool is_data_missing = snapshot == nullptr && parts_.gaps != nullptr && condition_.ok() &&
                                  parts_.gaps->affects(condition_->whole.get());
-    if (is_data_missing && fires_on_missing_data(*condition_)) return;
+    if (is_data_missing && fires_on_missing_data(*condition_)) {
+        if (health_ != Health::bad) return;
+        health_ = Health::unknown;  // a gap outlasts the outage that has caused the error
+        last_error_.clear();
+        return publish();
+    }
     const int64_t start_ns = parts_.clock.monotonic_ns();
     const Status done = see(at_ms, is_data_missing, snapshot);
     if (stopped_.load()) return;

@@ -4,6 +4,8 @@
 #include "alarm/desk/ready_made.h"
 #include "alarm/rules/live_metrics.h"
 #include "base/log.h"
+#include "cluster/membership/member_documents.h"
+#include "cluster/startup.h"
 
 namespace belfry::app {
 namespace {
@@ -84,6 +86,7 @@ void AlarmKeeperComponent::ready() {
 
 void AlarmKeeperComponent::tick(int64_t turn) {
     follow_retirements();
+    retire_removed_members();
     if (!shared_.config.alarm_desk.ready_made) return;
     if (turn % METRIC_TURNS == 0) retire_deleted_nodes();
     for (const Status& step :
@@ -100,6 +103,15 @@ void AlarmKeeperComponent::follow_retirements() {
         names.emplace(agent.tenant, agent.facts.name);
     for (const fleet::RegisteredAgent& agent : *before)
         if (!names.contains({agent.tenant, agent.facts.name})) causes_.retire(agent.tenant, agent.facts.name);
+}
+
+void AlarmKeeperComponent::retire_removed_members() {
+    if (shared_.cluster == nullptr) return;
+    const std::vector<cluster::Member> before =
+        std::exchange(known_members_, cluster::members_in(catalog_.catalog(), shared_.cluster->file.cluster));
+    for (const cluster::Member& member : before)
+        if (std::ranges::count(known_members_, member.name, &cluster::Member::name) == 0)
+            causes_.retire(std::string(model::DEFAULT_TENANT), member.name);
 }
 
 // A node that was scaled down has not failed.

@@ -6,6 +6,7 @@
 #include "app/components/notifications.h"
 #include "app/components/queries.h"
 #include "app/periodic.h"
+#include "cluster/membership/node_file.h"
 #include "fleet/registry.h"
 
 #include <optional>
@@ -31,6 +32,7 @@ class AlarmKeeperComponent final : public Component {
   private:
     void tick(int64_t turn);
     void follow_retirements();
+    void retire_removed_members();
     void retire_deleted_nodes();
     [[nodiscard]] Status install_defaults();
     [[nodiscard]] Status follow_resources();
@@ -45,6 +47,7 @@ class AlarmKeeperComponent final : public Component {
     NotifyComponent* const notifications_;
     const fleet::ParsedDocuments<fleet::RegisteredAgent> agents_;
     std::shared_ptr<const std::vector<fleet::RegisteredAgent>> known_agents_;
+    std::vector<cluster::Member> known_members_;
     alarm::Causes causes_;
     bool has_defaults_ = false;
     std::set<std::pair<std::string, alarm::Watches>> installed_;  // by tenant

@@ -32,11 +32,19 @@ Status CollectorComponent::open() {
 }
 
 void CollectorComponent::start() {
-    if (shared_.config.host.enabled) host_->start();
-    if (shared_.config.self.enabled) self_->start();
+    // Until new shards accept writes, the first samples would count as rejected.
+    constexpr int64_t SHARDS_WAIT_MS = 30'000;
+    if (shared_.clock.monotonic_ms() - opened_ms_ < SHARDS_WAIT_MS && shared_.shard_health &&
+        !shared_.shard_health().is_writable)
+        return;
+    std::call_once(started_, [this] {
+        if (shared_.config.host.enabled) host_->start();
+        if (shared_.config.self.enabled) self_->start();
+    });
 }
 
 void CollectorComponent::stop() {
+    std::call_once(started_, [] {});
     host_->stop();
     self_->stop();
 }

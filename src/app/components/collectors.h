@@ -22,12 +22,15 @@ class CollectorComponent final : public Component {
 
     [[nodiscard]] Status open() override;
     void start() override;
+    void every_second() override { start(); }
     void stop() override;
 
   private:
     Shared& shared_;
     datapath::Metrics& metrics_;
     const ForwardComponent* const forwarding_;
+    const int64_t opened_ms_ = shared_.clock.monotonic_ms();
+    std::once_flag started_;
     std::optional<ingest::host::HostCollector> host_;
     std::optional<HostFacts> host_facts_;
     std::optional<ingest::self::SelfCollector> self_;

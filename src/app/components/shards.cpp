@@ -10,6 +10,7 @@
 #include "shard/routes.h"
 #include "shard/shard_node.h"
 #include "shard/stats.h"
+#include "shard/status.h"
 
 #include <filesystem>
 
@@ -67,7 +68,7 @@ Status ShardComponent::open() {
     shared_.data_gaps = std::make_shared<alarm::DataGaps>(shared_.clock, [this] { return node_->is_data_missing(); });
     shared_.shard_health = [this] {
         return cluster::ShardHealth{node_->is_writable(), static_cast<uint64_t>(shard::shards_unavailable.value()),
-                                    node_->holders()};
+                                    node_->holders(), shared_.config.shards.standby};
     };
     return {};
 }

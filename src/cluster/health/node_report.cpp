@@ -15,8 +15,10 @@ auto find_node(const Items& items, NodeId node) {
 /// In words of the command and the page: what happens when this node is lost now.
 std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, size_t voters) {
     if (member == nullptr) return "no impact: this node has not replicated the data yet";
-    constexpr std::string_view SHARDS_MOVE = "queries fail until its shards have moved";
-    if (!member->votes) return cluster.shards ? SHARDS_MOVE : "no impact: the other nodes have the same data";
+    const std::string_view of_shards = cluster.shards && cluster.shards->has_standbys
+                                           ? "no impact: standbys serve its shards"
+                                           : "queries fail until its shards have moved";
+    if (!member->votes) return cluster.shards ? of_shards : "no impact: the other nodes have the same data";
     if (voters == 1) return "the cluster stops: no other node can take over yet";
     if (!cluster.facts.contains(member->node)) return "already down";
     const auto can_store_writes = [&](const RaftMember& other) {
@@ -27,7 +29,7 @@ std::string_view loss_of(const ClusterFacts& cluster, const RaftMember* member, 
     };
     if (2 * static_cast<size_t>(std::ranges::count_if(cluster.in_log, can_store_writes)) <= voters)
         return "writes stop until quorum is restored";
-    return cluster.shards ? SHARDS_MOVE : "no impact: the other nodes keep quorum";
+    return cluster.shards ? of_shards : "no impact: the other nodes keep quorum";
 }
 
 void write_link(JsonWriter& out, const LinkState* link) {

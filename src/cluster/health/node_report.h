@@ -44,6 +44,7 @@ struct ShardHealth {
     bool is_writable = false;  // on this node
     uint64_t unavailable = 0;
     std::set<NodeId> holders = {};  // the nodes that have yet to hand over shards if they are removed
+    bool has_standbys = false;
 };
 
 /// All that the page of nodes is made of.

@@ -15,6 +15,7 @@ namespace {
 
 const ReadyMade& built_in(std::string_view key) {
     const auto all = ready_made();
+    key = key.substr(0, key.find(':'));
     const auto found = std::ranges::find(all, key.substr(key.starts_with('*') ? 1 : 0), &ReadyMade::key);
     REQUIRE_MESSAGE((found != all.end()), std::string(key));
     return *found;

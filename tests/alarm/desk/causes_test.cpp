@@ -359,3 +359,12 @@ TEST_CASE("built-in alarms cover the kube-prometheus alerts about the same failu
     fleet.evidence.has_receivers_of = [](const model::Alarm&, const model::Alarm&) { return false; };
     CHECK(cause_of("KubePodCrashLooping", pod) == "none");
 }
+
+TEST_CASE("neither a dead node nor dropped samples hide another failure of the shards") {
+    Fleet fleet;
+    for (const char* key : {"cluster_node_down", "shard_rejected_samples"})
+        fleet.set(*fleet.add(key, {{"host", "node-3"}}), model::AlarmState::alarm);
+    const int64_t since_ms = fleet.wait(1);
+    CHECK(fleet.review("shard_failing", {{"check", "shards"}}, since_ms) == Review::proceed);
+    CHECK(fleet.review("shard_failing", {{"subject", "dropped_samples"}}, since_ms) == Review::hold);
+}

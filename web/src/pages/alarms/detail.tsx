@@ -37,6 +37,7 @@ import { narrow } from '../../state/theme.ts';
 import { now, range, refreshMs, serverNow } from '../../state/time.ts';
 import { copy, toast } from '../../state/toast.ts';
 import { go, href } from '../../state/url.ts';
+import { RelatedPage } from './related_page.tsx';
 import { AckDialog, MuteDialog } from './dialogs.tsx';
 import { History } from './history.tsx';
 import { Lead } from './lead.tsx';
@@ -378,6 +379,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
             Runbook
           </a>
         )}
+        <RelatedPage to={a.annotations.page ?? ''} />
       </div>
       {Object.entries(a.annotations)
         .filter(([k, v]) => v && v !== a.summary && !/^(page$|unit$|__)/.test(k))

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { getNodes, getShards, lead, removeNode, type Node, type Nodes } from '../../api/nodes.ts';
 import { can } from '../../api/session.ts';
+import { getStatus } from '../../api/status.ts';
 import { ago, fullTime } from '../../lib/timespec.ts';
 import { fmt, plural, whole } from '../../lib/units.ts';
 import { describeVersion } from '../../lib/version.ts';
@@ -49,7 +50,17 @@ export default function NodesPage() {
       false,
       [admin],
     ).value.data,
-    degraded = shards?.enabled ? areShardsDegraded(shards) : !!n?.unavailable_shards,
+    // Other users get the health check, which names no bucket or broker.
+    sharded = n?.unavailable_shards !== undefined,
+    check = usePoll(
+      async (s) => (sharded && !admin ? getStatus(s) : null),
+      Math.max(1000, refreshMs.value),
+      false,
+      [admin, sharded],
+    ).value.data?.checks?.find((one) => one.id === 'shards'),
+    degraded = shards?.enabled
+      ? areShardsDegraded(shards)
+      : !!n?.unavailable_shards || check?.level === 'error',
     verdict = n?.cluster ? judge(n) : null;
   return (
     <div class="page">
@@ -63,6 +74,11 @@ export default function NodesPage() {
           {verdict?.sentence}
         </span>
       </div>
+      {check?.findings.map((finding) => (
+        <p class="pbox c-warn break" key={finding}>
+          {finding}
+        </p>
+      ))}
       <Panel l={l} what="the nodes" rows={3}>
         {(x) =>
           x.cluster ? (

@@ -51,7 +51,10 @@ export const areShardsDegraded = (all: ShardStatus): boolean =>
   all.problems.length > 0 || listOf(all).some((s) => stateOf(s) !== 'ok');
 
 export function Shards({ all }: { all: ShardStatus }) {
-  const shards = listOf(all);
+  const shards = listOf(all),
+    columns = COLUMNS.filter(
+      ([title, show]) => title !== 'Standby' || shards.some((s) => show(s) !== '–'),
+    );
   return (
     <section class="panel oh" aria-labelledby="shards">
       <header>
@@ -70,9 +73,11 @@ export function Shards({ all }: { all: ShardStatus }) {
           {shards.map((s) => (
             <div class="card" key={s.shard}>
               <Title s={s} />
-              <div class="small dim">
-                {COLUMNS.map(([title, show]) => `${title}: ${show(s)}`).join(', ')}
-              </div>
+              {columns.map(([title, show]) => (
+                <div class="small dim" key={title}>
+                  {title}: {show(s)}
+                </div>
+              ))}
             </div>
           ))}
         </div>
@@ -81,7 +86,7 @@ export function Shards({ all }: { all: ShardStatus }) {
           <thead>
             <tr>
               <th scope="col">Shard</th>
-              {COLUMNS.map(([title]) => (
+              {columns.map(([title]) => (
                 <th scope="col" key={title}>
                   {title}
                 </th>
@@ -94,7 +99,7 @@ export function Shards({ all }: { all: ShardStatus }) {
                 <td>
                   <Title s={s} />
                 </td>
-                {COLUMNS.map(([title, show]) => (
+                {columns.map(([title, show]) => (
                   <td key={title}>{show(s)}</td>
                 ))}
               </tr>
