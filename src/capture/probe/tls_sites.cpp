@@ -17,15 +17,17 @@ struct TlsHook {
     const char* program;
     bool needs_return;
     bool required = true;
+    std::string_view tail_calls = {};  // another hook, which then covers this function
 };
 
-// The _ex functions are missing in BoringSSL and before OpenSSL 1.1.1.
-constexpr std::array<TlsHook, 5> OPENSSL_HOOKS = {{
+// The _ex functions are missing in BoringSSL and before OpenSSL 1.1.1. SSL_write_ex2 was added in 3.3.
+constexpr std::array<TlsHook, 6> OPENSSL_HOOKS = {{
     {"SSL_free", "ssl_free", false},
     {"SSL_read", "ssl_read", true},
     {"SSL_write", "ssl_write", true},
     {"SSL_read_ex", "ssl_read_ex", true, false},
-    {"SSL_write_ex", "ssl_write_ex", true, false},
+    {"SSL_write_ex", "ssl_write_ex", true, false, "SSL_write_ex2"},
+    {"SSL_write_ex2", "ssl_write_ex2", true, false},
 }};
 
 // The linker removes the functions that a program does not use.
@@ -83,11 +85,13 @@ Result<std::vector<ProbeSites>> find_openssl_sites(const std::string& path, cons
             continue;
         }
         const FunctionRange range = TRY(std::move(found));
+        const Result<ControlFlow> flow =
+            hook.needs_return ? decode_control_flow(NATIVE_INSTRUCTION_SET, TRY(read_function_code(read, range)))
+                              : ControlFlow();
+        if (!flow && !hook.tail_calls.empty() && find_elf_function(path, hook.tail_calls).ok()) continue;
         sites.push_back({hook.program, {range.offset}});
         if (!hook.needs_return) continue;
         uretprobes.offsets.push_back(range.offset);
-        const Result<ControlFlow> flow =
-            decode_control_flow(NATIVE_INSTRUCTION_SET, TRY(read_function_code(read, range)));
         uretprobes.is_uretprobe |= !flow.ok();
         if (!flow) continue;
         for (const uint64_t offset : flow->returns)

@@ -223,7 +223,7 @@ struct pt_regs {
     { (r)->di, (r)->si, (r)->dx, (r)->r10, (r)->r8 }
 #define SYSCALL_IS_32_BIT(r) (bpf_get_current_task_btf()->thread_info.status & 0x2)  // TS_COMPAT
 #define FUNCTION_ARGUMENTS(r) \
-    { (r)->di, (r)->si, (r)->dx, (r)->cx }
+    { (r)->di, (r)->si, (r)->dx, (r)->cx, (r)->r8 }
 #define FUNCTION_RESULT(r) ((r)->ax)
 #define GO_ARGUMENTS(r) \
     { (r)->ax, (r)->bx, (r)->cx }
@@ -234,7 +234,7 @@ struct pt_regs {
     { (r)->orig_x0, (r)->regs[1], (r)->regs[2], (r)->regs[3], (r)->regs[4] }
 #define SYSCALL_IS_32_BIT(r) ((r)->pstate & 0x10)  // PSR_MODE32_BIT
 #define FUNCTION_ARGUMENTS(r) \
-    { (r)->regs[0], (r)->regs[1], (r)->regs[2], (r)->regs[3] }
+    { (r)->regs[0], (r)->regs[1], (r)->regs[2], (r)->regs[3], (r)->regs[4] }
 #define FUNCTION_RESULT(r) ((r)->regs[0])
 #define GO_ARGUMENTS(r) FUNCTION_ARGUMENTS(r)
 #define GO_GOROUTINE(r) ((r)->regs[28])

@@ -199,7 +199,8 @@ GLOBAL_FUNCTION int emit_plaintext(struct Socket* socket, __u64 buffer, __u64 by
     return 0;
 }
 
-static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, bool extended) {
+/// `count_argument`: the index of the pointer to the byte count, or 0 if the function returns the count.
+static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, int count_argument) {
     if (!in_scope() || !is_tls_selected()) return 0;
     const __u64 arguments[] = FUNCTION_ARGUMENTS(registers);
     struct TlsThread* thread = find_or_add_tls_thread();
@@ -207,7 +208,7 @@ static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, 
     thread->ssl = arguments[0];
     thread->starting_ssl = 0;
     thread->buffer = arguments[1];
-    thread->count_address = extended ? arguments[3] : 0;
+    thread->count_address = count_argument ? arguments[count_argument] : 0;
     thread->sent = sent;
     thread->call_used_socket = false;
     return 0;
@@ -215,22 +216,27 @@ static __always_inline int enter_tls_call(struct pt_regs* registers, bool sent, 
 
 SEC("uprobe")
 int ssl_read(struct pt_regs* registers) {
-    return enter_tls_call(registers, false, false);
+    return enter_tls_call(registers, false, 0);
 }
 
 SEC("uprobe")
 int ssl_read_ex(struct pt_regs* registers) {
-    return enter_tls_call(registers, false, true);
+    return enter_tls_call(registers, false, 3);
 }
 
 SEC("uprobe")
 int ssl_write(struct pt_regs* registers) {
-    return enter_tls_call(registers, true, false);
+    return enter_tls_call(registers, true, 0);
 }
 
 SEC("uprobe")
 int ssl_write_ex(struct pt_regs* registers) {
-    return enter_tls_call(registers, true, true);
+    return enter_tls_call(registers, true, 3);
+}
+
+SEC("uprobe")
+int ssl_write_ex2(struct pt_regs* registers) {
+    return enter_tls_call(registers, true, 4);
 }
 
 /// On each return instruction, or as a uretprobe.
