@@ -3,6 +3,7 @@
 #include "net/loop.h"
 #include "net/port_owner.h"
 #include "support/datagrams.h"
+#include "support/emulation.h"
 #include "support/http_fixture.h"
 
 #include <doctest/doctest.h>
@@ -72,6 +73,7 @@ TEST_CASE("a busy UDP port names its owner") {
 }
 
 TEST_CASE("what the kernel drops is counted") {
+    if (tests::skips_without_real_kernel()) return;
     Inbox inbox;
     auto loop = Loop::start("test-loop").value();
     auto listener = UdpListener::open(*loop, {"127.0.0.1", 0}, inbox.events()).value();

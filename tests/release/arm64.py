@@ -30,8 +30,9 @@ END_TO_END_AS_PROCESS = (
     "test_shards_open_from_their_bucket_and_topic",
     "trace_queries_test",
 )
-# The code that maps files or handles pages
-GUEST_UNIT_TESTS = "--source-file=*tests/journal/*,*tests/store/kv/*,*tests/base/*"
+# The code that maps files or handles pages, and what qemu-user cannot run
+GUEST_FOLDERS = "journal store/kv base net capture/probe capture/process"
+GUEST_UNIT_TESTS = "--source-file=" + ",".join(f"*tests/{folder}/*" for folder in GUEST_FOLDERS.split())
 ARCHIVE_LINE = re.compile(r"^archive:(\S+)\s*$", re.M)
 
 INIT = """#!/usr/bin/busybox sh
@@ -39,6 +40,7 @@ INIT = """#!/usr/bin/busybox sh
 export PATH=/usr/bin BELFRY=/belfry/program {environment}
 mkdir -p /proc /sys /dev /tmp
 mount -t proc proc /proc && mount -t sysfs sysfs /sys && mount -t devtmpfs devtmpfs /dev && mount -t tmpfs tmpfs /tmp
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
 ip link set lo up && hostname guest && echo '127.0.0.1 localhost guest' >/etc/hosts && echo 'root:x:0:0::/:' >/etc/passwd
 cd /belfry
 grep -m1 KernelPageSize /proc/self/smaps | grep ' 16 kB' &&

@@ -3,6 +3,7 @@
 #include "capture/probe/privileges.h"
 #include "capture/probe/probes.h"
 #include "capture/probe/procfs.h"
+#include "support/emulation.h"
 
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
@@ -107,7 +108,7 @@ class LiveCapture : public capture::EventSink {
     /// False if this machine denies what the test needs.
     [[nodiscard]] bool permitted() const {
         if (!skip_reason_.empty()) MESSAGE("skipped: " << skip_reason_);
-        return skip_reason_.empty();
+        return skip_reason_.empty() && !skips_without_real_kernel();
     }
 
     /// False if the test has to be skipped. A program that the verifier rejects fails the test instead.

@@ -57,6 +57,7 @@ FacilityStatus status_of_unavailable_probes(const ProbeOptions& options = {}) {
 }  // namespace
 
 TEST_CASE("without capabilities, probes name the remedy and never call bpf") {
+    if (skips_without_real_kernel()) return;
     ForkedChild child([] {
         keep_capabilities(0);
         kill_process_on_bpf();

@@ -1,6 +1,7 @@
 #include "capture/process/process_registry.h"
 
 #include "capture/process/node_identity.h"
+#include "support/emulation.h"
 #include "support/heap_bytes.h"
 #include "support/proc_tree.h"
 
@@ -396,6 +397,7 @@ TEST_CASE("the ASID depends only on the machine ID and the node name") {
 }
 
 TEST_CASE("the registry finds the test's own process in the real /proc") {
+    if (belfry::tests::skips_without_real_kernel()) return;
     ProcTree host;
     const auto self = static_cast<uint32_t>(::getpid());
     ProcessRegistry registry(system_clock(), host.tables, {.in_scope = [&](uint32_t pid) { return pid == self; }});
