@@ -1,6 +1,7 @@
 #include "store/kv/builder.h"
 
 #include "store/kv/read_file.h"
+#include "support/emulation.h"
 #include "support/temp_dir.h"
 
 #include <dlfcn.h>
@@ -80,13 +81,14 @@ TEST_CASE("a file is the same on machines with pages of 4, 16 and 64 KiB, and ea
 }
 
 TEST_CASE("a file is written with little address space, and with none the error says what to do and passes") {
+    if (belfry::tests::skips_without_real_kernel()) return;
     const TempDir dir;
     rlimit before{};
     REQUIRE(::getrlimit(RLIMIT_AS, &before) == 0);
     std::ifstream statm("/proc/self/statm");
     rlim_t used = 0;
     statm >> used;
-    used *= 4096;
+    used *= static_cast<rlim_t>(::getpagesize());
     const auto with_room = [&](rlim_t bytes) {
         const rlimit limit{used + bytes, before.rlim_max};
         REQUIRE(::setrlimit(RLIMIT_AS, &limit) == 0);
