@@ -46,7 +46,11 @@ std::string full_disk_hint(const std::string& data_dir) {
 
 std::string ownership_hint(const Error& error, const std::string& data_dir) {
     const auto mentions = [&](std::string_view text) { return error.message.find(text) != std::string::npos; };
-    if (::access(data_dir.c_str(), W_OK) != 0 || !mentions("Permission denied") || !mentions(data_dir)) return "";
+    if (!mentions("Permission denied") || !mentions(data_dir)) return "";
+    if (::access(data_dir.c_str(), W_OK) != 0)
+        return fmt::format(
+            "\nBelfry runs as UID {}, which needs write access to {}. Use chown on the directory or its volume.",
+            ::geteuid(), data_dir);
     return fmt::format("\nIf Belfry has run as another user, such as root, restore the owner of {} with chown -R.",
                        data_dir);
 }

@@ -109,7 +109,9 @@ void FlagTree::add_client_flags(CLI::App* sub) {
         ->type_name("KEY")
         ->envname("BELFRY_KEY");
     add_ca_flag(sub);
-    sub->add_option("--data", line.data_dir, "Data directory of the server; default: ./belfry-data")->type_name("DIR");
+    sub->add_option("--data", line.data_dir,
+                    "Data directory of the server; default: ./belfry-data, else /var/lib/belfry")
+        ->type_name("DIR");
     sub->add_flag("--json", line.json, "Print JSON output");
 }
 

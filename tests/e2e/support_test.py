@@ -184,3 +184,10 @@ def test_a_bundle_is_a_new_private_file():
         check(json.loads(done.stdout)["path"] == os.path.basename(path) and os.stat(path).st_mode & 0o77 == 0, done)
         again = run("support-bundle", path, "--data", server.data)
         check(again.returncode == 1 and b"exists" in again.stderr, again)
+
+
+def test_commands_find_the_data_directory_below_a_volume():
+    with Server() as server:
+        command = [BINARY, "keys", "list", "--data", os.path.dirname(server.data)]
+        done = subprocess.run(command, capture_output=True, text=True)
+        check(done.returncode == 0, done)

@@ -1,7 +1,9 @@
 #include "app/cli/cli.h"
 
+#include "api/auth/local_access.h"
 #include "app/cli/commands.h"
 #include "app/cli/print.h"
+#include "base/file.h"
 #include "base/hide_passwords.h"
 #include "config/flags.h"
 #include "http/trust.h"
@@ -24,6 +26,19 @@ int run_server(const config::CommandLine& line, const Serve& serve) {
         config::load({.file = line.config_file, .environment = config::process_environment(), .flags = line.overrides});
     if (!loaded.ok()) return print({.status = 2, .out = {}, .err = "belfry: " + loaded.error().message + "\n"});
     return serve(*loaded);
+}
+
+/// Also finds a server of the Debian package or an image, where the default directory does not exist.
+config::CommandLine with_local_server(config::CommandLine line) {
+    if (!line.url.empty() || api::LocalAccess::read(line.data_dir).ok()) return line;
+    const bool is_unset = line.data_dir == config::CommandLine().data_dir && !real_file_system().exists(line.data_dir);
+    const std::string base = is_unset ? "/var/lib/belfry" : line.data_dir;
+    for (const std::string& directory : {base, base + "/data"}) {
+        if (!api::LocalAccess::read(directory).ok()) continue;
+        line.data_dir = directory;
+        break;
+    }
+    return line;
 }
 
 Outcome run_with_server(const config::CommandLine& line) {
@@ -104,10 +119,10 @@ int run_cli(const std::vector<std::string>& arguments, const Serve& serve) {
         case config::Command::kubernetes_operator: return print(operator_command(line));
         case config::Command::cluster_dissolve: return print(cluster_dissolve_command(line));
         case config::Command::version: return print(version_command(line));
-        case config::Command::support_bundle: return print(support_bundle_command(line, stdout));
+        case config::Command::support_bundle: return print(support_bundle_command(with_local_server(line), stdout));
         case config::Command::completion:
             return print({.status = 0, .out = config::completion_script(line.shell), .err = {}});
-        default: return print(run_with_server(line));
+        default: return print(run_with_server(with_local_server(line)));
     }
 }
 

@@ -66,7 +66,8 @@ std::string redact_address(std::string_view address) {
     const size_t scheme_end = address.find("://");
     std::string out(address.substr(0, scheme_end == NOT_FOUND ? 0 : scheme_end + 3));
     address.remove_prefix(out.size());
-    const size_t end = std::min(address.find_first_of(scheme_end == NOT_FOUND ? "?#" : "/?#"), address.size());
+    const bool has_host = scheme_end != NOT_FOUND || address.find(':') < address.find('/');  // unlike a file's path
+    const size_t end = std::min(address.find_first_of(has_host ? "/?#" : "?#"), address.size());
     const size_t at = address.rfind('@');
     if (at != NOT_FOUND && at > end) return out.append(REDACTED_MARK);  // either side could be the secret
     const size_t host = at == NOT_FOUND ? 0 : at;

@@ -8,8 +8,7 @@ TEST_CASE("a redacted URL keeps only its scheme, host and port") {
     CHECK(app::redact_urls("https://example.com:8443/") == "https://example.com:8443/");
     CHECK(app::redact_urls("to http://ann:pw@host/hook/T0?k=v now") == "to http://[redacted]@host/[redacted] now");
     CHECK(app::redact_urls("http://ann:p/w@host") == "http://[redacted]");
-    CHECK(app::redact_urls(R"(["ann:pw@a:1/metrics?token=t", "b:2"])") ==
-          R"(["[redacted]@a:1/metrics?[redacted]", "b:2"])");
+    CHECK(app::redact_urls(R"(["ann:pw@a:1/metrics?token=t", "b:2"])") == R"(["[redacted]@a:1/[redacted]", "b:2"])");
     CHECK(app::redact_config_value("span.secret_patterns", R"(["hunter2"])") == "(hidden)");
     CHECK(app::redact_config_value("cluster.secret_file", R"("/etc/secret")") == R"("/etc/secret")");
 }
