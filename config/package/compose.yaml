@@ -23,6 +23,7 @@ services:
     volumes:
       - data:/var/lib/belfry
       - /:/host:ro
+      - /var/log:/var/log:ro
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

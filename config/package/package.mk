@@ -56,7 +56,7 @@ package: package-program
 	@install -D -m 644 config/package/belfry.service $(PKG)/root/lib/systemd/system/belfry.service
 	@install -D -m 644 -t $(PKG)/root/usr/share/belfry/systemd config/package/capture.conf config/package/capture-tls.conf config/package/smart.conf
 	@install -d $(PKG)/root/DEBIAN && install -m 755 config/package/postinst config/package/prerm config/package/postrm $(PKG)/root/DEBIAN/
-	@echo /etc/belfry/belfry.toml > $(PKG)/root/DEBIAN/conffiles
+	@mv $(PKG)/root/etc/belfry/belfry.toml $(PKG)/root/usr/share/belfry/
 	@printf '%s\n' 'Package: belfry' 'Version: $(VERSION)' 'Architecture: $(ARCH)' 'Section: net' 'Priority: optional' \
 	  'Maintainer: Belfry maintainers <belfry@localhost>' 'Depends: libc6 (>= 2.27), passwd' 'Recommends: ca-certificates' \
 	  "Installed-Size: $$(du -sk $(PKG)/root | cut -f1)" 'Description: self-hosted monitoring server for metrics, logs and traces' \
@@ -67,10 +67,12 @@ package: package-program
 	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/$(DEB)
 	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES LIBRARIES | \
 	  zstd -q -19 -T0 -o $(PKG)/$(RELEASE_NAME).tar.zst
-	@zstd -q -9 $(PKG)/belfry.debug -o $(PKG)/$(RELEASE_NAME).debug.zst
+	@zstd -q -9 $(PKG)/belfry.debug -o $(PKG)/$(RELEASE_NAME).debug.zst && chmod 644 $(PKG)/$(RELEASE_NAME).debug.zst
 	@cp $(PKG)/root/usr/share/doc/belfry/LIBRARIES $(PKG)/$(RELEASE_NAME).libraries.txt
 	@cd $(PKG) && sha256sum $(DEB) $(RELEASE_NAME).* >SHA256SUMS
 	@ls -l $(PKG)/belfry[_-]* $(PKG)/SHA256SUMS | awk '{ print $$5, $$9 }'
+	@$(if $(CROSS),,LC_ALL=C apt-get -s install $(STATIC_PACKAGES) 2>/dev/null | \
+	  awk '$$1 == "Inst" && $$2 ~ /-dev$$/ { print "warning: the package links an outdated " $$2 "; upgrade it and run make again" }' || true)
 
 # Packages the objects of the release build, which saves compiling half of them again. packaged-e2e tests the optimized package.
 .PHONY: package-test

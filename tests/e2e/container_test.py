@@ -183,7 +183,7 @@ def test_the_compose_file():
     status = shell(f"docker exec {container} cat /proc/1/status")
     for line in (r"CapBnd:\s0+", r"NoNewPrivs:\s1", r"Uid:\s[1-9].*"):
         check(re.search(f"^{line}$", status, re.MULTILINE), status)
-    for mount in ("/", "/host"):
+    for mount in ("/", "/host", "/var/log"):
         check(shell(f"docker exec {container} findmnt -no OPTIONS {mount}").startswith("ro,"), f"{mount} is writable")
 
     otlp = http.client.HTTPConnection("127.0.0.1", 4318, timeout=30)

@@ -38,10 +38,12 @@ curl -fsS --data-binary 'kept 7
 stop
 echo '# a line of the administrator' >>/etc/belfry/belfry.toml
 
-dpkg -i /new.deb
+dpkg -i /new.deb </dev/null
 must grep -q 'line of the administrator' /etc/belfry/belfry.toml
 start
 must sh -c "curl -fsS '$url/api/v1/query?query=kept' | grep -q '\"7\"'"
+must belfry support-bundle /tmp/bundle.tar.gz # finds the data directory itself
+must sh -c 'tar tzf /tmp/bundle.tar.gz | grep -q status'
 stop
 
 dpkg -r belfry

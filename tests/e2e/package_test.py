@@ -48,8 +48,8 @@ def test_package(folder):
     deb = package("*.deb")
     run("dpkg-deb", "-x", deb, folder)
     listed = run("dpkg-deb", "-I", deb)
-    check("conffiles" in listed and "postinst" in listed, listed)
-    main_job(folder + "/usr/bin/belfry", folder + "/etc/belfry/belfry.toml", folder)
+    check("postinst" in listed, listed)
+    main_job(folder + "/usr/bin/belfry", folder + "/usr/share/belfry/belfry.toml", folder)
     drop_ins = sorted(os.listdir(folder + "/usr/share/belfry/systemd"))
     check(drop_ins == ["capture-tls.conf", "capture.conf", "smart.conf"], f"the drop-ins: {drop_ins}")
     check(not glob.glob(folder + "/**/belfry.service.d", recursive=True), "the package activates no drop-in")
@@ -86,7 +86,14 @@ def test_install_upgrade_and_removal(folder):
     with open(folder + "/next/DEBIAN/control", "w", encoding="utf-8") as f:
         f.write(re.sub("(?m)^Version: .*", "Version: 99", control))
     run("dpkg-deb", "-Znone", "-b", folder + "/next", folder + "/next.deb")
-    run(HERE + "/package_life.sh", deb, folder + "/next.deb", timeout=120)
+    # As in the released packages, the configuration is a conffile.
+    run("dpkg-deb", "-R", deb, folder + "/old")
+    with open(folder + "/old/etc/belfry/belfry.toml", "w", encoding="utf-8") as f:
+        f.write('[server]\ndata = "/var/lib/belfry"\n')
+    with open(folder + "/old/DEBIAN/conffiles", "w", encoding="utf-8") as f:
+        f.write("/etc/belfry/belfry.toml\n")
+    run("dpkg-deb", "-Znone", "-b", folder + "/old", folder + "/old.deb")
+    run(HERE + "/package_life.sh", folder + "/old.deb", folder + "/next.deb", stdin=subprocess.DEVNULL, timeout=120)
 
 
 def test_checksums_and_library_versions(_):
