@@ -4,6 +4,8 @@
 TEST_DIRS := $(if $(M),$(addprefix tests/,$(subst $(comma), ,$(M))),tests)
 TEST_NAME := unit-tests$(if $(M),-$(subst /,-,$(subst $(comma),-,$(M))))
 TEST_FILTER := $(if $(T),--test-case="$(T)") $(if $(M),--source-file="$(subst $() ,$(comma),$(TEST_DIRS:%=*%/*))")
+# qemu-user never frees its bookkeeping of mapped pages, and these exhaust the memory. tests/release/arm64.py runs them.
+NOT_EMULATED := --source-file-exclude='*tests/store/shelf/*'
 FUZZERS := $(patsubst tests/fuzz/%_fuzz.cpp,%,$(sort $(wildcard tests/fuzz/*_fuzz.cpp)))
 
 ifneq ($(filter unit-binary test-objects fuzz-binary build/%,$(MAKECMDGOALS)),)
@@ -39,7 +41,7 @@ $(OUT)/fuzz_targets.cpp: $(call record,$(OUT)/fuzzers,$(FUZZERS))
 unit: dev-deps
 	@+$(if $(filter release,$(BUILD)),$(call build,dev,test-objects))
 	@+$(call build,$(BUILD),unit-binary)
-	@python3 tests/e2e/run_units.py $(EMULATOR) $(OUT)/$(TEST_NAME) $(TEST_FILTER)
+	@python3 tests/e2e/run_units.py $(EMULATOR) $(OUT)/$(TEST_NAME) $(TEST_FILTER) $(if $(EMULATOR),$(NOT_EMULATED))
 golden:
 	@BELFRY_GOLDEN=1 $(MAKE) unit
 

@@ -31,8 +31,8 @@ END_TO_END_AS_PROCESS = (
     "trace_queries_test",
 )
 # The code that maps files or handles pages, and what qemu-user cannot run
-GUEST_FOLDERS = "journal store/kv base net capture/probe capture/process"
-GUEST_UNIT_TESTS = "--source-file=" + ",".join(f"*tests/{folder}/*" for folder in GUEST_FOLDERS.split())
+GUEST_PATHS = "journal/ store/kv/ store/shelf/ base/ net/udp_ capture/probe/ capture/process/"
+GUEST_UNIT_TESTS = "--source-file=" + ",".join(f"*tests/{path}*" for path in GUEST_PATHS.split())
 ARCHIVE_LINE = re.compile(r"^archive:(\S+)\s*$", re.M)
 
 INIT = """#!/usr/bin/busybox sh
@@ -67,7 +67,9 @@ def build_initramfs(work, options):
         shutil.copytree(directory, root / "belfry" / directory)
     shutil.copytree(work / "moved", root / "belfry/moved")
     shutil.copy(options.program, root / "belfry/program")
-    subprocess.run(["aarch64-linux-gnu-strip", options.unit_tests, "-o", root / "belfry/unit-tests"], check=True)
+    subprocess.run(
+        ["aarch64-linux-gnu-strip", "--strip-debug", options.unit_tests, "-o", root / "belfry/unit-tests"], check=True
+    )
     environment = " ".join(f"{name}={value}" for name, value in SLOW.items())
     end_to_end = " ".join(END_TO_END)
     write_script(
