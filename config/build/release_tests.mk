@@ -28,11 +28,12 @@ ARM64_GUEST := build/arm64-guest
 $(ARM64_GUEST)/unpacked: | build/deps.stamp
 	$(call install_packages,qemu-system-arm cpio,build/arm64-deps.stamp)
 	@export SUITE=trixie WITH_DEPENDENCIES=1 && bash config/build/foreign_packages.sh arm64 $(@D)/kernel linux-image-arm64-16k && \
-	  bash config/build/foreign_packages.sh arm64 $(@D)/root busybox python3 libstdc++6 tzdata && touch $@
+	  bash config/build/foreign_packages.sh arm64 $(@D)/root busybox python3 libsnappy1v5 libstdc++6 tzdata && touch $@
 test-arm64: release $(ARM64_GUEST)/unpacked
-	@$(MAKE) ARCH=arm64 package
+	@$(MAKE) ARCH=arm64 package image-root
 	@$(MAKE) ARCH=arm64 BUILD=release OPTIMIZE=all unit
 	@$(MAKE) ARCH=arm64 BUILD=release emulated-tests
 emulated-tests:
+	@qemu-$(MACHINE) -L $(PKG)/image $(PKG)/image/usr/bin/belfry version # with the image's own glibc
 	@python3 -B tests/release/arm64.py --native build/release/belfry --program $(PKG)/belfry --unit-tests $(OUT)/$(TEST_NAME) \
 	  --emulator '$(EMULATOR)'

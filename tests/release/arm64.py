@@ -21,11 +21,11 @@ END_TO_END = (
     "test_a_backup_restores",
     "test_directories_of_earlier_releases_open",
     "test_rules_record_ring_and_follow_their_files",
-    "test_groups_tell_alarms_together_and_survive_a_restart",
     "test_value_meta_logs_and_events_survive_kill_9",
 )
-# Under qemu-user only: the guest has no network tools, and is too slow for elections.
+# Under qemu-user only: the guest has no network tools, and is too slow for elections and group timers.
 END_TO_END_AS_PROCESS = (
+    "test_groups_tell_alarms_together_and_survive_a_restart",
     "test_a_three_node_cluster_opens_and_fails_over",
     "test_shards_open_from_their_bucket_and_topic",
     "trace_queries_test",
@@ -63,8 +63,8 @@ def build_initramfs(work, options):
     shutil.copytree(GUEST / "root", root, symlinks=True, ignore=shutil.ignore_patterns("*.deb", "doc", "locale"))
     for name in ("bin", "lib"):
         (root / name).symlink_to(f"usr/{name}")
-    for directory in ("tests/e2e", "tests/release", "tests/golden", "src/datapath"):
-        shutil.copytree(directory, root / "belfry" / directory)
+    for directory in ("tests", "config", "docs", "src"):  # run.py imports every test module
+        shutil.copytree(directory, root / "belfry" / directory, ignore=shutil.ignore_patterns("node_modules"))
     shutil.copytree(work / "moved", root / "belfry/moved")
     shutil.copy(options.program, root / "belfry/program")
     subprocess.run(
