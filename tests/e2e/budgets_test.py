@@ -86,6 +86,8 @@ def test_the_disk_budget_evicts_the_oldest_data_of_any_signal():
         check(server.query("level", old), "evicted below the budget")
         for days_ago in range(9, -1, -1):
             check(push_day(server, days_ago, lines=44) == 204, "the budget must not reject writes")
+        # Usage is also within the budget before the lines are flushed.
+        until_value("an eviction", lambda: stored_days(server), lambda days: 0 in days and len(days) <= 8, 120)
         report = until_value(
             "usage within the budget",
             lambda: call(server, "GET", "storage")[1],
