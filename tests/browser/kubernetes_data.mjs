@@ -175,7 +175,8 @@ export async function startKubernetes(healthyPods) {
       watches.get('pods')?.write(`${JSON.stringify({ type: 'DELETED', object })}\n`);
     },
     stop() {
-      server.close().closeAllConnections();
+      server.close();
+      server.closeAllConnections();
       rmSync(dir, { recursive: true });
     },
   };
