@@ -280,6 +280,8 @@ def test_a_restored_backup_takes_no_shards_from_its_original():
 
 def test_a_node_that_restarts_during_a_bucket_outage_accepts_writes():
     with own_backends() as backends, backends.cluster(3, count=3) as cluster:
+        # A former owner would go on serving the shard.
+        wait("no readers", lambda: not any("reader" in s for n in cluster.nodes for s in shard_status(n)["shards"]))
         backends.bucket.fault = lambda method, key: "throttle"
         cluster.nodes[2].kill()
         cluster.nodes[2].start()
