@@ -11,7 +11,8 @@ CLANG ?= $(firstword $(notdir $(shell command -v clang++-19 clang++)) $(CXX))
 COMPILER := $(if $(filter release,$(BUILD)),$(CXX),$(CLANG) $(CLANG_CROSS))
 FAMILY := $(if $(findstring clang,$(shell $(COMPILER) --version 2>/dev/null)),clang,gcc)
 CCACHE := $(notdir $(shell command -v ccache))
-export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
+# locale: Python sets LC_CTYPE for its children, so a build that a test starts would miss every entry
+export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime,locale
 export CCACHE_NOHASHDIR := 1
 # hash the headers that the compiler reports instead of running the preprocessor a second time
 export CCACHE_DEPEND := 1
