@@ -65,6 +65,7 @@ def option_row(term: str, description: str) -> tuple[str, str]:
         if match := re.search(pattern, term):
             term = term.replace(match[0], "")
             notes.append(match.expand(note))
+    term = re.sub(r" \[([^]]+)\] $", r"=\1", term)  # a default, as CLI11 2.4 prints it
     term = re.sub(r"\b(TEXT|U?INT):", "", re.sub(r"^(\w+) (TEXT|UINT)(?!:)", r"\1", term))
     return f"`{term}`", " ".join(note + "." for note in notes if note)
 
