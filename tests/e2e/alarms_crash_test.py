@@ -13,7 +13,6 @@ from harness import Failure, Server, check
 ENV = {"BELFRY_ALARMS__WINDOWS_INTERVAL": "1s", "BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
 ALARMS = 60
 WAIT_S = 20
-HISTORY_MAX = 1000
 
 
 class Writer(threading.Thread):
@@ -81,18 +80,19 @@ def history(server, alarm):
     """What happened to it, and its state right before and right after this was read: a sample in flight at the kill may still move it."""
     while True:
         before = ask(server, "GET", f"alarms/{alarm['id']}")["alarm"]["state"]
-        entries = ask(server, "GET", f"alarms/{alarm['id']}/history?limit={HISTORY_MAX}")["entries"]
+        entries, path = [], f"alarms/{alarm['id']}/history?limit=1000"
+        while page := ask(server, "GET", path + (f"&before={entries[-1]['number']}" if entries else ""))["entries"]:
+            entries += page
         if ask(server, "GET", f"alarms/{alarm['id']}")["alarm"]["state"] == before:
-            transitions = sorted((e for e in entries if e["kind"] == "transition"), key=lambda e: e["number"])
-            # On a fast machine, the history outgrows one page.
-            return transitions, transitions[0]["old"] if len(entries) == HISTORY_MAX else "UNDETERMINED", before
+            return sorted((e for e in entries if e["kind"] == "transition"), key=lambda e: e["number"]), before
 
 
 def compare(server, acknowledged, maybe):
     alarms = settled(server, acknowledged, maybe)
     total, numbers = 0, set()
     for n, alarm in alarms.items():
-        entries, before, state = history(server, alarm)
+        entries, state = history(server, alarm)
+        before = "UNDETERMINED"
         for e in entries:
             check(
                 e["old"] == before and e["new"] != before,
