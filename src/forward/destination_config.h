@@ -36,6 +36,7 @@ enum class Protocol : uint8_t {
 struct DestinationConfig {
     Protocol protocol = Protocol::remote_write;
     std::string name;          // unique; made of the URL when the file gives none
+    std::string former_name;   // under which releases before 0.2.0 saved its offset, if different; can hold a secret
     std::string url;           // scheme, host and port; "" for a file; s3://bucket/prefix/ for a bucket
     std::string target = "/";  // path and query
     std::vector<std::pair<std::string, std::string>> headers;  // Authorization included

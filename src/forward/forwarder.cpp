@@ -47,8 +47,21 @@ std::unique_ptr<Outgoing> outgoing_for(const DestinationConfig& config,
     return std::make_unique<WriteRequestBuilder>(config, external, parts.names, parts.config.labels_bytes_max);
 }
 
-std::string position_path(const std::string& directory, const DestinationConfig& config) {
-    return directory + "/" + config.name + ".position";
+std::string position_path(const std::string& directory, const std::string& name) {
+    return directory + "/" + name + ".position";
+}
+
+std::string consumer_name_of(const std::string& name) {
+    return "forward " + name;
+}
+
+/// In a cluster, the WAL has a newer offset than the file. A damaged file gives 0, which resends the WAL.
+std::optional<uint64_t> saved_offset(const Forwarder::Parts& parts, const std::string& name) {
+    if (parts.positions_in_log)
+        if (const auto saved = parts.queue.positions_of(consumer_name_of(name)); !saved.empty())
+            return saved.front().offset;
+    const auto saved = PositionFile(parts.files, position_path(parts.dir, name)).load();
+    return saved.ok() ? *saved : 0;
 }
 
 LogLimiter position_log;
@@ -60,9 +73,9 @@ class Forwarder::Destination {
   public:
     Destination(const Parts& parts, DestinationConfig destination, const model::Labels& external)
         : config(std::move(destination)),
-          consumer_name("forward " + config.name),
+          consumer_name(consumer_name_of(config.name)),
           parts_(parts),
-          position_(parts.files, position_path(parts.dir, config)),
+          position_(parts.files, position_path(parts.dir, config.name)),
           batch_end_file_(parts.files, batch_end_path(parts.dir)),
           sender(config, parts.clock, parts.post),
           outgoing_(outgoing_for(config, parts, external)),
@@ -139,7 +152,7 @@ class Forwarder::Destination {
 
   private:
     [[nodiscard]] std::string batch_end_path(const std::string& directory) const {
-        return directory + "/" + config.name + "@batch.position";
+        return position_path(directory, config.name + "@batch");
     }
 
     void run() {
@@ -302,15 +315,11 @@ Forwarder::Forwarder(Parts parts) : parts_(std::move(parts)) {}
 
 Status Forwarder::open_uplink(std::vector<DestinationConfig> destinations, const model::Labels& external) {
     // Earlier releases kept an agent's offsets in files, as a server does.
-    const auto saved_offset = [this](const std::string& name) -> std::optional<uint64_t> {
-        const auto saved = PositionFile(parts_.files, parts_.dir + "/" + name + ".position").load();
-        return saved.ok() ? *saved : 0;
-    };
     std::map<std::string, UnsentRange> first;
     for (const DestinationConfig& one : destinations) {
         UnsentRange& range = first[one.name];
-        range.from = saved_offset(one.name).value_or(first[one.starts_with_offset_of].from);
-        const uint64_t batch_end = saved_offset(one.name + "@batch").value_or(0);
+        range.from = saved_offset(parts_, one.name).value_or(first[one.starts_with_offset_of].from);
+        const uint64_t batch_end = saved_offset(parts_, one.name + "@batch").value_or(0);
         if (batch_end > range.from) range = {.from = range.from, .batch_end = batch_end, .in_doubt = true};
     }
     direct_sender_ = std::make_unique<DirectSender>(destinations.front(), external, parts_.clock, parts_.post);
@@ -355,6 +364,7 @@ Result<std::unique_ptr<Forwarder>> Forwarder::open(Parts parts) {
     for (DestinationConfig& destination : read.list) {
         auto one = std::make_unique<Destination>(out->parts_, std::move(destination), external);
         std::optional<uint64_t> first_offset;
+        if (!one->config.former_name.empty()) first_offset = saved_offset(out->parts_, one->config.former_name);
         for (const auto& earlier : out->destinations_)
             if (earlier->config.name == one->config.starts_with_offset_of) first_offset = earlier->offset();
         TRY(one->open(first_offset).context("destination {}", one->config.name));
@@ -408,7 +418,7 @@ Result<std::map<uint32_t, uint64_t>> Forwarder::copy_offsets(const std::string& 
     for (const auto& destination : destinations_) {
         const uint64_t offset = destination->offset();
         TRY(parts_.files.make_dirs(directory));
-        TRY(PositionFile(parts_.files, position_path(directory, destination->config)).save(offset));
+        TRY(PositionFile(parts_.files, position_path(directory, destination->config.name)).save(offset));
         TRY(destination->copy_batch_end(directory));
         uint64_t& lowest = out.try_emplace(destination->topic(), offset).first->second;
         lowest = std::min(lowest, offset);

@@ -92,6 +92,7 @@ struct Bench {
     Receiver receiver;
     std::map<model::HeadId, std::string> known;  // what the store knows
     std::vector<uint64_t> waited;
+    std::string url_and_name = "url: http://h:1/w\n  name: out";
     std::string extra;  // lines of the destination
     std::string dir = "/data/forward";
     bool positions_in_log = false;
@@ -112,9 +113,8 @@ struct Bench {
         REQUIRE(files.make_dirs("/etc").ok());
         REQUIRE(write_file_atomically(
                     files, "/etc/p.yml",
-                    "remote_write:\n- url: http://h:1/w\n  name: out\n  queue_config: {batch_send_deadline: "
-                    "1ms, min_backoff: 1ms, max_backoff: 2ms}\n" +
-                        extra)
+                    "remote_write:\n- " + url_and_name +
+                        "\n  queue_config: {batch_send_deadline: 1ms, min_backoff: 1ms, max_backoff: 2ms}\n" + extra)
                     .ok());
         auto out = Forwarder::open({.queue = *queue,
                                     .files = files,
@@ -257,6 +257,41 @@ TEST_CASE("the next node that leads goes on sending where the last one was, also
     b.put(1, 3, true);
     CHECK(b.receiver.all(3) ==
           std::vector<std::string>{"__name__=m job=a 1000=1", "__name__=m job=a 2000=2", "__name__=m job=a 3000=3"});
+}
+
+TEST_CASE("a derived name hides a token in the URL's path, and keeps the offset that was saved under the old name") {
+    for (const bool is_cluster : {false, true}) {
+        CAPTURE(is_cluster);
+        Bench b;
+        b.positions_in_log = is_cluster;
+        const std::string url = "url: http://h:1/receiver/ZaVnC4dhaV2AyKv-8h==/write";
+        b.url_and_name = url + "\n  name: h_1_receiver_ZaVnC4dhaV2AyKv-8h___write";  // as 0.1.0 derived it
+        auto out = b.open();
+        out->start();
+        b.put(1, 1, true);
+        REQUIRE(b.receiver.all(1).size() == 1);
+        out.reset();
+        b.put(1, 2, true);
+
+        b.url_and_name = url;
+        out = b.open();
+        out->start();
+        CHECK(b.receiver.all(2) == std::vector<std::string>{"__name__=m job=a 1000=1", "__name__=m job=a 2000=2"});
+        const std::string name = out->status().front().consumer;
+        CHECK_MESSAGE((name.starts_with("forward h_1_receiver_") && name.ends_with("_write")), name);
+        CHECK_MESSAGE(name.find("ZaVn") == std::string::npos, name);
+    }
+}
+
+TEST_CASE("only a path segment that could be a token changes a derived name") {
+    const auto name_of = [](const std::string& path) {
+        return parse_destinations("remote_write: [{url: 'http://h:1" + path + "'}]", "/").value().list.at(0).name;
+    };
+    CHECK(name_of("/insert/0/prometheus/api/v1/write/?key=0123456789abcdef") == "h_1_insert_0_prometheus_api_v1_write");
+    CHECK(name_of("/prometheus-in-production/0123456789abcde") == "h_1_prometheus-in-production_0123456789abcde");
+    // Offsets are saved under this name, so the hash must never change.
+    CHECK(name_of("/0123456789abcdef") == "h_1_4b225ca2");
+    CHECK(name_of("/0123456789abcdef") != name_of("/0123456789abcdee"));
 }
 
 TEST_CASE("a destination that hangs holds neither the others nor a stop") {
