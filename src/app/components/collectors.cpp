@@ -26,8 +26,10 @@ Status CollectorComponent::open() {
     host_.emplace(shared_.clock, config, sink("host"), shared_.receivers.add("host", "This host", "this machine"),
                   [this] { return received_samples(shared_.receivers); });
     host_facts_.emplace(host_->live());
-    self_.emplace(shared_.clock, shared_.config.self, shared_.server.node, sink("self"),
-                  shared_.receivers.add("self", "Belfry itself", "this process"));
+    // In a cluster, Belfry's own metrics belong to the node.
+    const bool uses_node_name = shared_.cluster != nullptr || config.instance.empty();
+    self_.emplace(shared_.clock, shared_.config.self, uses_node_name ? shared_.server.node : config.instance,
+                  sink("self"), shared_.receivers.add("self", "Belfry itself", "this process"));
     return {};
 }
 

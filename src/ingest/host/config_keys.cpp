@@ -37,7 +37,8 @@ Keys<HostConfig> host_keys() {
         text_key("host.root", "path", Shown::yes, &HostConfig::root,
                  "Directory that contains the host's proc and sys, for a server in a container. Empty uses /."),
         text_key("host.instance", "name", Shown::yes, &HostConfig::instance,
-                 "Value of the instance label on host metrics. Empty uses the host name."),
+                 "Value of the instance label on host metrics and, outside a cluster, on Belfry's own. Empty uses the "
+                 "host name."),
         text_key("host.job", "name", Shown::yes, &HostConfig::job,
                  "Value of the job label on the host metrics of an agent with --listen. A server's home page needs the "
                  "default."),
