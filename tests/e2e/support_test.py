@@ -177,6 +177,16 @@ def test_a_bundle_has_no_secrets_and_no_telemetry():
             check(not leaks, f"{name}: {leaks}")
 
 
+def test_an_agents_bundle_has_its_status_and_no_errors():
+    with Server() as server:
+        url, key = f"http://127.0.0.1:{server.port}", new_key(server, "ingest")["key"]
+        agent = Server("--to", url, "--key", key)
+        agent.command = "agent"
+        with agent:
+            files = bundle("--data", agent.data)
+            check("status.json" in files and "notes.txt" not in files, files.get("notes.txt", list(files)))
+
+
 def test_a_bundle_is_a_new_private_file():
     with Server() as server, tempfile.TemporaryDirectory() as directory:
         done = run("support-bundle", "--json", "--data", server.data, cwd=directory)

@@ -6,6 +6,7 @@
 #include "base/crash_handler.h"
 #include "base/time.h"
 #include "codec/compress.h"
+#include "datapath/agent_directory.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -16,6 +17,7 @@ namespace {
 struct BundleSource {
     DiagnosticFiles files;
     std::optional<Remote> server;  // if it responds
+    bool is_agent = false;         // which has no nodes, shards or agents
     std::vector<std::string> notes;
 };
 
@@ -33,6 +35,7 @@ Result<BundleSource> find_bundle_source(const config::CommandLine& line) {
     const datapath::Layout data(line.data_dir);
     const bool is_local = line.url.empty() && files.exists(data.path());
     BundleSource out;
+    out.is_agent = is_local && datapath::is_agent_directory(files, data);
     const auto ask_server = [&]() -> Status {
         // The default address may belong to another server.
         if (is_local && !files.exists(data.path_of(datapath::entry::LOCAL_ACCESS)))
@@ -84,7 +87,7 @@ DiagnosticFiles assemble_bundle(BundleSource& source, const Redactor& redactor) 
         if (name.ends_with(".txt") && content.starts_with(CRASH_SIGNAL_PREFIX)) out[name] = content;
     }
     for (const std::string_view name : {"status", "nodes", "shards", "agents"}) {
-        if (!source.server) break;
+        if (!source.server || (source.is_agent && name != "status")) break;
         const Result<JsonView> response = source.server->call("GET", fmt::format("/api/v1/belfry/{}", name));
         if (response.ok())
             out[fmt::format("{}.json", name)] = redactor.json(*response);
