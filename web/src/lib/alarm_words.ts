@@ -59,12 +59,14 @@ export function worstOf(strips: readonly (readonly Stretch[])[]): Stretch[] {
   return out;
 }
 
-/** Who was told, or is being told, of the state that began at `sinceMs`: a delivery of an earlier ALARM says nothing of this one. */
-export const toldOfState = <T extends { at_ms: number; status: string }>(
+/** The first listed delivery to each receiver, sent or pending, of the state that began at `sinceMs`. */
+export const toldOfState = <T extends { at_ms: number; status: string; method: string }>(
   notified: readonly T[],
   sinceMs: number,
 ): T[] =>
-  notified.filter((n) => n.at_ms >= sinceMs && (n.status === 'sent' || n.status === 'pending'));
+  notified
+    .filter((n) => n.at_ms >= sinceMs && (n.status === 'sent' || n.status === 'pending'))
+    .filter((n, i, all) => all.findIndex((other) => other.method === n.method) === i);
 
 /** What an alarm is for: its labels as `key=value`; `first` are those that tell it from its siblings, and are not cut. */
 export const forText = (labels: Names, first: readonly string[] = []): string =>

@@ -4,6 +4,7 @@ import { Flame, type FlameStyle } from '../draw/flame.tsx';
 import { Colours } from '../lib/color.ts';
 import { changeOf, shareOf, type Comparison, type Hint, type Profile } from '../lib/pxl/stacks.ts';
 import { fmt, plural } from '../lib/units.ts';
+import { CodeSpans } from '../parts/code_spans.tsx';
 import { SCROLLABLE } from '../parts/scrollable.ts';
 import { scriptHref } from './links.tsx';
 
@@ -22,7 +23,7 @@ function Hints({ hints }: { hints: readonly Hint[] }) {
       {shown.map(({ service, text, share }) => (
         <li key={`${text};${service}`}>
           {service && <b>{service}: </b>}Frames are missing in {fmt(share, 'ratio')} of samples:{' '}
-          {text.split('`').map((part, i) => (i % 2 ? <code key={part}>{part}</code> : part))}.
+          <CodeSpans text={text} />.
         </li>
       ))}
     </ul>

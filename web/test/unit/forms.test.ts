@@ -69,9 +69,11 @@ test('how long the disk lasts is not known before the store knows its growth', (
   assert.equal(of(9000, 9), 'full in 10+ years');
 });
 test('who was told of an earlier ALARM does not know of this one', () => {
-  const sent = (at_ms: number, status = 'sent') => ({ at_ms, status });
+  const sent = (at_ms: number, status = 'sent', method = 'ops') => ({ at_ms, status, method });
   assert.deepEqual(toldOfState([sent(20), sent(10), sent(21, 'silenced')], 15), [sent(20)]);
   assert.deepEqual(toldOfState([sent(10)], 15), []);
+  const mail = sent(16, 'sent', 'mail');
+  assert.deepEqual(toldOfState([sent(30), sent(20), mail], 15), [sent(30), mail]);
 });
 test('a search for memory begins with what is left of it', () => {
   const names = [

@@ -24,6 +24,7 @@ import {
 } from '../../lib/alarm_words.ts';
 import { clock, fullTime, lasted } from '../../lib/timespec.ts';
 import { Ask } from '../../parts/ask.tsx';
+import { CodeSpans } from '../../parts/code_spans.tsx';
 import { Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { later } from '../../parts/later.tsx';
@@ -342,7 +343,9 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
           </>
         )}
         {(!value || !d.chart) && a.reason && (
-          <span class="break">{a.reason.replace(/\.?$/, '. ')}</span>
+          <span class="break">
+            <CodeSpans text={a.reason.replace(/\.?$/, '. ')} />
+          </span>
         )}
         {told.length > 0 && (
           <>
@@ -385,7 +388,8 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         .filter(([k, v]) => v && v !== a.summary && !/^(page$|unit$|__)/.test(k))
         .map(([k, v]) => (
           <p key={k} class="small break dann">
-            <span class="faint">{k === 'what_to_do' ? 'what to do' : k}</span> {v}
+            <span class="faint">{k === 'what_to_do' ? 'what to do' : k}</span>{' '}
+            <CodeSpans text={v} />
           </p>
         ))}
       {a.acknowledged && (

@@ -1,5 +1,6 @@
 // The health checks: those that fail with their findings and remedy, then the names of those that pass.
 import type { Status } from '../../api/status.ts';
+import { CodeSpans } from '../../parts/code_spans.tsx';
 import { StateBadge } from '../../parts/state.tsx';
 
 export function HealthChecks({ s }: { s: Status }) {
@@ -26,9 +27,13 @@ export function HealthChecks({ s }: { s: Status }) {
           <b>{check.title}</b>
           <div>
             {check.findings.map((finding) => (
-              <p key={finding}>{finding}</p>
+              <p key={finding}>
+                <CodeSpans text={finding} />
+              </p>
             ))}
-            <p class="sub">{check.what_to_do}</p>
+            <p class="sub">
+              <CodeSpans text={check.what_to_do} />
+            </p>
           </div>
         </div>
       ))}
