@@ -65,7 +65,8 @@ package: package-program
 	@chmod -R u=rwX,go=rX,a-s $(PKG)/root $(PKG)/belfry # independent of the umask and of a setgid source directory
 	@rm -f $(PKG)/belfry[_-]*
 	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/$(DEB)
-	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES LIBRARIES | \
+	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES LIBRARIES \
+	  -C ../../../../lib/systemd/system belfry.service | \
 	  zstd -q -19 -T0 -o $(PKG)/$(RELEASE_NAME).tar.zst
 	@zstd -q -9 $(PKG)/belfry.debug -o $(PKG)/$(RELEASE_NAME).debug.zst && chmod 644 $(PKG)/$(RELEASE_NAME).debug.zst
 	@cp $(PKG)/root/usr/share/doc/belfry/LIBRARIES $(PKG)/$(RELEASE_NAME).libraries.txt

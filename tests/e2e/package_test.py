@@ -58,6 +58,7 @@ def test_package(folder):
     archive = package("*.tar.zst")
     run("tar", "--zstd", "-C", folder, "-xf", archive)
     check(run(folder + "/belfry", "version").startswith("belfry "), "the archive has the program")
+    check(os.path.exists(folder + "/belfry.service"), "the archive has no systemd unit")
     for path in ("/THIRD-PARTY-NOTICES", "/usr/share/doc/belfry/THIRD-PARTY-NOTICES"):
         with open(folder + path, encoding="utf-8") as f:
             notices = f.read()
