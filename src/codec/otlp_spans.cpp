@@ -66,7 +66,7 @@ class Decoder {
     }
 
     /// Adds one to `rows`, which end where the list does.
-    Status attribute(std::string_view bytes, Rows& rows) {
+    [[gnu::always_inline]] Status attribute(std::string_view bytes, Rows& rows) {
         if (rows.count == 0) rows.begin = static_cast<uint32_t>(out_.attributes.size());
         TRY(append(out_.attributes));
         ++rows.count;

@@ -34,10 +34,11 @@ constexpr Stream BYTE_STREAMS[] = {Stream::trace_id, Stream::span_id, Stream::sp
 
 std::pair<uint32_t, bool> SpanBlockWriter::Numbers::number(uint32_t row) {
     if (row >= numbers_.size()) numbers_.resize(std::max<size_t>(row + 1, numbers_.size() * 2));
-    if (numbers_[row] != 0) return {numbers_[row] - 1, false};
+    uint32_t& number = numbers_[row];
+    if (number != 0) return {number - 1, false};
     rows_.push_back(row);
-    numbers_[row] = static_cast<uint32_t>(rows_.size());
-    return {numbers_[row] - 1, true};
+    number = static_cast<uint32_t>(rows_.size());
+    return {number - 1, true};
 }
 
 void SpanBlockWriter::Numbers::clear() {
@@ -62,9 +63,9 @@ void SpanBlockWriter::put_column(uint32_t column) {
     put(Stream::column_key, c.key);
     put(Stream::column_stream, own.stream);
     const uint64_t key_hash = input_->text_hashes[c.key];
-    tokens_.push_back(TokenFilter::token(static_cast<uint8_t>(c.owner), key_hash, 0));
+    append(tokens_, TokenFilter::token(static_cast<uint8_t>(c.owner), key_hash, 0));
     if (c.kind == model::ValueKind::array)
-        tokens_.push_back(TokenFilter::token(static_cast<uint8_t>(c.owner), key_hash, ARRAYS));
+        append(tokens_, TokenFilter::token(static_cast<uint8_t>(c.owner), key_hash, ARRAYS));
     if (own.shared) return;
     if (attribute_streams_.size() <= number) attribute_streams_.emplace_back();
     attribute_streams_[number].clear();
@@ -94,8 +95,8 @@ void SpanBlockWriter::put_attributes(Stream shape_stream, AttributeRow row) {
         streams_[c.stream].push_back(value);
         const AttributeColumn& of = table.columns[columns[i]];
         if (c.texts)
-            tokens_.push_back(TokenFilter::token(static_cast<uint8_t>(of.owner), input_->text_hashes[of.key],
-                                                 input_->text_hashes[value]));
+            append(tokens_, TokenFilter::token(static_cast<uint8_t>(of.owner), input_->text_hashes[of.key],
+                                               input_->text_hashes[value]));
     }
 }
 
@@ -119,7 +120,7 @@ void SpanBlockWriter::put_scope(uint32_t scope) {
 }
 
 void SpanBlockWriter::put_event(const SpanTable::Event& event, int64_t start_ns) {
-    stream(Stream::event_time).push_back(static_cast<uint64_t>(event.time_ns) - static_cast<uint64_t>(start_ns));
+    append(stream(Stream::event_time), static_cast<uint64_t>(event.time_ns) - static_cast<uint64_t>(start_ns));
     put(Stream::event_name, event.name);
     put(Stream::event_dropped_attributes, event.dropped_attributes);
     put_attributes(Stream::event_shape, event.attributes);
@@ -136,7 +137,7 @@ void SpanBlockWriter::put_link(const SpanTable::Link& link) {
 
 void SpanBlockWriter::put_span(const SpanTable::Span& span) {
     byte_streams_[number_of(Stream::span_id)] += view_of(span.span_id);
-    stream(Stream::span_duration).push_back(static_cast<uint64_t>(span.end_ns) - static_cast<uint64_t>(span.start_ns));
+    append(stream(Stream::span_duration), static_cast<uint64_t>(span.end_ns) - static_cast<uint64_t>(span.start_ns));
     put(Stream::span_name, span.name);
     put(Stream::span_kind, static_cast<int64_t>(span.kind));
     put(Stream::span_status, static_cast<int64_t>(span.status));
@@ -234,12 +235,12 @@ void SpanBlockWriter::write(const Input& input, Output& out) {
         put(Stream::trace_spans, piece.count);
         prefetch_rows(input, at);
         auto before = static_cast<uint64_t>(input.table.spans[spans.front()].start_ns);
-        stream(Stream::trace_begin).push_back(before - begin_before);
+        append(stream(Stream::trace_begin), before - begin_before);
         begin_before = before;
         for (const uint32_t place : spans) {
             const SpanTable::Span& span = input.table.spans[place];
             const auto start = static_cast<uint64_t>(span.start_ns);
-            if (place != spans.front()) stream(Stream::span_start).push_back(start - before);
+            if (place != spans.front()) append(stream(Stream::span_start), start - before);
             before = start;
             put_span(span);
         }
@@ -325,8 +326,9 @@ BlockPart SpanBlockWriter::words(std::span<const uint64_t> values) {
     const unsigned width = part.width();
     plane_.resize(values.size());
     for (unsigned i = 0; i < width; ++i) {
-        for (size_t k = 0; k < values.size(); ++k)
-            plane_[k] = static_cast<char>((values[k] - static_cast<uint64_t>(part.least)) >> (8 * i));
+        char* out = plane_.data();
+        for (const uint64_t value : values)
+            *out++ = static_cast<char>((value - static_cast<uint64_t>(part.least)) >> (8 * i));
         zstd_.append(plane_, out_->streams);
     }
     part.bytes = out_->streams.size() - part.begin;
@@ -349,14 +351,14 @@ void SpanBlockWriter::write_integers(uint32_t number, std::span<const uint64_t> 
 void SpanBlockWriter::write_texts(uint32_t number, std::span<const uint64_t> texts, uint32_t column) {
     const std::span<const uint64_t> hashes = input_->text_hashes;
     const auto add_token = [&](uint8_t owner, uint64_t key_hash, uint32_t text) {
-        tokens_.push_back(TokenFilter::token(owner, key_hash, hashes[text]));
+        append(tokens_, TokenFilter::token(owner, key_hash, hashes[text]));
     };
     places_.clear();
     texts_.clear();
     text_numbers_.clear();
     for (const uint64_t text : texts) {
         const auto [place, is_new] = text_numbers_.number(static_cast<uint32_t>(text));
-        places_.push_back(is_new ? 0 : place + 1);
+        append(places_, is_new ? 0 : place + 1);
     }
     const std::vector<uint32_t>& distinct = text_numbers_.rows();
     if (column != SpanTable::NONE) {
@@ -373,7 +375,7 @@ void SpanBlockWriter::write_texts(uint32_t number, std::span<const uint64_t> tex
     places_.clear();
     for (const uint32_t text : distinct) {
         const std::string_view bytes = input_->table.texts[text];
-        places_.push_back(bytes.size());
+        append(places_, bytes.size());
         texts_ += bytes;
     }
     s.part[s.parts++] = words(places_);
@@ -388,7 +390,7 @@ void SpanBlockWriter::write_reals(uint32_t number, std::span<const uint64_t> val
     for (const uint64_t value : values) {
         const auto [it, is_new] = known.try_emplace(value, distinct.size() + 1);
         if (is_new) distinct.push_back(value);
-        places_.push_back(is_new ? 0 : it->second);
+        append(places_, is_new ? 0 : it->second);
     }
     BlockStream& s = begin_stream(number);
     s.part[s.parts++] = words(places_);

@@ -69,7 +69,9 @@ class SpanBlockWriter {
     };
 
     std::vector<uint64_t>& stream(Stream name) { return streams_[static_cast<size_t>(name)]; }
-    void put(Stream name, int64_t value) { stream(name).push_back(static_cast<uint64_t>(value)); }
+    /// With a temporary, `push_back` has a bounds assertion, and g++ does not inline it.
+    static void append(std::vector<uint64_t>& to, uint64_t value) { to.push_back(value); }
+    void put(Stream name, int64_t value) { append(stream(name), static_cast<uint64_t>(value)); }
     void put_attributes(Stream shape_stream, AttributeRow row);
     void put_scope(uint32_t scope);
     void put_event(const SpanTable::Event& event, int64_t start_ns);
