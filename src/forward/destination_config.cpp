@@ -1,10 +1,10 @@
 #include "forward/destination_config.h"
 
-#include "base/hash.h"
 #include "base/number.h"
 #include "base/text.h"
 #include "base/yaml.h"
 #include "codec/relabel_config.h"
+#include "forward/path_tokens.h"
 #include "http/connection_config.h"
 #include "http/url.h"
 #include "http/url_parts.h"
@@ -338,22 +338,6 @@ bool is_plain_name(std::string_view name) {
     });
 }
 
-/// Some services take an API key in the URL's path. Names appear in metrics, logs and the status, so they get its hash.
-std::string with_tokens_hashed(std::string_view path) {
-    constexpr size_t TOKEN_BYTES_MIN = 16;
-    std::string out;
-    while (!path.empty()) {
-        const std::string_view segment = path.substr(0, path.find('/', 1));  // with its leading slash
-        const bool is_words = segment.find_first_not_of("/abcdefghijklmnopqrstuvwxyz_-") == std::string_view::npos;
-        if (is_words || segment.size() <= TOKEN_BYTES_MIN)
-            out += segment;
-        else
-            out += fmt::format("/{:08x}", static_cast<uint32_t>(hash64(segment)));
-        path.remove_prefix(segment.size());
-    }
-    return out;
-}
-
 std::string name_of(const DestinationConfig& destination, std::string_view path) {
     if (!destination.file.empty()) return "traces_" + destination.file.substr(destination.file.rfind('/') + 1);
     const auto url = http::parse_url(destination.url);
@@ -374,7 +358,7 @@ std::string name_of(const DestinationConfig& destination, std::string_view path)
 Status settle_name(const YamlNode& node, const std::vector<DestinationConfig>& others, DestinationConfig& one) {
     if (one.name.empty()) {
         const std::string_view path = std::string_view(one.target).substr(0, one.target.find('?'));
-        one.name = name_of(one, with_tokens_hashed(path));
+        one.name = name_of(one, with_path_tokens_hashed(std::string(path), path));
         if (std::string unhashed = name_of(one, path); unhashed != one.name) one.former_name = std::move(unhashed);
     }
     if (!is_plain_name(one.name))
