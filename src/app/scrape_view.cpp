@@ -1,6 +1,7 @@
 #include "app/scrape_view.h"
 
 #include "base/json.h"
+#include "ingest/scrape/secret_parameters.h"
 
 namespace belfry::app {
 namespace {
@@ -42,10 +43,10 @@ std::vector<api::PoolRow> ScrapeView::pools() const {
                          .dropped_labels = {}};
         for (const auto& target : pool.targets) {
             const ingest::scrape::TargetState state = target->state_now();
-            row.targets.push_back({.discovered = target->discovered_now(),
+            row.targets.push_back({.discovered = ingest::scrape::hide_secret_parameters(target->discovered_now()),
                                    .labels = target->plan.labels,
                                    .pool = pool.job->name,
-                                   .url = target->plan.url(),
+                                   .url = ingest::scrape::hide_secret_parameters(target->plan.url()),
                                    .health = health_of(state.health),
                                    .last_error = state.last_error,
                                    .last_scrape_ms = state.last_scrape_ms,
@@ -58,7 +59,7 @@ std::vector<api::PoolRow> ScrapeView::pools() const {
                                    .content_type = state.content_type});
         }
         for (const ingest::scrape::DroppedTarget& dropped : pool.dropped)
-            row.dropped_labels.push_back(dropped.discovered);
+            row.dropped_labels.push_back(ingest::scrape::hide_secret_parameters(dropped.discovered));
         out.push_back(std::move(row));
     }
     return out;

@@ -4,6 +4,7 @@ import gzip
 import http.server
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -405,6 +406,34 @@ def test_many_targets_beside_dead_ones_are_all_asked_in_time():
             s.until("the dead are known", lambda: len(s.server.query('up{job="dead"} == 0')) == 40, 30)
             check(s.server.query("sum(value)")[0]["value"][1] == str(sum(range(300))), "the values")
             check(s.server.counter("belfry_scrape_threads") <= 256, "threads")
+
+
+def test_secret_url_parameters_reach_the_target_but_not_the_api():
+    paths = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            paths.append(self.path)
+            self.send_error(500)
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as target:
+        threading.Thread(target=target.serve_forever, daemon=True).start()
+        with Scraping(
+            f"""- job_name: j
+  params: {{authKey: [hidden1], module: [http_2xx]}}
+  static_configs: [{{targets: ["127.0.0.1:{target.server_port}", "127.0.0.1:2"], labels: {{__param_token: hidden2}}}}]
+  relabel_configs: [{{source_labels: [__address__], regex: ".*:2", action: drop}}]
+"""
+        ) as s:
+            until("a failed scrape", lambda: s.server.api("targets")["activeTargets"][0]["health"] == "down")
+            check(paths[0] == "/metrics?authKey=hidden1&module=http_2xx&token=hidden2", paths)
+            for path in ("targets", "status/config", "belfry/status"):
+                shown = s.server.request("GET", "/api/v1/" + path)[1].decode()
+                check("http_2xx" in shown and not re.search("hidden[12]", shown), f"{path}: {shown}")
+        target.shutdown()
 
 
 def test_the_api_tells_what_relabelling_makes_and_what_it_drops():

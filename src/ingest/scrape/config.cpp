@@ -9,6 +9,7 @@
 #include "ingest/scrape/access_config.h"
 #include "ingest/scrape/dns_discovery.h"
 #include "ingest/scrape/kubernetes_config.h"
+#include "ingest/scrape/secret_parameters.h"
 
 #include <fmt/format.h>
 #include <glob.h>
@@ -388,7 +389,13 @@ Status Reader::read_document(std::string_view text) {
         if (const YamlNode* node = fields.take(key))
             out.warnings.push_back(fmt::format("line {}: {}{}", node->line(), key, NEEDS_FORWARD_FILE));
     TRY(fields.finish(&out.warnings));
-    out.shown = hide_url_passwords(print_yaml(root, is_secret));
+    std::set<std::string_view> secret_parameters;
+    for (const auto& job : out.jobs)
+        for (const auto& parameter : job->params)
+            if (is_secret_parameter(parameter.first)) secret_parameters.insert(parameter.first);
+    out.shown = hide_url_passwords(print_yaml(root, [&](std::string_view key) {
+        return is_secret(key) || secret_parameters.contains(key) || is_secret_parameter_label(key);
+    }));
     return {};
 }
 

@@ -6,6 +6,7 @@
 #include "ingest/exposition/map.h"
 #include "ingest/http_answer.h"
 #include "ingest/scrape/created_times.h"
+#include "ingest/scrape/secret_parameters.h"
 #include "ingest/scrape/stats.h"
 
 #include <poll.h>
@@ -454,7 +455,9 @@ void Scraper::report(
             shown = fmt::format("{} samples were rejected; first error: {}", written->rejected_samples,
                                 written->first_message);
     }
-    if (error) parts_.stats.fetch_failed("scrape_failed", fmt::format("{}: {}", target.plan.url(), error->message));
+    if (error)
+        parts_.stats.fetch_failed("scrape_failed",
+                                  fmt::format("{}: {}", hide_secret_parameters(target.plan.url()), error->message));
     scrapes.at({error ? "failed" : written.ok() ? "stored" : "not_stored"}).add();
     scrape_seconds.observe_ns(parts_.clock.monotonic_ns() - start_ns);
     const std::lock_guard lock(target.mutex);
