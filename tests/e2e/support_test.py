@@ -124,6 +124,7 @@ def test_a_bundle_of_a_server_that_crashes_or_cannot_start():
             server.start()
         check({"crash-1.txt", "crash-2.txt", "crash-2.log", "notes.txt"} <= set(files), list(files))
         check("an earlier run crashed" in files["crash-2.log"] and "status.json" not in files, files)
+        check(re.search(r'at="20[\d-]+T[\d:]+Z"', files["crash-2.log"]), files["crash-2.log"])
         check("catalog.keys_max = 77" in files["configuration.txt"], files)
         check(json.loads(files["versions.json"])["server"] == build(), files)
         check("after 2 crashes" in get(server, API + "status")["judgement"]["sentence"], "the status")
@@ -175,6 +176,19 @@ def test_a_bundle_has_no_secrets_and_no_telemetry():
         for name, content in [*online.items(), *offline.items()]:
             leaks = [line for line in content.splitlines() if any(secret in line for secret in secrets)]
             check(not leaks, f"{name}: {leaks}")
+
+
+def test_a_token_in_a_destinations_path_is_never_shown():
+    destination = Endpoint(f"Cannot POST /{PLANTED}token/write")
+    destination.status = 404
+    with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+        file.write(f"remote_write: [{{url: '{destination.url}/{PLANTED}token/write'}}]")
+        file.flush()
+        with Server("--set", "forward.file=" + file.name) as server:
+            server.write([({"__name__": "orders"}, [(int(time.time() * 1000), 1)])])
+            wait("the status quotes the destination", lambda: "Cannot POST" in str(get(server, API + "status")))
+            shown = [get(server, API + "status"), server.request("GET", "/metrics")[1], bundle("--data", server.data)]
+            check(PLANTED not in str([*shown, server.output]), "the token is shown")
 
 
 def test_an_agents_bundle_has_its_status_and_no_errors():

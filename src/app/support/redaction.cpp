@@ -49,6 +49,12 @@ bool is_short_number(std::string_view word) {
     return digits > 0 && digits - zeros <= NUMBER_DIGITS_MAX && is_listed(NUMBER_UNITS, word.substr(digits));
 }
 
+/// The words of 2027-01-05T03:55:49Z that are not numbers.
+bool is_time_word(std::string_view word) {
+    if (word.size() < 3 || !is_short_number(word.substr(0, 2))) return false;
+    return word.substr(2) == "Z" || (word.size() == 5 && word[2] == 'T' && is_short_number(word.substr(3)));
+}
+
 /// Replaces each nonempty run of bytes between `separators`.
 template <typename Replace>
 std::string replace_segments(std::string_view text, std::string_view separators, const Replace& replace) {
@@ -163,7 +169,7 @@ bool Redactor::allows(std::string_view segment) const {
         !segment.starts_with('0'))
         return false;
     for (std::string_view word = take_word(segment); !word.empty(); word = take_word(segment))
-        if (!is_short_number(word) && !words_.contains(std::string(word))) return false;
+        if (!is_short_number(word) && !is_time_word(word) && !words_.contains(std::string(word))) return false;
     return true;
 }
 
