@@ -263,6 +263,10 @@ void App::stop() {
     running_->stop();
 }
 
+bool App::is_ready() const {
+    return running_->readiness.reasons().empty();
+}
+
 Status App::reload() {
     return running_->components.reload();
 }
@@ -277,7 +281,7 @@ std::vector<std::string> App::greeting() const {
     if (greeting.link.find('#') != std::string::npos)
         greeting.link_validity = fmt::format("single use, valid for {}; `belfry open` prints a new link",
                                              format_duration_ms(r.loaded.config.catalog.login_token_ms));
-    else if (r.cluster)
+    else if (!r.front_door->is_authentication_off())
         greeting.link_validity = "`belfry open` prints a login link";
     r.components.for_each([&](const Component& component) {
         for (std::string& port : component.not_open())

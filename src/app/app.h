@@ -25,6 +25,9 @@ class App {
     /// Reads scrape configuration, rule files and the like again. What cannot be read keeps its old content.
     [[nodiscard]] Status reload();
 
+    /// As /-/ready reports it.
+    [[nodiscard]] bool is_ready() const;
+
     /// Lines for the terminal: address, login link, data, what could not be opened.
     [[nodiscard]] std::vector<std::string> greeting() const;
 

@@ -1,6 +1,7 @@
 #include "app/app.h"
 #include "app/cli/config_check.h"
 #include "app/managed_agent.h"
+#include "app/service_manager.h"
 #include "base/crash_handler.h"
 #include "base/hide_passwords.h"
 #include "base/log.h"
@@ -82,6 +83,14 @@ int report_failed_start(const Error& error, const std::string& data_dir) {
     return 2;
 }
 
+/// Bounded, because a replay that fails is retried indefinitely.
+void wait_for_replay(const App& app) {
+    constexpr int64_t REPLAY_WAIT_MS = 30'000;
+    const int64_t deadline_ms = system_clock().monotonic_ms() + REPLAY_WAIT_MS;
+    while (!app.is_ready() && !stop_is_pending() && system_clock().monotonic_ms() < deadline_ms)
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+}
+
 LogLevel level_of(const std::string& name) {
     for (const LogLevel level : {LogLevel::debug, LogLevel::info, LogLevel::warn, LogLevel::error}) {
         if (to_string(level) == name) return level;
@@ -94,6 +103,7 @@ LogLevel level_of(const std::string& name) {
 int serve(const config::Loaded& loaded) {
     std::signal(SIGPIPE, SIG_IGN);
     raise_file_limit();
+    std::string notify_socket = take_notify_socket();
     set_log_level(level_of(loaded.config.server.log_level));
     set_log_json(loaded.config.server.log_format == "json");
     set_crash_output_json(loaded.config.server.log_format == "json");
@@ -109,11 +119,15 @@ int serve(const config::Loaded& loaded) {
     const sigset_t signals = stop_signals(!loaded.config.cluster.secret_file.empty());
     ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
+    // A cluster node can wait for its peers indefinitely, which must not block the boot or a package upgrade.
+    if (!loaded.config.cluster.secret_file.empty()) notify_ready(std::exchange(notify_socket, {}));
     Result<std::unique_ptr<App>> app = start(loaded);
     if (!app.ok()) return report_failed_start(app.error(), loaded.config.server.data_dir);
     for (const std::string& line : (*app)->greeting())
         fmt::print("{}\n", line);
     std::fflush(stdout);
+    if (!notify_socket.empty()) wait_for_replay(**app);
+    notify_ready(notify_socket);
 
     int signal = 0;
     while (::sigwait(&signals, &signal) != 0 || signal == SIGHUP || signal == cluster::START_AGAIN) {

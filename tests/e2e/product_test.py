@@ -4,7 +4,7 @@ import os
 import subprocess
 import time
 
-from harness import BINARY, Server, check
+from harness import BINARY, Server, check, skip
 
 NOW = int(time.time() * 1000)
 
@@ -26,6 +26,23 @@ def test_an_empty_directory_becomes_a_working_server():
             live = json.loads(s.request("GET", "/api/v1/belfry/host/live")[1])
         check(len(live["series"]) >= 12, f"live series: {[x['id'] for x in live['series']]}")
         check(s.stop() == 0, "a clean stop:\n" + "\n".join(s.output[-10:]))
+
+
+def test_output_that_log_collectors_read_has_no_login_link():
+    if subprocess.run(["unshare", "--mount", "--pid", "--fork", "true"], capture_output=True).returncode != 0:
+        skip("cannot create namespaces")
+    for wrapper in (
+        'JOURNAL_STREAM=$(stat -L -c %d:%i /proc/$$/fd/1) exec "$@"',
+        'exec unshare --pid --fork --kill-child --mount-proc "$@"',  # as in a container
+        'mount -t tmpfs tmpfs /var/log && : >/var/log/out || exit; tail -f --pid $$ /var/log/out & exec "$@" >>/var/log/out',
+    ):
+        server = Server()
+        server.launcher = ["unshare", "--mount", "sh", "-c", wrapper, "sh", BINARY]
+        with server:
+            check("#t=" not in server.output[1] and "`belfry open` prints" in server.output[1], server.output)
+            server.kill()  # unshare ignores SIGTERM
+    with Server(env={"JOURNAL_STREAM": "8:1"}) as server:
+        check("#t=" in server.output[1], "an inherited variable hides the link")
 
 
 def test_a_start_says_what_matters_in_five_lines():

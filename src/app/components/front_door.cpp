@@ -4,6 +4,7 @@
 #include "app/exposure.h"
 #include "app/memory.h"
 #include "app/public_url.h"
+#include "app/service_manager.h"
 #include "app/tls.h"
 #include "app/web_files.h"
 #include "audit/requests.h"
@@ -155,9 +156,9 @@ std::string FrontDoorComponent::local_url() const {
 
 std::string FrontDoorComponent::login_link() const {
     std::string link = local_url() + (shared_.config.forward.only ? "/status" : "/");
-    if (identity_.authenticator().off()) return link;
-    // With provisioned keys, nobody needs a link in the log, which agents may collect for users without admin rights.
-    if (!shared_.config.auth.admin_key_file.empty()) return link;
+    if (is_authentication_off()) return link;
+    // Whoever can query collected logs could use the link. With provisioned keys, nobody needs one.
+    if (is_output_collected() || !shared_.config.auth.admin_key_file.empty()) return link;
     const Result<std::string> token = catalog_.sessions().make_login_token(std::string(ADMIN));
     if (token.ok()) return link + "#t=" + *token;
     if (shared_.cluster != nullptr && may_pass(token.error().code)) return link;  // another node leads

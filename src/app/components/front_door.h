@@ -29,6 +29,7 @@ class FrontDoorComponent final : public Component {
 
     /// For programs of this machine, which need no TLS; without a path.
     [[nodiscard]] std::string local_url() const;
+    [[nodiscard]] bool is_authentication_off() const { return identity_.authenticator().off(); }
     /// A link that logs a browser of this machine in, once; the plain address when no login is needed.
     [[nodiscard]] std::string login_link() const;
 

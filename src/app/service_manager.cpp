@@ -1,0 +1,53 @@
+#include "app/service_manager.h"
+
+#include "base/file.h"
+#include "base/log.h"
+
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+namespace belfry::app {
+namespace {
+
+/// DEVICE:INODE, as in systemd's JOURNAL_STREAM. Empty if unknown.
+std::string file_identity(const char* path) {
+    struct stat file {};
+    return ::stat(path, &file) == 0 ? fmt::format("{}:{}", file.st_dev, file.st_ino) : "";
+}
+
+}  // namespace
+
+std::string take_notify_socket() {
+    const char* const value = std::getenv("NOTIFY_SOCKET");
+    std::string out = value == nullptr ? "" : value;
+    ::unsetenv("NOTIFY_SOCKET");
+    return out;
+}
+
+void notify_ready(const std::string& socket) {
+    if (socket.empty()) return;
+    sockaddr_un address{.sun_family = AF_UNIX};
+    const size_t size = socket.copy(address.sun_path, sizeof address.sun_path);
+    if (socket.front() == '@') address.sun_path[0] = '\0';  // an abstract socket
+    constexpr std::string_view READY = "READY=1";
+    const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || ::sendto(fd, READY.data(), READY.size(), 0, reinterpret_cast<const sockaddr*>(&address),
+                           static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) < 0)
+        log_warn("app", "cannot notify systemd", {{"error", errno_error(socket, errno).message}});
+    if (fd >= 0) ::close(fd);
+}
+
+bool is_output_collected() {
+    const std::string output = file_identity("/proc/self/fd/1");
+    if (output.empty() || ::isatty(STDOUT_FILENO) == 1) return false;
+    if (output == file_identity("/proc/1/fd/1")) return true;  // a container's log
+    // Child processes inherit the variable, even if their output goes elsewhere.
+    if (const char* const journal = std::getenv("JOURNAL_STREAM"); journal != nullptr && output == journal) return true;
+    constexpr std::string_view LOG_DIRECTORY = "/var/log/";
+    std::string start(LOG_DIRECTORY.size(), '\0');
+    return ::readlink("/proc/self/fd/1", start.data(), start.size()) > 0 && start == LOG_DIRECTORY;
+}
+
+}  // namespace belfry::app

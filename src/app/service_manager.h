@@ -1,0 +1,18 @@
+// The program that runs this process: systemd or a container runtime.
+#pragma once
+
+#include <string>
+
+namespace belfry::app {
+
+/// Removes systemd's NOTIFY_SOCKET from the environment, so that child processes do not use it, and returns it.
+/// Call it before any thread starts.
+[[nodiscard]] std::string take_notify_socket();
+
+/// Ends `systemctl start` for a unit with Type=notify. Does nothing if `socket` is empty.
+void notify_ready(const std::string& socket);
+
+/// Whether standard output goes where log collectors read: the journal, a container's log or a file below /var/log.
+[[nodiscard]] bool is_output_collected();
+
+}  // namespace belfry::app
