@@ -55,10 +55,10 @@ package: package-program
 	@rm -rf $(PKG)/root && $(MAKE) install-files PROGRAM=$(PKG)/belfry DESTDIR=$(PKG)/root PREFIX=/usr
 	@install -D -m 644 config/package/belfry.service $(PKG)/root/lib/systemd/system/belfry.service
 	@install -D -m 644 -t $(PKG)/root/usr/share/belfry/systemd config/package/capture.conf config/package/capture-tls.conf config/package/smart.conf
-	@install -d $(PKG)/root/DEBIAN && install -m 755 config/package/postinst config/package/prerm config/package/postrm $(PKG)/root/DEBIAN/
+	@install -d $(PKG)/root/DEBIAN && install -m 755 $(addprefix config/package/,preinst postinst prerm postrm) $(PKG)/root/DEBIAN/
 	@mv $(PKG)/root/etc/belfry/belfry.toml $(PKG)/root/usr/share/belfry/
 	@printf '%s\n' 'Package: belfry' 'Version: $(VERSION)' 'Architecture: $(ARCH)' 'Section: net' 'Priority: optional' \
-	  'Maintainer: Belfry maintainers <belfry@localhost>' 'Depends: libc6 (>= 2.27), passwd' 'Recommends: ca-certificates' \
+	  'Maintainer: Belfry maintainers <belfry@localhost>' 'Depends: libc6 (>= 2.27), passwd, init-system-helpers' 'Recommends: ca-certificates' \
 	  "Installed-Size: $$(du -sk $(PKG)/root | cut -f1)" 'Description: self-hosted monitoring server for metrics, logs and traces' \
 	  ' Belfry stores metrics, logs and traces, and provides alerting, dashboards' ' and a Kafka-compatible queue in one binary.' \
 	  > $(PKG)/root/DEBIAN/control
