@@ -191,6 +191,22 @@ def test_a_token_in_a_destinations_path_is_never_shown():
             check(PLANTED not in str([*shown, server.output]), "the token is shown")
 
 
+def test_belfrys_own_keys_are_redacted_in_logs():
+    with Server() as server:
+        key, local = new_key(server, "admin")["key"], server.admin()["Authorization"][7:]
+        similar = f"bf_ {key[:-1]} {key}x bf_a_{'_' * 63}"
+        line = f"sudo: BELFRY_KEY={key} ; COMMAND=belfry status --key {local}"
+        values = [[str(time.time_ns() + n), text, {"command": line}] for n, text in enumerate((line, similar))]
+        body = json.dumps({"streams": [{"stream": {"app": "sudo"}, "values": values}]})
+        check(server.request("POST", "/loki/api/v1/push", body, {"Content-Type": "application/json"})[0] == 204, "push")
+        redacted = f"sudo: BELFRY_KEY={key[:16]}[token] ; COMMAND=belfry status --key bf_l_[token]"
+        (stream,) = get(server, "/loki/api/v1/query_range?direction=forward&query=%7Bapp%3D%22sudo%22%7D")["data"][
+            "result"
+        ]
+        check([value[1] for value in stream["values"]] == [redacted, similar], stream)
+        check(stream["stream"]["command"] == redacted, stream)
+
+
 def test_an_agents_bundle_has_its_status_and_no_errors():
     with Server() as server:
         url, key = f"http://127.0.0.1:{server.port}", new_key(server, "ingest")["key"]

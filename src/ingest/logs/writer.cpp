@@ -1,6 +1,7 @@
 #include "ingest/logs/writer.h"
 
 #include "base/time_units.h"
+#include "ingest/logs/own_keys.h"
 #include "ingest/logs/stats.h"
 
 namespace belfry::ingest {
@@ -61,6 +62,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
         key = key_of(*all, *part);
     lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields(), config_.line_bytes_max));
+    redact_own_keys(*all);
     lines.truncate(*all);
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns(), current_retention_ms(config_)));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};
