@@ -140,6 +140,8 @@ void read_static(YamlFields& fields, JobConfig& job) {
 }
 
 bool is_secret(std::string_view key) {
+    // The URLs and headers of these sections can hold credentials under any name.
+    if (key == "remote_write" || key == "remote_read" || key == "belfry_traces" || key == "belfry_logs") return true;
     for (const char* secret :
          {"password", "credentials", "bearer_token", "secrets", "client_secret", "secret_key", "key", "api_url",
           "token", "application_credential_secret", "consumer_secret", "proxy_connect_header", "proxy_url"})

@@ -11,7 +11,8 @@ constexpr std::string_view HIDDEN_PARAMETER = "<secret>";
 
 bool is_secret_parameter(std::string_view name) {
     static const redact::Names built_in = redact::Names::make(true, {}).value();
-    return static_cast<bool>(built_in.find(name, redact::ANYWHERE | redact::IN_SIGNED_URL | redact::IN_QUERY));
+    return static_cast<bool>(
+        built_in.find(name, redact::ANYWHERE | redact::IN_SIGNED_URL | redact::IN_QUERY | redact::IN_FORM));
 }
 
 bool is_secret_parameter_label(std::string_view name) {

@@ -98,9 +98,10 @@ TEST_CASE("mistakes are named with their line") {
 
 TEST_CASE("what is known and not used is said, and secrets are not shown") {
     const ScrapeFile file = read(R"(rule_files: [x.yml]
-remote_write: [{url: "http://x"}]
+remote_write: [{url: "http://x/hidden?key=hidden", headers: {X-Api-Key: hidden}}]
 scrape_configs:
 - job_name: a
+  params: {pw: [hidden]}
   consul_sd_configs: [{server: "consul:8500"}]
   basic_auth: {username: u, password: hidden}
   proxy_url: socks5://u:hidden@p:1
