@@ -8,6 +8,8 @@
 #include "config/flags.h"
 #include "http/trust.h"
 
+#include <unistd.h>
+
 namespace belfry::app {
 namespace {
 
@@ -36,8 +38,9 @@ config::CommandLine with_local_server(config::CommandLine line) {
     for (const std::string& directory : {base, base + "/data"}) {
         if (!api::LocalAccess::read(directory).ok()) continue;
         line.data_dir = directory;
-        break;
+        return line;
     }
+    if (::access(base.c_str(), R_OK | X_OK) == 0) line.data_dir = base;  // of a stopped server
     return line;
 }
 
