@@ -15,20 +15,20 @@ slow-suites:
 packaged-e2e: package test-deps $(PROXIES)
 	@BELFRY=$(PKG)/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS)
 
-## test-systemd: install, upgrade and remove the Debian package under systemd (as root)
+SUITES ?= bookworm trixie
+
+## test-systemd: install, upgrade and remove the Debian package under systemd (as root); SUITES as for test-distributions
 .PHONY: test-systemd
-SYSTEMD_ROOT := build/systemd-root
-$(SYSTEMD_ROOT).stamp: | build/deps.stamp
+build/systemd/%.stamp: | build/deps.stamp
 	$(call install_packages,debootstrap systemd-container,build/systemd-deps.stamp)
-	@rm -rf --one-file-system $(SYSTEMD_ROOT)
-	@debootstrap --variant=minbase --include=systemd,dbus,curl trixie $(SYSTEMD_ROOT) $(DEBIAN_MIRROR) >$(SYSTEMD_ROOT).log && touch $@
-test-systemd: release $(SYSTEMD_ROOT).stamp
+	@rm -rf --one-file-system $(@D)/$* && mkdir -p $(@D)
+	@debootstrap --variant=minbase --include=systemd,dbus,curl $* $(@D)/$* $(DEBIAN_MIRROR) >$(@D)/$*.log && touch $@
+test-systemd: release $(SUITES:%=build/systemd/%.stamp)
 	@$(MAKE) package PKG=build/package-test PACKAGE_OPTIMIZE=hot
-	@tests/release/systemd.sh $(SYSTEMD_ROOT) build/package-test/$(DEB)
+	@for suite in $(SUITES); do tests/release/systemd.sh build/systemd/$$suite build/package-test/$(DEB) || exit; done
 
 ## test-distributions: make run and make test in bare Debian roots (as root); SUITES="trixie" selects releases
 .PHONY: test-distributions
-SUITES ?= bookworm trixie
 test-distributions: deps
 	$(call install_packages,debootstrap,build/distribution-deps.stamp)
 	@for suite in $(SUITES); do tests/release/distribution.sh $$suite || exit; done

@@ -30,7 +30,11 @@ def folders(names: str) -> tuple[str, ...]:
 SUITES = (
     Suite("tsan-rooms", 12, folders("base/ cluster/links consumer/ http/ journal/ net/ queue/ raft/ store/")),
     Suite("test-image BELFRY=build/release/belfry", 6, ("config/package/", "tests/e2e/container_")),
-    Suite("test-systemd", 4, ("config/package/", "src/app/serv", "src/fleet/install_text", "tests/release/systemd")),
+    Suite(
+        "test-systemd",
+        5,
+        ("config/package/", "src/app/serv", "src/ingest/journald/", "src/fleet/install_text", "tests/release/systemd"),
+    ),
     Suite("test-s3 BUILD=release", 10, (*folders("s3/"), "tests/e2e/s3_")),
     Suite("test-shards", 35, (*folders("shard/ kafka/client/"), "tests/e2e/shards_")),
     Suite(

@@ -29,6 +29,7 @@ curl -fsS --data-binary $'kept 7\n' $url/api/v1/import/prometheus
 expect "the sandbox allows host and clock metrics" \
     'eventually "has_series node_memory_MemTotal_bytes && has_series node_timex_sync_status"'
 expect "the journal is collected" "eventually \"belfry logs '{service_name=\\\"belfry\\\"}' | grep 'belfry open'\""
+expect "the previous boot is collected too" "belfry logs '{service_name=\"first-boot\"}' | grep 'last words'"
 expect "the journal has no login link" '! journalctl -u belfry | grep "#t="'
 expect "a reload keeps the process" \
     'pid=$(main_pid belfry) && systemctl reload belfry && eventually "journalctl -u belfry | grep reloaded" && kill -0 $pid'
@@ -42,6 +43,8 @@ curl -fsS -H "Authorization: Bearer $(new_key admin)" \
     "$url/api/v1/belfry/agents/install?format=systemd&url=http://127.0.0.1:1" >/etc/systemd/system/belfry-agent.service
 echo "BELFRY_KEY=$(new_key ingest)" >/etc/belfry-agent.env
 expect "an upgrade leaves a stopped service stopped" 'systemctl stop belfry && install_package && ! is_running belfry'
+expect "commands find the stopped server from an unreadable directory" \
+    '(cd /root && runuser -u belfry -- belfry support-bundle /tmp/bundle.tar.gz) && tar tzf /tmp/bundle.tar.gz | grep latest.log'
 expect "the generated unit starts an agent" 'systemctl enable --now belfry-agent && eventually "curl -fs $url/ready"'
 expect "the agent's journal has no login link" '! journalctl -u belfry-agent | grep "#t="'
 expect "an upgrade restarts the agent, not the server" \

@@ -2,6 +2,7 @@
 
 #include "base/hex.h"
 #include "base/number.h"
+#include "ingest/host/proc_file.h"
 #include "ingest/http_answer.h"
 #include "ingest/journald/map.h"
 #include "ingest/logs/line_answer.h"
@@ -12,6 +13,7 @@
 namespace belfry::ingest::journald {
 namespace {
 
+constexpr size_t MACHINE_ID_BYTES = 32;
 constexpr std::string_view SOURCE = "journal";
 constexpr std::string_view CURSOR = "__CURSOR";
 constexpr int64_t US_PER_S = 1'000'000;
@@ -63,6 +65,10 @@ bool JournalReader::pause(int64_t ms) const {
 std::vector<std::string> JournalReader::arguments() {
     std::vector<std::string> out = {config_.command, "--output=export", "--follow",
                                     "--no-tail",     "--quiet",         "--no-pager"};
+    // Since systemd 251, --follow without --merge skips earlier boots. The match excludes other machines' journals.
+    const std::string machine_id = host::read_small_file("/etc/machine-id").substr(0, MACHINE_ID_BYTES);
+    if (merge_works_ && config_.command == JournaldConfig().command && machine_id.size() == MACHINE_ID_BYTES)
+        out.insert(out.end(), {"--merge", "_MACHINE_ID=" + machine_id});
     after_us_ = 0;
     if (!cursor_.empty() && cursor_works_) {
         out.push_back("--after-cursor=" + cursor_);
@@ -86,6 +92,7 @@ void JournalReader::run() {
         } else {
             pause_ms = std::min(pause_ms * 2, PAUSE_MS_MAX);
             cursor_works_ = !cursor_works_;
+            if (cursor_works_) merge_works_ = !merge_works_;  // tries all four combinations
         }
     } while (pause(pause_ms));
 }

@@ -58,6 +58,7 @@ class JournalReader {
     std::string cursor_;        // of the last entry that was stored
     int64_t after_us_ = 0;      // entries up to then are stored
     bool cursor_works_ = true;  // the journal may have forgotten that entry
+    bool merge_works_ = true;   // systemd 251 to 253 can reject --merge with --follow
     struct Taken {
         SourcePositions::Write write;
         uint64_t entries = 0;
