@@ -343,9 +343,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
           </>
         )}
         {(!value || !d.chart) && a.reason && (
-          <span class="break">
-            <CodeSpans text={a.reason.replace(/\.?$/, '. ')} />
-          </span>
+          <span class="break">{a.reason.replace(/\.?$/, '. ')}</span>
         )}
         {told.length > 0 && (
           <>
@@ -389,7 +387,7 @@ function Sentence({ d, a, stale }: { d: AlarmDetail; a: Alarm; stale: string }) 
         .map(([k, v]) => (
           <p key={k} class="small break dann">
             <span class="faint">{k === 'what_to_do' ? 'what to do' : k}</span>{' '}
-            <CodeSpans text={v} />
+            {k === 'what_to_do' ? <CodeSpans text={v} /> : v}
           </p>
         ))}
       {a.acknowledged && (
