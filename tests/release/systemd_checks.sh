@@ -37,6 +37,12 @@ expect "the service has not crashed" '[ "$(systemctl show --property NRestarts -
 expect "a crash is reported after the restart" \
     'kill -SEGV $(main_pid belfry) && eventually "belfry status | grep \"restarted after a crash\""'
 expect "an upgrade restarts the service" 'install_package && is_new_program belfry && has_series kept'
+mv /usr/bin/journalctl /usr/bin/journalctl.real
+printf '#!/bin/sh\ncase "$*" in *--merge*) exit 1 ;; esac\nexec cat /entry\n' | install /dev/stdin /usr/bin/journalctl
+printf '__REALTIME_TIMESTAMP=%s\nSYSLOG_IDENTIFIER=unmerged\nMESSAGE=read without merging\n\n' "$(date +%s%6N)" >/entry
+expect "a journalctl that rejects --merge is run without it" \
+    "systemctl restart belfry && eventually \"belfry logs '{service_name=\\\"unmerged\\\"}' | grep 'without merging'\""
+mv /usr/bin/journalctl.real /usr/bin/journalctl
 expect "an installation after a removal starts it" \
     'dpkg -r belfry && ! is_running belfry && install_package && has_series kept'
 curl -fsS -H "Authorization: Bearer $(new_key admin)" \
