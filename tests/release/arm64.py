@@ -33,7 +33,7 @@ END_TO_END_AS_PROCESS = (
 # The code that maps files or handles pages, and what qemu-user cannot run
 GUEST_PATHS = "journal/ store/kv/ store/shelf/ base/ net/udp_ capture/probe/ capture/process/"
 GUEST_UNIT_TESTS = "--source-file=" + ",".join(f"*tests/{path}*" for path in GUEST_PATHS.split())
-ARCHIVE_LINE = re.compile(r"^archive:(\S+)\s*$", re.M)
+ARCHIVE_LINE = re.compile(r"^archive:(\S+)\s*", re.M)
 
 INIT = """#!/usr/bin/busybox sh
 /usr/bin/busybox --install -s /usr/bin
