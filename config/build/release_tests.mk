@@ -12,7 +12,7 @@ slow-suites:
 
 ## packaged-e2e: the end-to-end tests on the program of make package
 .PHONY: packaged-e2e
-packaged-e2e: package test-deps $(PROXIES)
+packaged-e2e: package $(E2E_INPUTS)
 	@BELFRY=$(PKG)/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS)
 
 SUITES ?= bookworm trixie

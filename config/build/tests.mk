@@ -77,7 +77,8 @@ report = 2>&1 | { mkdir -p build/test; tee build/test/$(1).txt; }
 web-test: web
 	@(cd web && npm run -s unit && node test/budget.mjs) $(call report,2-web)
 CRASH_ROUNDS ?= 10
-e2e: release test-deps $(PROXIES) $(NODE_CLIENTS)
+E2E_INPUTS := test-deps $(PROXIES) $(NODE_CLIENTS)
+e2e: release $(E2E_INPUTS)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(E2E_LOAD:%=--load %) \
 	  $(call report,3-e2e$(E2E_LOAD:%=-load-%))
 OIDC_PROVIDER := tests/oidc/node_modules/.package-lock.json
@@ -135,7 +136,7 @@ runbook-test: release test-deps $(BELFRY_OLD)
 
 ## any-node: the single-node end-to-end tests and the browser tests against three nodes, each request at another node
 .PHONY: any-node
-any-node: release web test-deps $(PROXIES) $(NODE_CLIENTS) $(OIDC_PROVIDER)
+any-node: release web $(E2E_INPUTS) $(OIDC_PROVIDER)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --any-node $(call report,any-node)
 	@mkdir -p build/pictures; BELFRY_PROGRAM=build/release/belfry BELFRY=tests/e2e/three_nodes.py \
 	  node tests/browser/run.mjs $(call report,any-node-browser)
