@@ -147,7 +147,8 @@ class Decoder {
                 case 3: to_front({"severity_text", fields.bytes()}); break;
                 case 5: {
                     model::AttributeValue body;
-                    text = text_of(codec::read_value(fields.bytes(), body).ok() ? body : INVALID_VALUE);
+                    const bool is_valid = codec::read_value(fields.bytes(), body).ok();
+                    text = is_valid ? text_of(body) : to_.keep(std::string(INVALID_VALUE.text));
                     break;
                 }
                 case 6: flatten(attribute_of(fields.bytes()), labels_); break;
