@@ -1,10 +1,9 @@
 #include "capture/protocol/mysql.h"
 
 #include "base/bytes.h"
-#include "capture/protocol/framer.h"
 #include "capture/protocol/mysql_response.h"
 #include "capture/protocol/mysql_values.h"
-#include "capture/protocol/pairing_guard.h"
+#include "capture/protocol/pipelined_parser.h"
 #include "capture/protocol/row_text.h"
 
 #include <utility>
@@ -45,9 +44,9 @@ bool is_mysql_refusal(std::string_view payload) {
 }
 
 /// Pending requests have their command as `code`, `Secrecy` as `detail`, and their secret parameters as `id`.
-class MysqlParser final : public FramedParser {
+class MysqlParser final : public PipelinedParser {
   public:
-    explicit MysqlParser(const ParserOptions& options) : options_(options) {}
+    explicit MysqlParser(const ParserOptions& options) : PipelinedParser(options, is_statement), options_(options) {}
 
   private:
     enum Secrecy : uint8_t { none, has_secrets, follows_secret };
@@ -69,9 +68,7 @@ class MysqlParser final : public FramedParser {
         return in_order ? FrameHeader::of(MYSQL_HEADER_BYTES + size, MYSQL_ERROR_BYTES_MAX) : FrameHeader::invalid();
     }
 
-    State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
-        pending_.advance(frame.last_ns);
-        pairing_.on_message(frame.first_ns, !pending_.empty());
+    State on_message(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         const Packet packet{static_cast<uint8_t>(frame.bytes[3]), frame.bytes.substr(MYSQL_HEADER_BYTES),
                             frame.size - MYSQL_HEADER_BYTES};
         bool& continues = sender == Sender::client ? request_continues_ : response_continues_;
@@ -105,7 +102,7 @@ class MysqlParser final : public FramedParser {
         const uint64_t capabilities = in.le(4);
         if (packet.size == MYSQL_LOGIN_BYTES_MIN && (capabilities & MYSQL_CLIENT_SSL) != 0) return State::switched;
         logged_in_ = true;
-        pairing_ = PairingGuard(false);
+        on_handshake();
         compressed_ = (capabilities & MYSQL_CLIENT_COMPRESS) != 0;
         in.bytes(MYSQL_LOGIN_BYTES_MIN - 4);
         enqueue_login(in.c_string(), time_ns, sink);
@@ -202,8 +199,7 @@ class MysqlParser final : public FramedParser {
 
     /// After an overflow, commands are discarded until the server has answered all of them.
     void enqueue(PendingRequest request, ExchangeSink& sink) {
-        if (pairing_.on_request(request.detail == has_secrets) && request.detail == none)
-            request.detail = follows_secret;
+        if (may_follow_secret(request.detail == has_secrets) && request.detail == none) request.detail = follows_secret;
         shorten_for_backlog(request.text, pending_);
         if (discarded_ == 0 && pending_.push(std::move(request))) return;
         ++discarded_;
@@ -246,11 +242,7 @@ class MysqlParser final : public FramedParser {
         statements_.put(key_of(response.statement_id()), std::move(statement));
     }
 
-    [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
-
-    void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
-        pairing_.on_responses_skipped(end_ns);
-        pending_.advance(end_ns);
+    void report_skipped(int64_t end_ns, ExchangeSink& sink) override {
         while (!pending_.empty()) {
             response_.truncate();
             report(pending_.pop(), SqlOutcome::unknown, response_.text(), end_ns, sink);
@@ -260,8 +252,7 @@ class MysqlParser final : public FramedParser {
         response_continues_ = false;
     }
 
-    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
-        pending_.advance(end_ns);
+    void report_unanswered(int64_t end_ns, ExchangeSink& sink) override {
         // A client may close when it is asked for a password.
         constexpr std::string_view exempt[] = {"CONNECT"};
         while (const auto request = pending_.pop_unanswered(std::span(exempt).first(response_.started() ? 1 : 0), sink))
@@ -294,8 +285,6 @@ class MysqlParser final : public FramedParser {
     }
 
     ParserOptions options_;
-    PairingGuard pairing_{options_.is_midstream};
-    PendingRequests pending_{is_statement};
     PreparedStatements statements_;
     MysqlResponse response_;
     PositionSet long_data_;

@@ -2,9 +2,8 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "capture/protocol/framer.h"
-#include "capture/protocol/pairing_guard.h"
 #include "capture/protocol/pgsql_values.h"
+#include "capture/protocol/pipelined_parser.h"
 #include "capture/protocol/row_text.h"
 
 #include <optional>
@@ -32,9 +31,10 @@ bool is_pgsql_version(uint64_t code) {
 
 /// Pending requests have their message type as `code` (0 for the startup message), and `has_secrets` as `detail`.
 /// A Parse has `id_of` its name as `id`, and an Execute has 1 if it continues a suspended portal.
-class PgsqlParser final : public FramedParser {
+class PgsqlParser final : public PipelinedParser {
   public:
-    explicit PgsqlParser(const ParserOptions& options) : options_(options), response_(options) {}
+    explicit PgsqlParser(const ParserOptions& options)
+        : PipelinedParser(options, is_statement), options_(options), response_(options) {}
 
   private:
     [[nodiscard]] FrameHeader measure(Sender sender, std::string_view bytes) const override {
@@ -55,9 +55,7 @@ class PgsqlParser final : public FramedParser {
         return FrameHeader::of(1 + length, skipped ? PGSQL_HEADER_BYTES : FRAME_BYTES_MAX);
     }
 
-    State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
-        pending_.advance(frame.last_ns);
-        pairing_.on_message(frame.first_ns, !pending_.empty());
+    State on_message(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         const char type = frame.bytes[0];
         awaits_server_ = sender == Sender::client && type != 'X';
         if (sender == Sender::client && type == 0) {
@@ -80,7 +78,7 @@ class PgsqlParser final : public FramedParser {
         encryption_requested_ = code == PGSQL_SSL_REQUEST || code == PGSQL_GSS_REQUEST;
         startup_ns_ = frame.first_ns;
         if (!is_pgsql_version(code)) return;
-        pairing_ = PairingGuard(false);
+        on_handshake();
         has_secret_definition_ = false;
         std::string text;
         for (std::string_view name = in.c_string(); !name.empty(); name = in.c_string()) {
@@ -178,7 +176,7 @@ class PgsqlParser final : public FramedParser {
     /// After an overflow, requests are discarded up to a point at which the server has answered all of them.
     void enqueue(PendingRequest request, ExchangeSink& sink) {
         const int32_t type = request.code;
-        if (is_statement(type) && pairing_.on_request(request.detail != 0)) request.detail = 1;
+        if (is_statement(type) && may_follow_secret(request.detail != 0)) request.detail = 1;
         const bool overflowed = discarded_batches_ > 0 || discarding_batch_;
         shorten_for_backlog(request.text, pending_);
         if (!overflowed && pending_.push(std::move(request))) return;
@@ -281,11 +279,7 @@ class PgsqlParser final : public FramedParser {
         response_.clear();
     }
 
-    [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
-
-    void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
-        pairing_.on_responses_skipped(end_ns);
-        pending_.advance(end_ns);
+    void report_skipped(int64_t end_ns, ExchangeSink& sink) override {
         finish_completed(sink);
         while (!pending_.empty()) {
             if (!is_statement(pending_.front().code)) {
@@ -300,8 +294,7 @@ class PgsqlParser final : public FramedParser {
         discarded_batches_ = 0;
     }
 
-    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
-        pending_.advance(end_ns);
+    void report_unanswered(int64_t end_ns, ExchangeSink& sink) override {
         finish_completed(sink);
         if (response_.failed() || aborted_) return;
         // A login or Parse fails only if no statement does. A client may close when it is asked for a password.
@@ -379,8 +372,6 @@ class PgsqlParser final : public FramedParser {
     }
 
     ParserOptions options_;
-    PairingGuard pairing_{options_.is_midstream};
-    PendingRequests pending_{is_statement};
     PreparedStatements statements_;
     PgsqlResponse response_;
     std::optional<int64_t> bind_ns_;       // of a Bind that has no Execute yet

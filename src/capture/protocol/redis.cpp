@@ -2,7 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
-#include "capture/protocol/pairing_guard.h"
+#include "capture/protocol/pipelined_parser.h"
 #include "capture/protocol/redis_command.h"
 #include "capture/protocol/redis_reply.h"
 #include "capture/protocol/row_text.h"
@@ -59,9 +59,10 @@ std::string_view take_inline_word(std::string_view& line) {
 }
 
 /// The text of a pending request is its name, whose size is `code`, and its arguments. `id` is the number of arguments.
-class RedisParser final : public FramedParser {
+class RedisParser final : public PipelinedParser {
   public:
-    explicit RedisParser(const ParserOptions& options) : options_(options), command_(options), reply_(options) {}
+    explicit RedisParser(const ParserOptions& options)
+        : PipelinedParser(options), options_(options), command_(options), reply_(options) {}
 
   private:
     /// The values of `PendingRequest::detail`.
@@ -82,8 +83,7 @@ class RedisParser final : public FramedParser {
         return end == std::string_view::npos ? FrameHeader::need_more() : FrameHeader::of(end + 1);
     }
 
-    State on_frame(Sender sender, const Frame& frame, ExchangeSink& sink) override {
-        pairing_.on_message(frame.first_ns, !pending_.empty());
+    State on_message(Sender sender, const Frame& frame, ExchangeSink& sink) override {
         if (sender == Sender::server) return on_reply_element(frame, sink);
         if (words_left_ > 0) {
             const RespElement word = read_resp_element(frame);
@@ -109,7 +109,7 @@ class RedisParser final : public FramedParser {
         const std::string json = command.finish();
         Secrecy secrecy =
             std::max(secrecy_of(command), options_.redact && command.name() == "UNKNOWN" ? arguments : none);
-        if (pairing_.on_request(secrecy >= reply_strings)) secrecy = std::max(secrecy, reply_strings);
+        if (may_follow_secret(secrecy >= reply_strings)) secrecy = std::max(secrecy, reply_strings);
         PendingRequest request{command_ns_, command.argument_count(), static_cast<int32_t>(command.name().size()),
                                secrecy,     command.operation(),      command.name() + json};
         // The replication stream that follows has no requests.
@@ -203,8 +203,7 @@ class RedisParser final : public FramedParser {
         report(request, text, outcome, sink);
     }
 
-    void on_responses_skipped(int64_t end_ns, ExchangeSink& sink) override {
-        pairing_.on_responses_skipped(end_ns);
+    void report_skipped(int64_t end_ns, ExchangeSink& sink) override {
         RedisReply partial = std::exchange(reply_, RedisReply(options_));
         if (partial.type() != 0 && !pending_.empty() && !subscribed_)
             answer(partial.finish(), partial.type(), {end_ns}, sink);
@@ -214,10 +213,7 @@ class RedisParser final : public FramedParser {
         confirmations_left_ = 0;
     }
 
-    /// A subscriber may never send again, so it cannot wait for its next command to resume.
-    [[nodiscard]] bool can_skip_responses() const override { return !pending_.empty(); }
-
-    void on_socket_closed(int64_t end_ns, ExchangeSink& sink) override {
+    void report_unanswered(int64_t end_ns, ExchangeSink& sink) override {
         while (const auto request = pending_.pop_unanswered(REDIS_INTERRUPTIBLE_COMMANDS, sink))
             report(*request, UNANSWERED_TEXT, {end_ns, true}, sink);
     }
@@ -237,8 +233,6 @@ class RedisParser final : public FramedParser {
     static constexpr table::TableId TABLE = table::TableId::redis_events;
 
     ParserOptions options_;
-    PairingGuard pairing_{options_.is_midstream};
-    PendingRequests pending_;
     RedisCommand command_;
     RedisReply reply_;
     int64_t command_ns_ = 0;
