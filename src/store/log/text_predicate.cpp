@@ -9,14 +9,8 @@ class TextReader::Parts final : public model::LineParts {
     /// Both outlive this.
     Parts(TextReader& reader, const ReadTimes& read_times)
         : reader_(reader), read_times_(read_times), numbers_after_(reader.fixed_.size()) {
-        for (Column& column : reader.columns_) {
+        for (Column& column : reader.columns_)
             column.next = 0;
-            places_.push_back({column.choices.empty() ? nullptr : column.choices.data(), &column.next,
-                               static_cast<uint32_t>(column.count),
-                               static_cast<uint32_t>(column.fixed.data() - reader.fixed_.data())});
-        }
-        for (const Fixed& fixed : reader.fixed_)
-            place_after_.push_back(fixed.next);
         find_prefix();
     }
 
@@ -24,7 +18,7 @@ class TextReader::Parts final : public model::LineParts {
     [[nodiscard]] std::vector<uint8_t> rejected_by(model::LinePredicate::ByParts& filter) {
         std::vector<model::TextRange> texts;
         for (const uint32_t place : prefix_) {
-            const uint32_t first = places_[place].first_text;
+            const uint32_t first = first_text(reader_.columns_[place]);
             texts.push_back({first, first + static_cast<uint32_t>(reader_.columns_[place].fixed.size())});
         }
         const std::optional<size_t> position = filter.find_number(texts);
@@ -43,26 +37,19 @@ class TextReader::Parts final : public model::LineParts {
         next_line_ = line + 1;
         for (const Choice& choice : prefix_choices_)
             numbers_[choice.position] = choice.first_text + static_cast<uint32_t>(choice.choices[line]);
-        Place* const places = places_.data();
-        const uint32_t* const place_after = place_after_.data();
-        uint32_t place = place_after[numbers_[prefix_size_ - 1]];
-        for (size_t count = prefix_size_;; grow()) {
-            uint32_t* const texts = numbers_.data();
-            uint32_t* const rows = rows_.data();
-            for (const size_t room = numbers_.size(); count < room; ++count) {
-                if (place == 0) {
-                    texts_ = {texts, count};
-                    return true;
-                }
-                Place& from = places[place];
-                const size_t i = (*from.next)++;
-                if (i >= from.count) return false;
-                const uint32_t text = from.first_text + (from.choices ? static_cast<uint32_t>(from.choices[i]) : 0);
-                rows[count] = static_cast<uint32_t>(i);
-                texts[count] = text;
-                place = place_after[text];
-            }
-        }
+        size_t count = prefix_size_;
+        const Fixed* const first = reader_.fixed_.data();
+        const auto record = [&](const Column&, size_t row, const Fixed& fixed) {
+            if (count == numbers_.size()) [[unlikely]]
+                grow();
+            rows_[count] = static_cast<uint32_t>(row);
+            numbers_[count++] = static_cast<uint32_t>(&fixed - first);
+            return true;
+        };
+        const uint32_t place = first[numbers_[count - 1]].next;
+        if (place != 0 && !reader_.walk_text(place, record)) return false;
+        texts_ = {numbers_.data(), count};
+        return true;
     }
 
     [[nodiscard]] uint64_t number(size_t i) override {
@@ -98,13 +85,6 @@ class TextReader::Parts final : public model::LineParts {
     [[nodiscard]] Status& status() { return status_; }
 
   private:
-    /// What is needed of a column to go on from it, close together.
-    struct Place {
-        const int64_t* choices = nullptr;
-        size_t* next = nullptr;  // of the column
-        uint32_t count = 0;
-        uint32_t first_text = 0;
-    };
     /// A column of the prefix with several fixed texts behind it.
     struct Choice {
         const int64_t* choices = nullptr;
@@ -115,21 +95,25 @@ class TextReader::Parts final : public model::LineParts {
     /// The prefix is the columns that all lines begin with, and that no line comes back to. A line's row in them is its number.
     void find_prefix() {
         const size_t lines = reader_.columns_[0].count;
-        std::vector<bool> is_in_prefix(places_.size());
+        std::vector<bool> is_in_prefix(reader_.columns_.size());
         for (uint32_t place = 0;;) {
-            const Place& from = places_[place];
+            const Column& from = reader_.columns_[place];
             is_in_prefix[place] = true;
-            if (from.choices != nullptr)
-                prefix_choices_.push_back({from.choices, from.first_text, static_cast<uint32_t>(numbers_.size())});
-            numbers_.push_back(from.first_text);
+            if (!from.choices.empty())
+                prefix_choices_.push_back(
+                    {from.choices.data(), first_text(from), static_cast<uint32_t>(numbers_.size())});
+            numbers_.push_back(first_text(from));
             prefix_.push_back(place);
-            const std::span<const Fixed> fixed = reader_.columns_[place].fixed;
+            const std::span<const Fixed> fixed = from.fixed;
             place = lines == 0 ? 0 : fixed[0].next;
             const bool all_go_there = std::ranges::all_of(fixed, [&](const Fixed& one) { return one.next == place; });
             if (place == 0 || !all_go_there || reader_.columns_[place].count != lines || is_in_prefix[place]) break;
         }
         prefix_size_ = numbers_.size();
         grow();
+    }
+    [[nodiscard]] uint32_t first_text(const Column& column) const {
+        return static_cast<uint32_t>(column.fixed.data() - reader_.fixed_.data());
     }
     [[nodiscard]] bool skip_to(size_t line) {
         for (const uint32_t place : prefix_)
@@ -145,7 +129,7 @@ class TextReader::Parts final : public model::LineParts {
         numbers_.resize(2 * numbers_.size() + 32);
         rows_.resize(numbers_.size());
     }
-    [[nodiscard]] Column& column_after(size_t i) { return reader_.columns_[place_after_[texts_[i]]]; }
+    [[nodiscard]] Column& column_after(size_t i) { return reader_.columns_[reader_.fixed_[texts_[i]].next]; }
     [[nodiscard]] bool is_read(Column& column) {
         if (status_.ok() && !is_decoded(column)) status_ = reader_.ask_for(column);
         return status_.ok();
@@ -153,8 +137,6 @@ class TextReader::Parts final : public model::LineParts {
 
     TextReader& reader_;
     const ReadTimes& read_times_;
-    std::vector<Place> places_;                  // as columns_
-    std::vector<uint32_t> place_after_;          // by fixed text
     std::vector<uint32_t> numbers_;              // of the line's fixed texts, with room to spare
     std::vector<uint32_t> rows_;                 // for each of them: the row of the value before it, in its column
     std::vector<const int64_t*> numbers_after_;  // by fixed text: the values of its column, once they are read

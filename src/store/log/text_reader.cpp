@@ -313,24 +313,13 @@ char* TextReader::put_value(const Column& column, size_t i, int64_t time_ns, cha
     return out + word.size();
 }
 
-bool TextReader::skip_text() {
-    size_t place = 0;
-    do {
-        Column& column = columns_[place];
-        const size_t i = column.next++;
-        if (i >= column.count) return false;
-        place = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[i])].next;
-    } while (place != 0);
-    return true;
-}
-
 // Each column's choices are used in order, whichever text uses them. So the positions after many texts do not depend on the
 // order of the steps, and a column can advance for all texts at once.
 bool TextReader::skip_texts(size_t count) {
     constexpr size_t BULK_MIN = 8;
     if (count < BULK_MIN) {
         for (; count > 0; --count)
-            if (!skip_text()) return false;
+            if (!walk_text(0, [](const Column&, size_t, const Fixed&) { return true; })) return false;
         return true;
     }
     const auto pass_on = [this](uint32_t place, size_t texts) {
@@ -361,6 +350,7 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
     out.resize(text_bytes_ + SLACK);
     char* p = out.data();
     const char* const end = p + text_bytes_;
+    const Column* const beginnings = columns_.data();
     size_t skipped = 0;
     for (model::LogLines::Line& line : lines) {
         if (!selected.empty() && selected[static_cast<size_t>(&line - lines.data())] == 0) {
@@ -369,16 +359,12 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
         }
         if (skipped > 0 && !skip_texts(std::exchange(skipped, 0))) return damaged("invalid values");
         const char* const begin = p;
-        for (size_t place = 0;;) {
-            Column& column = columns_[place];
-            const size_t i = column.next++;
-            if (place != 0) {
-                if (i >= column.count) return damaged("invalid values");
-                p = put_value(column, i, line.time_ns, p, end);
-                if (p == nullptr || p > end) return damaged("invalid size");
+        const auto append = [&](const Column& column, size_t row, const Fixed& fixed) {
+            if (&column != beginnings) {
+                p = put_value(column, row, line.time_ns, p, end);
+                if (p == nullptr || p > end) return false;
             }
-            const Fixed& fixed = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[i])];
-            if (fixed.size > static_cast<size_t>(end - p)) return damaged("invalid size");
+            if (fixed.size > static_cast<size_t>(end - p)) return false;
             if (fixed.size <= 2 * STEP) {
                 std::memcpy(p, fixed.text, STEP);
                 if (fixed.size > STEP) std::memcpy(p + STEP, fixed.text + STEP, STEP);
@@ -386,9 +372,9 @@ Status TextReader::join(std::string& out, std::span<model::LogLines::Line> lines
                 std::memcpy(p, fixed.text, fixed.size);
             }
             p += fixed.size;
-            if (fixed.next == 0) break;
-            place = fixed.next;
-        }
+            return true;
+        };
+        if (!walk_text(0, append)) return damaged("invalid values or size");
         line.text = {begin, static_cast<size_t>(p - begin)};
     }
     if (selected.empty() && p != end) return damaged("invalid size");

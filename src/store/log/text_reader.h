@@ -80,8 +80,20 @@ class TextReader {
     [[nodiscard]] Status ask_for(Column& column);
     /// `out` has room for a value that is no word. Null: does not fit.
     [[nodiscard]] char* put_value(const Column& column, size_t i, int64_t time_ns, char* out, const char* end) const;
-    /// Passes the values of the next text.
-    [[nodiscard]] bool skip_text();
+    /// Walks the next text from the column `place` to its end, and calls `visit(column, row, fixed)` for each value and the fixed
+    /// text that follows it. Column 0 has no values. False if a column is exhausted or `visit` returns false.
+    template <typename Visit>
+    [[nodiscard]] bool walk_text(uint32_t place, const Visit& visit) {
+        do {
+            Column& column = columns_[place];
+            const size_t row = column.next++;
+            if (row >= column.count) return false;
+            const Fixed& fixed = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[row])];
+            if (!visit(column, row, fixed)) return false;
+            place = fixed.next;
+        } while (place != 0);
+        return true;
+    }
     [[nodiscard]] bool skip_texts(size_t count);
 
     const size_t text_bytes_;

@@ -142,21 +142,25 @@ Result<bool> TextReader::search(std::string_view wanted,
         const char* const end = put_value(column, i, time_ns, value.data(), value.data() + value.size());
         return matcher.feed(state, {value.data(), end});
     };
+    const Column* const beginnings = columns_.data();
+    Status decoded;
     for (size_t line = 0; line < found.size(); ++line) {
         uint32_t state = 0;
-        for (size_t place = 0;;) {
-            Column& column = columns_[place];
-            const size_t i = column.next++;
-            if (i >= column.count) return make_error(Code::damaged, "text columns: invalid values");
-            const Fixed& fixed = column.fixed[column.choices.empty() ? 0 : static_cast<size_t>(column.choices[i])];
+        const auto feed = [&](Column& column, size_t row, const Fixed& fixed) {
             const Known known = of_fixed[static_cast<size_t>(&fixed - fixed_.data())];
-            if (place != 0 && (state != 0 || known.needs_value) && !matcher.is_match(state)) {
-                if (!is_decoded(column)) TRY(ask_for(column));
-                state = feed_value(state, column, i, times_ns[line]);
+            if (&column != beginnings && (state != 0 || known.needs_value) && !matcher.is_match(state)) {
+                if (!is_decoded(column)) {
+                    decoded = ask_for(column);
+                    if (!decoded) return false;
+                }
+                state = feed_value(state, column, row, times_ns[line]);
             }
             state = matcher.feed(state, {fixed.text, fixed.size}, known.after);
-            if (fixed.next == 0) break;
-            place = fixed.next;
+            return true;
+        };
+        if (!walk_text(0, feed)) {
+            TRY(std::move(decoded));
+            return make_error(Code::damaged, "text columns: invalid values");
         }
         if (!matcher.is_match(state)) found[line] = 0;
     }
