@@ -118,13 +118,14 @@ void add_monitor_routes(http::Router& router, MonitorBook& monitors, const Clock
         {"GET", "/api/v1/belfry/monitors/:id", Access::read, get_monitor, {.skips_query_queue = true}},
         {"PUT", "/api/v1/belfry/monitors/:id", "monitors.write", save_monitor},
         {"DELETE", "/api/v1/belfry/monitors/:id", "monitors.write", delete_monitor},
+    };
+    const http::RouteTable<MonitorApi> pings = {
         {"GET POST PUT", "/ping/:token", "monitors.ping", ping},
-        {"GET POST PUT", "/ping/:token/", "monitors.ping", ping},
         {"GET POST PUT", "/ping/:token/:signal", "monitors.ping", ping},
-        {"GET POST PUT", "/ping/:token/:signal/", "monitors.ping", ping},
         {"GET POST PUT", "/api/push/:token", "monitors.ping", push},
     };
     http::add_routes(router, MonitorApi{monitors, clock}, rows, {.plain_body = true});
+    http::add_routes(router, MonitorApi{monitors, clock}, pings, {.trailing_slash = true, .plain_body = true});
 }
 
 }  // namespace belfry::uptime

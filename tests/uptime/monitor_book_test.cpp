@@ -84,7 +84,8 @@ TEST_CASE("a heartbeat monitor follows its job's pings, also across a failover")
     }
     f.clock.advance_ms(10'001);
     CHECK(state(f) == "down");
-    CHECK(f.call("GET", "/api/push/" + url.substr(6)).body == R"({"ok":true})");
+    for (const char* const end : {"", "/"})
+        CHECK(f.call("GET", "/api/push/" + url.substr(6) + end).body == R"({"ok":true})");
     CHECK(state(f) == "up");
     CHECK(f.call("PUT", url).status == 200);
     CHECK(f.call("GET", url + "/256").status == 400);
