@@ -181,6 +181,7 @@ class FileTracker::Reconciler {
     std::map<FileId, std::pair<std::string, FileLook>> was_binary_;
     std::set<std::string> was_unreadable_;
     std::map<std::string, LogState> logs_;
+    std::set<const File*> with_candidates_;  // untracked files that start like an orphan
     std::vector<FileId> unread_;
 };
 

@@ -92,8 +92,8 @@ int64_t FileTracker::Reconciler::run() {
     std::stable_sort(untracked.begin(), untracked.end(),
                      [&](const File* a, const File* b) { return likelihood(a) < likelihood(b); });
     // Exact matches come first: a shorter file with the same header must not take the position of the real copy.
-    for (const bool is_exact : {true, false})
-        std::erase_if(untracked, [&](const File* seen) { return adopt(*seen, is_exact); });
+    std::erase_if(untracked, [&](const File* seen) { return adopt(*seen, true); });
+    std::erase_if(untracked, [&](const File* seen) { return with_candidates_.contains(seen) && adopt(*seen, false); });
     for (const File* const seen : untracked)
         confirm_scheme_by_unlinked(*seen);
     // the newest files use up files.history_bytes
@@ -517,6 +517,7 @@ bool FileTracker::Reconciler::adopt(const File& seen, FollowedFile& file, const 
         if (position.begin_bytes == fingerprint.begin_bytes) return position.begin_hash != fingerprint.begin_hash;
         return !file.begins_with(position);
     });
+    if (!candidates.empty()) with_candidates_.insert(&seen);
     std::stable_sort(candidates.begin(), candidates.end(), [this](const FileId& a, const FileId& b) {
         return tracker_.tracked_.at(a).position.offset > tracker_.tracked_.at(b).position.offset;
     });

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <sys/inotify.h>
+#include <unistd.h>
 #include <thread>
 
 using namespace belfry;
@@ -697,4 +699,27 @@ TEST_CASE("a backup does not adopt the position of an earlier file that had only
     for (int i = 0; i < 6; ++i)
         f.read_all();
     CHECK(std::ranges::count(f.texts(), "one") == 1);
+}
+
+TEST_CASE("a rotated file that starts like no orphan is opened only once to look for its position") {
+    const auto count_opens = [](bool has_orphan) {
+        tests::TailedFiles f;
+        f.append("app.log", "one\n");
+        f.read_all();
+        f.kill();
+        f.append("app.log.1", "unrelated\n");
+        if (has_orphan) f.write("app.log", "", std::ios::trunc);
+        const int watch = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+        // Without the closes between them, the kernel would merge the events.
+        REQUIRE(::inotify_add_watch(watch, f.directory.file("app.log.1").c_str(), IN_OPEN | IN_CLOSE) >= 0);
+        f.follower->work();
+        int opens = 0;
+        for (inotify_event event; ::read(watch, &event, sizeof(event)) > 0;)
+            opens += (event.mask & IN_OPEN) != 0 ? 1 : 0;
+        ::close(watch);
+        f.read_all();
+        CHECK(f.sorted() == tests::TailedFiles::Texts{"one", "unrelated"});
+        return opens;
+    };
+    CHECK(count_opens(true) == count_opens(false) + 1);
 }
