@@ -16,7 +16,7 @@ import time
 from alarms_test import ALARMS, DEFINITIONS, call
 from cluster_operations_test import START_S, has, start_together, wait_logged, wait_members, wait_writable, write
 from cluster_restore_test import refused_start
-from cluster_test import QUIET, Cluster, status_of, wait
+from cluster_test import QUIET, Cluster, is_healthy, status_of, wait
 from harness import BINARY, Server, check, until
 from logs_test import lines_of, push
 
@@ -237,7 +237,7 @@ def test_a_node_catches_up_on_a_disk_that_is_over_half_full():
         wait_members(cluster, [1, 2, 3])
         wait("it has the sample", lambda: has(third, "meanwhile"))
         check(sorted(text for _, text in lines_of(third, '{app="noise"}')) == sorted(sent), "the log lines differ")
-        wait("it is healthy", lambda: status_of(third)[1].startswith("All accepted data is stored"))
+        wait("it is healthy", lambda: is_healthy(third))
 
 
 def test_startup_on_a_full_disk_without_a_reserve_names_the_cause():

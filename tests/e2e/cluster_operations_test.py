@@ -11,7 +11,7 @@ import subprocess
 import time
 
 from cluster_restore_test import refused_start
-from cluster_test import Cluster, status_of, wait
+from cluster_test import Cluster, is_healthy, status_of, wait
 from harness import BINARY, check
 from ports import free_ports
 
@@ -210,7 +210,7 @@ def test_retention_changes_only_when_all_nodes_agree():
             if node is cluster.nodes[0]:
                 wait("the difference is reported", lambda: "settings that are not in effect" in status_of(node)[1])
         wait("all nodes apply it", lambda: all(map(is_short, cluster.nodes)), START_S)
-        wait("the warning is gone", lambda: status_of(cluster.nodes[0])[1].startswith("All accepted data is stored"))
+        wait("the warning is gone", lambda: is_healthy(cluster.nodes[0]))
 
 
 def test_a_node_without_a_quorum_fails_the_probe_and_warns_of_stale_results():

@@ -5,7 +5,7 @@ import os
 import shutil
 
 from cluster_operations_test import START_S, has, start_together, starting, wait_logged, wait_members, write
-from cluster_test import Cluster, status_of, wait
+from cluster_test import Cluster, is_healthy, status_of, wait
 from corruption_test import corrupt, fill, get
 from harness import check
 
@@ -65,7 +65,7 @@ def test_nodes_with_different_damage_repair_each_other():
         for node in cluster.nodes:
             wait_logged(node, "replaced a corrupt store")
             wait("it has the new sample", lambda: has(node, "during"))
-            wait("it is healthy", lambda: status_of(node)[1].startswith("All accepted data is stored"))
+            wait("it is healthy", lambda: is_healthy(node))
 
 
 def test_no_store_is_replaced_while_every_copy_is_damaged():

@@ -180,10 +180,15 @@ def status_of(node, *words):
     return done.returncode, done.stdout + done.stderr
 
 
+def is_healthy(node):
+    """Rejected writes do not count, because the status reports those of an election for over a minute."""
+    return status_of(node)[1].startswith(("All accepted data is stored", "Data from"))
+
+
 def test_the_status_names_a_lost_node_and_fails_without_a_quorum():
     with Cluster(3) as cluster:
         first, second, third = cluster.nodes
-        wait("all is well", lambda: status_of(first)[1].startswith("All accepted data is stored"))
+        wait("all is well", lambda: is_healthy(first))
         third.kill()
         wait("the lost node is named", lambda: "degraded. Unreachable: node 3 (" in status_of(first)[1])
         wait("two nodes are a quorum", lambda: status_of(first)[0] == 0 and status_of(first, "cluster")[0] == 0)

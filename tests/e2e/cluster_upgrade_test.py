@@ -9,7 +9,7 @@ import threading
 import time
 
 from cluster_operations_test import START_S, wait_writable
-from cluster_test import status_of, wait
+from cluster_test import is_healthy, status_of, wait
 from fleet_rig import new_key
 from harness import BINARY, WRITE_HEADERS, Failure, Server, check, write_request
 from kafka_cluster_test import KafkaCluster
@@ -235,7 +235,7 @@ def test_a_rolling_upgrade_under_load_keeps_every_acknowledged_write_exactly_onc
             move_leader(cluster, node)  # only the leader serves its own copy of the topics
             verify(cluster, everyone)
         for node in cluster.nodes:
-            wait("it is healthy", lambda: status_of(node)[1].startswith("All accepted data is stored"))
+            wait("it is healthy", lambda: is_healthy(node))
             check(status_of(node)[0] == 0 and status_of(node, "cluster")[0] == 0, status_of(node, "cluster"))
             check(not any("copying the stores" in line for line in node.output), "a node had to resync")
         print("       acknowledged:", ", ".join(f"{len(w.acknowledged)} {type(w).__name__}" for w in everyone))

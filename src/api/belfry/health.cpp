@@ -130,7 +130,7 @@ void find_cluster_faults(const ClusterHealth& cluster, std::vector<ProblemFacts>
         out.push_back({.sentence = problem, .check = HealthCheck::replication, .alerts = true});
 }
 
-/// The first few errors, because one may be the cause of another; or else the first warning.
+/// The first few errors, because one may be the cause of another; or else the first warning, or else the first notice.
 Judgement judge_this_node(const std::vector<ProblemFacts>& findings, bool is_disk_full) {
     std::string errors;
     size_t shown = 0;
@@ -140,8 +140,12 @@ Judgement judge_this_node(const std::vector<ProblemFacts>& findings, bool is_dis
         if (++shown == ERRORS_SHOWN || finding.check == HealthCheck::consumers) break;
     }
     if (!errors.empty()) return {"error", errors};
-    for (const ProblemFacts& finding : findings)
-        if (alarm::spec_of(finding.check).scope != alarm::HealthScope::cluster) return {"warn", finding.sentence};
+    const ProblemFacts* worst = nullptr;
+    for (const ProblemFacts& finding : findings) {
+        if (alarm::spec_of(finding.check).scope == alarm::HealthScope::cluster) continue;
+        if (worst == nullptr || level_of(finding) > level_of(*worst)) worst = &finding;
+    }
+    if (worst != nullptr) return {"warn", worst->sentence};
     return {"ok", "All accepted data is stored."};
 }
 

@@ -130,6 +130,16 @@ TEST_CASE("the judgement is the worst that is true") {
     CHECK(judge(facts).sentence == "The metric store has stopped: bad crc.");
 }
 
+TEST_CASE("a warning takes the headline from a notice that precedes it") {
+    api::StatusFacts facts;
+    facts.consumers = {{.title = "metric store", .lag_ms = 20'000}};
+    facts.receivers = {{.id = "otlp", .title = "OTLP", .refused_last_hour = 3}};
+    facts.refusals = {{.receiver = "otlp", .reason = "too_old", .total = 3}};
+    CHECK(judge(facts).sentence.starts_with("Data from \"OTLP\" is being rejected: its timestamps are too old"));
+    facts.now_ms = 600'000;
+    CHECK(judge(facts).sentence.starts_with("All accepted data is safe"));
+}
+
 TEST_CASE("rates come from totals, and a restarted or shrunk one gives no negative rate") {
     api::PipelineHistory history;
     api::StatusFacts facts = some_facts();
