@@ -56,6 +56,16 @@ std::string ownership_hint(const Error& error, const std::string& data_dir) {
                        data_dir);
 }
 
+std::string sandbox_hint(const Error& error, const std::string& data_dir) {
+    if (error.message.find("Read-only file system") == std::string::npos ||
+        error.message.find(data_dir) == std::string::npos)
+        return "";
+    return fmt::format(
+        "\nIf the file system is mounted read-write, the systemd unit forbids the write: create {0} for the "
+        "service's user, and add ReadWritePaths={0} with `systemctl edit`.",
+        data_dir);
+}
+
 Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
     auto app = App::start(loaded, system_clock());
     // A cluster node resyncs at its next start. Damage in the topics can show only after the WAL has been replaced.
@@ -68,7 +78,7 @@ Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
 }
 
 /// Reports why the server did not start, and returns the exit code.
-int report_failed_start(const Error& error, const std::string& data_dir) {
+int report_failed_start(const Error& error, const std::string& data_dir, const std::string& notify_socket) {
     if (error.code == Code::unavailable && stop_is_pending()) {
         log_info("app", "stopping during startup", {{"reason", hide_url_passwords(error.message)}});
         return 0;
@@ -78,8 +88,11 @@ int report_failed_start(const Error& error, const std::string& data_dir) {
                         .folder = "app",
                         .message = "startup failed",
                         .fields = {{"error", hide_url_passwords(error.message)}}});
-    fmt::print(stderr, "belfry: {}{}{}\n", hide_url_passwords(error.message), full_disk_hint(data_dir),
-               ownership_hint(error, data_dir));
+    const std::string reason = hide_url_passwords(error.message) + full_disk_hint(data_dir) +
+                               ownership_hint(error, data_dir) +
+                               (notify_socket.empty() ? "" : sandbox_hint(error, data_dir));
+    notify_failure(notify_socket, reason);
+    fmt::print(stderr, "belfry: {}\n", reason);
     return 2;
 }
 
@@ -103,38 +116,42 @@ LogLevel level_of(const std::string& name) {
 int serve(const config::Loaded& loaded) {
     std::signal(SIGPIPE, SIG_IGN);
     raise_file_limit();
-    std::string notify_socket = take_notify_socket();
+    const std::string notify_socket = take_notify_socket();
+    const auto fail = [&](const Error& error) {
+        return report_failed_start(error, loaded.config.server.data_dir, notify_socket);
+    };
     set_log_level(level_of(loaded.config.server.log_level));
     set_log_json(loaded.config.server.log_format == "json");
     set_crash_output_json(loaded.config.server.log_format == "json");
     const ScopeExit save_log(save_log_tail);
     http::set_ca_file(loaded.config.server.ca_file);
-    if (const Status pinned = pin_server(loaded.config, loaded.config.forward.to); !pinned.ok()) {
-        fmt::print(stderr, "belfry: {}\n", pinned.error().message);
-        return 2;
-    }
+    if (const Status pinned = pin_server(loaded.config, loaded.config.forward.to); !pinned.ok())
+        return fail(pinned.error());
     for (const std::string& warning : retention_warnings(loaded.config))
         log_warn("app", "a retention rule has no effect", {{"reason", warning}});
+    const bool in_cluster = !loaded.config.cluster.secret_file.empty();
     // Blocked before any thread exists, so that only sigwait below gets them.
-    const sigset_t signals = stop_signals(!loaded.config.cluster.secret_file.empty());
+    const sigset_t signals = stop_signals(in_cluster);
     ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
     // A cluster node can wait for its peers indefinitely, which must not block the boot or a package upgrade.
-    if (!loaded.config.cluster.secret_file.empty()) notify_ready(std::exchange(notify_socket, {}));
+    if (in_cluster) notify_ready(notify_socket);
     Result<std::unique_ptr<App>> app = start(loaded);
-    if (!app.ok()) return report_failed_start(app.error(), loaded.config.server.data_dir);
+    if (!app.ok()) return fail(app.error());
     for (const std::string& line : (*app)->greeting())
         fmt::print("{}\n", line);
     std::fflush(stdout);
-    if (!notify_socket.empty()) wait_for_replay(**app);
-    notify_ready(notify_socket);
+    if (!in_cluster && !notify_socket.empty()) {
+        wait_for_replay(**app);
+        notify_ready(notify_socket);
+    }
 
     int signal = 0;
     while (::sigwait(&signals, &signal) != 0 || signal == SIGHUP || signal == cluster::START_AGAIN) {
         if (signal == cluster::START_AGAIN) {
             app = make_error(Code::unavailable, "stopped");  // the old one has to be gone before
             app = start(loaded);
-            if (!app.ok()) return report_failed_start(app.error(), loaded.config.server.data_dir);
+            if (!app.ok()) return fail(app.error());
             continue;
         }
         const Status done = (*app)->reload();

@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "base/utf8.h"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -11,10 +12,24 @@
 namespace belfry::app {
 namespace {
 
+constexpr size_t STATUS_BYTES_MAX = 2'000;  // systemd drops a message that exceeds PIPE_BUF
+
 /// DEVICE:INODE, as in systemd's JOURNAL_STREAM. Empty if unknown.
 std::string file_identity(const char* path) {
     struct stat file {};
     return ::stat(path, &file) == 0 ? fmt::format("{}:{}", file.st_dev, file.st_ino) : "";
+}
+
+void send_state(const std::string& socket, std::string_view state) {
+    if (socket.empty()) return;
+    sockaddr_un address{.sun_family = AF_UNIX};
+    const size_t size = socket.copy(address.sun_path, sizeof address.sun_path);
+    if (socket.front() == '@') address.sun_path[0] = '\0';  // an abstract socket
+    const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || ::sendto(fd, state.data(), state.size(), 0, reinterpret_cast<const sockaddr*>(&address),
+                           static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) < 0)
+        log_warn("app", "cannot notify systemd", {{"error", errno_error(socket, errno).message}});
+    if (fd >= 0) ::close(fd);
 }
 
 }  // namespace
@@ -27,16 +42,13 @@ std::string take_notify_socket() {
 }
 
 void notify_ready(const std::string& socket) {
-    if (socket.empty()) return;
-    sockaddr_un address{.sun_family = AF_UNIX};
-    const size_t size = socket.copy(address.sun_path, sizeof address.sun_path);
-    if (socket.front() == '@') address.sun_path[0] = '\0';  // an abstract socket
-    constexpr std::string_view READY = "READY=1";
-    const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || ::sendto(fd, READY.data(), READY.size(), 0, reinterpret_cast<const sockaddr*>(&address),
-                           static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) < 0)
-        log_warn("app", "cannot notify systemd", {{"error", errno_error(socket, errno).message}});
-    if (fd >= 0) ::close(fd);
+    send_state(socket, "READY=1");
+}
+
+void notify_failure(const std::string& socket, std::string reason) {
+    std::ranges::replace(reason, '\n', ' ');  // a line break would begin another assignment
+    reason.resize(utf8_prefix(std::string_view(reason).substr(0, STATUS_BYTES_MAX)));
+    send_state(socket, "STATUS=" + reason);
 }
 
 bool is_output_collected() {

@@ -12,6 +12,9 @@ namespace belfry::app {
 /// Ends `systemctl start` for a unit with Type=notify. Does nothing if `socket` is empty.
 void notify_ready(const std::string& socket);
 
+/// Makes `systemctl status` show why the process is about to exit. Does nothing if `socket` is empty.
+void notify_failure(const std::string& socket, std::string reason);
+
 /// Whether standard output goes where log collectors read: the journal, a container's log or a file below /var/log.
 [[nodiscard]] bool is_output_collected();
 

@@ -36,6 +36,16 @@ expect "a reload keeps the process" \
 expect "the service has not crashed" '[ "$(systemctl show --property NRestarts --value belfry)" = 0 ]'
 expect "a crash is reported after the restart" \
     'kill -SEGV $(main_pid belfry) && eventually "belfry status | grep \"restarted after a crash\""'
+shows_status() { eventually "systemctl status --full --lines 0 belfry | grep 'Status: .*$1'"; }
+mkdir -p /etc/belfry/conf.d
+printf '[server]\nretension = "1d"\n' >/etc/belfry/conf.d/bad.toml
+expect "systemctl status shows a configuration error" '! systemctl restart belfry && shows_status "bad.toml.*retension"'
+printf '[server]\ndata = "/srv/belfry"\n' >/etc/belfry/conf.d/bad.toml
+expect "systemctl status explains a data directory outside the sandbox" 'shows_status "ReadWritePaths=/srv/belfry"'
+install -d -o belfry /srv/belfry
+printf '[Service]\nReadWritePaths=/srv/belfry\n' | install -D -m 644 /dev/stdin /etc/systemd/system/belfry.service.d/data.conf
+expect "that advice starts the service" 'systemctl daemon-reload && eventually "is_running belfry" && ls /srv/belfry/*'
+rm -r /etc/belfry/conf.d/bad.toml /etc/systemd/system/belfry.service.d
 expect "an upgrade restarts the service" 'install_package && is_new_program belfry && has_series kept'
 mv /usr/bin/journalctl /usr/bin/journalctl.real
 printf '#!/bin/sh\ncase "$*" in *--merge*) exit 1 ;; esac\nexec cat /entry\n' | install /dev/stdin /usr/bin/journalctl

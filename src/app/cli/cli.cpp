@@ -3,6 +3,7 @@
 #include "api/auth/local_access.h"
 #include "app/cli/commands.h"
 #include "app/cli/print.h"
+#include "app/service_manager.h"
 #include "base/file.h"
 #include "base/hide_passwords.h"
 #include "config/flags.h"
@@ -26,8 +27,9 @@ int print(const Outcome& outcome) {
 int run_server(const config::CommandLine& line, const Serve& serve) {
     auto loaded =
         config::load({.file = line.config_file, .environment = config::process_environment(), .flags = line.overrides});
-    if (!loaded.ok()) return print({.status = 2, .out = {}, .err = "belfry: " + loaded.error().message + "\n"});
-    return serve(*loaded);
+    if (loaded.ok()) return serve(*loaded);
+    notify_failure(take_notify_socket(), printable(hide_url_passwords(loaded.error().message), true));
+    return print({.status = 2, .out = {}, .err = "belfry: " + loaded.error().message + "\n"});
 }
 
 /// Also finds a server of the Debian package or an image, where the default directory does not exist.
