@@ -6,7 +6,7 @@ STATIC_PACKAGES := libsqlite3-dev liblmdb-dev libuv1-dev libnghttp2-dev libssl-d
 PACKAGES := g++ make git python3 ca-certificates $(STATIC_PACKAGES) nlohmann-json3-dev libcli11-dev doctest-dev libtomlplusplus-dev \
   clang-19 ccache mold dpkg-dev debian-archive-keyring curl zstd $(CROSS_PACKAGES)
 DEV_PACKAGES := libclang-rt-19-dev llvm-19
-TEST_PACKAGES := chromium netcat-openbsd python3-monascaclient python3-monasca-statsd kcat python3-kafka python3-pip \
+TEST_PACKAGES := chromium-headless-shell netcat-openbsd python3-monascaclient python3-monasca-statsd kcat python3-kafka python3-pip \
   librdkafka-dev e2fsprogs iproute2 nftables wget bind9-dnsutils openssl $(if $(shell grep -s bookworm /etc/os-release),ruby-jaeger-client)
 LINT_PACKAGES := clang-format-14 clang-tidy-14 black pyflakes3 mypy
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)

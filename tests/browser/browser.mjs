@@ -1,5 +1,5 @@
 // Debian's Chromium through playwright-core, which the web part already pins.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +7,8 @@ import { join } from 'node:path';
 const { chromium } = createRequire(new URL('../../web/package.json', import.meta.url))(
   'playwright-core',
 );
+// The same engine as the full browser, for a third less CPU time.
+const SHELL = '/usr/bin/chromium-headless-shell';
 const ARGS = [
   '--headless',
   '--no-sandbox',
@@ -23,7 +25,7 @@ const ARGS = [
 export async function launch() {
   const profile = mkdtempSync(join(tmpdir(), 'belfry-browser-'));
   const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+    executablePath: process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : '/usr/bin/chromium'),
     args: [...ARGS, `--crash-dumps-dir=${profile}`],
     env: { ...process.env, HOME: profile },
   });
