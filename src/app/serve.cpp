@@ -45,25 +45,21 @@ std::string full_disk_hint(const std::string& data_dir) {
                        STARTUP_BYTES >> 20);
 }
 
-std::string ownership_hint(const Error& error, const std::string& data_dir) {
+std::string access_hint(const Error& error, const std::string& data_dir, bool is_systemd_service) {
     const auto mentions = [&](std::string_view text) { return error.message.find(text) != std::string::npos; };
-    if (!mentions("Permission denied") || !mentions(data_dir)) return "";
+    if (!mentions(data_dir)) return "";
+    if (is_systemd_service && mentions("Read-only file system"))
+        return fmt::format(
+            "\nIf the file system is mounted read-write, the systemd unit forbids the write: create {0} for the "
+            "service's user, and add ReadWritePaths={0} with `systemctl edit`.",
+            data_dir);
+    if (!mentions("Permission denied")) return "";
     if (::access(data_dir.c_str(), W_OK) != 0)
         return fmt::format(
             "\nBelfry runs as UID {}, which needs write access to {}. Use chown on the directory or its volume.",
             ::geteuid(), data_dir);
     return fmt::format("\nIf Belfry has run as another user, such as root, restore the owner of {} with chown -R.",
                        data_dir);
-}
-
-std::string sandbox_hint(const Error& error, const std::string& data_dir) {
-    if (error.message.find("Read-only file system") == std::string::npos ||
-        error.message.find(data_dir) == std::string::npos)
-        return "";
-    return fmt::format(
-        "\nIf the file system is mounted read-write, the systemd unit forbids the write: create {0} for the "
-        "service's user, and add ReadWritePaths={0} with `systemctl edit`.",
-        data_dir);
 }
 
 Result<std::unique_ptr<App>> start(const config::Loaded& loaded) {
@@ -89,8 +85,7 @@ int report_failed_start(const Error& error, const std::string& data_dir, const s
                         .message = "startup failed",
                         .fields = {{"error", hide_url_passwords(error.message)}}});
     const std::string reason = hide_url_passwords(error.message) + full_disk_hint(data_dir) +
-                               ownership_hint(error, data_dir) +
-                               (notify_socket.empty() ? "" : sandbox_hint(error, data_dir));
+                               access_hint(error, data_dir, !notify_socket.empty());
     notify_failure(notify_socket, reason);
     fmt::print(stderr, "belfry: {}\n", reason);
     return 2;
