@@ -182,7 +182,11 @@ def status_of(node, *words):
 
 def is_healthy(node):
     """Rejected writes do not count, because the status reports those of an election for over a minute."""
-    return status_of(node)[1].startswith(("All accepted data is stored", "Data from"))
+    output = status_of(node)[1]
+    failing = set(re.findall(r"^(.+?) \((?:notice|warning|error)\): ", output, re.MULTILINE))
+    return output.startswith("All accepted data is stored") or (
+        output.startswith("Data from") and failing <= {"Ingestion"}
+    )
 
 
 def test_the_status_names_a_lost_node_and_fails_without_a_quorum():
