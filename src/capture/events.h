@@ -36,6 +36,7 @@ struct SocketEvent {
     uint64_t netns_inode = 0;                     // of the socket
     std::array<uint32_t, 2> initial_sequences{};  // TCP only, by `sent`; that of sent bytes may be one less
     int error = 0;                                // of `connect_failed`; set for `close` if a TCP peer closed first
+    uint32_t retransmitted_segments = 0;          // of `retransmit`
 
     // `data` only
     bool sent = false;

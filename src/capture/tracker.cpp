@@ -266,7 +266,7 @@ class Tracker::State {
 
     void on_retransmit(const SocketEvent& event) {
         const auto found = index_.find({.socket_id = event.socket_id});
-        if (found != index_.end()) ++found->second->connection.traffic.retransmits;
+        if (found != index_.end()) found->second->connection.traffic.retransmits += event.retransmitted_segments;
     }
 
     Entries::iterator find_or_add(const ConnectionKey& key, Transport transport) {

@@ -226,10 +226,11 @@ TEST_CASE("tracker: conn_stats accumulates per peer, and tcp_stats_events is per
     rig.next_socket();
     ++rig.socket.remote.port;
     rig.play_all(one_request());
+    rig.socket.retransmitted_segments = 3;
     rig.signal(Kind::retransmit);
     CHECK(flush() == "0 2 1 1 76 38");
     CHECK(rig.take_text({"remote_port", "tx", "rx", "retransmits"}, TableId::tcp_stats_events) ==
-          "80 38 19 0; 81 38 19 1");
+          "80 38 19 0; 81 38 19 3");
     CHECK(flush().empty());
 
     rig.lose(from_server("12345"));

@@ -97,13 +97,13 @@ int EventRing::on_record(void* self, void* record, size_t size) {
 void EventRing::deliver_socket(std::string_view bytes) {
     ebpf::SocketRecord record{};
     std::memcpy(&record, bytes.data(), sizeof(record));
-    const bool has_process = record.kind != ebpf::record_retransmit;
+    const bool is_retransmit = record.kind == ebpf::record_retransmit;
     sink_->on_socket({
         .kind = static_cast<SocketEvent::Kind>(record.kind),
         .socket_id = record.socket_id,
         .time_ns = static_cast<int64_t>(record.time_ns) + clock_offset_ns_,
-        .upid = has_process ? table::make_upid(asid_, record.pid, BpfObject::start_ticks(record.start_ns))
-                            : table::Uint128{},
+        .upid = is_retransmit ? table::Uint128{}
+                              : table::make_upid(asid_, record.pid, BpfObject::start_ticks(record.start_ns)),
         .transport = record.datagram != 0 ? Transport::datagram : Transport::stream,
         .role = static_cast<Role>(record.role),
         .local = endpoint_of_record(record.local),
@@ -111,11 +111,12 @@ void EventRing::deliver_socket(std::string_view bytes) {
         .netns_inode = record.netns_inode,
         .initial_sequences = {record.initial_sequences[0], record.initial_sequences[1]},
         .error = record.error,
+        .retransmitted_segments = is_retransmit ? static_cast<uint32_t>(record.retransmitted_segments) : 0,
         .sent = record.sent != 0,
         .decrypted = record.decrypted != 0,
         .offset = record.offset,
         .bytes = bytes.substr(sizeof(record), record.copied_bytes),
-        .missing_bytes = record.missing_bytes,
+        .missing_bytes = is_retransmit ? 0 : record.missing_bytes,
     });
 }
 

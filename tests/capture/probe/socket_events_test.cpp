@@ -42,6 +42,38 @@ void drop_incoming_packets(int fd) {
     child_check(::setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0);
 }
 
+void accept_incoming_packets(int fd) {
+    const int unused = 0;
+    child_check(::setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof(unused)) == 0);
+}
+
+tcp_info tcp_state(int fd) {
+    tcp_info state{};
+    socklen_t size = sizeof(state);
+    child_check(::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &size) == 0);
+    return state;
+}
+
+void lose_write(const LoopbackConnection& connection, std::string_view bytes = "lost") {
+    drop_incoming_packets(connection.server);
+    child_check(::write(connection.client, bytes.data(), bytes.size()) == std::ssize(bytes));
+    accept_incoming_packets(connection.server);
+}
+
+/// Returns once everything is acknowledged, so that the count is final.
+uint32_t final_retransmits(const LoopbackConnection& connection) {
+    while (tcp_state(connection.client).tcpi_unacked > 0)
+        ::poll(nullptr, 0, 5);
+    return tcp_state(connection.client).tcpi_total_retrans;
+}
+
+/// Includes a sweep, which reports the retransmits whose hook the kernel has skipped.
+void collect_until_stopped(LiveCapture& live, ForkedChild& child) {
+    child.wait_until_stopped();
+    live.probes->maintain();
+    live.drain();
+}
+
 }  // namespace
 
 TEST_CASE("probes report open, data and close on both ends of IPv4, IPv6 and Unix streams") {
@@ -325,25 +357,72 @@ TEST_CASE("retransmits are reported for sockets in the scope only") {
     if (!live.start()) return;
     const auto retransmit = [] {
         const LoopbackConnection connection;
-        drop_incoming_packets(connection.server);
-        child_check(::write(connection.client, "lost", 4) == 4);
-        tcp_info progress{};
-        socklen_t size = sizeof(progress);
-        while (::getsockopt(connection.client, IPPROTO_TCP, TCP_INFO, &progress, &size) == 0 &&
-               progress.tcpi_total_retrans == 0)
-            ::poll(nullptr, 0, 5);
+        lose_write(connection);
+        child_check(final_retransmits(connection) > 0);
+        ::raise(SIGSTOP);
     };
-    live.run([&] {
+    ForkedChild outside([&] {
         child_check(enter_new_network());
         retransmit();
     });
+    collect_until_stopped(live, outside);
     CHECK(live.sockets.empty());
-    live.run(retransmit);
+    ForkedChild inside(retransmit);
+    collect_until_stopped(live, inside);
     const auto retransmits = live.events_of(Kind::retransmit);
     REQUIRE(!retransmits.empty());
     CHECK(retransmits[0].socket_id == live.transfers(true).at(0).socket_id);
     CHECK(retransmits[0].upid == table::Uint128{});
     CHECK(endpoint_text(retransmits[0].remote) == "127.0.0.1 8080");
+}
+
+TEST_CASE("retransmitted segments add up to the kernel's count, without those before the capture") {
+    LiveCapture live;
+    if (!live.permitted()) return;
+    void* shared = ::mmap(nullptr, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    REQUIRE(shared != MAP_FAILED);
+    auto* expected = static_cast<uint64_t*>(shared);
+    ForkedChild child([&] {
+        const LoopbackConnection older;
+        lose_write(older);
+        const uint32_t before_capture = final_retransmits(older);
+        ::raise(SIGSTOP);
+        lose_write(older);
+
+        // The acknowledgement of the second write reveals the loss, and one call retransmits several segments.
+        ifreq ethernet_mtu{};
+        std::memcpy(ethernet_mtu.ifr_name, "lo", 3);
+        ethernet_mtu.ifr_mtu = 1500;
+        child_check(::ioctl(older.client, SIOCSIFMTU, &ethernet_mtu) == 0);
+        const LoopbackConnection bulk;
+        const std::string bytes(10'000, 'x');
+        for (int i = 0; i < 20; ++i)
+            bulk.transfer(bytes);
+        lose_write(bulk, bytes);
+        child_check(::write(bulk.client, bytes.data(), bytes.size()) == std::ssize(bytes));
+        bulk.receive(2 * bytes.size());
+
+        // Each retransmit follows a timer interrupt, in which the kernel can skip the hook.
+        const std::vector<LoopbackConnection> many(200);
+        for (const LoopbackConnection& connection : many) {
+            lose_write(connection);
+            ::poll(nullptr, 0, 2);
+        }
+        *expected = final_retransmits(older) - before_capture + final_retransmits(bulk);
+        for (const LoopbackConnection& connection : many)
+            *expected += final_retransmits(connection);
+        ::raise(SIGSTOP);
+    });
+    child.wait_until_stopped();
+    if (!live.start()) return;
+    child.resume();
+    collect_until_stopped(live, child);
+    uint64_t reported = 0;
+    for (const RecordedSocketEvent& event : live.events_of(Kind::retransmit))
+        reported += event.retransmitted_segments;
+    CHECK(*expected > 200);
+    CHECK(reported == *expected);
+    ::munmap(shared, sizeof(uint64_t));
 }
 
 TEST_CASE("an ignored socket reports its sizes in batches and no bytes") {

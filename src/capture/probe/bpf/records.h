@@ -46,7 +46,10 @@ struct SocketRecord {
     __u64 time_ns;   // CLOCK_MONOTONIC
     __u64 socket_id;
     __u64 offset;
-    __u64 missing_bytes;
+    union {
+        __u64 missing_bytes;
+        __u64 retransmitted_segments;  // of `record_retransmit`
+    };
     __u32 copied_bytes;
     __u16 error;
     __u16 decrypted;

@@ -23,6 +23,7 @@ struct Socket {
     struct SocketRecord record;  // the template of its events, with the last process that used it
     __u64 offsets[2][2];         // by `decrypted` and `sent`
     __u64 reported_offsets[2];   // by `sent`; only while `ignored`
+    __u64 reported_retransmits;
     __u64 file;
     __u64 socket;
     __u64 inode;
@@ -68,8 +69,16 @@ static __always_inline __u32 initial_sequence(const __u32* next_field, const __u
     return next - bytes;
 }
 
+static __always_inline bool is_tcp(__u64 sock) {
+    return BPF_CORE_READ((struct sock*)sock, sk_protocol) == IPPROTO_TCP;
+}
+
+static __always_inline __u32 total_retransmits(__u64 sock) {
+    return is_tcp(sock) ? BPF_CORE_READ((struct tcp_sock*)sock, total_retrans) : 0;
+}
+
 GLOBAL_FUNCTION int read_sequences(struct SocketRecord* record, __u64 sock) {
-    if (!record || BPF_CORE_READ((struct sock*)sock, sk_protocol) != IPPROTO_TCP) return 0;
+    if (!record || !is_tcp(sock)) return 0;
     struct tcp_sock* tcp = (struct tcp_sock*)sock;
     record->initial_sequences[0] = initial_sequence(&tcp->rcv_nxt, &tcp->bytes_received);
     record->initial_sequences[1] = initial_sequence(&tcp->snd_una, &tcp->bytes_acked);
@@ -127,6 +136,7 @@ GLOBAL_FUNCTION int add_socket(__u64 address, __u64 inode_number) {
     __builtin_memset(&entry, 0, sizeof(entry));
     struct socket* owner = BPF_CORE_READ(sock, sk_socket);
     struct file* file = BPF_CORE_READ(owner, file);
+    entry.reported_retransmits = total_retransmits(address);
     entry.socket = (__u64)owner;
     entry.file = (__u64)file;
     entry.inode = (__u64)BPF_CORE_READ(file, f_inode);
@@ -189,15 +199,20 @@ static __always_inline struct Socket* use_descriptor(__u32 fd, struct SocketKey*
     return socket;
 }
 
-/// Emits an event without payload.
-GLOBAL_FUNCTION int emit_event(const struct Socket* socket, int kind, int error) {
-    if (!socket) return 0;
+/// An event without payload, which the caller has to submit.
+static __always_inline struct SocketRecord* reserve_event(const struct Socket* socket, int kind) {
     struct SocketRecord* record = reserve_record(sizeof(*record));
     if (!record) return 0;
     *record = socket->record;
     record->kind = kind;
-    record->error = error;
     record->time_ns = bpf_ktime_get_ns();
+    return record;
+}
+
+GLOBAL_FUNCTION int emit_event(const struct Socket* socket, int kind, int error) {
+    struct SocketRecord* record = socket ? reserve_event(socket, kind) : 0;
+    if (!record) return 0;
+    record->error = error;
     submit_record(record, sizeof(*record));
     return 0;
 }
@@ -213,15 +228,29 @@ static __always_inline void report_ignored_bytes(struct Socket* socket, bool sen
     const __u64 to = socket->offsets[0][sent];
     if (!socket->ignored || socket->record.datagram || socket->reported_offsets[sent] >= to) return;
     const __u64 from = __sync_lock_test_and_set(&socket->reported_offsets[sent], to);
-    struct SocketRecord* record = from < to ? reserve_record(sizeof(*record)) : 0;
+    struct SocketRecord* record = from < to ? reserve_event(socket, record_data) : 0;
     if (!record) return;
-    *record = socket->record;
-    record->kind = record_data;
-    record->time_ns = bpf_ktime_get_ns();
     record->sent = sent;
     record->offset = from;
     record->missing_bytes = to - from;
     submit_record(record, sizeof(*record));
+}
+
+/// Reports the increase of the kernel's counter. Calls of the hook are no substitute: one can retransmit several
+/// segments, and the kernel skips some.
+GLOBAL_FUNCTION int report_retransmits(struct Socket* socket, __u64 sock) {
+    if (!socket) return 0;
+    const __u64 from = socket->reported_retransmits;
+    const __u64 to = total_retransmits(sock);
+    // Another CPU may be closing the socket, which clears sk_socket before it frees the counter.
+    if (to == from || (__u64)BPF_CORE_READ((struct sock*)sock, sk_socket) != socket->socket) return 0;
+    if (__sync_val_compare_and_swap(&socket->reported_retransmits, from, to) != from) return 0;
+    // A disconnect resets the counter.
+    struct SocketRecord* record = from < to ? reserve_event(socket, record_retransmit) : 0;
+    if (!record) return 0;
+    record->retransmitted_segments = to - from;
+    submit_record(record, sizeof(*record));
+    return 0;
 }
 
 /// No tracepoint reports the release of a socket, so this checks whether its structures still refer to each other.
@@ -237,7 +266,7 @@ static __always_inline bool is_released(const struct SocketKey* key, const struc
     return references == 0;
 }
 
-/// Reports pending sizes. If the last reference to the socket is gone, also reports that and removes the socket.
+/// Reports pending counts. If the last reference to the socket is gone, also reports that and removes the socket.
 GLOBAL_FUNCTION int check_socket(__u64 address, __u64 inode_number) {
     const struct SocketKey key = {address, inode_number};
     struct Socket* socket = bpf_map_lookup_elem(&sockets, &key);
@@ -245,7 +274,7 @@ GLOBAL_FUNCTION int check_socket(__u64 address, __u64 inode_number) {
     const bool released = is_released(&key, socket);
     report_ignored_bytes(socket, false);
     report_ignored_bytes(socket, true);
-    if (!released) return 0;
+    if (!released) return report_retransmits(socket, address);
     // The entry can be reused as soon as it is deleted. Of two concurrent callers, only one deletes it.
     const struct Socket last = *socket;
     if (bpf_map_delete_elem(&sockets, &key) != 0) return 0;

@@ -67,6 +67,5 @@ int tcp_retransmit(__u64* context) {
     struct Socket* socket = traced_socket((struct sock*)context[0], &key);
     if (!socket) return 0;
     if (socket->phase == phase_connecting) read_addresses(&socket->record, key.sock);
-    emit_event(socket, record_retransmit, 0);
-    return 0;
+    return report_retransmits(socket, key.sock);
 }
