@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 #include <linux/filter.h>
+#include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/mman.h>
@@ -54,9 +55,19 @@ tcp_info tcp_state(int fd) {
     return state;
 }
 
+uint32_t dropped_packets(int fd) {
+    std::array<uint32_t, SK_MEMINFO_VARS> counters{};
+    socklen_t size = sizeof(counters);
+    child_check(::getsockopt(fd, SOL_SOCKET, SO_MEMINFO, counters.data(), &size) == 0);
+    return counters[SK_MEMINFO_DROPS];
+}
+
 void lose_write(const LoopbackConnection& connection, std::string_view bytes = "lost") {
+    const uint32_t earlier_drops = dropped_packets(connection.server);
     drop_incoming_packets(connection.server);
     child_check(::write(connection.client, bytes.data(), bytes.size()) == std::ssize(bytes));
+    while (dropped_packets(connection.server) == earlier_drops)  // under load, ksoftirqd delivers the packet later
+        ::poll(nullptr, 0, 1);
     accept_incoming_packets(connection.server);
 }
 
@@ -350,6 +361,30 @@ TEST_CASE("each failed connect is reported once, with its error and without open
     CHECK(live.sockets[2].error == ECANCELED);
     CHECK(live.sockets[3].error == ECONNREFUSED);
     CHECK((live.sockets[4].error == ENETUNREACH || live.sockets[4].error == EADDRNOTAVAIL));
+}
+
+TEST_CASE("a handshake that completes in an interrupt is no failure, although the connection carries no data") {
+    LiveCapture live;
+    if (!live.start()) return;
+    constexpr int CONNECTIONS = 400;
+    live.run([] {
+        const int listener = bound_socket(AF_INET, SOCK_STREAM);
+        drop_incoming_packets(listener);
+        child_check(::listen(listener, CONNECTIONS) == 0);
+        std::vector<int> clients;
+        for (int i = 0; i < CONNECTIONS; ++i) {
+            clients.push_back(connect_without_blocking());
+            ::poll(nullptr, 0, 2);
+        }
+        accept_incoming_packets(listener);  // a timer retransmits each SYN
+        for (const int fd : clients) {
+            pollfd connected{.fd = fd, .events = POLLOUT};
+            child_check(::poll(&connected, 1, 30'000) == 1 && connected.revents == POLLOUT && ::close(fd) == 0);
+        }
+    });
+    CHECK(live.events_of(Kind::connect_failed).empty());
+    CHECK(live.events_of(Kind::open).size() == CONNECTIONS);
+    CHECK(live.events_of(Kind::close).size() == CONNECTIONS);
 }
 
 TEST_CASE("retransmits are reported for sockets in the scope only") {

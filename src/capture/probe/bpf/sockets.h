@@ -223,6 +223,13 @@ static __always_inline void report_open(struct Socket* socket, enum RecordRole r
     emit_event(socket, record_open, 0);
 }
 
+/// Reports a client's connection as open if its handshake is still pending in the table.
+static __always_inline void confirm_handshake(struct Socket* socket, __u64 sock) {
+    if (socket->phase != phase_connecting) return;
+    read_addresses(&socket->record, sock);
+    report_open(socket, role_client);
+}
+
 /// Reports the bytes that an ignored stream has transferred in one direction since the last report.
 static __always_inline void report_ignored_bytes(struct Socket* socket, bool sent) {
     const __u64 to = socket->offsets[0][sent];

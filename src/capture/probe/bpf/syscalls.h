@@ -87,10 +87,7 @@ GLOBAL_FUNCTION int trace_data(const struct DataCall* call) {
     // A datagram socket can be bound or connected again at any time.
     if (socket->record.datagram) read_addresses(&socket->record, key.sock);
     if (socket->phase != phase_open && call->result > 0) {
-        if (socket->phase == phase_connecting) {  // TCP Fast Open
-            read_addresses(&socket->record, key.sock);
-            report_open(socket, role_client);
-        }
+        confirm_handshake(socket, key.sock);  // TCP Fast Open, or a skipped hook
         socket->phase = phase_open;
     }
     trace_transfer(call, &key, socket, 0);

@@ -32,8 +32,7 @@ static __always_inline void finish_handshake(struct sock* sock, int state) {
     struct Socket* socket = traced_socket(sock, &key);
     if (!socket || socket->phase != phase_connecting) return;
     if (state == BPF_TCP_ESTABLISHED) {
-        read_addresses(&socket->record, key.sock);
-        report_open(socket, role_client);
+        confirm_handshake(socket, key.sock);
     } else if (state == BPF_TCP_CLOSE && sock->sk_err != 0) {
         // Without sk_err, connect is about to return an error or the process is closing the socket.
         socket->phase = phase_handshake_failed;
@@ -42,10 +41,11 @@ static __always_inline void finish_handshake(struct sock* sock, int state) {
 }
 
 static __always_inline void leave_established(struct sock* sock, int state) {
-    if (state != BPF_TCP_CLOSE_WAIT && sock->sk_err == 0) return;
     struct SocketKey key = {};
     struct Socket* socket = traced_socket(sock, &key);
-    if (socket) socket->closed_by_peer = true;
+    if (!socket) return;
+    confirm_handshake(socket, key.sock);  // the kernel can skip the hook of a handshake that completes in an interrupt
+    if (state == BPF_TCP_CLOSE_WAIT || sock->sk_err != 0) socket->closed_by_peer = true;
 }
 
 SEC("tp_btf/inet_sock_set_state")
