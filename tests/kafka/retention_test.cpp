@@ -250,16 +250,9 @@ TEST_CASE("a change of topics that a full disk rejects has no effect, also after
     b.make("a");
     b.put("a", "before");
     TopicPtr topic = b.broker->find("default", "a");
-    const auto commit = [&](const std::string& group) {
-        return b.broker->save_offsets({"default", group}, {{{topic->info.id, 0}, {.offset = 1, .metadata = ""}}});
-    };
-    REQUIRE(commit("reader").ok());
-    b.files.set_capacity_bytes(b.files.disk_usage("/log").value());
-    for (int i = 0; commit("filler").ok(); ++i)  // uses up the preallocated space
-        REQUIRE(i < 10'000);
-    // Smaller records than a commit may still fit.
-    for (int i = 0; b.broker->delete_records(*topic, 0, 0).ok(); ++i)
-        REQUIRE(i < 10);
+    const kafka::Broker::Offsets offsets = {{{topic->info.id, 0}, {.offset = 1, .metadata = ""}}};
+    REQUIRE(b.broker->save_offsets({"default", "reader"}, offsets).ok());
+    b.files.set_faults({.no_space = 1});  // under a capacity limit, housekeeping can free enough for a small record
 
     TopicInfo shorter = topic->info;
     shorter.settings["retention.ms"] = "1000";
@@ -269,7 +262,7 @@ TEST_CASE("a change of topics that a full disk rejects has no effect, also after
     CHECK(b.broker->offsets_of({"default", "reader"}).size() == 1);
 
     topic.reset();
-    b.files.set_capacity_bytes(1 << 30);
+    b.files.set_faults({});
     b.queue->housekeep_now();
     b.put("a", "after");
     b.maintain();
