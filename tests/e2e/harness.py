@@ -17,6 +17,9 @@ START_S = float(os.environ.get("BELFRY_START_S", "20"))  # three_nodes.py, and b
 # No process of a test may find this machine's D-Bus, container sockets, sensors or disks.
 os.environ["BELFRY_NO_HOST_DETECTION"] = "1"
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
+# Most tests query without a key. A server that gets DEFAULT_ACCESS as its `env` requires one, as it does by default.
+os.environ["BELFRY_AUTH__LOOPBACK_READS"] = "true"
+DEFAULT_ACCESS = {"BELFRY_AUTH__LOOPBACK_READS": None}
 SKIP_STATUS = 77  # as in Automake and Meson
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]
@@ -153,7 +156,7 @@ class Server:
         self.port = None
         self.process = subprocess.Popen(
             [*(self.launcher or [BINARY]), self.command, "--data", self.data, *listen, *self.flags],
-            env=self.env,
+            env={name: value for name, value in self.env.items() if value is not None},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             stdin=subprocess.DEVNULL,
