@@ -3,6 +3,8 @@
 #include "base/plural.h"
 #include "shard/shard_node.h"
 
+#include <fmt/format.h>
+
 #include <map>
 #include <set>
 
