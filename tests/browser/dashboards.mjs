@@ -6,6 +6,7 @@ import {
   picture,
   pressSequence,
   signIn,
+  Skipped,
   text,
   unspoken,
   until,
@@ -49,6 +50,33 @@ async function query(page, letter, value) {
 }
 
 export const journeys = [
+  journey(
+    'a dashboard curve over a month ends with the newest sample',
+    async ({ browser, server }) => {
+      if (!server.real) throw new Skipped('needs the binary');
+      const w = await admin(browser, server),
+        panel = { id: 1, type: 'timeseries', title: 'Level', x: 0, y: 0, w: 24, h: 8 };
+      await fetch(server.base + '/api/v1/import/prometheus', {
+        method: 'POST',
+        body: `newest_level{tank="attic"} 7 ${Date.now() - 10_000}\nnewest_level{tank="cellar"} 9 ${Date.now() - 10_000}\n`,
+      });
+      const { csrf } = await (
+          await w.page.request.get(server.base + '/api/v1/belfry/session')
+        ).json(),
+        request = { headers: { 'X-Belfry-Csrf': csrf } },
+        url = server.base + '/api/v1/belfry/dashboards',
+        data = {
+          format: 1,
+          title: 'Tanks',
+          panels: [{ ...panel, queries: [{ expr: 'newest_level' }] }],
+        },
+        { id } = await (await w.page.request.post(url, { ...request, data })).json();
+      await w.page.goto(`${server.base}/dash/${id}?t=now-30d..now`);
+      await w.page.locator('.dp').getByText('cellar').first().waitFor();
+      await w.page.request.delete(`${url}/${id}`, request);
+      await w.done();
+    },
+  ),
   journey(
     'dashboards that come with Belfry show data on the first start',
     async ({ browser, server }) => {

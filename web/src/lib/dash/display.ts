@@ -11,7 +11,7 @@ import {
   type Field,
   type Frame,
 } from '../frames/frame.ts';
-import { label } from '../series.ts';
+import { gridIndex, label } from '../series.ts';
 import { THIN, type Shown, type Unit } from '../units.ts';
 import { toParam } from './vars.ts';
 import { lookOf, regex, wordsFor, written, type Link, type Look, type Tone } from './looks.ts';
@@ -238,7 +238,7 @@ export interface Grid {
 export function onGrid(c: Column, { timesMs, stepMs }: Grid): Cell[] {
   const cells = timesMs.map((): Cell => null);
   for (const [row, ms] of timeOf(c.frame)!.values.entries()) {
-    const i = Math.round((Number(ms) - timesMs[0]!) / stepMs);
+    const i = gridIndex(timesMs, stepMs, Number(ms));
     if (i >= 0 && i < cells.length) cells[i] = c.field.values[row] ?? null;
   }
   return cells;
@@ -264,7 +264,7 @@ export function statesOf(c: Column, grid: Grid): State[] {
       text = `${reached === undefined ? '<' : '≥'} ${display(reached ?? limits[0], unmapped).text}`;
     }
     const fromMs = grid.timesMs[i]!,
-      toMs = fromMs + grid.stepMs,
+      toMs = grid.timesMs[i + 1] ?? fromMs + grid.stepMs,
       previous = states.at(-1);
     if (previous?.toMs === fromMs && previous.text === text) previous.toMs = toMs;
     else states.push({ fromMs, toMs, text, tone });

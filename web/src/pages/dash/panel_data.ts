@@ -1,5 +1,6 @@
 // What a panel shows: its queries with the variables written out, over the page's time, in steps that fit its width.
 import { useRef, useState } from 'preact/hooks';
+import { throughEnd } from '../../api/grid.ts';
 import { RANGE_QUERY } from '../../api/languages.ts';
 import { query, type RangeResult } from '../../api/prom.ts';
 import { lineCounts, linesIn } from '../../api/logs.ts';
@@ -44,7 +45,7 @@ export interface PanelData {
 }
 const LEAST_STEP_MS = 1000,
   ONE_VALUE_POINTS = 120,
-  VALUE_GRAIN_MS = 5000,
+  END_GRAIN_MS = 5000,
   LINES_MAX = 1000,
   WIDTH_STEP = 120;
 
@@ -98,8 +99,8 @@ export function momentOf(
       queryStep(rangeMs, width, Math.max(LEAST_STEP_MS, least)),
       p.points && Math.ceil(rangeMs / p.points / 1000) * 1000,
     );
-  // Curves lie on multiples of their step; a single value is as new as it can be, whatever the step.
-  const grain = curve ? stepMs : Math.min(stepMs, VALUE_GRAIN_MS),
+  // Curves lie on multiples of their step, but every panel ends with the newest data, whatever the step.
+  const grain = Math.min(stepMs, END_GRAIN_MS),
     end = Math.floor(toMs / grain) * grain,
     start = curve
       ? Math.floor(fromMs / stepMs) * stepMs
@@ -184,7 +185,7 @@ const REQUESTS: Record<
   (q: Query, m: Moment, signal: AbortSignal) => Promise<Reply>
 > = {
   async range(q, m, signal) {
-    const { data, notes } = await RANGE_QUERY[languageOf(q)](
+    const { data, notes } = await throughEnd(RANGE_QUERY[languageOf(q)])(
       q.expr,
       m.fromMs,
       m.toMs,
