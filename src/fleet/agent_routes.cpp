@@ -35,6 +35,7 @@ Result<http::Response> post_heartbeat(const HeartbeatApi& api, const http::Reque
     const std::string credential = http::has_credential(request.identity) ? request.identity.user : "";
     heartbeat.is_authenticated =
         agent.runs_monitors && api.registry.owns_name(request.identity.tenant, agent.name, credential);
+    heartbeat.is_write_only = credential.empty() && request.identity.tenant_bound;
     TRY(api.registry.receive(request.identity.tenant, heartbeat, request.remote_address, credential));
     if (agent.runs_monitors) api.monitors.states().receive(request.identity.tenant, heartbeat);
     JsonWriter json;

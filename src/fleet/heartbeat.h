@@ -55,6 +55,7 @@ struct Heartbeat {
     std::vector<CheckResult> results;     // those that the server has not acknowledged, in order
     int64_t monitor_protocol = 1;         // see `uptime::MONITOR_PROTOCOL`
     bool is_authenticated = false;        // set by the server
+    bool is_write_only = false;           // set by the server: sent without a key, by a client that may read nothing
     std::optional<int64_t> sent_ms = {};  // by the agent's clock; older agents omit it
     uint64_t rejected_items = 0;          // see `RejectionTracker`
     std::string rejection = {};           // the reason, if known

@@ -17,13 +17,29 @@ bool is_in_scope(Scope scope, const Identity& identity) {
     return false;
 }
 
-std::string_view login_hint(const Action& action, const Identity& identity) {
-    if (action.credential != Credential::always || (!identity.loopback && identity.role != Role::admin))
-        return "log in, or send a key: Authorization: Bearer bf_...";
+/// The arguments of `belfry keys create` for the narrowest key that may perform the action.
+std::string key_options(const Action& action, std::string_view tenant) {
+    const std::pair<std::string_view, Identity> scopes[] = {
+        {"ingest", {.role = Role::ingest}},
+        {"read", {.role = Role::read}},
+        {"editor", {.role = Role::editor, .roles = {std::string(EDITOR_ROLE)}, .tenant_bound = true}},
+    };
+    const auto* found =
+        std::ranges::find_if(scopes, [&](const auto& scope) { return has_role_for(scope.second, action); });
+    if (found == std::end(scopes)) return "--scope admin";
+    if (tenant == model::DEFAULT_TENANT || action.scope != Scope::tenant)
+        return fmt::format("--scope {}", found->first);
+    return fmt::format("--scope {} --tenant {}", found->first, tenant);
+}
+
+std::string login_hint(const Action& action, const Identity& identity) {
     if (identity.role == Role::admin)  // only auth.mode = "off" makes an anonymous client an admin
         return "PxL and captured data require authentication: with auth.mode = \"off\", only the key in the data "
                "directory's server.json is accepted";
-    return "PxL and captured data require authentication, also on loopback: log in, or send a key";
+    return fmt::format(
+        "this request requires a login or an API key: run `belfry keys create NAME {}` on the server, and send the key "
+        "as `Authorization: Bearer KEY`, or in BELFRY_KEY for belfry commands",
+        key_options(action, identity.tenant));
 }
 
 Response forbidden_response(const Action& action) {
@@ -67,7 +83,9 @@ Verdict authorise(Policy required, const Identity& identity, const AccessPolicy&
     if (in_scope && has_role_for(identity, action)) return Verdict::allowed;
     // who says who he is has the rights of that and no others, on this machine, too
     const bool nobody = identity.role == Role::none && identity.user.empty();
-    if (in_scope && identity.loopback && (nobody || policy.auth_off) && loopback_may(action.access, policy))
+    const bool is_open_tenant = identity.tenant == model::DEFAULT_TENANT || policy.opens_all_tenants();
+    if (in_scope && is_open_tenant && identity.loopback && (nobody || policy.auth_off) &&
+        loopback_may(action.access, policy))
         return Verdict::allowed;
     return identity.role == Role::none ? Verdict::needs_login : Verdict::forbidden;
 }

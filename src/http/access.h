@@ -14,10 +14,13 @@ struct AccessEvent {
 /// What is allowed without a credential, and who is told of decisions.
 struct AccessPolicy {
     bool auth_off = false;         // everybody on loopback may do everything; the server refuses other listeners
-    bool loopback_reads = true;    // reading telemetry from this machine
-    bool loopback_ingests = true;  // writing telemetry from this machine
+    bool loopback_reads = false;   // this machine reads telemetry, and may select any tenant
+    bool loopback_ingests = true;  // this machine writes telemetry
     /// Called on the request's thread, at the node that received it. May be null.
     std::function<void(const AccessEvent&)> audit = {};
+
+    /// Otherwise, a local client without a credential is confined to the default tenant.
+    [[nodiscard]] bool opens_all_tenants() const { return auth_off || loopback_reads; }
 };
 
 /// Does a header say that a proxy passed this request on? Then it comes from elsewhere, although its peer is this

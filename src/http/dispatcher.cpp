@@ -244,6 +244,9 @@ Response Dispatcher::run(Job& job, Request& request, std::string* route_label) c
         // what exists is told only to those who may read
         if (auto denied = authorize(request, access, parts_.policy)) return *std::move(denied);
         if (auto refused = check_access(request, access)) return audited(*std::move(refused));
+        // Some protocols name the tenant in a parameter, which their handlers check against the bound one.
+        if (request.identity.role == Role::none && !parts_.policy.opens_all_tenants())
+            request.identity.tenant_bound = true;
     }
     if (match.route == nullptr) {
         if (match.other_method)

@@ -8,7 +8,7 @@ namespace belfry::http {
 
 /// The class of an action. It decides scheduling, CSRF protection and the default placement in a cluster.
 /// `open`: anyone (health, login, static files). `ingest`: writing telemetry. `read`: reading it. `edit` and `change`:
-/// everything else; with a cookie session, they require the CSRF header. On loopback `ingest` and `read` need no key.
+/// everything else; with a cookie session, they require the CSRF header. On loopback, `ingest` needs no key.
 enum class Access { open, ingest, read, edit, change };
 
 enum class Scope : uint8_t {

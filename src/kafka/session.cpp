@@ -51,12 +51,15 @@ void report_unauthenticated(const Client& client) {
     refused.at({"unauthenticated"}).add();
     uint64_t suppressed = 0;
     if (limiter.allow(&suppressed))
-        log_warn("kafka", "closed a connection that did not authenticate; remote and proxied clients must use SASL",
+        log_warn("kafka",
+                 "rejected a client that did not authenticate; consumers and remote clients must use SASL PLAIN "
+                 "with a key as the password, such as one from `belfry keys create NAME --scope read`",
                  {{"peer", client.peer.host}, {"suppressed", suppressed}});
 }
 
 void report_denial(const Client& client, int16_t api_key) {
     if (client.rights.on_denied) client.rights.on_denied(api_key, client.peer);
+    if (client.rights.user.empty()) report_unauthenticated(client);
 }
 
 }  // namespace
@@ -179,8 +182,7 @@ bool Session::take_request() {
     const Rights& rights = client_.rights;
     if (rights.user.empty() && !rights.reads && !rights.writes && !is_for_authentication(key)) {
         report_denial(client_, key);
-        report_unauthenticated(client_);  // Kafka also closes the connection, and clients then point to SASL
-        return false;
+        return false;  // Kafka also closes the connection, and clients then point to SASL
     }
     if (is_revoked()) return false;
     if (version > api->version_max || version < api->version_min) {

@@ -115,7 +115,9 @@ void answer_metadata(Service& service, Call& call) {
     const bool may_look = call.client.rights.reads || call.client.rights.writes;
     std::vector<TopicPtr> found;
     std::vector<std::pair<TopicReference, Fault>> missing;
-    if (all && may_look) found = service.broker.topics(call.client.rights.tenant);
+    // Producers name their topics, so a client without a credential needs no list.
+    const bool may_list = call.client.rights.reads || (may_look && !call.client.rights.user.empty());
+    if (all && may_list) found = service.broker.topics(call.client.rights.tenant);
     const auto by_uuid = topics_by_uuid(service, call, wanted);
     std::set<std::string_view> seen;
     for (const TopicReference& one : wanted) {

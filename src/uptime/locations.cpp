@@ -10,6 +10,7 @@ constexpr size_t PROTOCOL_1_MONITORS_MAX = 500;
 std::string_view assignment_problem(const Monitor& monitor, const fleet::Heartbeat& agent) {
     if (agent.monitor_protocol < monitor.required_protocol())
         return "upgrade the agent: its version does not support this monitor's options";
+    if (agent.is_write_only) return "the agent needs an API key to receive monitors";
     if (!agent.is_authenticated && !monitor.request.request_headers().empty())
         return "to receive this monitor's headers and credentials, the agent needs the API key that it registered "
                "with; after changing its key, retire it once";

@@ -182,7 +182,7 @@ int main() {
     measure("http_post_18KiB_1_client", port, post(18 * 1024), 1, 20'000);
     measure("http_post_64KiB_1_client", port, post(64 * 1024), 1, 10'000);
     measure("http_post_64KiB_8_clients", port, post(64 * 1024), 8, 3'000);
-    const http::AccessPolicy policy;
+    const http::AccessPolicy policy{.loopback_reads = true};
     http::ProxyWatch proxies({}, system_clock());
     const http::Dispatcher dispatcher({config, policy, router, anybody, nullptr, system_clock(), proxies});
     measure_inside(dispatcher, "http_inside_get", get, 0);

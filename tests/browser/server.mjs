@@ -8,6 +8,8 @@ import { needsBinary } from './tools.mjs';
 
 // No process of a test may find this machine's D-Bus, container sockets, sensors or disks.
 process.env.BELFRY_NO_HOST_DETECTION = '1';
+// Journeys check their results through the API, without a key.
+process.env.BELFRY_AUTH__LOOPBACK_READS = 'true';
 
 const START_MS = Number(process.env.BELFRY_START_S ?? 60) * 1000;
 /** Opens no well-known HTTP ports, and reads none of the host's logs. */

@@ -20,11 +20,8 @@ async function fill(page, values) {
 async function withServer(toml, run) {
   const dir = mkdtempSync(join(tmpdir(), 'belfry-team-')),
     file = join(dir, 'belfry.toml');
-  writeFileSync(
-    file,
-    `[auth]\nloopback_reads = false\n[identity]\npassword_cost_log2 = 4\n${toml}`,
-  );
-  const server = await startBinary(['--config', file]);
+  writeFileSync(file, `[identity]\npassword_cost_log2 = 4\n${toml}`);
+  const server = await startBinary(['--config', file, '--set', 'auth.loopback_reads=false']);
   try {
     await run(server);
   } finally {

@@ -17,7 +17,7 @@ import subprocess
 import tempfile
 import threading
 
-from harness import BINARY, Failure, Server, check
+from harness import BINARY, DEFAULT_ACCESS, Failure, Server, check
 from ports import free_port
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -162,7 +162,7 @@ def run_examples(page, text):
         work, commands, failures, path = (os.path.join(top, name) for name in ("work", "bin", "failures", "page.sh"))
         os.mkdir(work)
         install_commands(commands, failures)
-        with Server(env=env, data=os.path.join(work, "belfry-data")) as server:
+        with Server(env=env | DEFAULT_ACCESS, data=os.path.join(work, "belfry-data")) as server:
             ports[MAIN_PORT] = server.port
             with open(path, "w", encoding="utf-8") as f:
                 f.write(f"""trap 'echo "{page}:$LINENO: exit code $?" >&2' ERR""")  # line 1 is never an example

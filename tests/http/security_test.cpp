@@ -46,7 +46,7 @@ TEST_CASE("every access and role, from here and from elsewhere") {
     const Row rows[] = {
         {Access::open, V::allowed, V::allowed, V::allowed, V::allowed, V::allowed, V::allowed, V::allowed},
         {Access::ingest, V::needs_login, V::allowed, V::forbidden, V::allowed, V::allowed, V::allowed, V::forbidden},
-        {Access::read, V::needs_login, V::forbidden, V::allowed, V::allowed, V::allowed, V::forbidden, V::allowed},
+        {Access::read, V::needs_login, V::forbidden, V::allowed, V::allowed, V::needs_login, V::forbidden, V::allowed},
         {Access::change, V::needs_login, V::forbidden, V::forbidden, V::allowed, V::needs_login, V::forbidden,
          V::forbidden},
     };
@@ -63,9 +63,16 @@ TEST_CASE("every access and role, from here and from elsewhere") {
     const AccessPolicy strict{.auth_off = false, .loopback_reads = false, .loopback_ingests = false};
     CHECK(authorise(Access::read, who(Role::none, true), strict) == V::needs_login);
     CHECK(authorise(Access::ingest, who(Role::none, true), strict) == V::needs_login);
+    const AccessPolicy open{.loopback_reads = true};
+    CHECK(authorise(Access::read, who(Role::none, true), open) == V::allowed);
+    CHECK(authorise(Access::read, who(Role::none, false), open) == V::needs_login);
+    Identity foreign = who(Role::none, true);
+    foreign.tenant = "shop";
+    CHECK(authorise(Access::ingest, foreign, policy) == V::needs_login);
+    CHECK(authorise(Access::ingest, foreign, open) == V::allowed);
     Identity nothing = who(Role::none, true);
     nothing.user = "ann";  // a token without a project
-    CHECK(authorise(Access::read, nothing, policy) == V::needs_login);
+    CHECK(authorise(Access::read, nothing, open) == V::needs_login);
     const AccessPolicy off{.auth_off = true};
     CHECK(authorise(Access::change, who(Role::none, true), off) == V::allowed);
     CHECK(authorise(Access::change, who(Role::none, false), off) == V::needs_login);

@@ -60,7 +60,7 @@ class RawClient {
 class HttpFixture {
   public:
     http::HttpConfig config;
-    http::AccessPolicy policy;
+    http::AccessPolicy policy{.loopback_reads = true};
     http::Router router;
     TableAuthenticator authenticator;
     const http::StaticFiles* files = nullptr;

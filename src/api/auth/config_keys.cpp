@@ -12,9 +12,10 @@ Keys<AuthConfig> auth_keys() {
                    "Require authentication. When off, anyone can change anything; this is allowed only if every "
                    "listener is on loopback."),
         switch_key("auth.loopback_reads", &AuthConfig::loopback_reads,
-                   "Allow local clients to read telemetry without a key; proxied requests do not count as local."),
+                   "Let every user and program on this host read all tenants without a key, and select the tenant that "
+                   "it writes to. Proxied requests do not count as local."),
         switch_key("auth.loopback_ingests", &AuthConfig::loopback_ingests,
-                   "Allow local clients to write telemetry without a key."),
+                   "Allow local clients to write telemetry to the default tenant without a key."),
         list_key("auth.proxy_programs", "programs", &AuthConfig::proxy_programs,
                  "Process names (as shown by ps) of local reverse proxies; their requests require a key."),
         text_key("auth.admin_key_file", "path", Shown::yes, &AuthConfig::admin_key_file,

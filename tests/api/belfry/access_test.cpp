@@ -19,8 +19,7 @@ TEST_CASE("every resource against every role, from here and from elsewhere") {
                 CAPTURE(loopback);
                 const bool allowed =
                     authorise(route.access, {.role = role, .loopback = loopback}, policy) == http::Verdict::allowed;
-                const bool nobody_here = role == http::Role::none && loopback;
-                const bool reads = role == http::Role::read || role == http::Role::editor || nobody_here;
+                const bool reads = role == http::Role::read || role == http::Role::editor;
                 const bool wanted = route.access == http::Access::open || role == http::Role::admin ||
                                     (route.access == http::Access::read && reads) ||
                                     (route.access == http::Access::edit && role == http::Role::editor);

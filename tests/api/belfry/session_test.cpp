@@ -75,8 +75,11 @@ TEST_CASE("a session without login tells what may be done") {
     const JsonView here = BelfryFixture::json(f.call("GET", "/api/v1/belfry/session", anonymous()));
     CHECK_FALSE(here.bool_or("authenticated", true));
     CHECK(here.get("csrf").is_null());
-    CHECK(here.bool_or("anonymous_read", false));
-    CHECK_FALSE(BelfryFixture::json(f.call("GET", "/api/v1/belfry/session", anonymous("", false)))
+    CHECK_FALSE(here.bool_or("anonymous_read", true));
+    BelfryFixture open({.loopback_reads = true});
+    CHECK(
+        BelfryFixture::json(open.call("GET", "/api/v1/belfry/session", anonymous())).bool_or("anonymous_read", false));
+    CHECK_FALSE(BelfryFixture::json(open.call("GET", "/api/v1/belfry/session", anonymous("", false)))
                     .bool_or("anonymous_read", true));
 }
 

@@ -22,9 +22,15 @@ test('every way has a name of its own, a sentence and steps', () => {
   }
 });
 test('nothing speaks of a key or a tenant that there is not', () => {
-  for (const w of WAYS)
+  for (const w of WAYS.filter((way) => way.receiver))
     for (const code of codes(w.id, plain))
       assert.ok(!/Bearer|token|X-Scope-OrgID|undefined|null/.test(code), w.id);
+});
+test('the snippets of clients that read always have a key, or its placeholder', () => {
+  for (const id of ['grafana', 'promtool']) {
+    assert.match(codes(id, plain).at(-1)!, /READ_KEY/);
+    assert.match(codes(id, bound).at(-1)!, /bf_i_abc/);
+  }
 });
 test('InfluxDB lines: telegraf gets address, token and tenant; curl the old path', () => {
   const [telegraf, curl] = codes('influx', bound);
@@ -78,7 +84,7 @@ test('CSV and JSON lines: a format for the columns, key and tenant', () => {
   );
   assert.equal(
     codes('files', plain)[1],
-    "curl -s 'http://127.0.0.1:2353/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl http://127.0.0.1:2353/api/v1/import",
+    "curl -sg 'http://localhost:8428/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl http://127.0.0.1:2353/api/v1/import",
   );
 });
 test('scraping: a flag for addresses, a key for the file of a Prometheus', () => {

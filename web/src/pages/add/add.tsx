@@ -156,10 +156,13 @@ function useFresh(way: Way | null, records: number): string[] {
 
 export default function Add() {
   const l = usePoll(getReceivers, 1000).value,
-    [key, setKey] = useState<string | null>(null),
+    [keys, setKeys] = useState<{ ingest?: string; read?: string }>({}),
     [busy, setBusy] = useState(false);
   const tab = param('tab'),
     way = tab === 'demo' || tab === 'file' ? null : (WAYS.find((w) => w.id === tab) ?? WAYS[0]!);
+  const scope = way && !way.receiver && way.id !== 'agent' ? 'read' : 'ingest',
+    rights = scope === 'read' ? 'read-only' : 'write-only',
+    key = keys[scope] ?? null;
   const c = {
     address: l.data?.address ?? location.host,
     origin: location.origin + BASE,
@@ -173,14 +176,14 @@ export default function Add() {
     fresh = useFresh(way, here?.records_total ?? 0);
   const make = (): void => {
     setBusy(true);
-    createKey('Add data ' + new Date().toISOString().slice(0, 16).replace('T', ' '), 'ingest')
+    createKey('Add data ' + new Date().toISOString().slice(0, 16).replace('T', ' '), scope)
       .then(
         (k) => {
-          setKey(k.key);
+          setKeys((made) => ({ ...made, [scope]: k.key }));
           toast({
             kind: 'ok',
             text: 'Key created and filled in',
-            detail: 'The key is write-only and is shown only once. You can revoke it in Settings.',
+            detail: `The key is ${rights} and is shown only once. You can revoke it in Settings.`,
           });
         },
         (e) => toast({ kind: 'error', text: 'The key could not be created', detail: messageOf(e) }),
@@ -312,6 +315,10 @@ export default function Add() {
                         The agent needs an ingest key, and the server must listen on an address that
                         the host can reach (server.listen).
                       </span>
+                    ) : scope === 'read' ? (
+                      <span class="dim">Queries need an API key, also on the server's host.</span>
+                    ) : c.tenant !== 'default' ? (
+                      <span class="dim">Clients need an API key to send to this tenant.</span>
                     ) : loopback(location.hostname) ? (
                       <span class="dim">
                         Local clients need no API key. Remote clients need a key, and the server
@@ -331,7 +338,7 @@ export default function Add() {
                         onClick={make}
                       >
                         <Ico n="key" s />
-                        Create a write-only key
+                        Create a {rights} key
                       </button>
                     )}
                   </div>

@@ -37,6 +37,9 @@ export interface Way {
 }
 
 const bearer = (c: Context): string => (c.key ? ` -H 'Authorization: Bearer ${c.key}'` : '');
+/** Queries need a key even on the server's host, so their snippets have a placeholder until there is one. */
+const readKey = (c: Context): string => c.key ?? 'READ_KEY';
+const withReadKey = (c: Context): string => c.origin.replace('://', `://any:${readKey(c)}@`);
 const other = (c: Context): boolean => Boolean(c.tenant) && c.tenant !== 'default';
 /** For protocols with ports of their own; they are open on this machine alone unless the configuration says otherwise. */
 const host = (c: Context): string => c.address.replace(/:\d+$/, '');
@@ -455,7 +458,7 @@ export const WAYS: readonly Way[] = [
       },
       {
         text: 'JSON lines from any server that supports /api/v1/export:',
-        code: `curl -s '${c.origin}/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl${bearer(c)}${header(c)} ${c.origin}/api/v1/import`,
+        code: `curl -sg 'http://localhost:8428/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl${bearer(c)}${header(c)} ${c.origin}/api/v1/import`,
       },
     ],
   },
@@ -510,8 +513,12 @@ export const WAYS: readonly Way[] = [
     steps: (c) => [
       { text: 'Connections → Add new → Prometheus, with this URL:', code: c.origin },
       {
+        text: 'Under HTTP headers, add Authorization with this value:',
+        code: `Bearer ${readKey(c)}`,
+      },
+      {
         text: 'Or provision it in provisioning/datasources/belfry.yaml:',
-        code: `apiVersion: 1\ndatasources:\n  - name: Belfry\n    type: prometheus\n    access: proxy\n    url: ${c.origin}\n    jsonData:\n      httpMethod: POST\n      prometheusType: Prometheus${c.key ? `\n      httpHeaderName1: Authorization\n    secureJsonData:\n      httpHeaderValue1: Bearer ${c.key}` : ''}`,
+        code: `apiVersion: 1\ndatasources:\n  - name: Belfry\n    type: prometheus\n    access: proxy\n    url: ${c.origin}\n    jsonData:\n      httpMethod: POST\n      prometheusType: Prometheus\n      httpHeaderName1: Authorization\n    secureJsonData:\n      httpHeaderValue1: Bearer ${readKey(c)}`,
       },
     ],
   },
@@ -522,10 +529,10 @@ export const WAYS: readonly Way[] = [
     receiver: '',
     says: 'promtool, the Prometheus command-line tool, can query Belfry directly.',
     steps: (c) => [
-      { text: 'An instant query:', code: `promtool query instant ${c.origin} 'node_load1'` },
+      { text: 'An instant query:', code: `promtool query instant ${withReadKey(c)} 'node_load1'` },
       {
         text: 'A range query:',
-        code: `promtool query range --start=$(date -d '-1 hour' +%s) ${c.origin} 'rate(node_cpu_seconds_total[5m])'`,
+        code: `promtool query range --start=$(date -d '-1 hour' +%s) ${withReadKey(c)} 'rate(node_cpu_seconds_total[5m])'`,
       },
     ],
   },

@@ -153,7 +153,8 @@ export function KeysPanel({ may }: { may: boolean }) {
             <Waiting rows={2} what="the keys" sinceMs={l.sinceMs} />
           ) : l.data.length === 0 ? (
             <Empty icon="key" title="No keys yet">
-              Local clients need no key. Create one above for remote clients.
+              Local clients send data without a key. Create one above for remote clients, and for
+              anything that reads, such as Grafana.
             </Empty>
           ) : (
             <div class="tx">
