@@ -125,7 +125,7 @@ agent:
 capture:
   # Capture the traffic and CPU profiles of all processes on each node with eBPF.
   enabled: false
-  # "metadata" stores no headers, bodies or SQL values, and is recommended. Unset, they are stored.
+  # Unset or "metadata" stores no headers, bodies or SQL values. "values" stores them, with best-effort redaction.
   detail: ""
   # Processes whose TLS plaintext is captured. This adds CAP_SYS_ADMIN and CAP_LEASE.
   tlsProcesses: []
