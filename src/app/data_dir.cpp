@@ -1,10 +1,10 @@
 #include "app/data_dir.h"
 
+#include "app/private_files.h"
 #include "datapath/snapshot_files.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace belfry::app {
@@ -28,9 +28,7 @@ Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
         return make_error(Code::invalid,
                           "a restore into {} has not finished: wait for it, or empty the directory and restore again",
                           path);
-    const bool fresh = !files.exists(path);
     TRY(files.make_dirs(path).context("create the data directory {}", path));
-    if (fresh) ::chmod(path.c_str(), 0700);  // private: only the owner may read it
     const std::string lock = Layout(path).path_of(datapath::entry::LOCK);
     const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return errno_error("open " + lock, errno);
@@ -43,6 +41,7 @@ Result<DataDir> DataDir::hold(FileSystem& files, const std::string& path) {
             "the data directory {} is in use by another belfry (pid {}): stop it or choose another --data", path,
             std::string_view(pid).substr(0, std::string_view(pid).find('\n')));
     }
+    make_data_private(files, held);
     const std::string pid = std::to_string(::getpid()) + "\n";
     // Overwritten in place and optional, so that a full disk does not prevent the startup.
     const ssize_t written = ::pwrite(fd, pid.data(), pid.size(), 0);

@@ -13,7 +13,7 @@ namespace belfry::app {
 /// however it ends.
 class DataDir : public datapath::Layout {
   public:
-    /// Creates it (mode 0700) when missing. `unavailable` when another process holds it; names that process.
+    /// Creates it when missing, and makes it private. `unavailable` when another process holds it; names that process.
     [[nodiscard]] static Result<DataDir> hold(FileSystem& files, const std::string& path);
     ~DataDir();
     DataDir(DataDir&& other) noexcept : Layout(other.path()), lock_fd_(std::exchange(other.lock_fd_, -1)) {}

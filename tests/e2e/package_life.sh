@@ -40,6 +40,7 @@ echo '# a line of the administrator' >>/etc/belfry/belfry.toml
 
 dpkg -i /new.deb </dev/null
 must grep -q 'line of the administrator' /etc/belfry/belfry.toml
+must [ "$(stat -c %a:%G /etc/belfry/belfry.toml)" = 640:belfry ]
 start
 must sh -c "curl -fsS '$url/api/v1/query?query=kept' | grep -q '\"7\"'"
 must belfry support-bundle /tmp/bundle.tar.gz # finds the data directory itself
