@@ -13,7 +13,9 @@ constexpr int64_t TIMEOUT_MS = 10'000;
 std::string configuration_of(const catalog::ScrapeJob& job) {
     JsonWriter json;
     json.begin_object().key("scrape_configs").begin_array().begin_object();
-    json.field("job_name", job.name).field("scheme", job.scheme).field("metrics_path", job.path);
+    json.field("job_name", job.name)
+        .field("scheme", job.scheme)
+        .field("metrics_path", job.path.substr(0, job.path.find('?')));
     json.field("scrape_interval", fmt::format("{}ms", job.interval_ms));
     json.field("scrape_timeout", fmt::format("{}ms", std::min(TIMEOUT_MS, job.interval_ms)));
     if (!job.username.empty())
@@ -39,7 +41,12 @@ std::string configuration_of(const catalog::ScrapeJob& job) {
 Result<std::shared_ptr<const ingest::scrape::JobConfig>> ScrapeJobs::config_of(const catalog::ScrapeJob& job) {
     const ingest::scrape::ScrapeFile file = TRY(ingest::scrape::read_scrape_config(configuration_of(job), ""));
     if (file.jobs.size() != 1) return make_error(Code::invalid, "job {} must define exactly one scrape job", job.name);
-    return file.jobs.front();
+    const size_t query = job.path.find('?');
+    if (query == std::string::npos) return file.jobs.front();
+    auto out = std::make_shared<ingest::scrape::JobConfig>(*file.jobs.front());
+    out->query = job.path.substr(query + 1);
+    out->fingerprint += out->query;
+    return std::shared_ptr<const ingest::scrape::JobConfig>(std::move(out));
 }
 
 Status ScrapeJobs::check(const catalog::ScrapeJob& job) const {

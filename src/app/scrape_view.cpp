@@ -26,7 +26,8 @@ std::string rule_json(const model::RelabelRule& rule) {
     json.field("separator", rule.separator).field("regex", rule.regex);
     if (rule.modulus > 0) json.field("modulus", rule.modulus);
     if (!rule.target_label.empty()) json.field("target_label", rule.target_label);
-    json.field("replacement", rule.replacement).field("action", model::to_string(rule.action)).end_object();
+    json.field("replacement", ingest::scrape::masked_replacement(rule.target_label, rule.replacement));
+    json.field("action", model::to_string(rule.action)).end_object();
     return json.take();
 }
 
@@ -43,10 +44,10 @@ std::vector<api::PoolRow> ScrapeView::pools() const {
                          .dropped_labels = {}};
         for (const auto& target : pool.targets) {
             const ingest::scrape::TargetState state = target->state_now();
-            row.targets.push_back({.discovered = ingest::scrape::hide_secret_parameters(target->discovered_now()),
+            row.targets.push_back({.discovered = ingest::scrape::masked_labels(target->discovered_now()),
                                    .labels = target->plan.labels,
                                    .pool = pool.job->name,
-                                   .url = ingest::scrape::hide_secret_parameters(target->plan.url()),
+                                   .url = ingest::scrape::masked_target_url(target->plan.url()),
                                    .health = health_of(state.health),
                                    .last_error = state.last_error,
                                    .last_scrape_ms = state.last_scrape_ms,
@@ -59,7 +60,7 @@ std::vector<api::PoolRow> ScrapeView::pools() const {
                                    .content_type = state.content_type});
         }
         for (const ingest::scrape::DroppedTarget& dropped : pool.dropped)
-            row.dropped_labels.push_back(ingest::scrape::hide_secret_parameters(dropped.discovered));
+            row.dropped_labels.push_back(ingest::scrape::masked_labels(dropped.discovered));
         out.push_back(std::move(row));
     }
     return out;
@@ -89,7 +90,7 @@ Result<std::vector<api::RelabelOutcome>> ScrapeView::relabel_steps(std::string_v
         for (const model::Relabel& step : view.job->relabel) {
             if (kept) kept = step.apply(builder);
             out.push_back({.rule_json = rule_json(step.rule()),
-                           .labels = kept ? builder.build() : model::Labels(),
+                           .labels = kept ? ingest::scrape::masked_labels(builder.build()) : model::Labels(),
                            .kept = kept});
         }
         return out;

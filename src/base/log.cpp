@@ -1,8 +1,8 @@
 #include "base/log.h"
 
 #include "base/clock.h"
-#include "base/hide_passwords.h"
 #include "base/log_tail.h"
+#include "base/url_secrets.h"
 
 #include <unistd.h>
 
@@ -83,10 +83,10 @@ void write_line(LogLevel level,
     add("time", iso_time(kept.time_ms), false);
     add("level", to_string(level), false);
     add("folder", folder, false);
-    kept.message = hide_url_passwords(message);
+    kept.message = hide_url_secrets(message);
     add("msg", kept.message, true);
     for (const LogField& field : fields) {
-        kept.fields.emplace_back(field.key, hide_url_passwords(field.value));
+        kept.fields.emplace_back(field.key, hide_url_secrets(field.value));
         add(field.key, kept.fields.back().second, true);
     }
     if (json) line = "{" + line + "}";

@@ -1,6 +1,6 @@
 #include "config/report.h"
 
-#include "base/hide_passwords.h"
+#include "base/url_secrets.h"
 #include "config/keys.h"
 
 namespace belfry::config {
@@ -15,7 +15,7 @@ std::vector<Difference> differences(const Loaded& loaded) {
         const std::string default_value = key.print(defaults);
         if (source == loaded.sources.end() || value == default_value) continue;
         out.push_back({.key = key.name,
-                       .value = key.shown ? hide_url_passwords(value) : "(hidden)",
+                       .value = key.shown ? hide_url_secrets(value) : "(hidden)",
                        .default_value = key.shown ? default_value : "(hidden)",
                        .source = source->second});
     }

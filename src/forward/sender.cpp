@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/number.h"
 #include "base/text.h"
+#include "base/url_secrets.h"
 #include "codec/compress.h"
 #include "codec/otlp_response.h"
 #include "forward/archive.h"
@@ -97,8 +98,9 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
                                             .progress_resets_timeout = true}));
         std::optional<uint64_t> written = parse_uint(answer.header("x-prometheus-remote-write-samples-written"));
         if (written) *written += parse_uint(answer.header("x-prometheus-remote-write-histograms-written")).value_or(0);
-        // An error page can quote the path, and is shown in the status and the log.
-        if (answer.status / 100 != 2) answer.body = with_path_tokens_hashed(std::move(answer.body), target);
+        // An error page can quote the URL, and is shown in the status and the log.
+        if (answer.status / 100 != 2)
+            answer.body = hide_quoted_secrets(with_path_tokens_hashed(std::move(answer.body), target), target);
         return PostAnswer{.status = answer.status,
                           .retry_after = std::string(answer.header("retry-after")),
                           .body = std::move(answer.body),

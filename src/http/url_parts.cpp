@@ -1,7 +1,7 @@
 #include "http/url_parts.h"
 
-#include "base/hide_passwords.h"
 #include "base/number.h"
+#include "base/url_secrets.h"
 
 namespace belfry::http {
 
@@ -13,10 +13,7 @@ std::string Url::authority() const {
 
 Result<Url> parse_url(std::string_view text) {
     const size_t scheme_end = text.find("://");
-    // Without its scheme, a URL can still begin with a user and password.
-    const std::string shown = scheme_end == std::string_view::npos
-                                  ? hide_url_passwords(fmt::format("://{}", text)).substr(3)
-                                  : hide_url_passwords(text);
+    const std::string shown = masked_url(text);
     const Error bad = make_error(Code::invalid, "not a URL like http://127.0.0.1:2353: {}", shown);
     if (scheme_end == std::string_view::npos || text.find_first_of("\r\n") != std::string_view::npos) return bad;
     Url url{

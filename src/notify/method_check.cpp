@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "base/url_secrets.h"
 #include "base/utf8.h"
 #include "notify/destination.h"
 #include "notify/mail.h"
@@ -38,6 +39,10 @@ bool is_secret(std::string_view type, std::string_view name) {
     const MethodType* known = find_method_type(type);
     const MethodOption* option = known ? find_option(*known, name) : nullptr;
     return option == nullptr || option->secret;
+}
+
+bool is_url_option(std::string_view name) {
+    return name == "url" || name == "token_url";
 }
 
 bool is_template(std::string_view option) {
@@ -109,8 +114,7 @@ Status check_options(const catalog::NotificationMethod& method, const MethodType
             return make_error(Code::invalid, "option parse_mode must be HTML or MarkdownV2");
         if (name == "timeout" && !value.empty()) TRY(check_timeout(value));
         if (name == "fields" && !value.empty()) TRY(check_fields(value));
-        if ((name == "url" || name == "token_url") && !value.empty())
-            TRY(parse_destination(value).context("option {}", name));
+        if (is_url_option(name) && !value.empty()) TRY(parse_destination(value).context("option {}", name));
         if (is_template(name) && !value.empty()) TRY(parse_text(value).context("option {}", name));
     }
     return {};
@@ -142,10 +146,13 @@ Status check_method(catalog::NotificationMethod& method, const NotifyConfig& con
     return check_options(method, *type);
 }
 
-model::Dimensions masked_options(const catalog::NotificationMethod& method) {
+model::Dimensions masked_options(const catalog::NotificationMethod& method, bool shows_urls) {
     model::Dimensions out = method.options;
     for (auto& [name, value] : out) {
-        if (is_secret(method.type, name) && !value.empty()) value = MASK;
+        if (is_secret(method.type, name) && !value.empty())
+            value = MASK;
+        else if (is_url_option(name) && !shows_urls)
+            value = masked_url(value, UrlSecrets::path_and_query);
     }
     return out;
 }
@@ -153,8 +160,11 @@ model::Dimensions masked_options(const catalog::NotificationMethod& method) {
 std::string moved_by(const catalog::NotificationMethod& method, const catalog::NotificationMethod& before) {
     if (upper(method.type) != upper(before.type)) return "type";
     if (method.address != before.address) return "address";
-    for (const std::string_view place : PLACES)
-        if (value_of(method.options, place) != value_of(before.options, place)) return fmt::format("option {}", place);
+    for (const std::string_view place : PLACES) {
+        const std::string_view stored = value_of(before.options, place);
+        if (restored_url(value_of(method.options, place), stored, UrlSecrets::path_and_query) != stored)
+            return fmt::format("option {}", place);
+    }
     return "";
 }
 
@@ -168,6 +178,15 @@ std::string secrets_of(const catalog::NotificationMethod& method) {
 Status keep_masked(catalog::NotificationMethod& method, const catalog::NotificationMethod* before) {
     const std::string moved = before != nullptr ? moved_by(method, *before) : "";
     for (auto& [name, value] : method.options) {
+        if (is_url_option(name)) {
+            const auto restored = restored_url(value, before != nullptr ? value_of(before->options, name) : "",
+                                               UrlSecrets::path_and_query);
+            if (!restored)
+                return make_error(Code::invalid,
+                                  "option {} contains {}, the placeholder for a hidden path: enter the URL", name,
+                                  MASK);
+            value = *restored;
+        }
         if (value != MASK || !is_secret(upper(method.type), name)) continue;
         if (!moved.empty())
             return make_error(Code::invalid, "option {} must be entered again because {} has changed", name, moved);

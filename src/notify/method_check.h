@@ -13,8 +13,8 @@ namespace belfry::notify {
 /// options are those of the type and their templates parse. `invalid` with a sentence for people.
 [[nodiscard]] Status check_method(catalog::NotificationMethod& method, const NotifyConfig& config);
 
-/// The options as they are shown: secrets are "***".
-[[nodiscard]] model::Dimensions masked_options(const catalog::NotificationMethod& method);
+/// The options as they are shown: secrets are "***", and so is the path of a URL unless `shows_urls`.
+[[nodiscard]] model::Dimensions masked_options(const catalog::NotificationMethod& method, bool shows_urls = false);
 /// A secret that came back as "***" is what it was in `before` (null: a new method) - unless it would go somewhere else
 /// than before: who may change a method must not learn its secrets by that. Then `invalid`: it has to be entered again.
 [[nodiscard]] Status keep_masked(catalog::NotificationMethod& method, const catalog::NotificationMethod* before);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "base/url_secrets.h"
 
 #include <cstdint>
 #include <initializer_list>
@@ -40,7 +41,10 @@ struct Field {
     std::optional<double> max = {};
     std::vector<std::string_view> choices = {};  // input may be in any letter case
     bool secret = false;                         // a top-level string, or the values of a top-level map
-    std::string_view sent_to = {};               // a secret must be entered again when this field changes
+    std::string_view secret_prefix = {};  // of the keys with secret values, in a top-level map that is not `secret`
+    std::optional<UrlSecrets> url = {};   // a top-level string that is an outgoing URL, or the path of one
+    /// A secret must be entered again when one of these fields changes, or gains an element. "a.b" is a key of the map `a`.
+    std::vector<std::string_view> sent_to = {};
     std::string_view reference = {};  // the kind that this top-level string or list names, in the same tenant
     bool stores_id = false;           // hooks and documents have the referenced IDs instead of the names
     std::vector<Field> fields = {};   // of an object, or of a list's objects; empty: any are accepted

@@ -48,6 +48,7 @@ void write_field_schema(JsonWriter& json, const Field& field) {
     if (field.min) json.field(keywords.min, *field.min);
     if (field.max) json.field(keywords.max, *field.max);
     if (field.secret) json.field("x-secret", true);
+    if (field.url) json.field("x-secret-url", *field.url == UrlSecrets::query ? "query" : "path");
     if (!field.reference.empty()) json.field("x-reference", field.reference);
     if (!field.choices.empty() && field.type == Type::string) {
         json.key("enum").begin_array();

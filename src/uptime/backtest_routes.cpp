@@ -1,6 +1,8 @@
 #include "uptime/backtest_routes.h"
 
 #include "alarm/backtest/backtest_json.h"
+#include "base/url_secrets.h"
+#include "http/access.h"
 #include "http/route_table.h"
 #include "uptime/checker.h"
 #include "uptime/replay.h"
@@ -24,18 +26,21 @@ bool covers_locations(const Monitor& recorder, const Monitor& draft) {
     return std::ranges::all_of(draft.locations, [&](const std::string& name) { return recorder.runs_at(name); });
 }
 
-bool has_same_target(const Monitor& a, const Monitor& b) {
-    return a.type == b.type && !a.target.empty() && a.target == b.target;
+/// Query values are not compared for a reader, who could otherwise confirm a guessed token.
+bool has_same_target(const Monitor& a, const Monitor& b, bool compares_secrets) {
+    if (a.type != b.type || a.target.empty()) return false;
+    return compares_secrets && !is_masked_url(b.target) ? a.target == b.target
+                                                        : masked_url(a.target) == masked_url(b.target);
 }
 
 /// The monitor of the same target whose results fit the draft best.
-std::optional<Monitor> find_recorder(const MonitorBook& monitors, const Monitor& draft) {
+std::optional<Monitor> find_recorder(const MonitorBook& monitors, const Monitor& draft, bool compares_secrets) {
     const auto fit = [&](const Monitor& other) {
         return std::tuple(has_same_criteria(other, draft), covers_locations(other, draft), -other.revision);
     };
     std::optional<Monitor> best;
     for (MonitorStatus& status : monitors.statuses(draft.tenant))
-        if (status.monitor.enabled && has_same_target(status.monitor, draft) &&
+        if (status.monitor.enabled && has_same_target(status.monitor, draft, compares_secrets) &&
             (!best || fit(status.monitor) > fit(*best)))
             best = std::move(status.monitor);
     return best;
@@ -69,7 +74,8 @@ Result<http::Response> backtest_monitor(const BacktestApi& api, const http::Requ
     draft.tenant = request.identity.tenant;
     JsonWriter json;
     json.begin_object();
-    if (const std::optional<Monitor> recorder = find_recorder(api.monitors, draft)) {
+    if (const std::optional<Monitor> recorder =
+            find_recorder(api.monitors, draft, http::may(request.identity, "monitors.write"))) {
         query::Context context(draft.tenant, api.limits, api.clock,
                                {.disconnected = request.disconnected, .warnings = request.warnings});
         const alarm::Backtest result = TRY(replay_results(api, context, draft, *recorder));
@@ -84,6 +90,8 @@ Result<http::Response> test_monitor(const BacktestApi& api, const http::Request&
     Monitor monitor = TRY(Monitor::from_request(request.body));
     if (monitor.type == Monitor::Type::heartbeat)
         return make_error(Code::invalid, "a heartbeat monitor has no target to check");
+    if (is_masked_url(monitor.target))
+        return make_error(Code::invalid, "\"target\" contains the placeholder ***: enter the value to test it");
     monitor.tenant = request.identity.tenant;
     monitor.is_restricted = request.identity.tenant_bound;
     monitor.allow_networks = api.allow_networks;

@@ -1,6 +1,7 @@
 #include "uptime/checker.h"
 
 #include "base/plural.h"
+#include "base/url_secrets.h"
 #include "fleet/heartbeat.h"
 #include "fleet/json_fields.h"
 #include "notify/networks.h"
@@ -50,7 +51,9 @@ Status Checker::check_http(const Monitor& monitor, CheckResult& result) const {
     request.url = TRY(parse_probe_url(monitor.target));
     if (!monitor.keyword.empty()) request.pattern = TRY(model::Pattern::make(literal_pattern(monitor.keyword)));
     const Result<HttpOutcome> outcome = probe_http(clock_, request);
-    if (!outcome.ok()) return Error(outcome.error().code, monitor.request.redact(outcome.error().message));
+    if (!outcome.ok())
+        return Error(outcome.error().code,
+                     hide_quoted_secrets(monitor.request.redact(outcome.error().message), monitor.target));
     result.certificate_expiry_ms = outcome->certificate_expiry_ms;
     if (const std::string error = monitor.request.status_error(outcome->status); !error.empty())
         return Error(Code::unavailable, error);

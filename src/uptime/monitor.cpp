@@ -1,6 +1,7 @@
 #include "uptime/monitor.h"
 
 #include "base/ascii.h"
+#include "base/url_secrets.h"
 #include "fleet/json_fields.h"
 #include "uptime/idn.h"
 
@@ -155,7 +156,7 @@ void Monitor::write_settings(JsonWriter& json, Secrets secrets) const {
         if (!schedule.empty()) json.field("schedule", schedule).field("time_zone", time_zone);
         return;
     }
-    json.field("target", target).field("timeout_ms", timeout_ms);
+    json.field("target", secrets == Secrets::masked ? masked_url(target) : target).field("timeout_ms", timeout_ms);
     // Defaults are omitted, so that a node of an earlier release accepts what a client has read here.
     if (retries != DEFAULT_RETRIES) json.field("retries", retries);
     if (retry_interval_ms != DEFAULT_RETRY_INTERVAL_MS) json.field("retry_interval_ms", retry_interval_ms);

@@ -2,6 +2,7 @@
 #include "catalog/secret.h"
 #include "resource/kind.h"
 #include "uptime/monitor_book.h"
+#include "uptime/monitor_names.h"
 
 #include <algorithm>
 #include <cctype>
@@ -39,6 +40,9 @@ Status choose_ping_token(Monitor& monitor, const std::string& stored, resource::
 
 Status build_monitor(resource::Draft& draft) {
     Monitor monitor = TRY(Monitor::from_request(resource::with_fields(draft.spec, {{"token", ""}}).dump()));
+    if (masked_monitor_name(monitor.name) != monitor.name)
+        return make_error(Code::invalid,
+                          "name must not contain the query or the password of a URL, because it becomes a label");
     Monitor before;
     if (draft.before != nullptr)
         before = TRY(Monitor::from_document(*draft.before));
@@ -76,7 +80,7 @@ const std::vector<resource::Field>& Monitor::fields() {
          .required = true,
          .choices = {"http", "tcp", "ping", "certificate", "heartbeat"}},
         {"enabled", Of::boolean, "False pauses it.", "true"},
-        {"target", Of::string, "A URL, HOST:PORT or a host."},
+        {.name = "target", .help = "A URL, HOST:PORT or a host.", .url = UrlSecrets::query},
         {"interval_ms", Of::duration, "The time between checks or heartbeats."},
         {"timeout_ms", Of::duration, "The timeout of one check.", "10000"},
         {"retries", Of::integer, "Retries of a failed check before its location is down."},

@@ -432,7 +432,7 @@ def test_secret_url_parameters_reach_the_target_but_not_the_api():
             check(paths[0] == "/metrics?authKey=hidden1&module=http_2xx&token=hidden2", paths)
             for path in ("targets", "status/config", "belfry/status"):
                 shown = s.server.request("GET", "/api/v1/" + path)[1].decode()
-                check("http_2xx" in shown and not re.search("hidden[12]", shown), f"{path}: {shown}")
+                check("module" in shown and not re.search("hidden[12]|http_2xx", shown), f"{path}: {shown}")
         target.shutdown()
 
 

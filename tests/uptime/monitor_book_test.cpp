@@ -155,7 +155,7 @@ TEST_CASE("a target's scheme is optional and case-insensitive") {
     FleetFixture f;
     CHECK(create(f, R"({"name":"a","type":"http","target":"Http://a/B"})").string_or("target", "") == "http://a/B");
     CHECK(create(f, R"({"name":"b","type":"http","target":"a/?to=http://b"})").string_or("target", "") ==
-          "https://a/?to=http://b");
+          "https://a/?to=***");
 }
 
 TEST_CASE("an internationalized host name is stored in Punycode") {

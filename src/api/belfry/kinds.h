@@ -31,8 +31,10 @@ struct ScrapeJobParts;
 [[nodiscard]] resource::Kind routing_kind(notify::Engine& engine);
 [[nodiscard]] resource::Kind scrape_job_kind(const ScrapeJobParts& parts);
 
-/// The address as the receivers' own routes return it. For compatibility, admins and Monasca users also get one that is a
-/// secret, unless they ask for `mask_secrets`. `is_writer`: the caller may change receivers.
+/// Admins and Monasca users read the URLs of receivers on the receivers' own routes, unless they ask for `mask_secrets`.
+/// `is_writer`: the caller may change receivers.
+[[nodiscard]] bool reads_receiver_urls(const http::Request& request, bool is_writer);
+/// The address as those routes return it.
 [[nodiscard]] std::string visible_address(const catalog::NotificationMethod& method,
                                           const http::Request& request,
                                           bool is_writer);

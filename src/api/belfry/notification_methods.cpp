@@ -31,7 +31,7 @@ void write_method(JsonWriter& json,
         .field("period_s", method.period_s)
         .key("options")
         .begin_object();
-    for (const auto& [name, value] : notify::masked_options(method))
+    for (const auto& [name, value] : notify::masked_options(method, reads_receiver_urls(request, is_writer)))
         json.field(name, value);
     json.end_object().field("created_ms", method.created_ms).field("updated_ms", method.updated_ms);
     json.field("format", method.format).key("health").begin_object().field("pending", health.pending);

@@ -208,11 +208,14 @@ Status build_routing(const notify::NotifyConfig& config, resource::Draft& draft)
 
 }  // namespace
 
-std::string visible_address(const catalog::NotificationMethod& method, const http::Request& request, bool is_writer) {
+bool reads_receiver_urls(const http::Request& request, bool is_writer) {
     const std::string mask = lower(request.query.get("mask_secrets").value_or("false"));
-    const bool is_tenant_role = http::writes_by_tenant_role(request.identity);
-    const bool is_hidden = has_secret_address(method.type) && (is_tenant_role || (mask != "false" && mask != "0"));
-    return is_writer && !is_hidden ? method.address : std::string(resource::SECRET_MASK);
+    return is_writer && !http::writes_by_tenant_role(request.identity) && (mask == "false" || mask == "0");
+}
+
+std::string visible_address(const catalog::NotificationMethod& method, const http::Request& request, bool is_writer) {
+    const bool is_shown = has_secret_address(method.type) ? reads_receiver_urls(request, is_writer) : is_writer;
+    return is_shown ? method.address : std::string(resource::SECRET_MASK);
 }
 
 resource::Kind receiver_kind(const notify::NotifyConfig& config) {

@@ -2,6 +2,7 @@
 
 #include "api/belfry/kinds.h"
 #include "base/json.h"
+#include "base/url_secrets.h"
 #include "catalog/document_json.h"
 #include "http/access.h"
 #include "http/route_table.h"
@@ -13,18 +14,28 @@ namespace {
 
 using catalog::ScrapeJob;
 constexpr std::string_view MASK = resource::SECRET_MASK;
+constexpr std::string_view PARAMETER_PREFIX = "__param_";  // of a label that sets a query value
 
 std::vector<resource::Field> scrape_job_fields() {
     using resource::Type;
+    const std::vector<std::string_view> servers = {"targets", "scheme", "labels.__address__", "labels.__scheme__"};
     return {
         {.name = "targets", .type = Type::strings, .help = "HOST:PORT of each target.", .required = true, .min = 1},
         {.name = "scheme", .help = "The URL scheme.", .fallback = R"("http")", .choices = {"http", "https"}},
-        {"path", Type::string, "The URL path.", R"("/metrics")"},
+        {.name = "path",
+         .help = "The URL path.",
+         .fallback = R"("/metrics")",
+         .url = UrlSecrets::query,
+         .sent_to = servers},
         {"interval_ms", Type::duration, "The scrape interval.", "15000"},
-        {"labels", Type::labels, "Added to every series."},
+        {.name = "labels",
+         .type = Type::labels,
+         .help = "Added to every series.",
+         .secret_prefix = PARAMETER_PREFIX,
+         .sent_to = servers},
         {"username", Type::string, "For basic authentication."},
-        {.name = "password", .help = "For basic authentication.", .secret = true},
-        {.name = "token", .help = "A bearer token.", .secret = true},
+        {.name = "password", .help = "For basic authentication.", .secret = true, .sent_to = servers},
+        {.name = "token", .help = "A bearer token.", .secret = true, .sent_to = servers},
         {"any_certificate", Type::boolean, "Skips TLS verification.", "false"},
     };
 }
@@ -32,8 +43,11 @@ std::vector<resource::Field> scrape_job_fields() {
 void write_job(JsonWriter& json, const ScrapeJob& job) {
     json.begin_object().field("id", job.id).field("name", job.name);
     catalog::write_texts(json, "targets", job.targets);
-    json.field("scheme", job.scheme).field("path", job.path).field("interval_ms", job.interval_ms);
-    catalog::write_pairs(json, "labels", job.labels);
+    json.field("scheme", job.scheme).field("path", masked_url(job.path)).field("interval_ms", job.interval_ms);
+    auto labels = job.labels;
+    for (auto& [name, value] : labels)
+        if (name.starts_with(PARAMETER_PREFIX) && !value.empty()) value = MASK;
+    catalog::write_pairs(json, "labels", labels);
     json.field("username", job.username).field("password", job.password.empty() ? "" : MASK);
     json.field("token", job.token.empty() ? "" : MASK).field("any_certificate", job.any_certificate);
     json.field("created_ms", job.created_ms).field("updated_ms", job.updated_ms).end_object();

@@ -1,6 +1,7 @@
 #include "api/pixie/export_sink.h"
 
 #include "api/query_context.h"
+#include "base/url_secrets.h"
 #include "codec/compress.h"
 #include "codec/otlp_response.h"
 #include "codec/protobuf.h"
@@ -101,9 +102,9 @@ Status ExportSink::flush(TransferKey key) {
     Result<std::string> response =
         endpoint ? post(*outputs_[key.first].export_spec, path, body) : ingest_locally(path, std::move(body));
     if (!response.ok())
-        return response.take_error().context("px.export of {} to {} failed after {} were exported",
-                                             signal_name(key.second), endpoint ? endpoint->url : "the local store",
-                                             transfer.exported);
+        return response.take_error().context(
+            "px.export of {} to {} failed after {} were exported", signal_name(key.second),
+            endpoint ? masked_url(endpoint->url, UrlSecrets::path_and_query) : "the local store", transfer.exported);
     const codec::OtlpPartialSuccess partial = codec::read_otlp_response(*response);
     const auto rejected = static_cast<int64_t>(std::min(partial.rejected, static_cast<uint64_t>(items)));
     transfer.exported += items - rejected;
@@ -155,8 +156,9 @@ Result<std::string> ExportSink::post(const pxl::ExportSpec& spec, std::string_vi
                       : response.take_error();
     // A wrong credential or address is not the fault of this window's data, so a schedule keeps the window.
     const bool rejects_data = status == 400 || status == 413 || status == 422;
-    if (!out.ok() && spec.is_scheduled && !rejects_data) return Error(Code::unavailable, out.error().message);
-    return out;
+    if (out.ok()) return out;
+    return Error(spec.is_scheduled && !rejects_data ? Code::unavailable : out.error().code,
+                 hide_quoted_secrets(out.error().message, endpoint.url, UrlSecrets::path_and_query));
 }
 
 }  // namespace belfry::pixie

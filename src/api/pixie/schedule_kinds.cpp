@@ -110,12 +110,12 @@ resource::Kind Scheduler::destination_kind() {
                         .build = build_destination,
                         .remove = check_destination_unused};
     kind.fields = {
-        {.name = "url", .help = "The base URL.", .required = true},
+        {.name = "url", .help = "The base URL.", .required = true, .url = UrlSecrets::path_and_query},
         {.name = "headers",
          .type = resource::Type::labels,
          .help = "HTTP request headers.",
          .secret = true,
-         .sent_to = "url"},
+         .sent_to = {"url"}},
     };
     kind.after_commit = [this](std::span<const resource::Edit> /*edits*/, std::string_view /*by*/) {
         const std::lock_guard lock(mutex_);

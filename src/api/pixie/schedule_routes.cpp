@@ -5,6 +5,7 @@
 #include "api/pixie/script_request.h"
 #include "api/pixie/window_run.h"
 #include "base/embedded.h"
+#include "base/url_secrets.h"
 #include "fleet/json_fields.h"
 #include "http/permission.h"
 #include "http/route_table.h"
@@ -105,7 +106,7 @@ Result<http::Response> get_destinations(Scheduler* scheduler, const http::Reques
         if (destination.tenant != request.identity.tenant) continue;
         json.begin_object()
             .field("name", destination.name)
-            .field("url", destination.endpoint.url)
+            .field("url", masked_url(destination.endpoint.url, UrlSecrets::path_and_query))
             .key("header_names")
             .begin_array();
         for (const auto& [name, value] : destination.endpoint.headers)
@@ -122,7 +123,8 @@ Result<http::Response> put_destination(Scheduler* scheduler, const http::Request
     const Result<Destination> before = scheduler->destinations().find(
         destination.tenant, Destination::document_id(destination.tenant, destination.name));
     if (before.ok() && body.get("headers").is_null() && !before->endpoint.headers.empty()) {
-        if (before->endpoint.url != destination.endpoint.url)
+        if (restored_url(destination.endpoint.url, before->endpoint.url, UrlSecrets::path_and_query) !=
+            before->endpoint.url)
             return make_error(
                 Code::invalid,
                 "\"headers\" is required when the URL changes, so that secrets do not reach another server");

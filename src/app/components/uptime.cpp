@@ -6,6 +6,7 @@
 #include "ingest/logs/line_answer.h"
 #include "resource/service.h"
 #include "uptime/backtest_routes.h"
+#include "uptime/monitor_names.h"
 #include "uptime/result_log.h"
 #include "uptime/routes.h"
 #include "uptime/stats.h"
@@ -21,6 +22,7 @@ constexpr int64_t UPTIME_EVALUATE_MS = 500;
 constexpr int64_t UPTIME_REPUBLISH_MS = 10'000;
 constexpr int64_t UPTIME_STORE_MS = 1'000;
 constexpr int64_t UPTIME_SAMPLE_MS_MAX = 15'000;
+constexpr int64_t NAME_CHECK_RETRY_MS = 60'000;
 constexpr size_t RESULT_BATCH_LINES = 2'000;
 
 }  // namespace
@@ -58,7 +60,17 @@ std::shared_ptr<const catalog::Documents> UptimeComponent::documents() const {
     return uses_.catalog.catalog().snapshot()->documents(uptime::Monitor::KIND);
 }
 
+void UptimeComponent::mask_stored_names() {
+    if (shared_.clock.monotonic_ms() < next_name_check_ms_) return;
+    const Status masked =
+        uptime::mask_stored_monitor_names(uses_.catalog.resources(), *uses_.catalog.catalog().snapshot());
+    next_name_check_ms_ = masked.ok() ? INT64_MAX : shared_.clock.monotonic_ms() + NAME_CHECK_RETRY_MS;
+    if (!masked.ok())
+        log_warn("uptime", "cannot remove a URL's query from a name", {{"error", masked.error().message}});
+}
+
 void UptimeComponent::every_second() {
+    mask_stored_names();
     if (evaluation_thread_ || documents()->empty()) return;
     evaluation_thread_.emplace("uptime", UPTIME_EVALUATE_MS, [this] { evaluate(); });
     storage_thread_.emplace("uptime-store", UPTIME_STORE_MS, [this] { store(false); });

@@ -38,6 +38,7 @@ class UptimeComponent final : public Component {
   private:
     [[nodiscard]] std::shared_ptr<const catalog::Documents> documents() const;
     [[nodiscard]] std::vector<uptime::CheckResult> take_server_results();
+    void mask_stored_names();
     void evaluate();
     void store(bool is_final);
     [[nodiscard]] Status store_results();
@@ -48,6 +49,7 @@ class UptimeComponent final : public Component {
     const Uses uses_;
     uptime::MonitorRunner runner_{system_clock()};
     uptime::MonitorBook monitors_;
+    int64_t next_name_check_ms_ = 0;  // monotonic
     // Only `evaluate` uses the next two.
     std::shared_ptr<const catalog::Documents> assigned_;
     int64_t next_publish_ms_ = 0;  // monotonic

@@ -1,6 +1,6 @@
 // Checks of what speaks HTTP: http_check, prometheus, cert_check.
 #include "base/base64.h"
-#include "base/hide_passwords.h"
+#include "base/url_secrets.h"
 #include "codec/exposition.h"
 #include "http/fetch.h"
 #include "ingest/agent/check.h"
@@ -45,7 +45,8 @@ class HttpCheck final : public Check {
         const int64_t now_ms = clock_.now_ms();
         std::string error;
         if (!response.ok())
-            error = fmt::format("{} is down: {}", dimensions_["url"], response.error().message);
+            error = fmt::format("{} is down: {}", dimensions_["url"],
+                                hide_quoted_secrets(response.error().message, probe.url.target));
         else if (response->status >= 400)
             error = fmt::format("{} is down: status {}", dimensions_["url"], response->status);
         else if (!response->body_matches)
@@ -77,7 +78,9 @@ class PrometheusCheck final : public Check {
         request.headers = {{"Accept", "text/plain;version=0.0.4"}};
         request.timeout_ms = request.connect_timeout_ms = timeout_ms;
         request.body_bytes_max = BODY_BYTES_MAX;
-        const auto response = TRY(connection_.send(request));
+        auto sent = connection_.send(request);
+        if (!sent.ok()) return Error(sent.error().code, hide_quoted_secrets(sent.error().message, path_));
+        const http::FetchResponse response = *std::move(sent);
         if (response.status != 200) return make_error(Code::unavailable, "unexpected HTTP status {}", response.status);
         codec::ExpositionParser parser(response.body,
                                        codec::exposition_format(response.header("content-type"), response.body));
@@ -155,13 +158,14 @@ class CertCheck final : public Check {
 }  // namespace
 
 Result<std::unique_ptr<Check>> make_http_check(const Fields& fields) {
-    Target target = TRY(make_target(fields, "url", {.skip_verify = TRY(fields.flag("disable_ssl_validation", true))}));
-    TRY(fields.needed("name"));
+    Target target = TRY(make_target(fields, "url", {.skip_verify = TRY(fields.flag("disable_ssl_validation", false))}));
+    const std::string check_name = TRY(fields.needed("name"));
     if (TRY(fields.flag("use_keystone", false)))
         return fields.wrong("use_keystone", "is not supported: set a token or key in headers");
-    const std::string url = hide_url_passwords(TRY(fields.needed("url")));
-    auto out =
-        std::make_unique<HttpCheck>(fields.context().clock, std::move(target), TRY(fields.dimensions({{"url", url}})));
+    const std::string url = masked_url(TRY(fields.needed("url")));
+    Dimensions dimensions = TRY(fields.dimensions({{"url", url}}));
+    if (is_masked_url(url)) dimensions.emplace("name", check_name);  // checks can differ only in their query values
+    auto out = std::make_unique<HttpCheck>(fields.context().clock, std::move(target), std::move(dimensions));
     out->probe.timeout_ms = TRY(fields.timeout_ms("timeout", 10'000));
     out->response_time = TRY(fields.flag("collect_response_time", false));
     out->probe.follows_redirects = TRY(fields.flag("follow_redirects", false));
@@ -200,7 +204,7 @@ Result<std::unique_ptr<Check>> make_cert_check(const Fields& fields) {
     // not verified: how long a certificate lasts is asked, and of one that has ended, too
     Target target = TRY(make_target(fields, "url", {.skip_verify = true}));
     if (target.url.scheme != "https") return fields.wrong("url", "must begin with https://");
-    const std::string url = hide_url_passwords(TRY(fields.needed("url")));
+    const std::string url = masked_url(TRY(fields.needed("url")));
     Dimensions dimensions = TRY(fields.dimensions({{"url", url}}));
     const int64_t timeout_ms = TRY(fields.timeout_ms("timeout", 10'000));
     auto out =

@@ -2,7 +2,6 @@
 
 #include "base/ascii.h"
 #include "base/file.h"
-#include "base/hide_passwords.h"
 #include "base/text.h"
 #include "base/yaml_fields.h"
 #include "codec/relabel_config.h"
@@ -137,16 +136,6 @@ void read_static(YamlFields& fields, JobConfig& job) {
         fields.check(group.finish(), node->at(i).line());
         job.groups.push_back(std::move(out));
     }
-}
-
-bool is_secret(std::string_view key) {
-    // The URLs and headers of these sections can hold credentials under any name.
-    if (key == "remote_write" || key == "remote_read" || key == "belfry_traces" || key == "belfry_logs") return true;
-    for (const char* secret :
-         {"password", "credentials", "bearer_token", "secrets", "client_secret", "secret_key", "key", "api_url",
-          "token", "application_credential_secret", "consumer_secret", "proxy_connect_header", "proxy_url"})
-        if (key == secret) return true;
-    return false;
 }
 
 }  // namespace
@@ -391,13 +380,7 @@ Status Reader::read_document(std::string_view text) {
         if (const YamlNode* node = fields.take(key))
             out.warnings.push_back(fmt::format("line {}: {}{}", node->line(), key, NEEDS_FORWARD_FILE));
     TRY(fields.finish(&out.warnings));
-    std::set<std::string_view> secret_parameters;
-    for (const auto& job : out.jobs)
-        for (const auto& parameter : job->params)
-            if (is_secret_parameter(parameter.first)) secret_parameters.insert(parameter.first);
-    out.shown = hide_url_passwords(print_yaml(root, [&](std::string_view key) {
-        return is_secret(key) || secret_parameters.contains(key) || is_secret_parameter_label(key);
-    }));
+    out.shown = masked_configuration(root);
     return {};
 }
 

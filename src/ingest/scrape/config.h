@@ -89,6 +89,7 @@ struct JobConfig {
     std::string metrics_path = "/metrics";
     std::string scheme = "http";
     std::vector<std::pair<std::string, std::vector<std::string>>> params;
+    std::string query;  // already encoded, and sent after `params`
     bool honor_labels = false;
     bool honor_timestamps = true;
     bool track_timestamps_staleness = false;

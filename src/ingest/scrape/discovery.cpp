@@ -1,7 +1,7 @@
 #include "ingest/scrape/discovery.h"
 
-#include "base/hide_passwords.h"
 #include "base/text.h"
+#include "base/url_secrets.h"
 #include "ingest/scrape/stats.h"
 
 #include <glob.h>
@@ -147,10 +147,11 @@ bool Discovery::ask(Clock& clock, const HttpDiscovery& from, const std::string& 
                            OddBytes::refuse);
     }();
     Result<std::vector<TargetGroup>> groups =
-        read.ok() ? read_target_groups(*read, from.url) : Result<std::vector<TargetGroup>>(read.error());
+        read.ok() ? read_target_groups(*read, masked_url(from.url)) : Result<std::vector<TargetGroup>>(read.error());
     discoveries.at({"http", groups.ok() ? "read" : "failed"}).add();
     if (!groups.ok()) {
-        error_ = hide_url_passwords(fmt::format("job {}: {}: {}", job, from.url, groups.error().message));
+        error_ = fmt::format("job {}: {}: {}", job, masked_url(from.url),
+                             hide_quoted_secrets(groups.error().message, from.url));
         return error_ != before;
     }
     error_.clear();
@@ -158,7 +159,7 @@ bool Discovery::ask(Clock& clock, const HttpDiscovery& from, const std::string& 
     body_ = *read;
     groups_ = std::move(groups).value();
     for (TargetGroup& group : groups_)
-        set_label(group, "__meta_url", hide_url_passwords(from.url));
+        set_label(group, "__meta_url", masked_url(from.url));
     return true;
 }
 

@@ -1,6 +1,7 @@
 #include "ingest/scrape/scraper.h"
 
 #include "base/number.h"
+#include "base/url_secrets.h"
 #include "codec/compress.h"
 #include "codec/exposition.h"
 #include "ingest/exposition/map.h"
@@ -444,7 +445,8 @@ void Scraper::report(
     Target& target, int64_t time_ms, int64_t start_ns, std::string content_type, const StoredScrape& stored) const {
     const auto& [error, written, batch_samples, exposed, series, body_bytes, duration_s] = stored;
     const std::string sender = target.plan.server.authority();
-    std::string shown = error ? error->message : "";
+    const std::string failure = error ? hide_quoted_secrets(error->message, target.plan.path_and_query) : "";
+    std::string shown = failure;
     if (!written.ok()) {
         parts_.stats.refused(refusal_reason(written.error()), batch_samples, written.error().message, sender);
         shown = "scraped, but not stored: " + written.error().message;
@@ -457,7 +459,7 @@ void Scraper::report(
     }
     if (error)
         parts_.stats.fetch_failed("scrape_failed",
-                                  fmt::format("{}: {}", hide_secret_parameters(target.plan.url()), error->message));
+                                  fmt::format("{}: {}", masked_target_url(target.plan.url()), failure));
     scrapes.at({error ? "failed" : written.ok() ? "stored" : "not_stored"}).add();
     scrape_seconds.observe_ns(parts_.clock.monotonic_ns() - start_ns);
     const std::lock_guard lock(target.mutex);

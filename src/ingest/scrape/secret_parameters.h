@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/yaml.h"
 #include "model/labels.h"
 
 #include <string>
@@ -7,13 +8,15 @@
 
 namespace belfry::ingest::scrape {
 
-/// Whether a URL parameter of this name, such as `authKey`, holds a credential.
-[[nodiscard]] bool is_secret_parameter(std::string_view name);
-/// The same for a `__param_NAME` label.
-[[nodiscard]] bool is_secret_parameter_label(std::string_view name);
+// The query values of a target's URL are secrets, wherever they are configured. These functions mask them for display.
 
-/// For display: the values of such parameters become <secret>.
-[[nodiscard]] std::string hide_secret_parameters(std::string_view url);
-[[nodiscard]] model::Labels hide_secret_parameters(const model::Labels& discovered);
+[[nodiscard]] std::string masked_target_url(std::string url);
+[[nodiscard]] std::string masked_label_value(std::string_view name, std::string_view value);
+/// For the labels before relabeling, which include `__param_NAME`.
+[[nodiscard]] model::Labels masked_labels(const model::Labels& discovered);
+/// The `replacement` of a relabeling rule.
+[[nodiscard]] std::string masked_replacement(std::string_view target_label, std::string_view replacement);
+/// A Prometheus configuration, also without its credentials.
+[[nodiscard]] std::string masked_configuration(const YamlNode& root);
 
 }  // namespace belfry::ingest::scrape

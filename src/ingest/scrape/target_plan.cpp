@@ -1,6 +1,7 @@
 #include "ingest/scrape/target_plan.h"
 
 #include "base/number.h"
+#include "base/url_secrets.h"
 #include "base/yaml_fields.h"
 #include "http/url.h"
 
@@ -10,6 +11,19 @@ namespace belfry::ingest::scrape {
 namespace {
 
 constexpr std::string_view PARAM = "__param_";
+
+// Encodes the characters that a request line cannot hold, and those that would end a path.
+std::string escaped_for_url(std::string_view text) {
+    std::string out;
+    for (const char c : text) {
+        const auto u = static_cast<unsigned char>(c);
+        if (u <= ' ' || u >= 127 || c == '"' || c == '<' || c == '>' || c == '?' || c == '#')
+            out += fmt::format("%{:02X}", static_cast<unsigned>(u));
+        else
+            out += c;
+    }
+    return out;
+}
 
 std::string query_of(const JobConfig& job, const model::LabelsBuilder& labels) {
     std::map<std::string, std::vector<std::string>> params;  // sorted, as other programs send them
@@ -27,19 +41,7 @@ std::string query_of(const JobConfig& job, const model::LabelsBuilder& labels) {
     for (const auto& [name, values] : params)
         for (const std::string& value : values)
             out += (out.empty() ? "?" : "&") + http::percent_encode(name) + "=" + http::percent_encode(value);
-    return out;
-}
-
-// A path with everything but its own characters encoded.
-std::string encoded_path(std::string_view path) {
-    std::string out = path.starts_with('/') ? "" : "/";
-    for (const char c : path) {
-        const auto u = static_cast<unsigned char>(c);
-        if (u <= ' ' || u >= 127 || c == '"' || c == '<' || c == '>' || c == '?' || c == '#')
-            out += fmt::format("%{:02X}", static_cast<unsigned>(u));
-        else
-            out += c;
-    }
+    if (!job.query.empty()) out += (out.empty() ? "?" : "&") + escaped_for_url(job.query);
     return out;
 }
 
@@ -80,12 +82,14 @@ Result<TargetPlan> plan_target(const JobConfig& job, const TargetGroup& group, c
     const std::string host_port(builder.get("__address__"));
     if (host_port.empty()) return make_error(Code::invalid, "target has no __address__");
     if (host_port.find('/') != std::string::npos)
-        return make_error(Code::invalid, "\"{}\" is not host:port; put the path in metrics_path", host_port);
+        return make_error(Code::invalid, "\"{}\" is not host:port; put the path in metrics_path",
+                          masked_url(host_port));
     const std::string scheme(builder.get("__scheme__"));
     if (scheme != "http" && scheme != "https")
         return make_error(Code::invalid, "scheme \"{}\" of {} is neither http nor https", scheme, host_port);
     plan.server = TRY(http::parse_url(scheme + "://" + host_port));
-    plan.path_and_query = encoded_path(builder.get("__metrics_path__")) + query_of(job, builder);
+    const std::string_view path = builder.get("__metrics_path__");
+    plan.path_and_query = (path.starts_with('/') ? "" : "/") + escaped_for_url(path) + query_of(job, builder);
     plan.interval_ms = TRY(duration_label(builder, "__scrape_interval__"));
     plan.timeout_ms = TRY(duration_label(builder, "__scrape_timeout__"));
     if (plan.timeout_ms > plan.interval_ms)

@@ -37,7 +37,8 @@ struct World {
 
 TEST_CASE("a scrape job is added, shown without its secrets, changed with them kept, and removed") {
     World w;
-    const auto made = w.send("POST", ALL, R"({"name":"node","targets":["a:9100"],"username":"u","password":"hidden"})");
+    const auto made =
+        w.send("POST", ALL, R"({"name":"node","targets":["a:9100","b:9100"],"username":"u","password":"hidden"})");
     REQUIRE(made.status == 201);
     CHECK(made.body.find("hidden") == std::string::npos);
     const std::string id = BelfryFixture::json(made).string_or("id", "");
@@ -46,8 +47,11 @@ TEST_CASE("a scrape job is added, shown without its secrets, changed with them k
     CHECK(shown.string_or("password", "") == "***");
     CHECK(shown.int_or("interval_ms", 0) == 15'000);
 
-    const auto changed = w.send("PUT", ALL + "/" + id,
-                                R"({"name":"node","targets":["a:9100","b:9100"],"username":"u","password":"***"})");
+    const auto moved = w.send("PUT", ALL + "/" + id,
+                              R"({"name":"node","targets":["a:9100","c:9100"],"username":"u","password":"***"})");
+    CHECK(moved.status == 400);
+    const auto changed =
+        w.send("PUT", ALL + "/" + id, R"({"name":"node","targets":["b:9100"],"username":"u","password":"***"})");
     REQUIRE(changed.status == 200);
     const auto snapshot = w.f.catalog->snapshot();
     const auto* document = snapshot->document(catalog::SCRAPE_JOB, id, "default");
@@ -55,7 +59,7 @@ TEST_CASE("a scrape job is added, shown without its secrets, changed with them k
     const auto job = catalog::read_scrape_job(*document);
     REQUIRE(job.ok());
     CHECK(job->password == "hidden");
-    CHECK(job->targets.size() == 2);
+    CHECK(job->targets.size() == 1);
 
     CHECK(w.send("DELETE", ALL + "/" + id).status == 204);
     CHECK(BelfryFixture::json(w.send("GET", ALL)).get("jobs").size() == 0);

@@ -24,7 +24,14 @@ const STATE: Record<Target['health'], [State, string]> = {
   unknown: ['undet', 'not scraped yet'],
 };
 const RANK: Record<Target['health'], number> = { down: 0, unknown: 1, up: 2 };
-const nameOf = (t: Target): string => t.scrapeUrl.replace(/^http:\/\//, '');
+/** Query values are masked, so only the instance tells apart the targets that one exporter probes. */
+const keyOf = (t: Target): string => {
+  const instance = t.labels.instance ?? '';
+  return t.scrapeUrl.includes('***') && !t.scrapeUrl.includes(instance)
+    ? `${t.scrapeUrl} (${instance})`
+    : t.scrapeUrl;
+};
+const nameOf = (t: Target): string => keyOf(t).replace(/^http:\/\//, '');
 const own = (t: Target): [string, string][] =>
   Object.entries(t.labels).filter(([k]) => k !== 'job' && k !== 'instance');
 const series = (t: Target): string =>
@@ -89,11 +96,11 @@ export function Pool({
     total = pool.up + pool.down + pool.unknown;
   if (!targets.length && filtered) return null;
   const sorted = [...targets].sort(
-      (a, b) => RANK[a.health] - RANK[b.health] || (a.scrapeUrl < b.scrapeUrl ? -1 : 1),
+      (a, b) => RANK[a.health] - RANK[b.health] || (keyOf(a) < keyOf(b) ? -1 : 1),
     ),
     rows = all ? sorted : sorted.slice(0, MOST_ROWS);
   const flip = (t: Target): void =>
-    setParams({ sel: open === t.scrapeUrl ? undefined : t.scrapeUrl }, true);
+    setParams({ sel: open === keyOf(t) ? undefined : keyOf(t) }, true);
   const error = (t: Target) =>
     t.lastError && (
       <span class={'break ' + (t.health === 'down' ? 'c-alarm' : 'c-warn')}>{t.lastError}</span>
@@ -148,12 +155,12 @@ export function Pool({
       ) : narrow.value ? (
         <div class="cards">
           {rows.map((t) => (
-            <div class="card" key={t.scrapeUrl}>
+            <div class="card" key={keyOf(t)}>
               <div class="r1">
                 <button
                   type="button"
                   class="tg-b"
-                  aria-expanded={open === t.scrapeUrl}
+                  aria-expanded={open === keyOf(t)}
                   onClick={() => flip(t)}
                 >
                   <Glyph s={STATE[t.health][0]} />
@@ -168,7 +175,7 @@ export function Pool({
                 {plural(t.samples, 'sample')}
               </div>
               {t.lastError && <div class="small">{error(t)}</div>}
-              {open === t.scrapeUrl && <Details t={t} />}
+              {open === keyOf(t) && <Details t={t} />}
             </div>
           ))}
         </div>
@@ -198,7 +205,7 @@ export function Pool({
             <tbody>
               {rows.map((t) => {
                 const at = when(t, now),
-                  here = open === t.scrapeUrl;
+                  here = open === keyOf(t);
                 return (
                   <Fragment key={t.scrapeUrl + JSON.stringify(t.labels)}>
                     <tr class={here ? 'on' : ''}>
