@@ -36,6 +36,8 @@ SETTINGS = (
     "notify.log=10y",  # the maximum
 )
 FLAGS = ["--retention", "200y"] + [x for s in SETTINGS for x in ("--set", s)]
+# For cases with saved state. Their retention is saved too, and incidents are archived at once.
+STATE_FLAGS = [*FLAGS[2:], "--set", "insights.incident_window=1s"]
 TRACES = [f"{(i + 1) * 0x9E3779B97F4A7C15F39CC0605CEDC835 % 2**128:032x}" for i in range(40)]
 DELIVERY_LOG_S = 9 * 365 * 86400
 # Nodes store each other's addresses. No other test uses this loopback address, and the ports are below the ephemeral
@@ -182,6 +184,7 @@ def case_answers(server, fixture):
     return found | {
         # Once flushed, series of the same day are listed even if they have no sample in the range.
         "series": [s for s in found["series"] if s["__name__"] in ("latency", "requests_total", "temperature")],
+        "alarms": [row for row in found["alarms"] if row[3] <= until_ms],
         "history": [row[:-1] for row in found["history"] if row[2] <= until_ms],  # the last column is the reason
         "deliveries": picked(
             [row for row in deliveries if row["at_ms"] <= until_ms],
@@ -199,9 +202,61 @@ def case_answers(server, fixture):
     }
 
 
+def state_answers(server, fixture):
+    """What a server has derived or its users have configured. Much of it expires, so it is read at the fixture's time."""
+    until_ms = fixture["state_ms"]
+    span = f"start={fixture['begin_s']}&end={until_ms / 1000}"
+
+    def get(path, tenant="default"):
+        return call(server, "GET", API + path, **{"X-Scope-OrgID": tenant})
+
+    def identity(headers):
+        session = json.loads(server.request("GET", API + "session", None, headers)[1])
+        return [session["authenticated"], session["role"], session["tenant"]]
+
+    events = get(f"events?{span}")["events"]
+    groups = [get(f"errors/{group['id']}?{span}") for group in get(f"errors?{span}")["groups"]]
+    incidents = [
+        get(f"incidents/{one['id']}") for one in get("incidents")["incidents"] if one["started_ms"] <= until_ms
+    ]
+    audit = get(f"audit?limit=1000&to_ms={until_ms}")["entries"]
+    invitation = call(server, "POST", API + "invitations/inspect", {"token": fixture["invitation"]})
+    return {
+        "events": picked(events, "id", "time_ms", "kind", "version", "group", "author"),
+        "posted events": picked([one for one in events if one["kind"] == "custom"], "title", "description", "url"),
+        "error groups": picked(
+            groups,
+            *("id", "type", "message", "stacktrace", "status", "status_ms", "status_by"),
+            *("first_seen_ms", "last_seen_ms", "versions", "count"),
+        ),
+        "incidents": sorted(
+            [one["id"], one["started_ms"], one["resolved_ms"], picked(one["alarms"], "id", "fired_ms", "resolved_ms")]
+            for one in incidents
+        ),
+        "SLOs": picked(get("slos")["slos"], "name", "revision", "settings", "alarm_definition_ids"),
+        "owners of resources": picked([one["owner"] for one in get("resources/slo")["metadata"]], "set", "file"),
+        "users": picked(get("users")["users"], "id", "name", "enabled", "projects", "created_ms"),
+        "members": picked(get("members", "shop")["members"], "name", "roles"),
+        "keys of the other tenant": picked(get("keys", "shop")["keys"], "id", "name", "scope", "permissions"),
+        "sessions": picked(get("sessions?all=true")["sessions"], "id", "user", "created_ms"),
+        "credentials": {name: identity(headers) for name, headers in fixture["credentials"].items()},
+        "invitations": picked(
+            [invitation, *get("invitations", "shop")["invitations"]], "id", "tenant", "role", "note", "expires_ms"
+        ),
+        "audit log": picked(audit, "id", "time_ms", "category", "user", "tenants", "action", "target"),
+        "audited changes": sorted([one["id"], change["field"]] for one in audit for change in one.get("changes", [])),
+        "retention": picked([get("storage")], "retention_ms", "retention_bytes"),
+    }
+
+
+def now_s(fixture):
+    """The time of the servers that `open_case` runs."""
+    return time.time() + fixture.get("clock_shift_s", 0)
+
+
 def resumed_span_counts(server, fixture):
     """Samples dated after the fixture, which the server can only derive from the trend checkpoint and the WAL."""
-    now_ms = int(time.time() * 1000)
+    now_ms = int(now_s(fixture) * 1000)
     expression = f"last_over_time(traces_spanmetrics_calls_total[{now_ms - fixture['written_ms']}ms])"
     return [[labels, value] for labels, (_, value) in instant_query(server, expression, now_ms / 1000)]
 
@@ -236,7 +291,7 @@ def cluster_nodes(directory, *flags):
             own += ["--set", f"{key}={FIXTURE_HOST}:{port}"]
         if number > 1:
             own += ["--join", f"{FIXTURE_HOST}:{NODE_PORTS[0]}"]
-        nodes.append(Server(*FLAGS, *flags, *own, data=os.path.join(directory, f"node{number}")))
+        nodes.append(Server(*flags, *own, data=os.path.join(directory, f"node{number}")))
     return nodes
 
 
@@ -281,9 +336,9 @@ def sharded_server(directory, bucket, *flags):
 
 
 def at_fixture_time(server, directory, fixture):
-    """Sets a server's clock back, for data that cannot be retained for more than a day."""
-    clock = DrillClock(directory, 0)
-    clock.shift_wall("server", fixture["written_ms"] / 1000 + 60 - time.time())
+    """Sets a server's clock back, for data that expires whatever the settings. All servers of a case get the same time."""
+    clock = DrillClock(tempfile.mkdtemp(dir=directory), 0)
+    clock.shift_wall("server", fixture.setdefault("clock_shift_s", fixture["written_ms"] / 1000 + 60 - time.time()))
     server.env |= clock.environment("server")
     return server
 
@@ -313,6 +368,7 @@ def open_case(path, fixture):
             bucket = stack.enter_context(FakeBucket())
             bucket.load(f"{directory}/bucket.zip")
         case = os.path.basename(path)
+        flags = STATE_FLAGS if "state" in fixture else FLAGS
         if case == "bucket_backup":
             s3_test.belfry(bucket, "restore", s3_test.URL, "--data", data)
         if case == "shards":
@@ -323,10 +379,12 @@ def open_case(path, fixture):
             stack.enter_context(at_fixture_time(buffering_agent(directory), directory, fixture))
             nodes = [Server(*FLAGS, "--set", f"server.aliases={UPSTREAM}", data=data)]
         elif os.path.exists(data):
-            nodes = [Server(*FLAGS, data=data)]
+            nodes = [Server(*flags, data=data)]
         else:
             stack.enter_context(fixture_addresses())
-            nodes = cluster_nodes(directory)
+            nodes = cluster_nodes(directory, *flags)
+        if "state" in fixture:
+            nodes = [at_fixture_time(node, directory, fixture) for node in nodes]
         yield stack.enter_context(running(nodes))
 
 
@@ -367,6 +425,8 @@ def check_answers(server, fixture, when):
     if time.time() > fixture["written_ms"] / 1000 + DELIVERY_LOG_S:
         del expected["deliveries"]
     compare(case_answers(server, fixture), expected, when)
+    if "state" in fixture and "clock_shift_s" in fixture:
+        compare(state_answers(server, fixture), fixture["state"], when)
 
 
 def telemetry_answers(server, fixture):
@@ -391,11 +451,12 @@ class Writes:
 
     TENANT = {"X-Scope-OrgID": "later"}
 
-    def __init__(self):
+    def __init__(self, fixture=None):
+        self.fixture = fixture or {}
         self.written = []  # (name, time in ms)
 
     def add(self, server, name):
-        now_ms = int(time.time() * 1000)
+        now_ms = int(now_s(self.fixture) * 1000)
         now_ns = str(now_ms * 10**6)
         sample = {"metric": {"__name__": name}, "values": [1], "timestamps": [now_ms]}
         call(server, "POST", "/api/v1/import", sample, 204, **self.TENANT)
@@ -435,7 +496,7 @@ def check_single_server(case):
             check_answers(server, fixture, f"{path}, first start")
             if "resumed_span_counts" in fixture:
                 check_span_counts(server, fixture)
-            writes = Writes()
+            writes = Writes(fixture)
             writes.add(server, "after_upgrade")
             writes.check(server, fixture)
             check(server.stop(WAIT_S) == 0, "\n".join(server.output[-20:]))
@@ -486,7 +547,7 @@ def test_captured_tables_open():
 def test_a_three_node_cluster_opens_and_fails_over():
     for path, fixture in cases("cluster"):
         with open_case(path, fixture) as nodes:
-            writes = Writes()
+            writes = Writes(fixture)
             for number, node in enumerate(nodes, 1):
                 eventually(check_answers, node, fixture, f"{path}, node {number}")
                 writes.add(node, f"through_node_{number}")

@@ -15,12 +15,15 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "e2e"))
 import capture_rig  # noqa: E402
+import events_test  # noqa: E402
 import releases_test  # noqa: E402
 import s3_test  # noqa: E402
 import shards_rig  # noqa: E402
+import team_test  # noqa: E402
 from fake_bucket import FakeBucket  # noqa: E402
 from harness import BINARY, Server, check, encode_series, snappy  # noqa: E402
-from releases_test import API, FIXTURE_HOST, FLAGS, PASSWORD, QUEUE, TRACES, WAIT_S, call, records, wait  # noqa: E402
+from releases_test import API, FIXTURE_HOST, PASSWORD, QUEUE, STATE_FLAGS, TRACES, WAIT_S  # noqa: E402
+from releases_test import call, records, wait  # noqa: E402
 
 NEVER = 4102444800000  # 2100
 HOST_NAME = "belfry-fixture"
@@ -215,19 +218,59 @@ def alarms(server):
     for value in (20, 35, 20, 40):
         write(server, "default", [({"__name__": "now_temperature", "host": "a"}, [(int(time.time() * 1000), value)])])
         wait("the alarm changes state", lambda: has_state("too warm", "ALARM" if value > 30 else "OK"))
+        time.sleep(3)  # so that the first incident is archived before the second one begins
     wait("the PromQL alarm fires", lambda: has_state("absent", "ALARM"))
     wait("notifications are sent", lambda: len(call(server, "GET", API + "deliveries?status=sent")["deliveries"]) >= 3)
+
+
+def events(server):
+    """A detected deployment, a posted event, and error groups of each status."""
+    events_test.serve(server, "1.0", events_test.now_ms() - 130_000)
+    events_test.serve(server, "1.1", events_test.now_ms() - 65_000)
+    posted = {"title": "Cache was flushed", "description": "by the night job", "url": "https://ci.example.org/7"}
+    call(server, "POST", API + "events", posted | {"service": "checkout", "environment": "production"}, 201)
+    counts = {"price": 3, "tax": 2, "refund": 1}
+    for function, count in counts.items():
+        for _ in range(count):
+            events_test.fail(server, "1.1", function)()
+    wait(
+        "exceptions are counted",
+        lambda: list(events_test.counts(server, service="checkout").values()) == list(counts.values()),
+    )
+    for group, status in zip(
+        call(server, "GET", API + "errors?service=checkout")["groups"][1:], ("resolved", "ignored")
+    ):
+        call(server, "PUT", f"{API}errors/{group['id']}/status", {"status": status}, 204)
+
+
+def team(server):
+    """Members of each role with their sessions, keys, an invitation and a denied request. Returns their credentials."""
+    credentials = {}
+    for name, role in (("vic", "viewer"), ("eve", "editor"), ("tom", "tenant-admin")):
+        credentials[name] = team_test.add_user(server, name, shop=role)
+    team_test.call(server, credentials["vic"], "POST", "keys", {"name": "denied", "scope": "read"}, 403)
+    key = team_test.call(server, credentials["tom"], "POST", "keys", {"name": "grafana", "scope": "read"})["key"]
+    editor_key = belfry(server, "keys", "create", "ci", "--scope", "editor", "--tenant", "shop").split()[-1]
+    credentials["key of a member"] = {"Authorization": "Bearer " + key}
+    credentials["editor key"] = {"Authorization": "Bearer " + editor_key}
+    invitation = team_test.call(server, credentials["tom"], "POST", "invitations", {"role": "editor", "note": "new"})
+    return {"credentials": credentials, "invitation": invitation["token"]}
 
 
 def fill(nodes, broker):
     """Writes every kind of data through the first node, and returns what is needed to query it."""
     server = nodes[0]
     begin_s = int(time.time()) // 3600 * 3600 - 7200
+    call(server, "PUT", API + "storage", {"retention": "200y", "retention_bytes": "50GiB", "confirm": True})
     samples(server, begin_s * 1000)
     lines(server, begin_s)
     spans(server, begin_s)
     current_span(server, "e")
+    events(server)
     spans_written_s = time.time()
+    slo = "{kind: slo, name: checkout, service: checkout, environment: production, objective: 99.9}"
+    belfry(server, "apply", "-", "--set", "git", text=slo)
+    credentials = team(server)
     topics(server, broker)
     definitions(server)
     alarms(server)
@@ -243,13 +286,16 @@ def fill(nodes, broker):
     # A periodic checkpoint of the span counts, so that the killed server has one too.
     checkpoint = os.path.join(server.data, "trends", "counts")
     wait("span counts are saved", lambda: os.stat(checkpoint).st_mtime > spans_written_s + 30)
-    return {"begin_s": begin_s, "counted_s": int(time.time()) - 15, "keys": keys, "saved_script": True}
+    times = {"begin_s": begin_s, "counted_s": int(time.time()) - 15, "state_ms": int(time.time() * 1000)}
+    return times | credentials | {"keys": keys, "saved_script": True}
 
 
 def snapshot_answers(server, fixture):
     """Returns the fixture with the running server's answers, which the saved data must reproduce."""
     fixture = fixture | {"written_ms": int(time.time() * 1000)}
-    return fixture | {"answers": releases_test.case_answers(server, fixture)}
+    state = releases_test.state_answers(server, fixture)
+    check(all(state.values()), f"a kind of state is missing: {state}")
+    return fixture | {"state": state, "answers": releases_test.case_answers(server, fixture)}
 
 
 def stop(server):
@@ -263,7 +309,7 @@ def kafka_flags(case):
 
 def write_stopped_and_backup(work):
     broker, flags = kafka_flags("stopped")
-    with Server(*FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/stopped/data") as server:
+    with Server(*STATE_FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/stopped/data") as server:
         fixture = snapshot_answers(server, fill([server], broker))
         belfry(server, "backup", f"{work}/backup/backup.tar")
         with FakeBucket() as bucket:
@@ -276,7 +322,7 @@ def write_stopped_and_backup(work):
 
 def write_killed(work):
     broker, flags = kafka_flags("killed")
-    with Server(*FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/killed/data") as server:
+    with Server(*STATE_FLAGS, *SMALL_SEGMENTS, *flags, data=f"{work}/killed/data") as server:
         fixture = fill([server], broker)
         transaction(server, "cashier", "payments", {"value": "left open"}, None)
         fixture = snapshot_answers(server, fixture)
@@ -289,7 +335,7 @@ def write_killed(work):
 
 def write_cluster(work):
     broker, flags = kafka_flags("cluster")
-    nodes = releases_test.cluster_nodes(f"{work}/cluster", *SMALL_SEGMENTS)
+    nodes = releases_test.cluster_nodes(f"{work}/cluster", *STATE_FLAGS, *SMALL_SEGMENTS)
     nodes[0].flags += flags
     try:
         for node in nodes:
@@ -297,6 +343,8 @@ def write_cluster(work):
         wait("all nodes vote", lambda: call(nodes[0], "GET", API + "nodes")["voters"] == len(nodes))
         check(releases_test.leader_of(nodes) is nodes[0], "the node with the Kafka port must be the leader")
         fixture = fill(nodes, broker)
+        # Each node has its own cookie name.
+        fixture["credentials"] = {name: one for name, one in fixture["credentials"].items() if "Cookie" not in one}
         belfry(nodes[0], "cluster", "move-leader", "2")  # so that the logs span several terms
         fixture = snapshot_answers(releases_test.leader_of(nodes), fixture)
     finally:
@@ -337,7 +385,6 @@ def write_backlog(work):
         spans(agent, fixture["begin_s"])
         lines(agent, fixture["begin_s"])
         wait("a request has failed", lambda: agent.counter("belfry_forward_retries_total"))
-    shutil.rmtree(f"{agent.data}/diagnostics")
     return {"backlog": fixture}
 
 
@@ -365,7 +412,8 @@ def verify(target, fixture):
 def save(source, target, fixture):
     """Copies a case as Git will store it."""
     shutil.rmtree(target, ignore_errors=True)
-    for directory, _, names in os.walk(source):
+    for directory, subdirectories, names in os.walk(source):
+        subdirectories[:] = set(subdirectories) - {"diagnostics"}  # it describes the machine
         for name in set(names) - {"lock", "server.json", "secret"}:
             with open(os.path.join(directory, name), "rb") as f:
                 content = f.read()
@@ -377,6 +425,7 @@ def save(source, target, fixture):
     fixture = json.loads(json.dumps(fixture))
     if "answers" in fixture:
         verify(target, fixture)
+        fixture.pop("clock_shift_s", None)
     with open(os.path.join(target, "answers.json"), "w") as f:
         json.dump(fixture, f, sort_keys=True)
         f.write("\n")
@@ -394,27 +443,31 @@ class Webhook(http.server.BaseHTTPRequestHandler):
 
 def main():
     check(socket.gethostname() == HOST_NAME, f"nodes store the host name, so it must be {HOST_NAME}: see README.md")
+    # The capture comes last, because its thread stays in another network namespace.
+    writers = {
+        "stopped": write_stopped_and_backup,
+        "backup": write_stopped_and_backup,
+        "bucket_backup": write_stopped_and_backup,
+        "killed": write_killed,
+        "cluster": write_cluster,
+        "shards": write_shards,
+        "backlog": write_backlog,
+        "captured": write_captured,
+    }
+    cases = [case for case in writers if case in (sys.argv[2:] or writers)]
+    check(set(sys.argv[2:]) <= set(cases), f"the cases are {', '.join(writers)}")
     fixtures = {}
     with tempfile.TemporaryDirectory(prefix="belfry-fill-") as work:
-        for case in ("stopped", "killed", "backup", "cluster", "bucket_backup", "shards", "backlog", "captured"):
+        for case in writers:
             os.mkdir(os.path.join(work, case))
         with releases_test.fixture_addresses(), http.server.HTTPServer((FIXTURE_HOST, WEBHOOK_PORT), Webhook) as hook:
             threading.Thread(target=hook.serve_forever, daemon=True).start()
             with concurrent.futures.ThreadPoolExecutor() as pool:
-                # The capture comes last, because its thread stays in another network namespace.
-                writers = (
-                    write_stopped_and_backup,
-                    write_killed,
-                    write_cluster,
-                    write_shards,
-                    write_backlog,
-                    write_captured,
-                )
-                for job in [pool.submit(f, work) for f in writers]:
+                for job in [pool.submit(f, work) for f in dict.fromkeys(map(writers.get, cases))]:
                     fixtures |= job.result()
             hook.shutdown()
-        for case, fixture in fixtures.items():
-            save(os.path.join(work, case), os.path.join(sys.argv[1], case), fixture)
+        for case in cases:
+            save(os.path.join(work, case), os.path.join(sys.argv[1], case), fixtures[case])
 
 
 if __name__ == "__main__":
