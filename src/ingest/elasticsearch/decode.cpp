@@ -1,6 +1,7 @@
 #include "ingest/elasticsearch/decode.h"
 
 #include "codec/lenient_json.h"
+#include "ingest/elasticsearch/settings.h"
 
 namespace belfry::ingest::elasticsearch {
 namespace {
@@ -46,17 +47,16 @@ std::string_view record_without_action(std::string_view line, std::string_view& 
 
 }  // namespace
 
-Result<std::vector<Item>> decode_bulk(std::string_view body,
-                                      std::string_view index,
-                                      const RecordFields& fields,
-                                      LineBuilder& to) {
+Result<std::vector<Item>> decode_bulk(
+    std::string_view body, std::string_view index, const RecordFields& fields, LineBuilder& to, uint64_t part) {
     std::vector<Item> out;
     RecordReader reader(fields, to);
     bool has_action = false;
-    uint64_t ids_hash = 0;  // equal documents with different IDs are not a retry
+    uint64_t ids_hash = part;  // equal documents with different IDs are not a retry
     for (std::string_view line = next_line(body); !line.empty(); line = next_line(body)) {
         const std::optional<Action> action = read_action(line);
         has_action = has_action || action.has_value();
+        if (action) TRY(check_pipeline(action->options.string_or("pipeline", "")));
         const std::string name = action ? action->name : "create";
         Item item{.action = name, .index = action ? action->options.string_or("_index", index) : std::string(index)};
         std::string_view record_text;

@@ -26,10 +26,9 @@ struct Item {
 };
 
 /// Adds the records to `to` and gives an item for each action. A corrupt or missing action counts as "create".
-/// `invalid` when the body has no action at all.
-[[nodiscard]] Result<std::vector<Item>> decode_bulk(std::string_view body,
-                                                    std::string_view index,
-                                                    const RecordFields& fields,
-                                                    LineBuilder& to);
+/// `invalid` when the body has no action at all, or when an action names a pipeline: shippers drop a rejected document, but
+/// keep a rejected request. `part` is that of `LineBuilder::detect_retries`.
+[[nodiscard]] Result<std::vector<Item>> decode_bulk(
+    std::string_view body, std::string_view index, const RecordFields& fields, LineBuilder& to, uint64_t part = 0);
 
 }  // namespace belfry::ingest::elasticsearch

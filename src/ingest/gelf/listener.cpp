@@ -89,7 +89,7 @@ struct Routes {
 
 http::Response take(const Routes& parts, const http::Request& request) {
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
-    lines.detect_retries(LineBuilder::Retries::by_timestamps);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps, retry_part(request));
     std::string_view rest = request.body;
     // one message may be written over many lines
     if (codec::parse_lenient_json(rest).ok()) {

@@ -18,7 +18,7 @@ http::Response take(const Routes& parts, const http::Request& request) {
     if (memory != nullptr && memory->has_value()) waiting = std::any_cast<std::string&&>(std::move(*memory));
     waiting += request.body;
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
-    lines.detect_retries(LineBuilder::Retries::by_timestamps, request.block.lines_before);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps, retry_part(request, request.block.lines_before));
     const std::string_view kept = lines.keep(std::move(waiting));
     EntryReader reader(kept);
     uint64_t left_out = 0;

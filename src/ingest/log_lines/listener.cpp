@@ -144,7 +144,7 @@ http::Response take(bool takes_text, const Parts& parts, const http::Request& re
     if (memory != nullptr && memory->has_value()) total = std::any_cast<Total&&>(std::move(*memory));
 
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
-    lines.detect_retries(LineBuilder::Retries::by_timestamps, request.block.lines_before);
+    lines.detect_retries(LineBuilder::Retries::by_timestamps, retry_part(request, request.block.lines_before));
     RecordReader reader(*fields, lines);
     BadLines bad;
     const bool is_first = request.block.lines_before == 0;

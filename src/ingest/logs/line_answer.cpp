@@ -1,5 +1,6 @@
 #include "ingest/logs/line_answer.h"
 
+#include "base/hash.h"
 #include "ingest/http_answer.h"
 
 namespace belfry::ingest {
@@ -15,6 +16,10 @@ http::Response text_answer(const WriteAnswer& answer) {
 }
 
 }  // namespace
+
+uint64_t retry_part(const http::Request& request, uint64_t part) {
+    return request.identity.user.empty() ? part : hash64(request.identity.user, part);
+}
 
 void report_lines(const LineOutcome& outcome, size_t wire_bytes, std::string_view sender, ReceiverStats& stats) {
     stats.accepted(outcome.accepted - outcome.duplicates, wire_bytes, sender);

@@ -8,6 +8,9 @@
 
 namespace belfry::ingest {
 
+/// The `part` of `LineBuilder::detect_retries` for a request: only its own sender can retry it.
+[[nodiscard]] uint64_t retry_part(const http::Request& request, uint64_t part = 0);
+
 /// What every receiver of lines says and counts of a write.
 void report_lines(const LineOutcome& outcome, size_t wire_bytes, std::string_view sender, ReceiverStats& stats);
 /// Of that, what was refused.

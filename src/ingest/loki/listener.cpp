@@ -26,9 +26,9 @@ http::Response push(const Parts& parts, const http::Request& request) {
     const bool is_block = !is_json && *named == codec::Coding::identity;
     LineBuilder lines = parts.sink.begin(request.identity.tenant);
     if (const std::string_view key = request.header("idempotency-key"); !key.empty())
-        lines.detect_retries(LineBuilder::Retries::by_key, hash64(key));
+        lines.detect_retries(LineBuilder::Retries::by_key, retry_part(request, hash64(key)));
     else
-        lines.detect_retries(LineBuilder::Retries::by_timestamps);
+        lines.detect_retries(LineBuilder::Retries::by_timestamps, retry_part(request));
     auto message = codec::decompress(is_block ? codec::Coding::snappy : *named, request.body, parts.limits);
     if (!message) return refuse_lines(message.error(), parts.stats);
     // Loki's clients can compress the snappy block once more; other clients compress the message itself

@@ -192,7 +192,7 @@ struct Receiver {
 
     ExportOutcome take(std::string_view message, const http::Request& request, size_t wire_bytes) const {
         LineBuilder lines = sink.begin(request.identity.tenant);
-        lines.detect_retries(LineBuilder::Retries::by_timestamps);
+        lines.detect_retries(LineBuilder::Retries::by_timestamps, retry_part(request));
         for (const RecordTime& record : record_times(request))  // at most one
             lines.set_default_time(record.time_ms);
         Decoder decoder(lines, [this](std::string_view bytes) { return sink.redact(bytes); });

@@ -15,10 +15,16 @@ struct Fixture {
     tests::RecordedLines recorded;
     http::Router router;
     Fixture() { ingest::elasticsearch::register_routes(router, clock, recorded, stats); }
-    http::Response send(const std::string& method, const std::string& path, std::string body = "") {
+    http::Response send(const std::string& method,
+                        const std::string& path,
+                        std::string body = "",
+                        const std::string& pipeline = "") {
         const http::RouteMatch match = router.find(method, path);
         REQUIRE(match.route != nullptr);
         http::Request request;
+        request.method = method;
+        request.path = path;
+        if (!pipeline.empty()) request.query.add("pipeline", pipeline);
         request.path_params = match.path_params;
         request.body = std::move(body);
         return match.route->handler(request);
@@ -96,4 +102,67 @@ TEST_CASE("a corrupt or missing action costs no record") {
         REQUIRE(f.recorded.lines.size() == 3);
         CHECK(f.recorded.lines[1].text == "b");
     }
+}
+
+TEST_CASE("an Elasticsearch pipeline is rejected, and so is a write that names one") {
+    Fixture f;
+    const http::Response created =
+        f.send("PUT", "/elasticsearch/_ingest/pipeline/scrub",
+               R"({"processors":[{"foreach":{"field":"a","processor":{"remove":{"field":"b"}}}}]})");
+    CHECK(created.status == 400);
+    CHECK(created.body.find("ignore_fields") != std::string::npos);
+    CHECK(f.send("GET", "/elasticsearch/_ingest/pipeline/scrub").status == 404);
+    const std::string document = "{\"message\":\"a\"}\n";
+    const std::string plain = "{\"create\":{}}\n" + document;
+    CHECK(f.send("POST", "/_bulk", plain, "scrub").status == 400);
+    CHECK(f.send("POST", "/_bulk", plain, "heartbeat-scrub").status == 400);
+    CHECK(f.send("POST", "/elasticsearch/shop/_doc", document, "scrub").status == 400);
+    CHECK(f.send("POST", "/_bulk", plain + "{\"index\":{\"pipeline\":\"scrub\"}}\n" + document).status == 400);
+    CHECK(f.recorded.lines.empty());
+    CHECK(f.send("POST", "/_bulk", plain, "_none").status == 200);
+    CHECK(f.recorded.lines.size() == 1);
+}
+
+TEST_CASE("Elasticsearch definitions that would remove data are rejected") {
+    const std::pair<const char*, const char*> definitions[] = {
+        {"shop", R"({"settings":{"index":{"default_pipeline":"scrub"}}})"},
+        {"shop", R"({"mappings":{"_source":{"enabled":false}}})"},
+        {"_index_template/a", R"({"template":{"settings":{"index.final_pipeline":"scrub"}}})"},
+        {"_index_template/a", R"({"template":{"settings":{"index":{"lifecycle":{"name":"7-days-default"}}}}})"},
+        {"_index_template/a", R"({"template":{"lifecycle":{"data_retention":"7d"}}})"},
+        {"_component_template/a", R"({"template":{"mappings":{"_source":{"excludes":["patient"]}}}})"},
+        {"_template/a", R"({"settings":{"default_pipeline":"scrub"}})"},
+        {"_template/a", R"({"mappings":{"_doc":{"_source":{"includes":["message"]}}}})"},
+        {"_template/a", "{"},
+        {"_ilm/policy/a", R"({"policy":{"phases":{"delete":{"min_age":"7d","actions":{"delete":{}}}}}})"},
+        {"_ilm/stop", ""},
+        {"_data_stream/a/_lifecycle", R"({"data_retention":"7d"})"},
+        {"_data_stream/_modify", "{}"},
+        {"_ingest/pipeline/filebeat-8.17.0-nginx-access-pipeline", R"({"processors":[{"drop":{}}]})"}};
+    for (const auto& definition : definitions) {
+        CAPTURE(std::string(definition.second));
+        CHECK(Fixture().send("PUT", std::string("/elasticsearch/") + definition.first, definition.second).status ==
+              400);
+    }
+}
+
+TEST_CASE("Filebeat sets up Elasticsearch and sends the lines of a module") {
+    Fixture f;
+    const std::pair<const char*, const char*> definitions[] = {
+        {"_ilm/policy/filebeat", R"({"policy":{"phases":{"hot":{"actions":{"rollover":{"max_age":"30d"}}}}}})"},
+        {"_index_template/filebeat-8.17.0",
+         R"({"data_stream":{},"template":{"settings":{"index":{"lifecycle":{"name":"filebeat"}}},)"
+         R"("mappings":{"properties":{"default_pipeline":{"type":"keyword"}}}}})"}};
+    for (const auto& definition : definitions) {
+        const std::string path = std::string("/elasticsearch/") + definition.first;
+        CHECK(f.send("GET", path).status == 404);
+        CHECK(f.send("PUT", path, definition.second).status == 200);
+    }
+    CHECK(f.send("GET", "/elasticsearch/_data_stream/filebeat-8.17.0").status == 200);
+    CHECK(f.send("PUT", "/elasticsearch/_data_stream/filebeat-8.17.0").status == 200);
+    const std::string pipeline = "filebeat-8.17.0-nginx-access-pipeline";
+    CHECK(f.send("GET", "/elasticsearch/_ingest/pipeline/" + pipeline).status == 200);
+    CHECK(f.send("POST", "/_bulk", "{\"create\":{\"pipeline\":\"" + pipeline + "\"}}\n{\"message\":\"GET /\"}\n")
+              .status == 200);
+    CHECK(f.recorded.lines.at(0).text == "GET /");
 }
