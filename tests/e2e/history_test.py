@@ -286,7 +286,8 @@ def test_every_loss_is_reported() -> None:
             check(text in output, output)
 
         write_metrics(source)
-        expect("2 native histogram samples and 1 staleness marker", source, "export", "latency", code=0)
+        expect("omitted 2 native histogram samples", source, "export", "latency")
+        expect("omitted 1 staleness marker", source, "export", "latency", "--output", "latency.txt")
         expect('"histograms"', source, "export", "latency", "--as", "json", code=0)
         expect("raise server.retention", target, "import", url(source))
         belfry(work, url(source), "export", "--dir", "all")

@@ -39,9 +39,12 @@ class Export {
             if (sample_ < samples_.size()) {
                 append_sample(out);
             } else if (next_ == rows_.rows().size()) {
-                if (reports_omitted_ && histograms_ + stale_markers_ > 0)
-                    out += fmt::format("# OMITTED {} and {}\n", plural(histograms_, "native histogram sample"),
-                                       plural(stale_markers_, "staleness marker"));
+                if (reports_omitted_ && histograms_ > 0)
+                    out += fmt::format(
+                        "# WARNING omitted {}, which OpenMetrics cannot represent; --as json includes them\n",
+                        plural(histograms_, "native histogram sample"));
+                if (reports_omitted_ && stale_markers_ > 0)
+                    out += fmt::format("# OMITTED {}\n", plural(stale_markers_, "staleness marker"));
                 if (trailing_)
                     for (const std::string& warning : trailing_->finish())
                         out += fmt::format("# WARNING {}\n", warning);
