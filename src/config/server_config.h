@@ -14,11 +14,10 @@ struct ServerConfig {
     std::string data_dir = "./belfry-data";
     std::string listen = "127.0.0.1:2353";
     std::vector<std::string> aliases;  // further addresses, "127.0.0.1:9090/prometheus"
-    // where clients of OpenTelemetry, Zipkin, Jaeger, Haystack, Datadog and X-Ray send; OpenStack's identity service; Monasca
-    std::vector<std::string> default_aliases = {"127.0.0.1:4317",  "127.0.0.1:4318",          "127.0.0.1:5778",
-                                                "127.0.0.1:9411",  "127.0.0.1:14250",         "127.0.0.1:14268",
-                                                "127.0.0.1:35000", "127.0.0.1:5000/identity", "127.0.0.1:8070/monasca",
-                                                "127.0.0.1:8126",  "127.0.0.1:2000"};
+    // where clients of OpenTelemetry, Zipkin, Jaeger, Haystack, Datadog and X-Ray send; Monasca
+    std::vector<std::string> default_aliases = {
+        "127.0.0.1:4317",  "127.0.0.1:4318",  "127.0.0.1:5778",         "127.0.0.1:9411", "127.0.0.1:14250",
+        "127.0.0.1:14268", "127.0.0.1:35000", "127.0.0.1:8070/monasca", "127.0.0.1:8126", "127.0.0.1:2000"};
     std::vector<std::string> proxy_listen;     // addresses for proxies: nobody there counts as this machine
     std::string public_url;                    // the base of links; "" = derived from `listen`
     std::string tls_certificate;               // PEM file; "self-signed": made in the data directory; "" = no TLS

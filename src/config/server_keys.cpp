@@ -19,11 +19,10 @@ Keys<ServerConfig> server_keys() {
         list_key("server.aliases", "host:port/prefix", &ServerConfig::aliases,
                  "Additional listen addresses, each with a path prefix that is tried first, such as "
                  "\"127.0.0.1:9090/prometheus\". A port that is in use only logs a warning."),
-        list_key(
-            "server.default_aliases", "host:port", &ServerConfig::default_aliases,
-            "Well-known ports opened by default: OpenTelemetry (4317, 4318), Zipkin (9411), Jaeger (5778, 14250, "
-            "14268), Haystack (35000), Datadog (8126), X-Ray (2000), OpenStack identity (5000) and Monasca (8070). "
-            "Each accepts gRPC and HTTP. A port that is in use only logs a warning; an empty list disables them."),
+        list_key("server.default_aliases", "host:port", &ServerConfig::default_aliases,
+                 "Well-known ports opened by default: OpenTelemetry (4317, 4318), Zipkin (9411), Jaeger (5778, 14250, "
+                 "14268), Haystack (35000), Datadog (8126), X-Ray (2000) and Monasca (8070). "
+                 "Each accepts gRPC and HTTP. A port that is in use only logs a warning; an empty list disables them."),
         list_key("server.proxy_listen", "host:port", &ServerConfig::proxy_listen,
                  "Additional listen addresses for a local reverse proxy or tunnel. Every request to them requires an "
                  "API key, even if nothing else marks it as forwarded."),

@@ -35,7 +35,6 @@ LISTENERS = {
     9092: ("KAFKA__LISTEN", ""),
     12201: ("GELF__LISTEN", ""),
     24224: ("FLUENT__LISTEN", ""),
-    5000: ("SERVER__DEFAULT_ALIASES", "/identity"),
     8070: ("SERVER__DEFAULT_ALIASES", "/monasca"),
     **{port: ("SERVER__DEFAULT_ALIASES", "") for port in (4317, 4318, 5778, 8126, 9411, 14250, 14268, 35000)},
 }
