@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/number.h"
 #include "base/time.h"
+#include "events/logged_events.h"
 #include "events/posted_event.h"
 #include "http/route_table.h"
 #include "model/internal_tenant.h"
@@ -83,18 +84,24 @@ Result<http::Response> list_events(const EventApi& api, const http::Request& req
     if (!severity.empty() && severity != "warning" && severity != "normal")
         return make_error(Code::invalid, "the parameter severity must be warning or normal");
     std::vector<Event> found;
-    bool is_truncated = false;
+    size_t enough = limit + 1;
     const auto visit = [&](Event event) {
         if (kind && event.kind != *kind) return true;
         const bool is_warning = event.kind == EventKind::warning || (event.kubernetes && event.kubernetes->is_warning);
         if (!severity.empty() && is_warning != (severity == "warning")) return true;
         if (!words.empty() && !event_has_words(event, words)) return true;
-        is_truncated = found.size() == limit;
-        if (!is_truncated) found.push_back(std::move(event));
-        return !is_truncated;
+        found.push_back(std::move(event));
+        return found.size() < enough;
     };
     query::Context context = internal_context(api, request);
     TRY(scan_events(api.parts.logs, context, selection, visit));
+    enough += found.size();
+    query::Context own_logs(selection.tenant, api.limits, api.parts.clock,
+                            {.disconnected = request.disconnected, .warnings = request.warnings});
+    TRY(scan_logged_events(api.parts.logs, own_logs, selection, visit));
+    std::stable_sort(found.begin(), found.end(), [](const Event& a, const Event& b) { return a.time_ms > b.time_ms; });
+    const bool is_truncated = found.size() > limit;
+    if (is_truncated) found.resize(limit);
     JsonWriter json;
     json.begin_object().key("events").begin_array();
     for (const Event& event : found)

@@ -13,6 +13,7 @@ bool is_dry_run(const http::Request& request) {
 http::Response DryRun::run(const http::Request& request,
                            const MetricConfig& limits,
                            int64_t now_ms,
+                           TimestampUnit unit,
                            const std::function<bool(WireBatch&)>& fill,
                            const std::function<const BadLines&()>& bad,
                            const std::function<void(JsonWriter&)>& tell) {
@@ -23,8 +24,8 @@ http::Response DryRun::run(const http::Request& request,
         else
             *memory = trial;
     }
-    const TextWritten written =
-        write_text([&trial](const WireBatch& batch) { return trial->look(batch); }, request.identity.tenant, fill);
+    const TextWritten written = write_text([&trial](const WireBatch& batch) { return trial->look(batch); },
+                                           request.identity.tenant, unit, fill);
     const WriteOutcome& outcome = written.outcome;
     trial->samples_ += outcome.accepted_samples;
     trial->samples_refused_ += outcome.rejected_samples;
@@ -62,11 +63,13 @@ Result<WriteOutcome> DryRun::look(const WireBatch& batch) {
             if (wrong) {
                 refuse(wrong->reason, wrong->message);
             } else if (s.time_ms < now_ms_ - current_retention_ms(limits_)) {
-                refuse(Refusal::too_old, fmt::format("{} is older than the retention period of {} (server.retention)",
-                                                     name, format_duration_ms(current_retention_ms(limits_))));
+                refuse(Refusal::too_old,
+                       fmt::format("{} at {} is older than the retention period of {} (server.retention)", name,
+                                   show_sample_time(s.time_ms), format_duration_ms(current_retention_ms(limits_))));
             } else if (s.time_ms > now_ms_ + limits_.future_ms_max) {
-                refuse(Refusal::too_far_ahead, fmt::format("{} is more than {} in the future (metric.future_max)", name,
-                                                           format_duration_ms(limits_.future_ms_max)));
+                refuse(Refusal::too_far_ahead,
+                       fmt::format("{} at {} is more than {} in the future (metric.future_max)", name,
+                                   show_sample_time(s.time_ms), format_duration_ms(limits_.future_ms_max)));
             } else {
                 out.accepted_samples++;
                 first_ms_ = std::min(first_ms_, s.time_ms);

@@ -24,6 +24,7 @@ class DryRun {
     [[nodiscard]] static http::Response run(const http::Request& request,
                                             const MetricConfig& limits,
                                             int64_t now_ms,
+                                            TimestampUnit unit,
                                             const std::function<bool(WireBatch&)>& fill,
                                             const std::function<const BadLines&()>& bad,
                                             const std::function<void(JsonWriter&)>& tell = {});

@@ -32,7 +32,10 @@ void report_text(const TextWritten& written, const BadLines& bad, const http::Re
 
 }  // namespace
 
-TextWritten write_text(const MetricSink& sink, std::string_view tenant, const std::function<bool(WireBatch&)>& fill) {
+TextWritten write_text(const MetricSink& sink,
+                       std::string_view tenant,
+                       TimestampUnit unit,
+                       const std::function<bool(WireBatch&)>& fill) {
     TextWritten out;
     WireBatch batch;
     while (fill(batch)) {
@@ -43,6 +46,9 @@ TextWritten write_text(const MetricSink& sink, std::string_view tenant, const st
             out.stopped_by = std::move(written).error();
             return out;
         }
+        if (written->first_reason == Refusal::too_old || written->first_reason == Refusal::too_far_ahead)
+            if (const std::string cause = describe_wrong_unit(batch, unit); !cause.empty())
+                written->first_message = fmt::format("{}: {}", cause, written->first_message);
         join(out.outcome, *written);
     }
     return out;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "ingest/http_answer.h"
+#include "ingest/metric/sample_time.h"
 #include "ingest/metric_sink.h"
 
 #include <cstdint>
@@ -35,9 +36,10 @@ struct TextWritten {
     std::optional<Error> stopped_by;  // the sink took nothing of one batch; the ones behind it were not tried
 };
 
-/// Writes batch by batch what `fill` gives until it says false.
+/// Writes batch by batch what `fill` gives until it says false. `unit` is that of the format, for error messages.
 [[nodiscard]] TextWritten write_text(const MetricSink& sink,
                                      std::string_view tenant,
+                                     TimestampUnit unit,
                                      const std::function<bool(WireBatch&)>& fill);
 
 /// Reports and judges a request of lines: 503 wins, since repeating helps; then 400 for a bad line, then for a refused

@@ -3,6 +3,7 @@
 #include "ingest/graphite/listener.h"
 #include "ingest/statsd/listener.h"
 #include "support/datagrams.h"
+#include "support/recorded_lines.h"
 
 #include <ctime>
 
@@ -40,7 +41,9 @@ ingest::MetricSink nowhere() {
 
 void bench_statsd_lines() {
     ingest::ReceiverStats stats(system_clock(), "statsd_bench", "statsd", "");
-    auto receiver = ingest::statsd::StatsdReceiver::open(system_clock(), {.listen = ""}, nowhere(), stats).value();
+    tests::RecordedLines logs;
+    auto receiver =
+        ingest::statsd::StatsdReceiver::open(system_clock(), {.listen = ""}, nowhere(), logs, stats).value();
     ingest::SocketIntake::Chunk chunk;
     for (int i = 0; i < 10'000; i++)
         chunk.bytes += statsd_line(i) + "\n";
@@ -70,8 +73,9 @@ void bench_graphite_lines() {
 void bench_datagrams() {
     constexpr int DATAGRAMS = 300'000;
     ingest::ReceiverStats stats(system_clock(), "statsd_bench", "statsd", "");
+    tests::RecordedLines logs;
     auto receiver =
-        ingest::statsd::StatsdReceiver::open(system_clock(), {.listen = "127.0.0.1:0"}, nowhere(), stats).value();
+        ingest::statsd::StatsdReceiver::open(system_clock(), {.listen = "127.0.0.1:0"}, nowhere(), logs, stats).value();
     receiver->start();
     const tests::DatagramSender sender(*receiver->udp());
     const std::string line = statsd_line(1);

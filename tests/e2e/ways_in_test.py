@@ -69,7 +69,7 @@ def test_influx_bad_lines_are_named_and_good_ones_kept():
             == 413,
             "a bomb",
         )
-        for reason in ("malformed", "text_field", "parameter", "too_old", "invalid_labels"):
+        for reason in ("malformed", "parameter", "too_old", "invalid_labels"):
             check(
                 s.counter("belfry_ingest_refused_total", receiver="influx", reason=reason) >= 1, f"{reason} is counted"
             )

@@ -74,17 +74,13 @@ def test_graphite_lines_by_nc_and_pickles_by_python():
 def test_statsd_by_nc_counts():
     with Server(env=dict(PORTS, BELFRY_STATSD__FLUSH_INTERVAL="200ms")) as s:
         (_, tcp), (_, udp) = s.doors("statsd")
-        netcat("udp", udp, "hits:1|c|#page:home\nhits:2|c|#page:home\nfuel:0.5|g\n_e{1,1}:a|b")
+        netcat("udp", udp, "hits:1|c|#page:home\nhits:2|c|#page:home\nfuel:0.5|g")
         netcat("tcp", tcp, "users:a|s\nusers:b|s\nlatency:1:2:4|ms|@0.5\n")
         check(values(s, 'hits{page="home"}') == [((("page", "home"),), "3")], f"{values(s, 'hits')}")
         check(values(s, "fuel") == [((), "0.5")], f"{values(s, 'fuel')}")
         check(values(s, "max_over_time(users[1m])") == [((), "2")], f"{values(s, 'users')}")
         check(values(s, "increase(hits[1m])")[0][1] is not None, "rate and increase see the first values")
         check(values(s, "histogram_count(latency)") == [((), "6")], f"{values(s, 'histogram_count(latency)')}")
-        check(
-            s.counter("belfry_ingest_refused_total", receiver="statsd", reason="event_not_stored") == 1,
-            "events are counted",
-        )
 
 
 def test_the_statsd_key_limit_is_explained_and_shows_the_offender():

@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
         }
         if (begin != batch.samples.size()) __builtin_trap();
     }
-    if (samples + mapper.text_fields().count + mapper.bad_lines().count > size) __builtin_trap();
+    if (samples + mapper.lines_with_strings().size() + mapper.bad_lines().count > size) __builtin_trap();
     // wire bytes that nobody checked
     labels.clear();
     arena.clear();

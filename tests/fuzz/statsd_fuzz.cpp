@@ -10,7 +10,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* input, size_t size) {
         const size_t end = lines.find('\n');
         const std::string_view line = lines.substr(0, end);
         lines.remove_prefix(std::min(end, lines.size() - 1) + 1);
-        if (ingest::statsd::other_of(line) != ingest::statsd::Other::none) continue;
+        if (ingest::statsd::other_of(line) != ingest::statsd::Other::none) {
+            (void)ingest::statsd::decode_event(line);
+            continue;
+        }
         std::vector<ingest::statsd::Line> read;
         if (!ingest::statsd::decode_line(line, ingest::statsd::Dialect::mixed, read).ok()) continue;
         for (const auto& one : read) {

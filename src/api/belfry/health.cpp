@@ -35,10 +35,7 @@ constexpr RejectionReason REJECTION_REASONS[] = {
     {"unavailable", "the server cannot store it"},
     {"scrape_failed", "", 0},  // the target has its own alarm
     {"not_started", "", 0},    // the host has no systemd journal
-    // These drop a part of a record by design.
-    {"exemplar", "", 0},
-    {"text_field", "", 0},
-    {"event_not_stored", "", 0},
+    {"exemplar", "", 0},       // the sample is stored
 };
 
 void append_sentence(std::string& text, std::string_view sentence) {

@@ -126,7 +126,7 @@ Result<FrontDoorComponent*> open_agent(ComponentList& all,
 
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));
     auto& front_door = *TRY(all.open<FrontDoorComponent>(shared, router, catalog, identity));
-    TRY(all.open<SocketReceiverComponent>(shared, metrics, traces));
+    TRY(all.open<SocketReceiverComponent>(shared, metrics, traces, logs));
     TRY(all.open<LogPortComponent>(shared, logs));
     auto& agent =
         *TRY(all.open<AgentComponent>(shared, wal, forwarding, capture, fragment_parts(shared, catalog, capture)));

@@ -147,7 +147,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
 
     // ports
     auto& front_door = *TRY(all.open<FrontDoorComponent>(shared, router, catalog, identity, nodes));
-    TRY(all.open<SocketReceiverComponent>(shared, metrics, traces));
+    TRY(all.open<SocketReceiverComponent>(shared, metrics, traces, logs));
     auto& kafka = *TRY(all.open<KafkaComponent>(shared, KafkaComponent::Uses{wal, topics, metrics, catalog, identity}));
     TRY(all.open_at_leader<AlarmTopicComponent>(shared, wal, kafka));
     TRY(all.open_at_leader<DemoTopicComponent>(shared, metrics, catalog, kafka));

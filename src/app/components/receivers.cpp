@@ -50,7 +50,7 @@ constexpr Protocol PROTOCOLS[] = {
     {"prometheus_import", "Text import",
      [](Door d) { ingest::exposition::register_routes(d.router, d.clock, d.sink, d.stats, d.config.metric); }},
     {"influx", "InfluxDB line protocol",
-     [](Door d) { ingest::influx::register_routes(d.router, d.clock, d.sink, d.stats); }},
+     [](Door d) { ingest::influx::register_routes(d.router, d.clock, d.sink, d.lines, d.stats); }},
     {"csv", "CSV import",
      [](Door d) { ingest::csv::register_routes(d.router, d.clock, d.sink, d.stats, d.config.metric); }},
     {"json_lines", "JSON lines import",

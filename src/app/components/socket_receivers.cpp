@@ -29,8 +29,9 @@ Status SocketReceiverComponent::listen() {
     auto statsd = shared_.config.statsd;
     if (statsd.hostname == "auto") statsd.hostname = host_name(shared_.config);
     if (is_used(statsd.listen))
-        statsd_ = TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, statsd, std::move(statsd_sink),
-                                                           shared_.receivers.add("statsd", "statsd", "")));
+        statsd_ =
+            TRY(ingest::statsd::StatsdReceiver::open(shared_.clock, statsd, std::move(statsd_sink), logs_.writer(),
+                                                     shared_.receivers.add("statsd", "statsd", "")));
     if (is_used(config.jaeger.listen, config.jaeger.binary_listen))
         jaeger_ = TRY(ingest::jaeger::open_agent(shared_.clock, shared_.config.jaeger, traces_.sink(),
                                                  shared_.receivers.add("jaeger_agent", "Jaeger agent", "")));

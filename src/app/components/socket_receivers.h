@@ -1,6 +1,7 @@
 #pragma once
 
 #include "app/component.h"
+#include "datapath/logs.h"
 #include "datapath/metrics.h"
 #include "datapath/traces.h"
 #include "ingest/graphite/listener.h"
@@ -16,8 +17,8 @@ namespace belfry::app {
 /// replayed waits in their queues.
 class SocketReceiverComponent final : public Component {
   public:
-    SocketReceiverComponent(Shared& shared, datapath::Metrics& metrics, datapath::Traces& traces)
-        : shared_(shared), metrics_(metrics), traces_(traces) {}
+    SocketReceiverComponent(Shared& shared, datapath::Metrics& metrics, datapath::Traces& traces, datapath::Logs& logs)
+        : shared_(shared), metrics_(metrics), traces_(traces), logs_(logs) {}
 
     [[nodiscard]] Status open() override;
     [[nodiscard]] Status listen() override;
@@ -30,6 +31,7 @@ class SocketReceiverComponent final : public Component {
     Shared& shared_;
     datapath::Metrics& metrics_;
     datapath::Traces& traces_;
+    datapath::Logs& logs_;
     std::unique_ptr<ingest::graphite::GraphiteReceiver> graphite_;  // from `listen` on
     std::unique_ptr<ingest::statsd::StatsdReceiver> statsd_;
     std::unique_ptr<ingest::DatagramReceiver> jaeger_;

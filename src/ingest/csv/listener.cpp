@@ -81,6 +81,16 @@ std::string_view name_of(const Word<T> (&words)[N], T value) {
     return "";
 }
 
+TimestampUnit unit_of(TimeFormat format) {
+    switch (format) {
+        case TimeFormat::seconds: return TimestampUnit::seconds;
+        case TimeFormat::milliseconds: return TimestampUnit::milliseconds;
+        case TimeFormat::microseconds: return TimestampUnit::microseconds;
+        case TimeFormat::nanoseconds: return TimestampUnit::nanoseconds;
+        default: return TimestampUnit::unknown;
+    }
+}
+
 struct Handler {
     Clock& clock;
     MetricSink sink;
@@ -93,14 +103,15 @@ struct Handler {
         if (!options.ok() && is_dry_run(request)) return http::error_response(options.error());
         if (!options.ok()) return refuse_write(options.error(), "parameter", stats);
         const Dialect dialect = options->dialect;
+        const TimestampUnit unit = unit_of(options->format.time);
         RowMapper mapper(request.body, *std::move(options));
         const auto fill = [&mapper](WireBatch& batch) { return mapper.fill(batch, TEXT_BATCH_SAMPLES); };
         if (!is_dry_run(request)) {
-            const TextWritten written = write_text(sink, request.identity.tenant, fill);
+            const TextWritten written = write_text(sink, request.identity.tenant, unit, fill);
             return render(judge_text(written, mapper.bad_lines(), request, stats));
         }
         const auto bad = [&mapper]() -> const BadLines& { return mapper.bad_lines(); };
-        return DryRun::run(request, limits, clock.now_ms(), fill, bad, [&](JsonWriter& json) {
+        return DryRun::run(request, limits, clock.now_ms(), unit, fill, bad, [&](JsonWriter& json) {
             json.field("format", format)
                 .field("separator", name_of(SEPARATORS, dialect.separator))
                 .field("decimal", name_of(DECIMALS, dialect.decimal))

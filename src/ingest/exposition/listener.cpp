@@ -44,12 +44,14 @@ struct Handler {
         Result<MapOptions> options = read_options(request, clock);
         if (!options.ok()) return refuse_write(options.error(), "parameter", stats);
         const Form form = form_of(request);
+        const TimestampUnit unit =
+            form.format == codec::ExpositionFormat::open_metrics ? TimestampUnit::seconds : TimestampUnit::milliseconds;
         ExpositionMapper mapper(request.body, form.format, std::move(*options), request.block.lines_before);
         const auto fill = [&mapper](WireBatch& batch) { return mapper.fill(batch, TEXT_BATCH_SAMPLES); };
         if (is_dry_run(request))
-            return DryRun::run(request, limits, clock.now_ms(), fill,
+            return DryRun::run(request, limits, clock.now_ms(), unit, fill,
                                [&mapper]() -> const BadLines& { return mapper.bad_lines(); });
-        const TextWritten written = write_text(sink, request.identity.tenant, fill);
+        const TextWritten written = write_text(sink, request.identity.tenant, unit, fill);
         const WriteAnswer answer = judge_text(written, mapper.bad_lines(), request, stats);
         if (answer.ok() && form.has_end && !mapper.saw_eof()) {
             const std::string message =

@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "http/route_table.h"
 #include "ingest/influx/map.h"
+#include "ingest/influx/string_fields.h"
 #include "ingest/text_write.h"
 
 namespace belfry::ingest::influx {
@@ -72,6 +73,7 @@ std::string database_of(const http::Request& request, Api api) {
 struct Handler {
     Clock& clock;
     MetricSink sink;
+    LogSink& logs;
     ReceiverStats& stats;
 
     http::Response write_v1(const http::Request& request) const { return write(request, Api::v1); }
@@ -88,14 +90,15 @@ struct Handler {
         const int64_t default_ms = parse_int(request.query.get("timestamp").value_or("")).value_or(clock.now_ms());
         LineMapper mapper(request.body,
                           {.default_time_ms = default_ms, .precision = *precision, .db = database_of(request, api)});
-        const TextWritten written = write_text(sink, request.identity.tenant, [&mapper](WireBatch& batch) {
-            return mapper.fill(batch, TEXT_BATCH_SAMPLES);
-        });
-        const TextFields& texts = mapper.text_fields();
-        if (texts.count > 0)
-            stats.refused("text_field", texts.count,
-                          "string fields are not stored; the other fields of those lines are stored", texts.first);
-        const WriteAnswer answer = judge_text(written, mapper.bad_lines(), request, stats);
+        const TextWritten written =
+            write_text(sink, request.identity.tenant, TimestampUnit{precision->unit_ns()},
+                       [&mapper](WireBatch& batch) { return mapper.fill(batch, TEXT_BATCH_SAMPLES); });
+        WriteAnswer answer = judge_text(written, mapper.bad_lines(), request, stats);
+        // Log lines come last, because a retry overwrites samples but can repeat lines.
+        if (!written.stopped_by)
+            if (WriteAnswer strings = store_string_fields(mapper, request, logs, stats);
+                answer.ok() || strings.status > answer.status)
+                answer = std::move(strings);
         return render(answer, mapper.bad_lines(), written.outcome.accepted_samples, api);
     }
 };
@@ -143,7 +146,7 @@ http::Response answer_query(const Handler&, const http::Request& request) {
 
 }  // namespace
 
-void register_routes(http::Router& router, Clock& clock, MetricSink sink, ReceiverStats& stats) {
+void register_routes(http::Router& router, Clock& clock, MetricSink sink, LogSink& logs, ReceiverStats& stats) {
     using http::Access;
     const http::RouteTable<Handler> rows = {
         {"POST", "/write", Access::ingest, &Handler::write_v1, {.plain_body = true}},
@@ -151,7 +154,7 @@ void register_routes(http::Router& router, Clock& clock, MetricSink sink, Receiv
         {"GET", "/ping", Access::open, answer_ping},
         {"GET POST", "/query", Access::ingest, answer_query},
     };
-    http::add_routes(router, {clock, std::move(sink), stats}, rows, {.also_below = "/influx"});
+    http::add_routes(router, {clock, std::move(sink), logs, stats}, rows, {.also_below = "/influx"});
 }
 
 }  // namespace belfry::ingest::influx

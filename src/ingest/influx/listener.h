@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "http/router.h"
+#include "ingest/logs/writer.h"
 #include "ingest/metric_sink.h"
 #include "ingest/receiver_stats.h"
 
@@ -12,7 +13,7 @@ namespace belfry::ingest::influx {
 ///   POST /api/v2/write   (2.x: bucket, whose part before '/' becomes db; precision; org means nothing here)
 ///   GET  /ping           (anyone)
 ///   GET, POST /query     (CREATE DATABASE and SHOW DATABASES, which telegraf sends first; nothing is created)
-/// Good lines are kept when others are refused. Clock, sink and stats outlive the router.
-void register_routes(http::Router& router, Clock& clock, MetricSink sink, ReceiverStats& stats);
+/// Good lines are kept when others are refused. String fields go to `logs`. The references outlive the router.
+void register_routes(http::Router& router, Clock& clock, MetricSink sink, LogSink& logs, ReceiverStats& stats);
 
 }  // namespace belfry::ingest::influx

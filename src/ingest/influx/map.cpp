@@ -1,5 +1,7 @@
 #include "ingest/influx/map.h"
 
+#include <algorithm>
+
 namespace belfry::ingest::influx {
 namespace {
 
@@ -63,14 +65,9 @@ Status LineMapper::add_line(WireBatch& batch) {
         if (!ms) return make_error(Code::invalid, "timestamp {} is out of range for this precision", *line_.time);
         time_ms = *ms;
     }
+    if (std::ranges::any_of(line_.fields, &Field::is_text)) lines_with_strings_.push_back(reader_.line());
     for (const Field& field : line_.fields) {
-        if (field.is_text) {
-            if (text_fields_.count++ == 0) {
-                text_fields_.first = field.key.substr(0, ReceiverStats::SAMPLE_BYTES_MAX);
-                (text_fields_.first += '=') += field.text.substr(0, ReceiverStats::SAMPLE_BYTES_MAX);
-            }
-            continue;
-        }
+        if (field.is_text) continue;
         append_series(wire_, options_.db, field.key, line_.series);
         wire_ends_.push_back(wire_.size());
         batch.add_series({});  // its bytes are set when wire_ no longer grows

@@ -16,6 +16,8 @@ namespace belfry::ingest::influx {
 struct Precision {
     int64_t to_ms = 1;
     int64_t per_ms = 1;
+
+    [[nodiscard]] int64_t unit_ns() const { return to_ms * 1'000'000 / per_ms; }
 };
 
 /// "ns" (also "n" and ""), "us" (also "u", "µ", "µs"), "ms", "s", "m", "h".
@@ -29,13 +31,7 @@ struct MapOptions {
     std::string db;  // label of every series; "" for none
 };
 
-/// Fields that are text: not stored, for samples are numbers.
-struct TextFields {
-    uint64_t count = 0;
-    std::string first;  // `status="ok"`
-};
-
-/// Lines -> batches: a sample a field. A malformed line is counted and skipped; a text or invalid value costs only its field.
+/// Lines -> batches: a sample a field. A malformed line is counted and skipped; an invalid value costs only its field.
 class LineMapper {
   public:
     /// `text` outlives this.
@@ -46,7 +42,9 @@ class LineMapper {
     [[nodiscard]] bool fill(WireBatch& batch, size_t samples_max);
 
     [[nodiscard]] const BadLines& bad_lines() const { return bad_; }
-    [[nodiscard]] const TextFields& text_fields() const { return text_fields_; }
+    /// Samples are numbers, so string fields are left to `store_string_fields`. Views into the text.
+    [[nodiscard]] const std::vector<std::string_view>& lines_with_strings() const { return lines_with_strings_; }
+    [[nodiscard]] const MapOptions& options() const { return options_; }
 
   private:
     [[nodiscard]] Status add_line(WireBatch& batch);
@@ -55,7 +53,7 @@ class LineMapper {
     const MapOptions options_;
     Line line_;
     BadLines bad_;
-    TextFields text_fields_;
+    std::vector<std::string_view> lines_with_strings_;
     std::string wire_;               // of all series of this batch
     std::vector<size_t> wire_ends_;  // of each in wire_
 };

@@ -20,9 +20,9 @@ struct Handler {
         LineMapper mapper(request.body, *std::move(extra_labels), request.block.lines_before);
         const auto fill = [&mapper](WireBatch& batch) { return mapper.fill(batch, TEXT_BATCH_SAMPLES); };
         if (is_dry_run(request))
-            return DryRun::run(request, limits, clock.now_ms(), fill,
+            return DryRun::run(request, limits, clock.now_ms(), TimestampUnit::milliseconds, fill,
                                [&mapper]() -> const BadLines& { return mapper.bad_lines(); });
-        const TextWritten written = write_text(sink, request.identity.tenant, fill);
+        const TextWritten written = write_text(sink, request.identity.tenant, TimestampUnit::milliseconds, fill);
         return render(judge_text(written, mapper.bad_lines(), request, stats));
     }
 };

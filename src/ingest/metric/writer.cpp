@@ -9,6 +9,7 @@
 #include "ingest/metric/label_check.h"
 #include "ingest/metric/rejections.h"
 #include "ingest/metric/sample_check.h"
+#include "ingest/metric/sample_time.h"
 #include "ingest/metric/standalone.h"
 #include "ingest/metric/stats.h"
 #include "ingest/metric/valid_series_cache.h"
@@ -184,10 +185,11 @@ void check_exemplars(const WireBatch& batch, Scratch& s, WriteOutcome& outcome) 
         const model::Exemplar& exemplar = batch.exemplars[place];
         std::string wrong;
         if (exemplar.time_ms < s.oldest_ms)
-            wrong = fmt::format("exemplar at {} is older than the retention period", exemplar.time_ms);
+            wrong =
+                fmt::format("exemplar at {} is older than the retention period", show_sample_time(exemplar.time_ms));
         else if (exemplar.time_ms >= s.newest_ms)
             wrong = fmt::format("exemplar at {} is too far in the future: limit {} (metric.future_max)",
-                                exemplar.time_ms, s.newest_ms);
+                                show_sample_time(exemplar.time_ms), show_sample_time(s.newest_ms));
         else
             wrong = check_exemplar(exemplar);
         if (wrong.empty())
@@ -218,9 +220,9 @@ void hash_rows(const WireBatch& batch, const uint64_t seeds[2], Scratch& s, Writ
                 outcome, old ? Refusal::too_old : Refusal::too_far_ahead, 1,
                 [&] {
                     return old ? fmt::format("sample at {} is older than the retention period, which begins at {}",
-                                             time_ms, s.oldest_ms)
+                                             show_sample_time(time_ms), show_sample_time(s.oldest_ms))
                                : fmt::format("sample at {} is too far in the future: limit {} (metric.future_max)",
-                                             time_ms, s.newest_ms);
+                                             show_sample_time(time_ms), show_sample_time(s.newest_ms));
                 },
                 [&] { return show_series(batch, series.wire); });
         }

@@ -4,6 +4,8 @@
 #include "ingest/statsd/dimensions.h"
 #include "ingest/statsd/stats.h"
 
+#include <algorithm>
+
 namespace belfry::ingest::statsd {
 namespace {
 
@@ -167,7 +169,64 @@ Status decode_values(std::string_view& rest, Line& line) {
     return {};
 }
 
+// Some clients count characters instead of bytes, so a length applies only if a section ends there.
+std::string_view take_sized_section(std::string_view& rest, uint64_t bytes) {
+    const bool is_exact = bytes == rest.size() || (bytes < rest.size() && rest[bytes] == '|');
+    const std::string_view section = rest.substr(0, is_exact ? bytes : rest.find('|'));
+    rest.remove_prefix(std::min(section.size() + 1, rest.size()));
+    return section;
+}
+
+Status read_event_section(std::string_view section, EventLine& event) {
+    constexpr model::Label FIELDS[] = {
+        {"h:", "host"}, {"k:", "aggregation_key"}, {"p:", "priority"}, {"s:", "source_type"}, {"c:", "container_id"}};
+    constexpr uint64_t SECONDS_MAX = INT64_MAX / 1'000'000'000;
+    if (section.starts_with('#')) return decode_tags(section.substr(1), false, event.labels);
+    const std::string_view prefix = section.substr(0, 2);
+    const std::string_view value = section.substr(prefix.size());
+    if (prefix == "d:") {
+        const std::optional<uint64_t> seconds = parse_uint(value);
+        if (!seconds || *seconds > SECONDS_MAX)
+            return make_error(Code::invalid, "timestamp {:?} is not a number of seconds", shown(value));
+        event.time_ns = static_cast<int64_t>(*seconds) * 1'000'000'000;
+    } else if (prefix == "t:") {
+        if (value == "error" || value == "warning") event.level = value;
+    } else if (const auto* field = std::ranges::find(FIELDS, prefix, &model::Label::name); field != std::end(FIELDS)) {
+        event.labels.push_back({field->value, value});
+    } else {
+        ignored_sections.at({"other"}).add();
+    }
+    return {};
+}
+
 }  // namespace
+
+Result<EventLine> decode_event(std::string_view line) {
+    constexpr size_t LENGTHS_BEGIN = std::string_view("_e{").size();
+    const size_t end = line.find("}:");
+    const size_t comma = line.substr(0, end).find(',');
+    std::optional<uint64_t> title_bytes;
+    std::optional<uint64_t> text_bytes;
+    if (end != std::string_view::npos && comma != std::string_view::npos) {
+        title_bytes = parse_uint(line.substr(LENGTHS_BEGIN, comma - LENGTHS_BEGIN));
+        text_bytes = parse_uint(line.substr(comma + 1, end - comma - 1));
+    }
+    if (!title_bytes || !text_bytes)
+        return make_error(Code::invalid, "an event must be `_e{{title bytes,text bytes}}:title|text`");
+    std::string_view rest = line.substr(end + 2);
+    EventLine out;
+    out.title = take_sized_section(rest, *title_bytes);
+    if (out.title.empty()) return make_error(Code::invalid, "the title of the event is missing");
+    const std::string_view text = take_sized_section(rest, *text_bytes);
+    for (size_t i = 0; i < text.size(); ++i) {
+        const bool is_line_feed = text.substr(i).starts_with("\\n");
+        out.text += is_line_feed ? '\n' : text[i];
+        if (is_line_feed) ++i;
+    }
+    while (!rest.empty())
+        TRY(read_event_section(take_section(rest), out));
+    return out;
+}
 
 Other other_of(std::string_view line) {
     if (line.starts_with("_e{")) return Other::event;

@@ -60,6 +60,17 @@ struct Line {
 enum class Other { none, event };
 [[nodiscard]] Other other_of(std::string_view line);
 
+/// _e{title bytes,text bytes}:title|text[|d:<seconds>][|h:<host>][|k:<key>][|p:<priority>][|s:<source>][|t:<type>][|#tags]
+struct EventLine {
+    std::string_view title;
+    std::string text;  // with real line feeds
+    std::optional<int64_t> time_ns;
+    std::string_view level = "info";
+    std::vector<model::Label> labels;  // the tags and the other sections
+};
+/// Of a line that `other_of` calls an event. Views into `line`.
+[[nodiscard]] Result<EventLine> decode_event(std::string_view line);
+
 /// A line without its line feed, not blank: replaces `lines`, one for each type in it. Views into `text`; values and tags
 /// are not looked at yet.
 [[nodiscard]] Status decode_line(std::string_view text, Dialect dialect, std::vector<Line>& lines);

@@ -6,19 +6,19 @@
 
 namespace belfry::ingest::statsd {
 
-StatsdReceiver::StatsdReceiver(Clock& clock, const StatsdConfig& config, MetricSink sink, ReceiverStats& stats)
+StatsdReceiver::StatsdReceiver(
+    Clock& clock, const StatsdConfig& config, MetricSink sink, LogSink& logs, ReceiverStats& stats)
     : clock_(clock),
       config_(config),
       sink_(clock, std::move(sink), stats),
+      events_(logs, stats),
       stats_(stats),
       dialect_(config.dialect == "monasca" ? Dialect::monasca : Dialect::mixed),
       aggregator_(config, clock.now_ms()) {}
 
-Result<std::unique_ptr<StatsdReceiver>> StatsdReceiver::open(Clock& clock,
-                                                             const StatsdConfig& config,
-                                                             MetricSink sink,
-                                                             ReceiverStats& stats) {
-    std::unique_ptr<StatsdReceiver> out(new StatsdReceiver(clock, config, std::move(sink), stats));
+Result<std::unique_ptr<StatsdReceiver>> StatsdReceiver::open(
+    Clock& clock, const StatsdConfig& config, MetricSink sink, LogSink& logs, ReceiverStats& stats) {
+    std::unique_ptr<StatsdReceiver> out(new StatsdReceiver(clock, config, std::move(sink), logs, stats));
     out->intake_ = TRY(SocketIntake::start("statsd", config.sockets, stats));
     SocketIntake& intake = *out->intake_;
     out->tcp_ = intake.open_tcp(config.listen, {.framing = net::Framing::lines},
@@ -41,6 +41,7 @@ void StatsdReceiver::start() {
 void StatsdReceiver::stop() {
     if (intake_) intake_->close_doors();  // null if `open` failed
     sink_.stop();
+    events_.stop();
     if (thread_.joinable()) thread_.join();
 }
 
@@ -51,9 +52,12 @@ void StatsdReceiver::run() {
         const bool closed = intake_->closed();  // before the look: nothing comes behind it
         const int64_t wait_ms = std::clamp<int64_t>(next_flush_ms - clock_.now_ms(), 0, WAIT_MS_MAX);
         const bool is_idle = aggregator_.key_count() == 0 && !sink_.has_deferred();
-        const std::optional<SocketIntake::Chunk> chunk = intake_->next(is_idle ? SocketIntake::IDLE_WAIT_MS : wait_ms);
+        const std::optional<SocketIntake::Chunk> chunk = intake_->next(events_.has_pending() ? 0
+                                                                       : is_idle ? SocketIntake::IDLE_WAIT_MS
+                                                                                 : wait_ms);
         if (is_idle) next_flush_ms = interval_end();
         if (chunk) take(*chunk);
+        if (!chunk) events_.flush();
         if (clock_.now_ms() >= next_flush_ms) {
             next_flush_ms = interval_end();
             flush(next_flush_ms - config_.flush_ms);
@@ -75,13 +79,13 @@ void StatsdReceiver::take(const SocketIntake::Chunk& chunk) {
             std::string_view line = lines.substr(0, end);
             lines.remove_prefix(std::min(end, lines.size() - 1) + 1);
             if (line.ends_with('\r')) line.remove_suffix(1);
-            if (!line.empty()) values += take_line(line, now_ms);
+            if (!line.empty()) values += take_line(line, chunk.sender, now_ms);
         }
     }
     stats_.accepted(values, chunk.bytes.size(), chunk.sender);
 }
 
-uint64_t StatsdReceiver::take_line(std::string_view line, int64_t now_ms) {
+uint64_t StatsdReceiver::take_line(std::string_view line, std::string_view sender, int64_t now_ms) {
     if (line.size() > config_.sockets.message_bytes_max) {
         stats_.refused("too_large", 1,
                        fmt::format("line has {} bytes, limit {} (statsd.message_bytes_max)", line.size(),
@@ -93,7 +97,7 @@ uint64_t StatsdReceiver::take_line(std::string_view line, int64_t now_ms) {
         is_utf8(line) ? std::string() : decode_text(std::string(line), "", OddBytes::keep);
     if (repaired.ok() && !repaired->empty()) line = *repaired;
     if (other_of(line) == Other::event) {
-        stats_.refused("event_not_stored", 1, "events are accepted but not stored", line);
+        events_.add(line, sender, clock_.now_ns());
         return 0;
     }
     if (Status read = decode_line(line, dialect_, lines_); !read.ok()) {
@@ -125,6 +129,7 @@ void StatsdReceiver::flush(int64_t time_ms) {
                        "flush failed; the counts carry over to the next interval: " + outcome.error().message, "");
         return false;
     });
+    events_.flush();
 }
 
 }  // namespace belfry::ingest::statsd

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "ingest/deferring_sink.h"
 #include "ingest/socket_intake.h"
+#include "ingest/statsd/event_writer.h"
 #include "ingest/statsd/map.h"
 #include "ingest/statsd/statsd_config.h"
 
@@ -15,10 +16,8 @@ namespace belfry::ingest::statsd {
 /// and written at the end of each interval. Nobody is answered: what is refused is counted and shown.
 class StatsdReceiver {
   public:
-    [[nodiscard]] static Result<std::unique_ptr<StatsdReceiver>> open(Clock& clock,
-                                                                      const StatsdConfig& config,
-                                                                      MetricSink sink,
-                                                                      ReceiverStats& stats);
+    [[nodiscard]] static Result<std::unique_ptr<StatsdReceiver>> open(
+        Clock& clock, const StatsdConfig& config, MetricSink sink, LogSink& logs, ReceiverStats& stats);
     ~StatsdReceiver();  // like stop()
     StatsdReceiver(const StatsdReceiver&) = delete;
     StatsdReceiver& operator=(const StatsdReceiver&) = delete;
@@ -41,14 +40,15 @@ class StatsdReceiver {
     static constexpr int64_t WAIT_MS_MAX = 1'000;
 
   private:
-    StatsdReceiver(Clock& clock, const StatsdConfig& config, MetricSink sink, ReceiverStats& stats);
+    StatsdReceiver(Clock& clock, const StatsdConfig& config, MetricSink sink, LogSink& logs, ReceiverStats& stats);
     void run();
     /// Values taken.
-    uint64_t take_line(std::string_view line, int64_t now_ms);
+    uint64_t take_line(std::string_view line, std::string_view sender, int64_t now_ms);
 
     Clock& clock_;  // outlives this
     const StatsdConfig config_;
     DeferringSink sink_;
+    EventWriter events_;
     ReceiverStats& stats_;  // outlives this
     std::unique_ptr<SocketIntake> intake_;
     std::optional<net::Address> udp_;

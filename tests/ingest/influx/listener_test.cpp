@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "ingest/influx/decode.h"
+#include "support/recorded_lines.h"
 #include "support/recording_sink.h"
 
 #include <doctest/doctest.h>
@@ -17,8 +18,9 @@ struct Fixture {
     ManualClock clock{NOW_MS};
     ingest::ReceiverStats stats{clock, "influx_test", "Influx", ""};
     tests::RecordingSink recorder;
+    tests::RecordedLines logs;
     http::Router router;
-    Fixture() { ingest::influx::register_routes(router, clock, recorder.sink(), stats); }
+    Fixture() { ingest::influx::register_routes(router, clock, recorder.sink(), logs, stats); }
 
     http::Response send(const std::string& method, const std::string& path, std::string body, const Query& query = {}) {
         http::Request request;
@@ -97,16 +99,40 @@ TEST_CASE("UTF-8 names stay as they are") {
     CHECK(f.recorder.refused_series.empty());
 }
 
-TEST_CASE("text fields are counted, the others of the line are kept, the answer is 204") {
+TEST_CASE("string fields become a log line, and the other fields samples") {
     Fixture f;
     CHECK(f.post("sys format=\"5:00, a=b\nc\\\"d\",up=3i 1000000\nsys only=\"x\"\nlast v=1\n").status == 204);
     CHECK(f.series() == std::vector<std::string>{"sys_up", "last_v"});
     CHECK(f.recorder.rows[0].time_ms == 1);
-    const ingest::ReceiverSnapshot stats = f.stats.snapshot();
-    CHECK(stats.refused_total == 2);
-    REQUIRE(stats.refusals.size() == 1);
-    CHECK(stats.refusals[0].reason == "text_field");
-    CHECK(stats.refusals[0].sample.starts_with("format=\"5:00"));
+    CHECK(f.stats.snapshot().refused_total == 0);
+    REQUIRE(f.logs.lines.size() == 2);
+    CHECK(f.logs.lines[0].text == "format=\"5:00, a=b\nc\\\"d\"");
+    CHECK(f.logs.lines[0].time_ns == 1'000'000);
+    CHECK(f.logs.lines[1].text == "only=\"x\"");
+    CHECK(f.logs.lines[1].time_ns == NOW_MS * 1'000'000);
+}
+
+TEST_CASE("the string field message is the text of the log line") {
+    Fixture f;
+    CHECK(f.post(R"(door,host=a,app=shop,side=back\ left message="\"open\"",by="ann" 7)",
+                 {{"db", "home"}, {"precision", "s"}})
+              .status == 204);
+    const tests::RecordedLines::Line& line = f.logs.lines.at(0);
+    CHECK(line.stream == R"({app="shop",db="home",host="a",measurement="door",service_name="shop"})");
+    CHECK(line.text == "\"open\"");
+    CHECK(line.time_ns == 7'000'000'000);
+    CHECK(line.labels == std::map<std::string, std::string>{{"by", "ann"}, {"side", "back left"}});
+}
+
+TEST_CASE("string fields that were not stored are not acknowledged") {
+    Fixture f;
+    f.logs.oldest_ns = 1'000;
+    const http::Response old = f.post("door state=\"open\" 5");
+    CHECK(old.status == 400);
+    CHECK(error_of(old).starts_with("partial write: string fields: 1 of 1 lines rejected"));
+    f.logs.error = make_error(Code::try_again, "a full disk");
+    CHECK(f.post("bad\ndoor state=\"open\"").status == 503);
+    CHECK(f.post("door open=1").status == 204);
 }
 
 TEST_CASE("db becomes a label, but for a tag of that name; a bucket is its db/rp") {

@@ -356,7 +356,7 @@ export const WAYS: readonly Way[] = [
     icon: 'metrics',
     receiver: 'influx',
     makes: ['room_temperature'],
-    says: 'Send InfluxDB line protocol (1.x or 2.x) from Telegraf or any other client. Each field becomes the metric measurement_field; string fields are skipped.',
+    says: 'Send InfluxDB line protocol (1.x or 2.x) from Telegraf or any other client. Each field becomes the metric measurement_field; string fields become log lines.',
     steps: (c) => [
       {
         text: 'Add this to telegraf.conf:',
